@@ -1,8 +1,8 @@
 // The event loop: one thread, sockets, timers, posts and signals.
 //
-// A turn waits until something is ready, then runs everything that is ready (each socket is read at most once, so a
-// busy one cannot starve the others), then the at_turn_end callbacks, then writes what connections have queued: all
-// frames sent in a turn leave in one write per connection, those sent at its end included.
+// An iteration waits until something is ready, and runs ready handlers up to a limit of time and number. It reads each
+// socket at most once, so a busy one cannot starve the others. It then runs the at_turn_end callbacks, and writes all
+// frames that were sent meanwhile, in one write per connection.
 //
 // Thread rule: run(), turn() and all callbacks on one thread, the loop's; post() and stop() from any. The loop outlives
 // everything made from it (transports, connections, listeners). A callback that throws ends the process.

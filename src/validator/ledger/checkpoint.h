@@ -24,7 +24,7 @@ struct LogPosition {
   static constexpr auto fields = codec::fields<&LogPosition::slot, &LogPosition::record>;
 };
 
-// One shard's part of an object. It is split into sections, because each is packed in one event loop iteration.
+// One shard's part of an object. It is split into sections, because packing one blocks the event loop.
 //
 // A *piece* is a section of history that is stored as a separate object. History is immutable, so later full
 // checkpoints refer to the same pieces instead of rewriting them.
@@ -118,7 +118,7 @@ Task<Result<std::vector<protocol::ShardId>>> publish_checkpoint(Executor& execut
                                                                 WorkerId self, std::size_t group,
                                                                 std::vector<Publication> publications);
 
-// Reads these shards' checkpoints, if any. Delivers each shard's pieces, one per event loop iteration, then its parts
+// Reads these shards' checkpoints, if any. Delivers each shard's pieces, yielding after each one, then its parts
 // in chain order. Errors: corrupt (names the missing or damaged object), and those of `load`. With `blocked`, damage
 // only adds shards there.
 using LoadPart = std::function<Result<void>(protocol::ShardId shard, Checkpoint::Part part)>;

@@ -29,7 +29,7 @@ class Checkpointer {
     Duration every = std::chrono::seconds(30);  // per group; zero also disables the final save
     std::uint64_t log_bytes = 256U << 20;       // WAL growth that triggers an early save
     std::uint64_t log_slots = 0;                // likewise in slots, which a takeover reads; zero: no limit
-    std::size_t piece_bytes = 512U << 10;       // legacy history compressed per iteration
+    std::size_t piece_bytes = 512U << 10;       // legacy history compressed without yielding
     // WAL growth after which even an unchanged group is saved. Zero: never skip a save.
     std::uint64_t skipped_slots_max = 128;
   };

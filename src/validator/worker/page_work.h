@@ -63,7 +63,7 @@ class PageWork {
  private:
   struct Go {};
 
-  // Posts from the end of the iteration, so that all other ready work runs before the budget is renewed.
+  // Posts from the end of the iteration, so that the tick and the socket writes run before the budget is renewed.
   void renew_next_iteration() {
     if (std::exchange(renewing_, true)) return;
     executor_.at_turn_end([this, alive = std::weak_ptr(alive_)] {

@@ -9,6 +9,7 @@ namespace zef::worker {
 
 inline constexpr std::size_t work_per_iteration = 64U << 10;
 
+// Yields to other ready handlers. The task may resume in the same iteration, within that iteration's limits.
 inline Task<> next_iteration(Executor& executor) { co_await sleep_for(executor, Duration::zero()); }
 
 }  // namespace zef::worker
