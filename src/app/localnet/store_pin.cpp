@@ -27,9 +27,8 @@ Task<Result<ledger::StoreId>> pin_store(Executor& executor, const NetworkDirecto
   std::vector<std::string> names;
   for (std::size_t i = 0; i < directory.settings.workers; ++i) names.push_back(directory.worker_name(i));
   const ledger::StoreIdentity identity{directory.settings.network, directory.endpoints.validators[validator].index};
-  const auto id = co_await ledger::set_up_store(executor, store, rng, identity, std::move(names));
-  if (!id) co_return id;
-  ZEF_CO_TRY(files::write_file(directory.store_id_path(validator), as_bytes(id->hex() + "\n")));
+  ZEF_CO_TRY_ASSIGN(const auto& id, co_await ledger::set_up_store(executor, store, rng, identity, std::move(names)));
+  ZEF_CO_TRY(files::write_file(directory.store_id_path(validator), as_bytes(id.hex() + "\n")));
   co_return id;
 }
 

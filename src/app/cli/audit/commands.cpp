@@ -143,9 +143,8 @@ Result<ExitCode> run_account(const PublicationFlags& flags) {
 Result<std::unique_ptr<store::ObjectStore>> open_target(net::Loop& loop, Rng& rng, std::string url,
                                                         std::string_view part) {
   if (url.find("://") == std::string::npos) url = "file://" + std::filesystem::absolute(url).string();
-  auto opened = store::open_store(loop, store::part_of_store(url, part));
-  if (!opened) return opened;
-  return std::make_unique<store::RetryingStore>(std::move(*opened), loop, rng);
+  ZEF_TRY_ASSIGN(auto& opened, store::open_store(loop, store::part_of_store(url, part)));
+  return std::make_unique<store::RetryingStore>(std::move(opened), loop, rng);
 }
 
 Result<ExitCode> run_mirror(const PublicationFlags& flags) {

@@ -138,13 +138,12 @@ Result<reconfig::EpochProposal> read_next_proposal(const std::filesystem::path& 
 
 // The proposal, with the votes of all files.
 Result<reconfig::EpochProposal> gather(const VoteFlags& flags, const protocol::Network& known) {
-  auto proposal = read_next_proposal(flags.file, flags.voter, known);
-  if (!proposal) return proposal;
+  ZEF_TRY_ASSIGN(auto& proposal, read_next_proposal(flags.file, flags.voter, known));
   for (const auto& path : flags.others) {
     ZEF_TRY_ASSIGN(const auto& other, reconfig::read_proposal(path, known.newest()));
-    ZEF_TRY(attributed_to(path.string(), proposal->merge(other)));
+    ZEF_TRY(attributed_to(path.string(), proposal.merge(other)));
   }
-  return proposal;
+  return std::move(proposal);
 }
 
 Result<void> agree(const VoteFlags& flags) {

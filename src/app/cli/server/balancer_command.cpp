@@ -93,14 +93,12 @@ Result<ExitCode> run_balancer(const BalancerFlags& flags, const Startup& startup
   ZEF_TRY_SET(options.tls_address, listen_with_tls(flags));
   Process process;
   process.certificates.push_back(flags.certificate);
-  const Result<std::unique_ptr<net::Transport>> transport =
-      options.tls_address ? net::make_tcp_transport(process.loop, flags.certificate)
-                          : net::make_tcp_transport(process.loop);
-  if (!transport) return std::unexpected(transport.error());
+  ZEF_TRY_ASSIGN(const auto& transport, options.tls_address ? net::make_tcp_transport(process.loop, flags.certificate)
+                                                            : net::make_tcp_transport(process.loop));
   if (startup.dry_run) return ExitCode::ok;
   ZEF_TRY(process.open_store(flags.store));
   options.held_bytes_max = flags.held_mib_max << 20;
-  balancer::Balancer balancer(process.loop, process.rng, process.store->store(), **transport, std::move(options));
+  balancer::Balancer balancer(process.loop, process.rng, process.store->store(), *transport, std::move(options));
   ZEF_TRY(process.open_metrics(flags.metrics, "balancer", "balancer", /*needs_store=*/false));
   ZEF_TRY(run_flow(process.loop, check_store(process.loop, *process.store, flags.guard)));
   LogShipping shipping(*logs, process.loop, process.rng, process.store->store());

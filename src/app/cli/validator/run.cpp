@@ -163,10 +163,9 @@ Result<void> run_single(const SingleFlags& flags, const Startup& startup) {
   if (!flags.key.signer.empty()) ZEF_TRY(process.join_validator(flags.tls, "w0"));
   process.certificates.push_back(flags.certificate);
   ZEF_TRY_ASSIGN(const auto& http, http_flags.open(process.loop));
-  const Result<std::unique_ptr<net::Transport>> outside =
-      flags.tls_listen.empty() ? net::make_tcp_transport(process.loop)
-                               : net::make_tcp_transport(process.loop, flags.certificate);
-  if (!outside) return std::unexpected(outside.error());
+  ZEF_TRY_ASSIGN(const auto& outside, flags.tls_listen.empty()
+                                          ? net::make_tcp_transport(process.loop)
+                                          : net::make_tcp_transport(process.loop, flags.certificate));
   if (startup.dry_run) return {};
 
   ZEF_TRY(process.open_store(flags.store, flags.tuning.anchor));
@@ -178,7 +177,7 @@ Result<void> run_single(const SingleFlags& flags, const Startup& startup) {
   flags.key.own.warn_of_unspendable_fees(genesis, key->public_key());
   ZEF_TRY_ASSIGN(auto& options, single_options(flags, process, http, std::move(page)));
   options.costs = {.prices = std::move(prices), .every = flags.prices.every};
-  SingleValidator validator({process, *logs, **outside, genesis, *key}, std::move(options));
+  SingleValidator validator({process, *logs, *outside, genesis, *key}, std::move(options));
   self = &validator;
   return run_flow(process.loop, serve_single(process, validator, http));
 }
