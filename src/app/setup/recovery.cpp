@@ -215,12 +215,11 @@ class Recovery {
   // What `zef epoch draft` requires of the current epoch.
   Result<void> finish_current_epoch() {
     if (epoch() == protocol::first_epoch) return {};
-    const auto check = [&] { return peers_.run(reconfig::check_swept(*peers_.quorum, output_.warning)); };
     client::Sweeper sweeper(*peers_.quorum, {.at_once = reconfig::sweep_at_once});
     const bool swept = peers_.run(reconfig::check_swept(*peers_.quorum, [](const std::string&) {})).has_value();
     const client::SweepReport report = peers_.run(swept ? sweeper.settle_bounds() : sweeper.run());
     if (const std::string text = reconfig::bound_accounts_hazard(report); !text.empty()) output_.warning(text);
-    auto checked = swept ? Result<void>() : check();
+    auto checked = swept ? Result<void>() : peers_.run(reconfig::check_swept(*peers_.quorum, output_.warning));
     if (!checked && checked.error().kind == ErrorKind::refused)
       checked.error().message += fmt::format(" to 'zef epoch draft --replace {} --out {}'. Then repeat this command",
                                              (path_ / "descriptor.json").string(), (path_ / "proposal.json").string());
