@@ -113,8 +113,7 @@ audit::Follower::Metrics sum_of(const std::vector<Source>& sources) {
 Result<void> follow_books(FollowRequest request, const OnFollowPass& on_pass) {
   if (!request.dir.empty()) {
     if (request.genesis.empty()) request.genesis = request.dir / "genesis.json";
-    if (std::error_code error; !std::filesystem::exists(request.genesis, error))
-      request.genesis = request.dir / "genesis.bcs";
+    if (!path_exists(request.genesis)) request.genesis = request.dir / "genesis.bcs";
     if (request.network.empty()) request.network = request.dir / "network.json";
   }
   if (request.genesis.empty() || request.network.empty())
