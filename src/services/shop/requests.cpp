@@ -4,6 +4,8 @@
 
 #include <algorithm>
 #include <initializer_list>
+#include <iomanip>
+#include <sstream>
 
 #include "base/result.h"
 #include "base/text.h"
@@ -107,14 +109,7 @@ std::string unquote_key(std::string_view text) {
   return std::string(text);
 }
 
-std::string quote_key(std::string_view key) {
-  std::string text = "\"";
-  for (const char c : key) {
-    if (c == '"' || c == '\\') text += '\\';
-    text += c;
-  }
-  return text + '"';
-}
+std::string quote_key(std::string_view key) { return (std::ostringstream() << std::quoted(key)).str(); }
 
 std::expected<PaymentOrder, Problem> order_in(const net::HttpRequest& request, const protocol::NetworkId& network) {
   ZEF_TRY_ASSIGN(auto& key, key_in(request));
