@@ -16,11 +16,7 @@ Schema amount_schema() { return either(decimal_schema(), of_type("integer")); }
 Schema list_schema(Schema items) { return {{"type", "array"}, {"items", std::move(items)}}; }
 
 Schema nullable(Schema schema) { return either(std::move(schema), of_type("null")); }
-Schema one_of_texts(std::initializer_list<std::string_view> texts) {
-  Schema schema = of_type("string");
-  for (const std::string_view text : texts) schema["enum"].push_back(text);
-  return schema;
-}
+Schema one_of_texts(const std::vector<std::string_view>& texts) { return {{"type", "string"}, {"enum", texts}}; }
 Schema described(Schema schema, std::string_view text) {
   schema["description"] = text;
   return schema;

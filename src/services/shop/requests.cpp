@@ -199,11 +199,8 @@ std::expected<Paging, Problem> paging_in(const rest::Request& request) {
 }
 
 Json list_json(const char* name, Json items, Paging page, std::uint64_t last) {
-  Json json;
   const bool full = items.size() == page.limit;
-  json[name] = std::move(items);
-  json["next"] = full ? Json(last) : Json(nullptr);
-  return json;
+  return {{name, std::move(items)}, {"next", full ? Json(last) : Json(nullptr)}};
 }
 
 std::expected<GrantRequest, Problem> grant_request_in(const net::HttpRequest& request,
