@@ -141,13 +141,10 @@ rest::Endpoint get(std::string_view path, std::string_view summary, rest::Schema
 }
 
 rest::Endpoint post(std::string_view path, std::string_view summary, rest::SchemaOf body, rest::SchemaOf response) {
-  return {.method = "POST",
-          .path = path,
-          .summary = summary,
-          .body = body,
-          .response = response,
-          .bcs = true,
-          .strict = true};
+  rest::Endpoint endpoint = get(path, summary, std::move(response));
+  endpoint.method = "POST";
+  endpoint.body = std::move(body);
+  return endpoint;
 }
 
 std::vector<Parameter> page_parameters(std::string_view from) {
