@@ -119,8 +119,6 @@ Understood ask(const rest::Request& /*asked*/) {
   return Query(T());
 }
 
-Understood pass_on(const rest::Request& asked) { return body_as<Query>(asked); }
-
 Parameter account_parameter() {
   return {"account",
           "The account's UID, for example 3/0/17, or its checked address; '/' need not be escaped",
@@ -248,7 +246,7 @@ std::span<const Route> routes() {
             submit<AskPending, AskPending>},
       Route{post("/v1/queries", "Sends any query of the protocol, including those for instances", schema_of<Query>,
                  schema_of<Answer>),
-            pass_on, true}};
+            body_as<Query>, true}};
   return table;
 }
 
