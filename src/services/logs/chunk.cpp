@@ -4,7 +4,7 @@
 #include <zstd.h>
 
 #include <algorithm>
-#include <ctime>
+#include <chrono>
 
 #include "base/check.h"
 #include "base/text.h"
@@ -97,15 +97,9 @@ std::string_view time_of(std::string_view line) {
 std::optional<WallTime> parse_time(std::string_view text) {
   if (!has_shape(text, time_shape)) return std::nullopt;
   const auto number = [&](std::size_t at, std::size_t digits) { return *parse_integer<int>(text.substr(at, digits)); };
-  std::tm parts{};
-  parts.tm_year = number(0, 4) - 1900;
-  parts.tm_mon = number(5, 2) - 1;
-  parts.tm_mday = number(8, 2);
-  parts.tm_hour = number(11, 2);
-  parts.tm_min = number(14, 2);
-  parts.tm_sec = number(17, 2);
-  const WallTime time =
-      std::chrono::system_clock::from_time_t(::timegm(&parts)) + std::chrono::microseconds(number(20, 6));
+  const std::chrono::sys_days date = std::chrono::year(number(0, 4)) / number(5, 2) / number(8, 2);
+  const WallTime time = date + std::chrono::hours(number(11, 2)) + std::chrono::minutes(number(14, 2)) +
+                        std::chrono::seconds(number(17, 2)) + std::chrono::microseconds(number(20, 6));
   return log::to_text(time) == text ? std::optional(time) : std::nullopt;  // there is no 31st of February
 }
 
