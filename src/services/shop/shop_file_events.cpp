@@ -24,8 +24,7 @@ std::int64_t unix_milliseconds(WallTime time) {
 
 Result<ShopEvent> event_of(const Statement& row) {
   const std::string rest = row.text(2);
-  if (!rest.starts_with('{'))
-    return fail(ErrorKind::corrupt, "the shop's state file has a damaged event: restore the file from a backup");
+  if (!rest.starts_with('{')) return damaged_row("event");
   return ShopEvent{number_at(row, 0), row.text(1),
                    fmt::format(R"({{"id":{},"key":"{}",{})", number_at(row, 0), row.text(1), rest.substr(1))};
 }

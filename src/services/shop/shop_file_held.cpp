@@ -18,13 +18,9 @@ struct HeldTransfer {
   static constexpr auto fields = codec::fields<&HeldTransfer::account, &HeldTransfer::credit, &HeldTransfer::payments>;
 };
 
-std::unexpected<Error> damaged_transfer() {
-  return fail(ErrorKind::corrupt, "the shop's state file has a damaged transfer: restore the file from a backup");
-}
-
 Result<client::Arrival> held_arrival(const Statement& row) {
   auto held = codec::decode<HeldTransfer>(row.bytes(0));
-  if (!held) return damaged_transfer();
+  if (!held) return damaged_row("transfer");
   return client::Arrival{held->account, held->credit, std::move(held->payments)};
 }
 
@@ -86,7 +82,7 @@ Result<void> ShopFile::withhold(const protocol::Uid& account, WallTime now) {
 Result<std::vector<HeldAccount>> ShopFile::held_accounts() {
   const auto read = [](const Statement& row) -> Result<HeldAccount> {
     auto account = protocol::Uid::parse(row.text(0));
-    if (!account) return damaged_transfer();
+    if (!account) return damaged_row("transfer");
     return HeldAccount{std::move(*account), row.integer(1) != 0};
   };
   return database_->all("SELECT account, min(withheld) FROM held GROUP BY account", read);

@@ -119,8 +119,7 @@ Result<std::optional<std::string>> ShopFile::similar_invoice(const IncomingPayme
 Result<Invoice> ShopFile::invoice_of(const Statement& row) {
   const auto account = protocol::Uid::parse(row.text(1));
   const auto status = parse_invoice_status(row.text(6));
-  if (!account || !status)
-    return fail(ErrorKind::corrupt, "the shop's state file has a damaged invoice: restore the file from a backup");
+  if (!account || !status) return damaged_row("invoice");
   Invoice found{.reference = row.text(0),
                 .account = *account,
                 .description = row.text(3),

@@ -24,10 +24,15 @@ inline constexpr std::string_view payment_received = "payment.received";
 }
 [[nodiscard]] inline Result<std::uint64_t> first_number(const wallet::Statement& row) { return number_at(row, 0); }
 
+[[nodiscard]] inline std::unexpected<Error> damaged_row(std::string_view what) {
+  return fail(ErrorKind::corrupt,
+              fmt::format("the shop's state file has a damaged {}: restore the file from a backup", what));
+}
+
 // Amounts are stored as decimal text, because they exceed SQLite's integers.
 [[nodiscard]] inline Result<protocol::Balance> sum_at(const wallet::Statement& row, int column) {
   if (const auto sum = codec::parse_decimal(row.text(column))) return *sum;
-  return fail(ErrorKind::corrupt, "the shop's state file has a damaged amount: restore the file from a backup");
+  return damaged_row("amount");
 }
 [[nodiscard]] inline Result<protocol::Amount> amount_at(const wallet::Statement& row, int column) {
   ZEF_TRY_ASSIGN(const protocol::Balance sum, sum_at(row, column));
