@@ -17,11 +17,7 @@ std::optional<Rates> rates_of(const Registry& all, const Prices& prices, WallTim
   if (account.time == Duration::zero()) return std::nullopt;
   const double time = std::chrono::duration<double, std::ratio<3600>>(account.time).count();
   const Bill bill = bill_of(account.used, account.time, prices.sheet, prices.bill);
-  Rates rates{.classes = {},
-              .fees = static_cast<double>(account.used.fees) / time,
-              .income = std::nullopt,
-              .per_million = std::nullopt,
-              .until = account.until};
+  Rates rates{.fees = static_cast<double>(account.used.fees) / time, .until = account.until};
   for (const BillItem& item : bill.items)
     if (item.dollars) rates.classes.push_back({item.price, *item.dollars / time});
   if (prices.unit_dollars > 0) rates.income = rates.fees * prices.unit_dollars;

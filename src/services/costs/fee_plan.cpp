@@ -140,8 +140,7 @@ protocol::FeeSchedule cheapest_fees(const std::vector<double>& loads, const Load
   double best_fee = 0;
   for (const std::uint64_t per_byte : {std::uint64_t{0}, units(most.byte, options)}) {
     for (const std::uint64_t per_effect : {record, record + units(most.effect, options)}) {
-      protocol::FeeSchedule fees{.base = 0,
-                                 .per_byte = per_byte,
+      protocol::FeeSchedule fees{.per_byte = per_byte,
                                  .per_remote_effect = per_effect,
                                  .per_creation = account - record,
                                  .per_instance_account = units(most.payment, options),

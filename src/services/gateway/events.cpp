@@ -17,8 +17,7 @@ void Events::add(const SignedAccountState& now, std::optional<std::uint64_t> aft
   Reader& reader = readers.emplace_back(Reader{.id = net::ConnectionId{++added_},
                                                .peer = peer,
                                                .stream = {executor_, std::move(stream)},
-                                               .known = after.value_or(now.state.received),
-                                               .sent = {}});
+                                               .known = after.value_or(now.state.received)});
   open_.emplace(reader.id, &reader);
   sources_.add(peer, reader.id);
   std::string text;

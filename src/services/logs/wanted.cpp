@@ -57,7 +57,6 @@ std::string to_text(const Json& line, std::string_view source) {
   const std::string message = text_at(line, "message");
   const auto times = line.find("times");
   const log::Line parts{.level = level_of(line),
-                        .time = {},
                         .room = room,
                         .message = message,
                         .fields = fields,

@@ -151,8 +151,7 @@ class Drafting {
     Seat seat{.validator = {.name = newcomer.name,
                             .public_key = newcomer.key,
                             .weight = 1,
-                            .reward_account = account.value_or(protocol::Uid::genesis(0))},
-              .address = {}};
+                            .reward_account = account.value_or(protocol::Uid::genesis(0))}};
     ZEF_TRY(set_address("--add", seat, *newcomer.address));
     next_.seats.push_back(std::move(seat));
     return {};
@@ -212,8 +211,7 @@ protocol::FeeSchedule scaled_fees(const protocol::FeeSchedule& fees, double perc
   const auto nearest = [&](std::uint64_t price) {  // what had a price keeps one
     return price == 0 ? 0 : std::max<std::uint64_t>(whole_units(std::round(exact(price))), 1);
   };
-  protocol::FeeSchedule next{.base = 0,
-                             .per_byte = nearest(fees.per_byte),
+  protocol::FeeSchedule next{.per_byte = nearest(fees.per_byte),
                              .per_remote_effect = nearest(fees.per_remote_effect),
                              .per_creation = nearest(fees.per_creation),
                              .per_instance_account = nearest(fees.per_instance_account),

@@ -18,7 +18,6 @@ net::Page for_origins(net::Page page, bool any_origin) {
 
 net::Page preflight() {
   return {.status = 204,
-          .body = {},
           .headers = {{"Access-Control-Allow-Methods", "GET, HEAD, POST, OPTIONS"},
                       {"Access-Control-Allow-Headers", "Accept, Content-Type, If-None-Match, Last-Event-ID"},
                       {"Access-Control-Max-Age", "86400"}}};

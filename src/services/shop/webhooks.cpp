@@ -108,8 +108,7 @@ http::Request Webhooks::request_for(const ShopEvent& event) const {
                       {"webhook-id", event.key},
                       {"webhook-timestamp", timestamp},
                       {"webhook-signature", webhook_signature(options_.secret, event.key, timestamp, event.json)}},
-          .body = std::make_shared<const Bytes>(to_bytes(event.json)),
-          .total_timeout = {}};
+          .body = std::make_shared<const Bytes>(to_bytes(event.json))};
 }
 
 Result<Bytes> parse_webhook_secret(std::string_view text) {
