@@ -15,9 +15,7 @@ namespace {
 constexpr std::uint64_t empty_account_age_max = 256;  // operations
 
 Payment payment_to(const Uid& account, Amount amount, const std::string& memo) {
-  Payment payment{Account{account}, amount, {}};
-  payment.memo.assign(memo.begin(), memo.end());
-  return payment;
+  return {.recipient = Account{account}, .amount = amount, .memo = {memo.begin(), memo.end()}};
 }
 
 KeyPaid paid_by_opening(Completed done) {

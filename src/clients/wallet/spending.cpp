@@ -19,9 +19,7 @@ namespace zef::wallet {
 Outcome<Transfer> transfer_of(const std::vector<Payment>& payments) {
   if (payments.empty() || payments.size() > decltype(Transfer::payments)::max_size_allowed)
     return failed(FailureKind::invalid, "a transfer carries 1 to 256 payments");
-  Transfer transfer;
-  for (const Payment& payment : payments) transfer.payments.push_back(payment);
-  return transfer;
+  return Transfer{.payments = {payments.begin(), payments.end()}};
 }
 
 Task<Outcome<void>> check_recipients(Wallet& wallet, QuorumDriver& quorum, std::vector<Uid> recipients,

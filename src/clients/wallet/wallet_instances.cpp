@@ -49,10 +49,9 @@ Task<Outcome<Uid>> Wallet::propose_swap(Uid from, std::vector<Uid> accounts) {
 }
 
 Task<Outcome<Uid>> Wallet::propose_settlement(Uid from, std::vector<Uid> accounts, std::vector<Leg> legs) {
-  AtomicPayments payments;
   if (legs.empty() || legs.size() > decltype(AtomicPayments::legs)::max_size_allowed)
     co_return failed(FailureKind::invalid, "a settlement has 1 to 256 legs");
-  for (Leg& leg : legs) payments.legs.push_back(std::move(leg));
+  AtomicPayments payments{.legs = {legs.begin(), legs.end()}};
   co_return co_await impl_->propose(std::move(from), std::move(accounts), std::move(payments));
 }
 

@@ -28,9 +28,7 @@ Payment reference_tag(const NetworkId& network, const Uid& account, const std::s
   append(context, network.view());
   codec::encode_into(context, account);
   const Hash hash = crypto::sha256(context, as_bytes(reference));
-  Payment tag{.recipient = Burn{}, .amount = tag_amount, .memo = {}};
-  tag.memo.assign(hash.bytes.begin(), hash.bytes.begin() + tag_bytes);
-  return tag;
+  return {.recipient = Burn{}, .amount = tag_amount, .memo = {hash.bytes.begin(), hash.bytes.begin() + tag_bytes}};
 }
 
 Payment tag_of_everything(Payment tag) {
