@@ -99,11 +99,7 @@ Result<void> Database::run(const std::string& sql) {
 
 Result<Statement> Database::prepare(std::string_view sql) {
   std::string key(sql);
-  if (const auto found = cache_->idle.find(key); found != cache_->idle.end()) {
-    sqlite3_stmt* handle = found->second;
-    cache_->idle.erase(found);
-    return Statement(this, handle, std::move(key));
-  }
+  if (const auto idle = cache_->idle.extract(key)) return Statement(this, idle.mapped(), std::move(key));
   sqlite3_stmt* handle = nullptr;
   const int code = sqlite3_prepare_v3(handle_, key.c_str(), static_cast<int>(key.size()), SQLITE_PREPARE_PERSISTENT,
                                       &handle, nullptr);
