@@ -33,15 +33,11 @@ std::string message_of(const http::Response& response) {
   return text.substr(0, shown_max);
 }
 
-const char* from_environment(const char* name) {
-  return std::getenv(name);  // NOLINT(concurrency-mt-unsafe): nobody writes the environment
-}
-
 }  // namespace
 
 Result<KubernetesOptions> in_cluster_options(std::string stateful_set, const std::filesystem::path& account) {
-  const char* host = from_environment("KUBERNETES_SERVICE_HOST");
-  const char* port = from_environment("KUBERNETES_SERVICE_PORT");
+  const char* host = std::getenv("KUBERNETES_SERVICE_HOST");  // NOLINT(concurrency-mt-unsafe): nobody writes it
+  const char* port = std::getenv("KUBERNETES_SERVICE_PORT");  // NOLINT(concurrency-mt-unsafe): nobody writes it
   if (host == nullptr || port == nullptr)
     return fail(
         ErrorKind::not_found,
