@@ -35,8 +35,8 @@ std::optional<crypto::PublicKey> key_of_point(ByteView point) {
 
 }  // namespace
 
-Error hsm_error(CK_RV code, std::string_view what) {
-  return {ErrorKind::unavailable, fmt::format("the HSM failed to {}: {}", what, p11_kit_strerror(code))};
+std::unexpected<Error> hsm_error(CK_RV code, std::string_view what) {
+  return fail(ErrorKind::unavailable, fmt::format("the HSM failed to {}: {}", what, p11_kit_strerror(code)));
 }
 
 Result<crypto::PublicKey> HsmSession::open() {
@@ -51,7 +51,7 @@ Result<crypto::PublicKey> HsmSession::try_open() {
   ZEF_TRY_ASSIGN(const auto& token, find_token());
   if (const CK_RV code = functions_->C_OpenSession(token.slot, CKF_SERIAL_SESSION, nullptr, nullptr, &session_);
       code != CKR_OK)
-    return std::unexpected(hsm_error(code, "open a session"));
+    return hsm_error(code, "open a session");
   open_ = true;
   ZEF_TRY(log_in(token));
   ZEF_TRY_SET(key_, find(CKO_PRIVATE_KEY));
@@ -71,7 +71,7 @@ Result<crypto::Signature> HsmSession::sign(ByteView message) {
   if (code == CKR_OK && size == signature.bytes.size()) return signature;
   close();
   if (code == CKR_OK) return fail(ErrorKind::refused, "the HSM returned a signature of the wrong length");
-  return std::unexpected(hsm_error(code, "sign"));
+  return hsm_error(code, "sign");
 }
 
 void HsmSession::close() {
@@ -81,13 +81,13 @@ void HsmSession::close() {
 Result<HsmSession::Token> HsmSession::find_token() {
   CK_INFO library{};
   if (const CK_RV code = functions_->C_GetInfo(&library); code != CKR_OK)
-    return std::unexpected(hsm_error(code, "describe its library"));
+    return hsm_error(code, "describe its library");
   if (p11_kit_uri_match_module_info(url_, &library) != 1)
     return fail(ErrorKind::not_found, "the PKCS#11 library does not match the library- attributes of the key URL");
   std::vector<CK_SLOT_ID> slots(slots_max);
   CK_ULONG count = slots.size();
   if (const CK_RV code = functions_->C_GetSlotList(CK_TRUE, slots.data(), &count); code != CKR_OK)
-    return std::unexpected(hsm_error(code, "list its tokens"));
+    return hsm_error(code, "list its tokens");
   const CK_SLOT_ID wanted = p11_kit_uri_get_slot_id(url_);
   const bool identified = !token_name_.empty() || p11_kit_uri_get_token_info(url_)->serialNumber[0] != 0;
   std::vector<Token> matching;
@@ -101,7 +101,7 @@ Result<HsmSession::Token> HsmSession::find_token() {
     if (code == CKR_OK) code = functions_->C_GetTokenInfo(slot, &info);
     if (code == CKR_TOKEN_NOT_PRESENT || code == CKR_TOKEN_NOT_RECOGNIZED || (code != CKR_OK && identified)) continue;
     // The unreadable token might match too.
-    if (code != CKR_OK) return std::unexpected(hsm_error(code, fmt::format("describe the token in slot {}", slot)));
+    if (code != CKR_OK) return hsm_error(code, fmt::format("describe the token in slot {}", slot));
     if ((info.flags & CKF_TOKEN_INITIALIZED) == 0 || p11_kit_uri_match_token_info(url_, &info) != 1) continue;
     std::string name = fmt::format("'{}' (serial {})", unpadded(info.label), unpadded(info.serialNumber));
     if (!token_name_.empty() && name != token_name_) continue;
@@ -142,8 +142,7 @@ Result<void> HsmSession::log_in(const Token& token) {
       functions_->C_GetTokenInfo(token.slot, &after) == CKR_OK && (after.flags & ~token.flags & failure_flags) != 0;
   constexpr std::array<CK_RV, 5> refusals{CKR_PIN_INCORRECT, CKR_PIN_INVALID, CKR_PIN_LEN_RANGE, CKR_PIN_EXPIRED,
                                           CKR_PIN_LOCKED};
-  if (!counted && std::ranges::find(refusals, code) == refusals.end())
-    return std::unexpected(hsm_error(code, "check the PIN"));
+  if (!counted && std::ranges::find(refusals, code) == refusals.end()) return hsm_error(code, "check the PIN");
   refusal_ = Error{ErrorKind::refused,
                    fmt::format("the token {} refused the PIN ({}), and this process will not send it again, because "
                                "repeated failures lock a token: correct the PIN before you restart{}",
@@ -165,7 +164,7 @@ Result<CK_OBJECT_HANDLE> HsmSession::find(CK_OBJECT_CLASS kind) {
     code = functions_->C_FindObjects(session_, found.data(), found.size(), &count);
     functions_->C_FindObjectsFinal(session_);
   }
-  if (code != CKR_OK) return std::unexpected(hsm_error(code, "search for the key"));
+  if (code != CKR_OK) return hsm_error(code, "search for the key");
   const std::string_view what = kind == CKO_PRIVATE_KEY ? "private" : "public";
   if (count == 0)
     return fail(ErrorKind::not_found, fmt::format("the token has no {} key that matches the key URL", what));

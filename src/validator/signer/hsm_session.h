@@ -28,7 +28,7 @@ using HsmUrl = std::unique_ptr<P11KitUri, decltype(&p11_kit_uri_free)>;
 // Every attribute of the result is honoured. invalid_input names the attribute that would not be, never a value.
 [[nodiscard]] Result<HsmUrl> parse_hsm_url(const std::string& text);
 // unavailable: "the HSM failed to <what>: ...".
-[[nodiscard]] Error hsm_error(CK_RV code, std::string_view what);
+[[nodiscard]] std::unexpected<Error> hsm_error(CK_RV code, std::string_view what);
 
 class HsmSession {
  public:

@@ -47,7 +47,7 @@ Result<std::unique_ptr<HsmSigner>> HsmSigner::open(Executor& executor, const std
   if (!state->module)
     return fail(ErrorKind::io, fmt::format("cannot load the PKCS#11 library {}: {}", path, p11_kit_message()));
   if (const CK_RV code = p11_kit_module_initialize(state->module.get()); code != CKR_OK)
-    return std::unexpected(hsm_error(code, "initialise"));
+    return hsm_error(code, "initialise");
   state->session.emplace(state->module.get(), state->url.get(), state->pin, std::move(on_refused));
   ZEF_TRY_SET(state->key, state->session->open());
   const ByteView probe = as_bytes(trial_message);
