@@ -107,7 +107,7 @@ constexpr std::size_t request_bytes_max = id_bytes + message_bytes_max;
 
 // ---- in the parent
 
-Result<KeyOpened> first_answer(const files::Descriptor& socket) {
+Result<PublicKey> first_answer(const files::Descriptor& socket) {
   const auto silent = [] { return fail(ErrorKind::io, "the key process exited before it opened the key"); };
   std::array<std::uint8_t, net::frame_header_bytes> header{};
   if (files::read_up_to(socket, header) != header.size()) return silent();
@@ -118,7 +118,7 @@ Result<KeyOpened> first_answer(const files::Descriptor& socket) {
   auto opened = codec::decode<KeyOpened>(body);
   if (!opened) return silent();
   if (opened->trouble != 0) return fail(static_cast<ErrorKind>(opened->trouble - 1), opened->message);
-  return std::move(*opened);
+  return opened->key;
 }
 
 }  // namespace
@@ -145,8 +145,7 @@ Result<std::unique_ptr<Vault>> Vault::start(const protocol::NetworkId& network, 
   }
   its = files::Descriptor();
   std::unique_ptr<Vault> vault(new Vault(child, std::move(ours)));
-  ZEF_TRY_ASSIGN(const auto& opened, first_answer(vault->socket_));
-  vault->key_ = opened.key;
+  ZEF_TRY_SET(vault->key_, first_answer(vault->socket_));
   return vault;
 }
 
