@@ -33,8 +33,7 @@ SealedSecret encrypt(ByteView secret, ByteView associated, const crypto::SecretB
 bool decrypt(crypto::SecretBytes& out, ByteView ciphertext, ByteView associated, ByteView nonce,
              const crypto::SecretBytes& key) {
   if (ciphertext.size() != out.size() + tag_size || nonce.size() != nonce_size) return false;
-  unsigned long long size = 0;
-  return crypto_aead_xchacha20poly1305_ietf_decrypt(out.data(), &size, nullptr, ciphertext.data(), ciphertext.size(),
+  return crypto_aead_xchacha20poly1305_ietf_decrypt(out.data(), nullptr, nullptr, ciphertext.data(), ciphertext.size(),
                                                     associated.data(), associated.size(), nonce.data(),
                                                     key.view().data()) == 0;
 }
