@@ -123,9 +123,9 @@ Task<void> Controller::tick() {
                                  owns_something(id);
                         });
   stranded_since_ = stranded ? std::optional(stranded_since_.value_or(executor_.now())) : std::nullopt;
-  if (scaling_ || executor_.now() - autoscaled_at_ < options_.autoscale_every) co_return;
+  if (scaling_.running() > 0 || executor_.now() - autoscaled_at_ < options_.autoscale_every) co_return;
   autoscaled_at_ = executor_.now();
-  scope_.spawn(scale());
+  scaling_.spawn(autoscale());
 }
 
 // ---- observation
@@ -332,12 +332,6 @@ Task<> Controller::dismiss(WorkerId worker) {
 }
 
 // ---- autoscaling
-
-Task<> Controller::scale() {
-  scaling_ = true;
-  co_await autoscale();
-  scaling_ = false;
-}
 
 AutoscalingInput Controller::measured(int set) const {
   const MonotonicTime now = executor_.now();

@@ -113,7 +113,6 @@ class Controller {
   void dismiss_abandoned();
   Task<> dismiss(WorkerId worker);
   [[nodiscard]] int takers() const;
-  Task<> scale();
   Task<void> autoscale();
   [[nodiscard]] AutoscalingInput measured(int set) const;
   Task<void> grow(int set, int wanted);
@@ -146,10 +145,10 @@ class Controller {
   std::size_t gone_ = 0;  // gone workers at the last observation
   std::set<WorkerId> dismissing_;
   std::optional<MonotonicTime> stranded_since_;  // a worker is stopping, and none can take its shards
-  bool scaling_ = false;
   MonotonicTime autoscaled_at_{};
   std::map<std::uint16_t, Move> moves_;                                      // in progress, by shard
   std::map<std::pair<WorkerId, WorkerId>, std::vector<ShardId>> failovers_;  // in progress, by (victim, new owner)
+  TaskScope scaling_;                                                        // at most one autoscale()
   TaskScope scope_;
 };
 
