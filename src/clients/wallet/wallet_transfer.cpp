@@ -127,6 +127,7 @@ struct ReferencedTransfer {
     behind = false;
     Transfer transfer = std::get<Transfer>(wanted);
     const bool has_space = transfer.payments.size() <= tagged_payments_max;
+    if (!has_space && impl.file->is_copy()) co_return failed(FailureKind::invalid, std::string(untagged_reference));
     WalletFile::OrderCheck check;
     if (has_space) {
       transfer.payments.push_back(reference_tag(impl.network.id, from, reference));
@@ -141,7 +142,7 @@ struct ReferencedTransfer {
       };
     }
     ZEF_CO_TRY_ASSIGN(const auto& driver, impl.signer_of(from));
-    driver->tag_transfers(!has_space && impl.file->is_copy());  // which the driver refuses
+    driver->tag_transfers(false);
     impl.file->refer(from, WalletFile::Reference{{reference}, wanted, std::move(check)});
     const AtExit referring([&] { impl.file->refer(from, std::nullopt); });
     co_return co_await driver->run(std::move(transfer));

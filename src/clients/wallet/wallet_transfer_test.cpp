@@ -204,6 +204,18 @@ TEST_F(References, carry_the_largest_transfer_without_a_tag) {
   EXPECT_EQ(paid(), 256U);
 }
 
+TEST_F(References, a_copy_reports_that_the_largest_transfer_may_be_paid) {
+  Person restored(alice, directory / "restored");
+  ASSERT_TRUE(restored->set_copy(true));
+  const std::vector<Payment> payments(256, to(b, 1).front());
+  ASSERT_TRUE(net.run(alice->transfer_once(a, payments, "wages")));
+  const auto repeated = net.run(restored->transfer_once(a, payments, "wages"));
+  ASSERT_FALSE(repeated);
+  EXPECT_EQ(repeated.error().kind, FailureKind::invalid);
+  EXPECT_TRUE(repeated.error().message.contains("may be paid already")) << repeated.error().message;
+  EXPECT_EQ(paid(), 256U);
+}
+
 TEST_F(References, respect_the_fee_limit) {
   alice->limit_fees(Amount(0));
   EXPECT_EQ(pay("invoice 7", 300).error().kind, FailureKind::invalid);
