@@ -6,13 +6,13 @@
 
 #include <fmt/core.h>
 
+#include "base/unix_time.h"
 #include "client/verdict.h"
 #include "protocol/effects.h"
 #include "protocol/verification.h"
 #include "wallet/cheque_file.h"
 #include "wallet/discovery.h"
 #include "wallet/openings.h"
-#include "wallet/wallet_rows.h"
 
 namespace zef::wallet {
 namespace {
@@ -74,7 +74,7 @@ Outcome<Cheque> Cheques::record(const Request& opening) {
   Cheque cheque{.uid = open.new_id,
                 .owner = open.new_owner,
                 .amount = open.funding.checked_sub(claim_fee).value_or(Amount(0)),
-                .at_ms = to_ms(impl_.executor.wall_now())};
+                .at_ms = to_unix_ms(impl_.executor.wall_now())};
   ZEF_TRY(or_storage(ChequeFile(*impl_.file).add(cheque)));
   return cheque;
 }

@@ -6,6 +6,7 @@
 #include <deque>
 
 #include "base/parallel.h"
+#include "base/unix_time.h"
 #include "client/groups.h"
 #include "client/proofs.h"
 #include "client/tags.h"
@@ -15,7 +16,6 @@
 #include "wallet/recovery.h"
 #include "wallet/running_balance.h"
 #include "wallet/wallet_impl.h"
-#include "wallet/wallet_rows.h"
 
 namespace zef::wallet {
 namespace {
@@ -124,7 +124,7 @@ Result<void> Wallet::create(const std::filesystem::path& path, const NetworkId& 
     if (!keys) keys.emplace(phrase);
     first.phrase_keys[number] = &others.emplace_back(keys->key(number));
   }
-  return WalletFile::create(path, network, passphrase, first, to_ms(now), parameters);
+  return WalletFile::create(path, network, passphrase, first, to_unix_ms(now), parameters);
 }
 
 Result<std::unique_ptr<Wallet>> Wallet::open(const std::filesystem::path& path, Executor& executor,

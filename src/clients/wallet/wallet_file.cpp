@@ -2,6 +2,7 @@
 
 #include <fmt/core.h>
 
+#include "base/unix_time.h"
 #include "client/tags.h"
 #include "codec/json.h"
 #include "wallet/sql.h"
@@ -94,7 +95,7 @@ WalletFile::WalletFile(std::filesystem::path path, std::optional<files::FileLock
       self_(std::make_shared<WalletFile*>(this)) {}
 WalletFile::~WalletFile() { *self_ = nullptr; }
 
-std::uint64_t WalletFile::now_ms() const { return to_ms(executor_.wall_now()); }
+std::uint64_t WalletFile::now_ms() const { return to_unix_ms(executor_.wall_now()); }
 
 // ---- writes
 

@@ -82,11 +82,6 @@ Result<std::uint64_t> select_number(Database& database, std::string_view sql, co
   return static_cast<std::uint64_t>(number.value_or(0));
 }
 
-[[nodiscard]] inline std::uint64_t to_ms(WallTime time) {
-  const auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(time.time_since_epoch());
-  return ms.count() > 0 ? static_cast<std::uint64_t>(ms.count()) : 0;
-}
-
 [[nodiscard]] Result<void> insert_tag(Database& database, const std::string& uid, ByteView tag, SequenceNumber number);
 
 }  // namespace zef::wallet

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/unix_time.h"
 #include "codec/bcs.h"
 #include "crypto/sha256.h"
 
@@ -17,15 +18,6 @@ constexpr std::uint64_t hours_kept_ms = 3 * day_ms;
 constexpr std::uint64_t days_kept_ms = 400 * day_ms;
 constexpr std::uint64_t silent_kept_ms = 7 * day_ms;
 constexpr std::size_t periods_max = 4096;  // of all roles; clocks that jump could make more
-
-std::uint64_t to_ms(WallTime time) {
-  const auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(time.time_since_epoch()).count();
-  return ms > 0 ? static_cast<std::uint64_t>(ms) : 0;
-}
-WallTime to_time(std::uint64_t ms) {
-  constexpr std::uint64_t ms_max = 9'000'000'000'000;  // what WallTime holds
-  return WallTime{std::chrono::milliseconds(static_cast<std::int64_t>(std::min(ms, ms_max)))};
-}
 
 }  // namespace
 
@@ -79,7 +71,7 @@ Usage RegistryPage::from_row(const std::vector<std::uint64_t>& row) const {
 }
 
 void RegistryPage::note(const ProcessInfo& process, const Usage& reported) {
-  const std::uint64_t now = to_ms(process.seen);
+  const std::uint64_t now = to_unix_ms(process.seen);
   auto known = std::ranges::find(stored_.processes, process.id, &Process::id);
   const Usage before = known == stored_.processes.end() ? reported : from_row(known->used);
   add(process.role, now - now % hour_ms, 1, to_row(since(before, process.used)));
@@ -87,7 +79,7 @@ void RegistryPage::note(const ProcessInfo& process, const Usage& reported) {
   *known = {.id = process.id,
             .role = process.role,
             .name = process.name,
-            .began_ms = to_ms(process.began),
+            .began_ms = to_unix_ms(process.began),
             .seen_ms = now,
             .ended = process.ended,
             .facts = {process.facts.begin(), process.facts.end()},
@@ -132,8 +124,8 @@ std::vector<ProcessInfo> RegistryPage::processes() const {
     all.push_back({.id = one.id,
                    .role = one.role,
                    .name = one.name,
-                   .began = to_time(one.began_ms),
-                   .seen = to_time(one.seen_ms),
+                   .began = from_unix_ms(one.began_ms),
+                   .seen = from_unix_ms(one.seen_ms),
                    .ended = one.ended,
                    .facts = {one.facts.begin(), one.facts.end()},
                    .used = from_row(one.used)});
@@ -144,7 +136,7 @@ std::vector<UsagePeriod> RegistryPage::history() const {
   std::vector<UsagePeriod> all;
   for (const Period& one : stored_.history)
     all.push_back({.role = one.role,
-                   .from = to_time(one.from_ms),
+                   .from = from_unix_ms(one.from_ms),
                    .length = std::chrono::hours(one.hours),
                    .used = from_row(one.used)});
   return all;

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/unix_time.h"
 #include "crypto/sha256.h"
 #include "shop/shop_file.h"
 #include "shop/shop_rows.h"
@@ -17,10 +18,6 @@ namespace {
 
 constexpr std::string_view select_deliveries =
     "SELECT id, key, json, delivery, attempts, next_attempt_ms, error FROM events";
-
-std::int64_t unix_milliseconds(WallTime time) {
-  return std::chrono::floor<std::chrono::milliseconds>(time).time_since_epoch().count();
-}
 
 Result<ShopEvent> event_of(const Statement& row) {
   const std::string rest = row.text(2);
@@ -89,13 +86,13 @@ Result<std::optional<Delivery>> ShopFile::first_due_retry(WallTime now) {
       fmt::format(
           "{} INDEXED BY events_retrying WHERE delivery = 2 AND next_attempt_ms <= ? ORDER BY next_attempt_ms, id",
           select_deliveries),
-      delivery_of, unix_milliseconds(now));
+      delivery_of, to_unix_ms(now));
 }
 
 Result<void> ShopFile::save(const Delivery& delivery) {
   return database_->run("UPDATE events SET delivery = ?, attempts = ?, next_attempt_ms = ?, error = ? WHERE id = ?",
                         static_cast<std::int64_t>(delivery.status), delivery.attempts,
-                        unix_milliseconds(delivery.next_attempt), delivery.error, delivery.event.id);
+                        to_unix_ms(delivery.next_attempt), delivery.error, delivery.event.id);
 }
 
 Result<std::vector<Delivery>> ShopFile::deliveries(std::optional<DeliveryStatus> status, Paging page) {

@@ -1,6 +1,7 @@
 // `zef wallet watch`: prints each payment as it arrives. Needs no key, and no wallet where accounts are named.
 #include <fmt/core.h>
 
+#include "base/unix_time.h"
 #include "cli/wallet/commands.h"
 #include "client/arrivals.h"
 #include "files/files.h"
@@ -71,9 +72,8 @@ Exit watch(const WatchFlags& flags) {
       continue;
     }
     if (std::exchange(away, false)) print_err("a quorum is responding again\n");
-    const auto now = std::chrono::floor<std::chrono::milliseconds>(session->loop.wall_now().time_since_epoch());
-    for (const client::Arrival& arrival : **found)
-      print_arrival(flags, *session, arrival, static_cast<std::uint64_t>(now.count()));
+    const std::uint64_t now_ms = to_unix_ms(session->loop.wall_now());
+    for (const client::Arrival& arrival : **found) print_arrival(flags, *session, arrival, now_ms);
     ZEF_TRY(check_output());
     const std::string state = flags.cursor.empty() ? std::string() : arrivals.state();
     // The cursor advances only after the payments were printed.
