@@ -6,6 +6,7 @@
 #include <limits>
 
 #include "base/parallel.h"
+#include "base/unix_time.h"
 #include "client/genesis_file.h"
 #include "client/network_file.h"
 #include "client/transport.h"
@@ -124,7 +125,7 @@ Task<> WorkerProbe::ask(const FleetMember& member, ledger::peer::AskHealth reque
     if (reported && seen.silence.empty()) {
       for (const peer::Fault& fault : reported->faults) seen.faults.push_back({fault.cause, fault.detail});
       seen.tested = true;
-      seen.clock_ahead = health::clock_ahead(sent, WallTime(milliseconds(reported->clock_ms)), executor_.wall_now());
+      seen.clock_ahead = health::clock_ahead(sent, from_unix_ms(reported->clock_ms), executor_.wall_now());
       seen.leader_silent = milliseconds(reported->leader_silent_ms);
     }
   }

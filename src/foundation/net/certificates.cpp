@@ -18,6 +18,7 @@
 #include <type_traits>
 
 #include "base/text.h"
+#include "base/unix_time.h"
 #include "files/files.h"
 
 namespace zef::net {
@@ -219,7 +220,7 @@ Result<WallTime> end_of_certificate(const std::filesystem::path& certificate) {
   std::tm end{};
   if (!parsed || ASN1_TIME_to_tm(X509_get0_notAfter(parsed.get()), &end) != 1)
     return fail(ErrorKind::corrupt, certificate.string() + " has no readable certificate");
-  return std::chrono::system_clock::from_time_t(::timegm(&end));
+  return from_unix_time(std::chrono::seconds(::timegm(&end)));
 }
 
 }  // namespace zef::net

@@ -66,5 +66,10 @@ TEST_F(TlsKeysTest, a_renewed_certificate_ends_when_it_was_told_to) {
   EXPECT_EQ(days.count(), 30);
 }
 
+TEST_F(TlsKeysTest, a_distant_expiry_stays_in_the_future) {
+  ASSERT_TRUE(make_node_certificate(directory_.path(), "w0", {.renew = true, .valid = std::chrono::days(365 * 400)}));
+  EXPECT_GT(end_of_certificate(files_.certificate).value(), std::chrono::system_clock::now() + std::chrono::years(100));
+}
+
 }  // namespace
 }  // namespace zef::net

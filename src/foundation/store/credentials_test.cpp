@@ -44,6 +44,16 @@ class Credentials : public ::testing::Test {
   }
   bool replaced(const SigningCredentials& refused) { return executor_.run_until(source_->replaced(refused)); }
   StoreResult<SigningCredentials> get() { return executor_.run_until(source_->get()); }
+  void log_in_with_gcloud(const FakeServer& server) {
+    std::ofstream(directory_ / "user") << R"({"type": "authorized_user", "client_id": "i", "client_secret": "s", )"
+                                       << R"("refresh_token": "1//r", "token_uri": ")" << server.url() << R"("})";
+    CredentialOptions options;
+    options.google_identity = true;
+    options.environment = [this](const std::string& name) {
+      return name == "GOOGLE_APPLICATION_CREDENTIALS" ? directory_ / "user" : "";
+    };
+    source_ = CredentialSource::make(executor_, std::move(options)).value();
+  }
   std::string got() {
     const auto keys = get();
     return keys ? fmt::format("{}/{}/{}", keys->access_key, keys->secret_key, keys->session_token)
@@ -310,15 +320,17 @@ TEST_F(Credentials, a_gcloud_login_is_exchanged_for_a_token) {
       return FakeReply{.status = 400};
     return FakeReply{.body = R"({"access_token": "T", "expires_in": 3599})"};
   });
-  std::ofstream(directory_ / "user") << R"({"type": "authorized_user", "client_id": "i", "client_secret": "s", )"
-                                     << R"("refresh_token": "1//r", "token_uri": ")" << server.url() << R"("})";
-  CredentialOptions options;
-  options.google_identity = true;
-  options.environment = [this](const std::string& name) {
-    return name == "GOOGLE_APPLICATION_CREDENTIALS" ? directory_ / "user" : "";
-  };
-  source_ = CredentialSource::make(executor_, std::move(options)).value();
+  log_in_with_gcloud(server);
   EXPECT_EQ(got(), "//T");
+}
+
+TEST_F(Credentials, a_google_token_lasts_at_most_a_day) {
+  FakeServer server([](const FakeRequest&) {
+    return FakeReply{.body = R"({"access_token": "T", "expires_in": 9223372036854775807})"};
+  });
+  log_in_with_gcloud(server);
+  EXPECT_EQ(got(), "//T");
+  EXPECT_EQ(std::chrono::round<std::chrono::hours>(source_->end().value() - executor_.wall_now()).count(), 24);
 }
 
 // ---- none

@@ -4,6 +4,7 @@
 #include <openssl/evp.h>
 #include <openssl/pem.h>
 
+#include <algorithm>
 #include <nlohmann/json.hpp>
 #include <utility>
 
@@ -123,7 +124,7 @@ Task<GoogleToken::Found> GoogleToken::ask(http::Request request, std::string who
                          fmt::format("cannot get an access token: {} returned {} {}", who, response->status,
                                      text_member(answer, "error")));
   const std::int64_t seconds = answer.contains("expires_in") && answer["expires_in"].is_number_integer()
-                                   ? answer["expires_in"].get<std::int64_t>()
+                                   ? std::clamp<std::int64_t>(answer["expires_in"].get<std::int64_t>(), 0, 86'400)
                                    : 0;
   co_return TemporaryCredentials<std::string>{std::move(token), executor_.wall_now() + std::chrono::seconds(seconds)};
 }

@@ -11,6 +11,7 @@
 
 #include "base/check.h"
 #include "base/text.h"
+#include "base/unix_time.h"
 #include "crypto/sha256.h"
 #include "store/keys.h"
 
@@ -87,9 +88,9 @@ std::optional<WallTime> parse_time(std::string_view text) {
   const std::chrono::year_month_day day(std::chrono::year(number(0, 4)),
                                         std::chrono::month(static_cast<unsigned>(number(5, 2))),
                                         std::chrono::day(static_cast<unsigned>(number(8, 2))));
-  if (!day.ok() || hour < 0 || minute < 0 || second < 0) return std::nullopt;
-  return std::chrono::sys_days(day) + std::chrono::hours(hour) + std::chrono::minutes(minute) +
-         std::chrono::seconds(second);
+  if (!day.ok() || std::min({hour, minute, second}) < 0 || hour > 23 || minute > 59 || second > 60) return std::nullopt;
+  return from_unix_time(std::chrono::sys_days(day).time_since_epoch() + std::chrono::hours(hour) +
+                        std::chrono::minutes(minute) + std::chrono::seconds(second));
 }
 
 std::string canonical_query(Query query) {

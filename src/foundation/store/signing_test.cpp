@@ -71,6 +71,17 @@ TEST(Encodings, times) {
   EXPECT_EQ(http_time(*time), "Sun, 30 Aug 2015 12:36:09 GMT");
   EXPECT_FALSE(parse_time("2015-13-30T12:36:09Z").has_value());
   EXPECT_FALSE(parse_time("yesterday").has_value());
+  EXPECT_FALSE(parse_time("2015-08-30T25:36:09Z").has_value());
+}
+
+TEST(Encodings, distant_times_keep_their_order) {
+  WallTime previous;
+  for (int year = 1000; year <= 9999; ++year) {
+    const WallTime time = parse_time(std::to_string(year) + "-12-31T23:59:59Z").value();
+    ASSERT_GE(time, previous) << year;
+    previous = time;
+  }
+  EXPECT_GT(previous, parse_time("2200-01-01T00:00:00Z").value());
 }
 
 }  // namespace

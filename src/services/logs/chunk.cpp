@@ -8,6 +8,7 @@
 
 #include "base/check.h"
 #include "base/text.h"
+#include "store/signing.h"
 
 namespace zef::logs {
 namespace {
@@ -95,12 +96,9 @@ std::string_view time_of(std::string_view line) {
 }
 
 std::optional<WallTime> parse_time(std::string_view text) {
-  if (!has_shape(text, time_shape)) return std::nullopt;
-  const auto number = [&](std::size_t at, std::size_t digits) { return *parse_integer<int>(text.substr(at, digits)); };
-  const std::chrono::sys_days date = std::chrono::year(number(0, 4)) / number(5, 2) / number(8, 2);
-  const WallTime time = date + std::chrono::hours(number(11, 2)) + std::chrono::minutes(number(14, 2)) +
-                        std::chrono::seconds(number(17, 2)) + std::chrono::microseconds(number(20, 6));
-  return log::to_text(time) == text ? std::optional(time) : std::nullopt;  // there is no 31st of February
+  const auto time = store::parse_time(text);
+  if (!time || !has_shape(text, time_shape)) return std::nullopt;
+  return *time + std::chrono::microseconds(*parse_integer<int>(text.substr(20, 6)));
 }
 
 }  // namespace zef::logs

@@ -16,6 +16,7 @@ using codec::Json;
 constexpr std::array own_keys = {"time", "level", "role", "name", "room", "message", "times"};
 constexpr std::array uid_keys = {"account", "instance", "sender", "recipient"};
 constexpr std::size_t id_digits = 16;
+constexpr std::chrono::seconds age_max = std::chrono::years(200);  // so that WallTime cannot overflow
 
 std::string text_at(const Json& line, const char* key) {
   const auto found = line.find(key);
@@ -67,11 +68,12 @@ std::string to_text(const Json& line, std::string_view source) {
 
 std::optional<WallTime> parse_moment(std::string_view text, WallTime now) {
   if (const auto count = parse_integer<std::uint32_t>(text.substr(0, text.size() - 1))) {
+    const auto ago = [now](std::chrono::seconds age) { return now - std::min(age, age_max); };
     switch (text.back()) {
-      case 's': return now - std::chrono::seconds(*count);
-      case 'm': return now - std::chrono::minutes(*count);
-      case 'h': return now - std::chrono::hours(*count);
-      case 'd': return now - std::chrono::days(*count % 100'000);
+      case 's': return ago(std::chrono::seconds(*count));
+      case 'm': return ago(std::chrono::minutes(*count));
+      case 'h': return ago(std::chrono::hours(*count));
+      case 'd': return ago(std::chrono::days(*count));
       default: return std::nullopt;
     }
   }
