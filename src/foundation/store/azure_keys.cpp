@@ -6,9 +6,9 @@
 #include <nlohmann/json.hpp>
 
 #include "base/text.h"
+#include "codec/json_member.h"
 #include "crypto/private_file.h"
 #include "store/errors.h"
-#include "store/json_member.h"
 #include "store/role_keys.h"
 #include "store/signing.h"
 
@@ -52,7 +52,7 @@ StoreResult<http::Request> managed_identity_request(const Environment& environme
 std::chrono::seconds lifetime_of(const nlohmann::json& token, WallTime now) {
   const auto seconds = [&token](const char* name) -> std::optional<std::int64_t> {
     if (token.contains(name) && token[name].is_number_integer()) return token[name].get<std::int64_t>();
-    return parse_integer<std::int64_t>(text_member(token, name));
+    return parse_integer<std::int64_t>(codec::text_member(token, name));
   };
   constexpr std::int64_t day = 86'400;
   const std::int64_t began = std::chrono::floor<std::chrono::seconds>(now.time_since_epoch()).count();
@@ -96,9 +96,9 @@ Task<StoreResult<TemporaryCredentials<AzureKeys>>> token_of_workload(http::Clien
     co_return store_fail(StoreErrorKind::unavailable,
                          fmt::format("no credentials: {} does not respond ({})", who, answer.error().message));
   const auto json = nlohmann::json::parse(as_text(answer->body), nullptr, false);
-  std::string token = text_member(json, "access_token");
+  std::string token = codec::text_member(json, "access_token");
   if (answer->status != 200 || token.empty()) {
-    const std::string why = text_member(json, "error_description") + text_member(json, "message");
+    const std::string why = codec::text_member(json, "error_description") + codec::text_member(json, "message");
     const std::string identity = environment("AZURE_CLIENT_ID");
     co_return store_fail(
         kind_of_status(answer->status),

@@ -8,10 +8,10 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "codec/json_member.h"
 #include "codec/text.h"
 #include "files/files.h"
 #include "store/errors.h"
-#include "store/json_member.h"
 #include "store/role_keys.h"
 
 namespace zef::store {
@@ -51,7 +51,7 @@ std::optional<Bytes> sign_rsa(const std::string& pem, std::string_view text) {
 std::string refresh_grant(const nlohmann::json& user) {
   std::string body = "grant_type=refresh_token";
   for (const char* name : {"client_id", "client_secret", "refresh_token"})
-    body += fmt::format("&{}={}", name, percent_encoded(text_member(user, name)));
+    body += fmt::format("&{}={}", name, percent_encoded(codec::text_member(user, name)));
   return body;
 }
 
@@ -85,26 +85,26 @@ Task<GoogleToken::Found> GoogleToken::of_account(std::string file) {
   const auto plain = codec::plain_text(as_text(*bytes));
   if (!plain) co_return bad("cannot be read: " + plain.error());
   const auto account = nlohmann::json::parse(*plain, nullptr, false);
-  const bool is_user = text_member(account, "type") == "authorized_user";
-  if (!is_user && text_member(account, "type") != "service_account")
+  const bool is_user = codec::text_member(account, "type") == "authorized_user";
+  if (!is_user && codec::text_member(account, "type") != "service_account")
     co_return bad(
         "is neither a service account's key nor the result of 'gcloud auth application-default login' without "
         "impersonation");
-  std::string address = text_member(account, "token_uri");
+  std::string address = codec::text_member(account, "token_uri");
   if (is_user && address.empty()) address = "https://oauth2.googleapis.com/token";
   if (!address.starts_with("https://") && !address.starts_with("http://127.0.0.1:"))
     co_return bad("has no https URL in token_uri");
   if (is_user) co_return co_await ask(form_request(address, refresh_grant(account)), address);
 
   const auto now = std::chrono::duration_cast<std::chrono::seconds>(executor_.wall_now().time_since_epoch());
-  const nlohmann::json header{{"alg", "RS256"}, {"typ", "JWT"}, {"kid", text_member(account, "private_key_id")}};
-  const nlohmann::json claim{{"iss", text_member(account, "client_email")},
+  const nlohmann::json header{{"alg", "RS256"}, {"typ", "JWT"}, {"kid", codec::text_member(account, "private_key_id")}};
+  const nlohmann::json claim{{"iss", codec::text_member(account, "client_email")},
                              {"scope", scope_},
                              {"aud", address},
                              {"iat", now.count()},
                              {"exp", (now + token_lifetime).count()}};
   const std::string text = base64url(as_bytes(header.dump())) + "." + base64url(as_bytes(claim.dump()));
-  const auto signature = sign_rsa(text_member(account, "private_key"), text);
+  const auto signature = sign_rsa(codec::text_member(account, "private_key"), text);
   if (!signature) co_return bad("has no valid RSA private key");
   const std::string body =
       fmt::format("grant_type={}&assertion={}.{}", percent_encoded("urn:ietf:params:oauth:grant-type:jwt-bearer"), text,
@@ -118,11 +118,11 @@ Task<GoogleToken::Found> GoogleToken::ask(http::Request request, std::string who
     co_return store_fail(StoreErrorKind::unavailable, fmt::format("cannot get an access token: {} is unreachable ({})",
                                                                   who, response.error().message));
   const auto answer = nlohmann::json::parse(as_text(response->body), nullptr, false);
-  std::string token = text_member(answer, "access_token");
+  std::string token = codec::text_member(answer, "access_token");
   if (response->status != 200 || token.empty())
     co_return store_fail(kind_of_status(response->status),
                          fmt::format("cannot get an access token: {} returned {} {}", who, response->status,
-                                     text_member(answer, "error")));
+                                     codec::text_member(answer, "error")));
   const std::int64_t seconds = answer.contains("expires_in") && answer["expires_in"].is_number_integer()
                                    ? std::clamp<std::int64_t>(answer["expires_in"].get<std::int64_t>(), 0, 86'400)
                                    : 0;

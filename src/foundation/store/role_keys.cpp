@@ -7,9 +7,9 @@
 
 #include "base/result.h"
 #include "base/text.h"
+#include "codec/json_member.h"
 #include "store/errors.h"
 #include "store/http_errors.h"
-#include "store/json_member.h"
 #include "store/profile_files.h"
 
 namespace zef::store {
@@ -38,7 +38,7 @@ TemporaryKeys issued_keys(Field field, const char* token_name, std::string_view 
 
 TemporaryKeys keys_in_json(const std::string& text, std::string_view who) {
   const auto json = nlohmann::json::parse(text, nullptr, false);
-  return issued_keys([&json](const char* name) { return text_member(json, name); }, "Token", who);
+  return issued_keys([&json](const char* name) { return codec::text_member(json, name); }, "Token", who);
 }
 
 // Keys go over plain http only from this machine, or from the addresses that Amazon's agents have.

@@ -7,24 +7,21 @@
 #include <vector>
 
 #include "base/text.h"
+#include "codec/json_member.h"
 
 namespace zef::logs {
 namespace {
 
 using codec::Json;
+using codec::text_member;
 
 constexpr std::array own_keys = {"time", "level", "role", "name", "room", "message", "times"};
 constexpr std::array uid_keys = {"account", "instance", "sender", "recipient"};
 constexpr std::size_t id_digits = 16;
 constexpr std::chrono::seconds age_max = std::chrono::years(200);  // so that WallTime cannot overflow
 
-std::string text_at(const Json& line, const char* key) {
-  const auto found = line.find(key);
-  return found != line.end() && found->is_string() ? found->get<std::string>() : std::string();
-}
-
 log::Level level_of(const Json& line) {
-  const std::string name = text_at(line, "level");
+  const std::string name = text_member(line, "level");
   for (const log::Level level : {log::Level::debug, log::Level::info, log::Level::warning})
     if (name == log::name_of(level)) return level;
   return log::Level::error;  // better shown than hidden
@@ -37,14 +34,14 @@ bool Wanted::may_be_in(const ChunkName& chunk) const {
 }
 
 bool Wanted::matches(const Json& line) const {
-  const std::string time = text_at(line, "time");
+  const std::string time = text_member(line, "time");
   if (time < since || (!until.empty() && time >= until) || level_of(line) < level) return false;
-  if (!role.empty() && text_at(line, "role") != role) return false;
-  if (!name.empty() && text_at(line, "name") != name) return false;
+  if (!role.empty() && text_member(line, "role") != role) return false;
+  if (!name.empty() && text_member(line, "name") != name) return false;
   if (!account.empty() &&
-      std::ranges::none_of(uid_keys, [&](const char* key) { return text_at(line, key) == account; }))
+      std::ranges::none_of(uid_keys, [&](const char* key) { return text_member(line, key) == account; }))
     return false;
-  if (!request.empty() && !text_at(line, "request").starts_with(std::string_view(request).substr(0, id_digits)))
+  if (!request.empty() && !text_member(line, "request").starts_with(std::string_view(request).substr(0, id_digits)))
     return false;
   return text.empty() || to_text(line).contains(text);
 }
@@ -54,16 +51,16 @@ std::string to_text(const Json& line, std::string_view source) {
   for (const auto& [key, value] : line.items())
     if (std::ranges::find(own_keys, key) == own_keys.end())
       fields.emplace_back(key, value.is_string() ? value.get<std::string>() : value.dump());
-  const std::string room = text_at(line, "room");
-  const std::string message = text_at(line, "message");
+  const std::string room = text_member(line, "room");
+  const std::string message = text_member(line, "message");
   const auto times = line.find("times");
   const log::Line parts{.level = level_of(line),
                         .room = room,
                         .message = message,
                         .fields = fields,
                         .times = times != line.end() && times->is_number_unsigned() ? times->get<std::uint64_t>() : 1};
-  return fmt::format("{} {} {}{}{} {}", text_at(line, "time"), log::name_of(parts.level), source,
-                     source.empty() ? "" : "/", text_at(line, "name"), log::to_text(parts));
+  return fmt::format("{} {} {}{}{} {}", text_member(line, "time"), log::name_of(parts.level), source,
+                     source.empty() ? "" : "/", text_member(line, "name"), log::to_text(parts));
 }
 
 std::optional<WallTime> parse_moment(std::string_view text, WallTime now) {

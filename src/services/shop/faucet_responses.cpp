@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "codec/json_member.h"
 #include "codec/json_parser.h"
 
 namespace zef::shop {
@@ -12,16 +13,11 @@ namespace {
 constexpr std::size_t challenge_bytes_max = 256;
 constexpr std::size_t refusal_bytes_max = 300;
 
-std::string string_member(const codec::Json& json, const char* name) {
-  const auto found = json.find(name);
-  return found != json.end() && found->is_string() ? found->get<std::string>() : std::string();
-}
-
 // The JSON object of a successful response.
 Result<codec::Json> successful_body(const FaucetResponse& response) {
   codec::Json json = codec::parse_json(response.body, codec::RepeatedNames::refuse_different).value_or(codec::Json());
   if (response.status == 200 && json.is_object()) return json;
-  std::string detail = string_member(json, "detail").substr(0, refusal_bytes_max);
+  std::string detail = codec::text_member(json, "detail").substr(0, refusal_bytes_max);
   std::ranges::replace_if(detail, [](char c) { return c < ' ' || c > '~'; }, '?');
   if (response.status < 500 && detail.empty()) return no_faucet(response.url);
   return fail(response.status >= 500 ? ErrorKind::unavailable : ErrorKind::refused,
@@ -36,7 +32,7 @@ std::unexpected<Error> no_faucet(const std::string& url) {
 
 Result<Challenge> read_challenge(const FaucetResponse& response) {
   ZEF_TRY_ASSIGN(const auto& json, successful_body(response));
-  std::string text = string_member(json, "challenge");
+  std::string text = codec::text_member(json, "challenge");
   const auto bits = json.find("bits");
   if (text.empty() || text.size() > challenge_bytes_max || bits == json.end() || !bits->is_number_unsigned())
     return no_faucet(response.url);
@@ -50,9 +46,9 @@ Result<Challenge> read_challenge(const FaucetResponse& response) {
 
 Result<ClaimedGrant> read_grant(const FaucetResponse& response) {
   ZEF_TRY_ASSIGN(const auto& json, successful_body(response));
-  const auto account = protocol::Uid::parse(string_member(json, "account"));
-  const auto number = codec::parse_decimal(string_member(json, "sequence_number"));
-  const auto amount = codec::parse_decimal(string_member(json, "amount"));
+  const auto account = protocol::Uid::parse(codec::text_member(json, "account"));
+  const auto number = codec::parse_decimal(codec::text_member(json, "sequence_number"));
+  const auto amount = codec::parse_decimal(codec::text_member(json, "amount"));
   if (!account || !amount || *amount < 0 || *amount > protocol::Amount::max || !number || *number < 0 ||
       *number >= protocol::SequenceNumber::max)
     return no_faucet(response.url);

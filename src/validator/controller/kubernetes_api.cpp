@@ -7,7 +7,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
-#include "store/json_member.h"
+#include "codec/json_member.h"
 
 namespace zef::controller {
 namespace {
@@ -99,7 +99,7 @@ Task<Result<std::optional<std::string>>> KubernetesApi::read_config_map(std::str
   if (response.status == 404) co_return std::nullopt;
   if (response.status != 200) co_return std::unexpected(config_map_error(response, name));
   const auto json = nlohmann::json::parse(as_text(response.body), nullptr, false);
-  std::string value = json.is_object() && json.contains("data") ? store::text_member(json["data"], key.c_str()) : "";
+  std::string value = json.is_object() && json.contains("data") ? codec::text_member(json["data"], key.c_str()) : "";
   if (value.empty())
     co_return fail(ErrorKind::corrupt,
                    fmt::format("ConfigMap {}/{} has no value for {}", options_.name_space, name, key));

@@ -8,11 +8,11 @@
 #include <regex>
 #include <utility>
 
+#include "codec/json_member.h"
 #include "crypto/sha256.h"
 #include "signer/cloud_api.h"
 #include "signer/cloud_signer.h"
 #include "store/errors.h"
-#include "store/json_member.h"
 
 namespace zef::signer {
 namespace {
@@ -70,7 +70,7 @@ class AwsKey final : public CloudKey {
 
   Task<Result<crypto::PublicKey>> public_key() override {
     ZEF_CO_TRY_ASSIGN(const auto& answer, co_await call("GetPublicKey", {{"KeyId", key_}}));
-    const auto der = store::from_base64(store::text_member(answer, "PublicKey"));
+    const auto der = store::from_base64(codec::text_member(answer, "PublicKey"));
     if (!der) co_return fail(ErrorKind::refused, "AWS KMS returned no public key");
     co_return key_from_der(*der);
   }
@@ -81,7 +81,7 @@ class AwsKey final : public CloudKey {
                               {"MessageType", "RAW"},
                               {"SigningAlgorithm", "ED25519_SHA_512"}};
     ZEF_CO_TRY_ASSIGN(const auto& answer, co_await call("Sign", body));
-    co_return signature_from_base64(aws_kms, store::text_member(answer, "Signature"));
+    co_return signature_from_base64(aws_kms, codec::text_member(answer, "Signature"));
   }
 
  private:
@@ -93,11 +93,11 @@ class AwsKey final : public CloudKey {
                         co_await send_to(aws_kms, *client_, signed_request(operation, body.dump(), *keys)));
       nlohmann::json& answer = response.json;
       if (response.succeeded()) co_return std::move(answer);
-      const std::string type = store::text_member(answer, "__type");
+      const std::string type = codec::text_member(answer, "__type");
       const bool keys_are_bad = type.contains("Token") || type.contains("UnrecognizedClient");
       if (keys_are_bad && !again && co_await credentials_->replaced(*keys)) continue;
-      std::string why = store::text_member(answer, "message");
-      if (why.empty()) why = store::text_member(answer, "Message");
+      std::string why = codec::text_member(answer, "message");
+      if (why.empty()) why = codec::text_member(answer, "Message");
       co_return fail(response.transient() || may_pass(type) ? ErrorKind::unavailable : ErrorKind::refused,
                      fmt::format("AWS KMS returned {} for {}: {} {}", response.status, operation, type, why));
     }

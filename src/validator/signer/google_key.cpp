@@ -6,11 +6,11 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "codec/json_member.h"
 #include "signer/cloud_api.h"
 #include "signer/cloud_signer.h"
 #include "store/errors.h"
 #include "store/google_token.h"
-#include "store/json_member.h"
 
 namespace zef::signer {
 namespace {
@@ -28,17 +28,17 @@ class GoogleKey final : public CloudKey {
 
   Task<Result<crypto::PublicKey>> public_key() override {
     ZEF_CO_TRY_ASSIGN(const auto& answer, co_await call({.url = url_ + "/publicKey"}));
-    if (const std::string algorithm = store::text_member(answer, "algorithm"); algorithm != "EC_SIGN_ED25519")
+    if (const std::string algorithm = codec::text_member(answer, "algorithm"); algorithm != "EC_SIGN_ED25519")
       co_return fail(ErrorKind::refused,
                      fmt::format("the key's algorithm is {}, but validators require EC_SIGN_ED25519", algorithm));
-    co_return key_from_pem(store::text_member(answer, "pem"));
+    co_return key_from_pem(codec::text_member(answer, "pem"));
   }
 
   Task<Result<crypto::Signature>> sign(Bytes message) override {
     const std::string body = nlohmann::json{{"data", store::base64(message)}}.dump();
     ZEF_CO_TRY_ASSIGN(const auto& answer,
                       co_await call(post_request(url_ + ":asymmetricSign", "application/json", body)));
-    co_return signature_from_base64(google_kms, store::text_member(answer, "signature"));
+    co_return signature_from_base64(google_kms, codec::text_member(answer, "signature"));
   }
 
  private:
@@ -53,7 +53,7 @@ class GoogleKey final : public CloudKey {
       if (response.succeeded()) co_return std::move(answer);
       if (response.status == 401 && !again && co_await token_.replaced(*token)) continue;
       std::string why =
-          answer.is_object() && answer.contains("error") ? store::text_member(answer["error"], "message") : "";
+          answer.is_object() && answer.contains("error") ? codec::text_member(answer["error"], "message") : "";
       if (response.status == 403 && why.contains("scope"))
         why += fmt::format(" Give the virtual machine or node pool the access scope {}", google_kms_scope);
       co_return fail(response.transient() ? ErrorKind::unavailable : ErrorKind::refused,
