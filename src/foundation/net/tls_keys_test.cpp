@@ -71,5 +71,17 @@ TEST_F(TlsKeysTest, a_distant_expiry_stays_in_the_future) {
   EXPECT_GT(end_of_certificate(files_.certificate).value(), std::chrono::system_clock::now() + std::chrono::years(100));
 }
 
+TEST_F(TlsKeysTest, an_unreadable_file_is_reported_with_its_cause) {
+  const auto other = directory_.path() / "other";
+  const auto error_of = [](const PublicTlsFiles& files) {
+    const auto loaded = TlsContext::load(files);
+    return loaded ? std::string() : loaded.error().message;
+  };
+  EXPECT_THAT(error_of({other, files_.key}), ::testing::HasSubstr("No such file"));
+  ASSERT_TRUE(files::write_file(other, to_bytes("not a certificate"), 0600));
+  EXPECT_THAT(error_of({other, files_.key}), ::testing::HasSubstr("unencrypted PEM file"));
+  EXPECT_THAT(error_of({files_.certificate, other}), ::testing::HasSubstr("unencrypted PEM file"));
+}
+
 }  // namespace
 }  // namespace zef::net
