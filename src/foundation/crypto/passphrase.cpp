@@ -20,18 +20,12 @@
 namespace zef::crypto {
 namespace {
 
-SecretBytes copy_of(ByteView bytes) {
-  SecretBytes copy(bytes.size());
-  std::ranges::copy(bytes, copy.data());
-  return copy;
-}
-
 Result<SecretBytes> checked_line(ByteView line) {
   if (!line.empty() && line.back() == '\r') line = line.first(line.size() - 1);
   if (line.empty()) return fail(ErrorKind::invalid_input, "the passphrase is empty");
   if (line.size() > passphrase_size_max)
     return fail(ErrorKind::invalid_input, "the passphrase is longer than 1024 bytes");
-  return copy_of(line);
+  return secret_copy(line);
 }
 
 // The line end may be "\r\n" and not counted, hence two bytes more than a passphrase may have.
@@ -58,7 +52,7 @@ Result<SecretBytes> plain_text(ByteView text) {
   SecretBytes buffer(2 * text.size());
   const auto size = codec::decode_marked_text(text, {buffer.data(), buffer.size()});
   if (!size) return fail(ErrorKind::invalid_input, size.error());
-  return copy_of(buffer.view().first(*size));
+  return secret_copy(buffer.view().first(*size));
 }
 
 bool is_blank(std::uint8_t character) {
@@ -76,7 +70,7 @@ Result<Passphrase> passphrase_of(ByteView text) {
   const ByteView text_of_line = passphrase.view();
   std::size_t seen = text_of_line.size();
   while (seen > 0 && is_blank(text_of_line[seen - 1])) --seen;
-  if (seen > 0 && seen < text_of_line.size()) passphrase.without_spaces = copy_of(text_of_line.first(seen));
+  if (seen > 0 && seen < text_of_line.size()) passphrase.without_spaces = secret_copy(text_of_line.first(seen));
   if (codec::marked_encoding(text) != codec::TextEncoding::unmarked) {
     auto marked = checked_line(text.first(static_cast<std::size_t>(std::ranges::find(text, '\n') - text.begin())));
     if (marked) passphrase.with_mark = std::move(*marked);
@@ -197,10 +191,10 @@ Line read_line(int terminal, const SignalsHeld& signals, std::size_t words) {
     if (got < 0) return {fail(ErrorKind::io, std::string("cannot read the terminal: ") + std::strerror(errno))};
     const ByteView text = buffer.view().first(size);
     if (words == 0 && (got == 0 || byte == '\n')) return {checked_line(text)};
-    if (got == 0) return {copy_of(text)};
+    if (got == 0) return {secret_copy(text)};
     if (byte == '\n' && !is_pasting(terminal)) {
       const bool is_empty = text.empty() || text.back() == '\n';
-      if (is_empty || count_words(text) >= words) return {copy_of(text)};
+      if (is_empty || count_words(text) >= words) return {secret_copy(text)};
       show(terminal, "\nremaining words: ");
     }
     if (size < buffer.size()) buffer.data()[size++] = byte;  // the rest of a line that is too long is dropped
@@ -238,6 +232,12 @@ Result<SecretBytes> ask(int terminal, std::string_view prompt, std::size_t words
 }
 
 }  // namespace
+
+SecretBytes secret_copy(ByteView bytes) {
+  SecretBytes copy(bytes.size());
+  std::ranges::copy(bytes, copy.data());
+  return copy;
+}
 
 std::string doubts_about(const SecretBytes& passphrase) {
   const bool plain = std::ranges::all_of(passphrase.view(), [](std::uint8_t byte) { return byte < 0x80; });

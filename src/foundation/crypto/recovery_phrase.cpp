@@ -11,6 +11,7 @@
 #include "base/check.h"
 #include "codec/text.h"
 #include "crypto/recovery_words.h"
+#include "crypto/secret_text.h"
 #include "crypto/sha256.h"
 
 namespace zef::crypto {
@@ -25,12 +26,6 @@ constexpr int seed_rounds = 2048;
 // Of n bytes n / 4 bits are the checksum.
 constexpr bool is_entropy_size(std::size_t size) { return size >= 16 && size <= 32 && size % 4 == 0; }
 constexpr bool is_words_count(std::size_t count) { return count >= 12 && count <= words_max && count % 3 == 0; }
-
-SecretBytes secret_of(ByteView bytes) {
-  SecretBytes copy(bytes.size());
-  std::ranges::copy(bytes, copy.data());
-  return copy;
-}
 
 // The indexes of a phrase's words in the list, two bytes each.
 class WordIndexes {
@@ -72,7 +67,7 @@ std::optional<SecretBytes> entropy_of(const WordIndexes& indexes) {
     const unsigned set = (indexes[bit / word_bits] >> (word_bits - 1 - bit % word_bits)) & 1U;
     bits.data()[bit / 8] |= static_cast<std::uint8_t>(set << (7 - bit % 8));
   }
-  SecretBytes entropy = secret_of(bits.view().first(indexes.size() / 3 * 4));
+  SecretBytes entropy = secret_copy(bits.view().first(indexes.size() / 3 * 4));
   const std::size_t checked = indexes.size() / 3;  // bits
   const std::uint8_t difference = bits.view()[entropy.size()] ^ sha256(entropy.view()).bytes[0];
   if (difference >> (8 - checked) != 0) return std::nullopt;
@@ -104,7 +99,7 @@ SecretBytes plain_words(ByteView text) {
     if (const char letter = plain(character.code); letter != nothing)
       buffer.data()[size++] = static_cast<std::uint8_t>(letter);
   }
-  return secret_of(buffer.view().first(size));
+  return secret_copy(buffer.view().first(size));
 }
 
 // The words of plain text. If they are numbered from 1 without a gap, as in columns, the numbers give their order.
@@ -168,7 +163,7 @@ RecoveryPhrase RecoveryPhrase::generate() {
 Result<RecoveryPhrase> RecoveryPhrase::from_entropy(ByteView entropy) {
   if (!is_entropy_size(entropy.size()))
     return fail(ErrorKind::invalid_input, "a recovery phrase encodes 16, 20, 24, 28 or 32 bytes");
-  return RecoveryPhrase(secret_of(entropy));
+  return RecoveryPhrase(secret_copy(entropy));
 }
 
 Result<RecoveryPhrase> RecoveryPhrase::parse(ByteView text) {
@@ -198,7 +193,7 @@ SecretBytes RecoveryPhrase::text() const {
     if (i > 0) buffer.data()[size++] = ' ';
     for (const char letter : recovery_words()[indexes[i]]) buffer.data()[size++] = static_cast<std::uint8_t>(letter);
   }
-  return secret_of(buffer.view().first(size));
+  return secret_copy(buffer.view().first(size));
 }
 
 SecretBytes RecoveryPhrase::seed(ByteView password) const {
