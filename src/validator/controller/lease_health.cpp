@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/unix_time.h"
 #include "controller/lease.h"
 #include "ledger/objects.h"
 
@@ -12,8 +13,6 @@ constexpr const char* takeovers_key = "controller/takeovers";
 constexpr std::size_t takeovers_kept = 16;
 constexpr Duration lease_probe_every = std::chrono::milliseconds(250);
 
-std::uint64_t milliseconds_in(Duration time) { return static_cast<std::uint64_t>(time / std::chrono::milliseconds(1)); }
-
 std::vector<std::uint64_t> takeovers_in(const std::optional<store::Object>& object) {
   if (!object) return {};
   const auto times = codec::decode<codec::Bounded<std::uint64_t, 0, takeovers_kept>>(object->bytes);
@@ -23,17 +22,15 @@ std::vector<std::uint64_t> takeovers_in(const std::optional<store::Object>& obje
 }  // namespace
 
 unsigned recent_takeovers(const std::vector<std::uint64_t>& times_ms, WallTime now) {
-  const std::uint64_t now_ms = milliseconds_in(now.time_since_epoch());
-  return static_cast<unsigned>(std::ranges::count_if(times_ms, [now_ms](std::uint64_t at) {
-    return std::max(at, now_ms) - std::min(at, now_ms) < milliseconds_in(lease_flapping_window);
-  }));
+  return static_cast<unsigned>(std::ranges::count_if(
+      times_ms, [now](std::uint64_t at) { return std::chrono::abs(now - from_unix_ms(at)) < lease_flapping_window; }));
 }
 
 Task<std::vector<std::uint64_t>> record_takeover(Executor& executor, store::ObjectStore& store) {
   const auto got = co_await ledger::get_object(store, takeovers_key);
   std::vector<std::uint64_t> times = got ? takeovers_in(*got) : std::vector<std::uint64_t>{};
   if (times.size() == takeovers_kept) times.erase(times.begin());
-  times.push_back(milliseconds_in(executor.wall_now().time_since_epoch()));
+  times.push_back(to_unix_ms(executor.wall_now()));
   if (!got) co_return times;
   // A failed write is ignored: a lease that flaps is taken again.
   (void)co_await ledger::write_object(store, takeovers_key, ledger::encode_object(times),
