@@ -35,7 +35,7 @@ std::size_t capacity_of(BIO* bio) {
 std::string last_openssl_reason() {
   if (ERR_SYSTEM_ERROR(ERR_peek_error())) return std::strerror(ERR_GET_REASON(ERR_peek_error()));
   const unsigned long code = ERR_peek_last_error();
-  if (ERR_GET_REASON(code) == ERR_R_PEM_LIB) return "expected a complete, unencrypted PEM file (-----BEGIN ...)";
+  if (ERR_GET_REASON(code) == ERR_R_PEM_LIB) return "not a complete, unencrypted PEM file of the expected kind";
   const char* const reason = ERR_reason_error_string(code);
   return reason ? reason : "unknown reason";
 }
