@@ -88,7 +88,8 @@ std::optional<WallTime> parse_time(std::string_view text) {
   const std::chrono::year_month_day day(std::chrono::year(number(0, 4)),
                                         std::chrono::month(static_cast<unsigned>(number(5, 2))),
                                         std::chrono::day(static_cast<unsigned>(number(8, 2))));
-  if (!day.ok() || std::min({hour, minute, second}) < 0 || hour > 23 || minute > 59 || second > 60) return std::nullopt;
+  if (!day.ok() || std::min({number(0, 4), hour, minute, second}) < 0 || hour > 23 || std::max(minute, second) > 59)
+    return std::nullopt;
   return from_unix_time(std::chrono::sys_days(day).time_since_epoch() + std::chrono::hours(hour) +
                         std::chrono::minutes(minute) + std::chrono::seconds(second));
 }

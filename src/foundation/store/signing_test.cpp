@@ -70,6 +70,7 @@ TEST(Encodings, times) {
   EXPECT_EQ(compact_time(*time), "20150830T123609Z");
   EXPECT_EQ(http_time(*time), "Sun, 30 Aug 2015 12:36:09 GMT");
   EXPECT_FALSE(parse_time("2015-13-30T12:36:09Z").has_value());
+  EXPECT_FALSE(parse_time("2O15-08-30T12:36:09Z").has_value());
   EXPECT_FALSE(parse_time("yesterday").has_value());
   EXPECT_FALSE(parse_time("2015-08-30T25:36:09Z").has_value());
 }

@@ -53,7 +53,7 @@ TEST(Wanted, moments_are_times_of_utc_or_ages) {
   EXPECT_EQ(moment("9999-12-31"), "2255-03-14T16:00:00.000000Z");
   for (const char* age : {"100000d", "4294967295d", "4294967295h", "4294967295m"})
     EXPECT_TRUE(moment(age).starts_with("1826-")) << age;
-  for (const char* text : {"2026-12-24T24:00", "2026-12-24T01:60", "2026-12-24T01:02:61"})
+  for (const char* text : {"2026-12-24T24:00", "2026-12-24T01:60", "2026-12-24T01:02:60"})
     EXPECT_EQ(moment(text), "none") << text;
   for (const char* text : {"", "10", "m", "10x", "-5m", "yesterday", "2026-13-01", "2026-12-24T1", "2026-12-24T01:02:"})
     EXPECT_EQ(moment(text), "none") << text;
