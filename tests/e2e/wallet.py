@@ -166,21 +166,19 @@ class Money(unittest.TestCase):
             copy("transfer", account, 14, "everything", "--reference", "the rest")
         self.arrives(account, 0)
 
-    def test_reference_without_a_tag_warns_the_payer_and_the_backup(self):
+    def test_reference_without_a_tag_is_not_paid_again_by_a_backup(self):
         account = self.do("open", 14, "--funding", 10_000_000)["new_account"]
         self.arrives(account, 10_000_000)
         self.do("backup", f"{self.folder}/before-wages")
-        tagged = self.network.wallet("transfer", account, *["14:1"] * 255, "--reference", "bonuses")
-        self.assertEqual(tagged.status, 0, tagged)
-        self.assertNotIn("warning", tagged.err)
         wages = ("transfer", account, *["14:1"] * 256, "--reference", "wages")
-        paid = self.network.wallet(*wages)
-        self.assertEqual(paid.status, 0, paid)
-        self.assertIn("cannot find a transfer of 256 payments by its reference", paid.err)
+        self.do(*wages)
         self.assertTrue(self.do(*wages)["repeated"])
-        restored = run("wallet", *wages, *self.elsewhere("before-wages"))
-        self.assertEqual(restored.status, usage)
-        self.assertIn("may be paid already", restored.err)
+        for mark in ("copy", "original"):
+            marked = run("wallet", "mark", mark, "--wallet", f"{self.folder}/before-wages")
+            self.assertEqual(marked.status, 0, marked)
+            restored = run("wallet", *wages, *self.elsewhere("before-wages"))
+            self.assertEqual(restored.status, usage, restored)
+            self.assertIn("may be paid already", restored.err)
 
     def test_phrase_brings_accounts_back(self):
         told = self.do("phrase")

@@ -170,16 +170,11 @@ Exit make_transfer(const OperationFlags& flags) {
   if (signing.by_order && payments.size() > client::tagged_payments_max)
     return invalid_usage("a transfer of a shared account carries at most {} payments; split it",
                          client::tagged_payments_max);
-  if (!flags.reference.empty() && payments.size() > client::tagged_payments_max) {
-    if (session.wallet->is_copy()) return invalid_usage("{}", wallet::untagged_reference);
-    print_err(
-        "warning: a copy or backup of this wallet cannot find a transfer of 256 payments by its reference; "
-        "for future transfers, use at most 255 payments or --file\n");
-  }
   if (session.wallet->is_copy() && payments.size() > client::tagged_payments_max)
     return invalid_usage(
-        "this wallet is marked as a copy, so a transfer carries at most {} payments; split the "
-        "transfer, or see 'zef wallet mark --help'",
+        "this wallet is marked as a copy, so a transfer carries at most {} payments. It may be paid already: check "
+        "with "
+        "'zef wallet sync' and 'zef wallet history ACCOUNT --csv', then split it or see 'zef wallet mark --help'",
         client::tagged_payments_max);
   if (flags.reference.empty() && !recipients.empty())  // a failure shows again when the account is needed
     static_cast<void>(session.run("reading the accounts", session.wallet->read_ahead(signing.uid)));

@@ -25,10 +25,6 @@ namespace zef::wallet {
 
 // The message for a reference that `other`, a different payment, has used.
 [[nodiscard]] std::string reference_conflict(const std::string& reference, const Request& other);
-// Why a wallet copy refuses a transfer that has a reference but no space for its tag.
-inline constexpr std::string_view untagged_reference =
-    "a wallet copy sends at most 255 payments, and cannot find a transfer of 256 by its reference. It may be paid "
-    "already: synchronise and check the account's history before you split it";
 
 // Whether Wallet::transfer_all_once() signed the request for this reference.
 [[nodiscard]] bool is_tagged_as_everything(const NetworkId& network, const Request& request,

@@ -233,7 +233,8 @@ class WalletFile final : public AccountStorage, public ApprovalStorage, public P
   [[nodiscard]] Result<std::vector<crypto::PublicKey>> public_keys();
   [[nodiscard]] Result<std::optional<std::string>> read_setting(std::string_view name);
   [[nodiscard]] Result<std::optional<std::filesystem::path>> shop_file();
-  [[nodiscard]] Result<bool> is_reported(const Request& request);  // setting::reported
+  [[nodiscard]] Result<bool> is_reported(const Request& request);                          // setting::reported
+  [[nodiscard]] Result<bool> has_fetched(const Uid& account, const Operation& operation);  // signed by another file
   // The fetched transfer of this account that has this tag.
   [[nodiscard]] Result<std::optional<SequenceNumber>> find_tag(const Uid& account, ByteView tag);
   // Of an account that the wallet no longer controls (wallet_losses.cpp).

@@ -36,6 +36,11 @@ Result<bool> WalletFile::has_reference(const Request& request) {
                  request.sequence_number.value());
 }
 
+Result<bool> WalletFile::has_fetched(const Uid& account, const Operation& operation) {
+  return has_row(*database_, "SELECT 1 FROM requests WHERE uid = ? AND signed_order IS NULL AND instr(request, ?)",
+                 account.text(), codec::encode(operation));
+}
+
 // An earlier release indexes only the last tag of a transfer that it fetches, and may have used the file at any time.
 Result<void> WalletFile::index_batches(const Uid& uid) {
   constexpr std::uint64_t unsaved_requests_max = 64;  // reading them again is cheaper than a commit

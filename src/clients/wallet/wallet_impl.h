@@ -22,10 +22,10 @@ inline constexpr const char* still_locked = "the wallet is locked; unlock it wit
 [[nodiscard]] Result<std::optional<StoredGroup>> group_of(WalletFile& file, const Uid& account);
 // How many pages of history are searched for a description that need not exist. Writing one again is harmless.
 inline constexpr std::size_t recent_pages = 2;
-// wallet_transfer.cpp: the tag of a reference, and whether the file shows that no request before this one has it.
+// wallet_transfer.cpp: the tag of a reference, and whether the file shows that this request repeats no earlier one.
 [[nodiscard]] Payment reference_tag(const NetworkId& network, const Uid& account, const std::string& reference);
 [[nodiscard]] Payment tag_of_everything(Payment tag);
-[[nodiscard]] Result<bool> may_sign(WalletFile& file, const Request& request, const Payment& tag);
+[[nodiscard]] Result<bool> may_sign(WalletFile& file, const Request& request, const std::optional<Payment>& tag);
 
 struct Parties;
 

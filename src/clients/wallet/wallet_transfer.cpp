@@ -10,7 +10,7 @@
 //
 // Invariant: a tagged order for sequence number n is saved, and so sent, only if the file has all of the account's
 // requests below n and none of them has the tag (may_sign). At most one request is certified per number, so at most one
-// certified request has the tag.
+// certified request has the tag. A transfer with no space for a tag must instead differ from all fetched requests.
 #include <fmt/core.h>
 
 #include "client/tags.h"
@@ -51,16 +51,24 @@ ReferencedPayment referenced_part(const NetworkId& network, Request request, con
   return {std::move(part), done, std::make_shared<const Request>(std::move(request))};
 }
 
-Result<bool> may_sign(WalletFile& file, const Request& request, const Payment& tag) {
+Result<bool> may_sign(WalletFile& file, const Request& request, const std::optional<Payment>& tag) {
   ZEF_TRY_ASSIGN(const auto& missing, file.first_missing(request.account, request.sequence_number));
-  ZEF_TRY_ASSIGN(const auto& earlier, find_either_tag(file, request.account, tag));
-  return missing == request.sequence_number && !earlier;
+  if (missing != request.sequence_number) return false;
+  if (!tag) {
+    ZEF_TRY_ASSIGN(const bool fetched, file.has_fetched(request.account, request.operation));
+    return !fetched;
+  }
+  ZEF_TRY_ASSIGN(const auto& earlier, find_either_tag(file, request.account, *tag));
+  return !earlier;
 }
 
 namespace {
 
 // An attempt fails if another copy of the wallet has used a sequence number since the history was fetched.
 constexpr int referenced_attempts_max = 32;
+constexpr const char* possibly_paid =
+    "a transfer of 256 payments has no tag for its reference, and may be paid already from another copy of this "
+    "wallet: check with 'zef wallet sync' and 'zef wallet history ACCOUNT --csv', and split it if still due";
 
 // One call of transfer_once(), during its account's turn. A driver is never kept across a wait outside of it, because
 // synchronising may replace it.
@@ -126,21 +134,23 @@ struct ReferencedTransfer {
   Task<Outcome<Completed>> sign() {
     behind = false;
     Transfer transfer = std::get<Transfer>(wanted);
-    const bool has_space = transfer.payments.size() <= tagged_payments_max;
-    if (!has_space && impl.file->is_copy()) co_return failed(FailureKind::invalid, std::string(untagged_reference));
-    WalletFile::OrderCheck check;
-    if (has_space) {
-      transfer.payments.push_back(reference_tag(impl.network.id, from, reference));
-      if (everything) transfer.payments.back() = tag_of_everything(transfer.payments.back());
-      if (transfer.payments.back().memo == transfer.payments.front().memo)  // no search would find this tag
+    std::optional<Payment> tag;
+    if (transfer.payments.size() <= tagged_payments_max) {
+      tag = reference_tag(impl.network.id, from, reference);
+      if (everything) tag = tag_of_everything(*tag);
+      if (tag->memo == transfer.payments.front().memo)  // no search would find this tag
         co_return failed(FailureKind::invalid, "the memo equals the tag of the reference; change either");
-      check = [this, tag = transfer.payments.back()](const Request& request) -> Result<void> {
-        ZEF_TRY_ASSIGN(const bool allowed, may_sign(*impl.file, request, tag));
-        behind = !allowed || (checked && checked != request.sequence_number);
-        if (behind) return fail(ErrorKind::refused, "the account's history must be searched for this payment first");
-        return {};
-      };
+      transfer.payments.push_back(*tag);
+    } else {
+      ZEF_CO_TRY_ASSIGN(const bool fetched, or_storage(impl.file->has_fetched(from, wanted)));
+      if (fetched || impl.file->is_copy()) co_return failed(FailureKind::invalid, possibly_paid);
     }
+    auto check = [this, tag](const Request& request) -> Result<void> {
+      ZEF_TRY_ASSIGN(const bool allowed, may_sign(*impl.file, request, tag));
+      behind = !allowed || (checked && checked != request.sequence_number);
+      if (behind) return fail(ErrorKind::refused, "the account's history must be searched for this payment first");
+      return {};
+    };
     ZEF_CO_TRY_ASSIGN(const auto& driver, impl.signer_of(from));
     driver->tag_transfers(false);
     impl.file->refer(from, WalletFile::Reference{{reference}, wanted, std::move(check)});

@@ -216,6 +216,21 @@ TEST_F(References, a_copy_reports_that_the_largest_transfer_may_be_paid) {
   EXPECT_EQ(paid(), 256U);
 }
 
+TEST_F(References, an_unmarked_backup_does_not_repeat_the_largest_transfer) {
+  Person restored(alice, directory / "restored");
+  ASSERT_TRUE(restored->set_copy(false));
+  std::vector<Payment> payments(256, to(b, 1).front());
+  ASSERT_TRUE(pay("invoice 7", 300));
+  for (const char* month : {"may", "june"}) ASSERT_TRUE(net.run(alice->transfer_once(a, payments, month)));
+  const auto repeated = net.run(restored->transfer_once(a, payments, "june"));
+  ASSERT_FALSE(repeated);
+  EXPECT_EQ(repeated.error().kind, FailureKind::invalid) << repeated.error().message;
+  EXPECT_EQ(paid(), 300U + tag + 512);
+  payments.back().amount = Amount(2);
+  ASSERT_TRUE(net.run(restored->transfer_once(a, payments, "july")));
+  EXPECT_EQ(paid(), 300U + tag + 512 + 257);
+}
+
 TEST_F(References, respect_the_fee_limit) {
   alice->limit_fees(Amount(0));
   EXPECT_EQ(pay("invoice 7", 300).error().kind, FailureKind::invalid);

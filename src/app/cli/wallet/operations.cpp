@@ -49,7 +49,7 @@ void add_wallet_operations(Program& program, CLI::App& wallet) {
   add_nonempty(
       *app, "--reference", flags.reference,
       "Idempotency key, such as an invoice number. Repeating the command with the same reference does not "
-      "pay twice, even from a copy or a restored backup (up to 255 payments). Adds a tag, which raises the fee");
+      "pay twice, even from a copy or a restored backup. The transfer then carries a tag, which raises the fee");
   app->add_flag("--dry-run", flags.dry_run,
                 "Show the fee and check the balance without signing the transfer. Needs no passphrase");
   add_signing_options(*app, flags);
