@@ -5,7 +5,6 @@
 #include <sys/file.h>
 
 #include <cerrno>
-#include <cstring>
 
 #include "files/files.h"
 
@@ -14,19 +13,13 @@ namespace {
 
 constexpr std::uint64_t holder_bytes_max = 31;
 
-std::unexpected<Error> lock_error(std::string_view doing, const std::filesystem::path& path) {
-  const int error = errno;
-  return fail(error == ENOENT ? ErrorKind::not_found : ErrorKind::io,
-              fmt::format("cannot {} {}: {}", doing, path.string(), std::strerror(error)));
-}
-
 }  // namespace
 
 Result<FileLock> FileLock::take(const std::filesystem::path& path) {
   Descriptor file(::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600));
-  if (!file.valid()) return lock_error("open", path);
+  if (!file.valid()) return io_error("open", path);
   if (::flock(file.get(), LOCK_EX | LOCK_NB) != 0) {
-    if (errno != EWOULDBLOCK) return lock_error("lock", path);
+    if (errno != EWOULDBLOCK) return io_error("lock", path);
     return fail(ErrorKind::refused, fmt::format("another process holds {}", path.string()));
   }
   return FileLock(std::move(file), path);
@@ -35,7 +28,7 @@ Result<FileLock> FileLock::take(const std::filesystem::path& path) {
 Result<void> FileLock::sign() const {
   const std::string mine = std::to_string(::getpid());
   if (::ftruncate(file_.get(), 0) != 0 || ::pwrite(file_.get(), mine.data(), mine.size(), 0) < 0)
-    return lock_error("write", path_);
+    return io_error("write", path_);
   return {};
 }
 

@@ -12,15 +12,12 @@
 #include "files/descriptor.h"
 
 namespace zef::files {
-namespace {
 
 std::unexpected<Error> io_error(std::string_view doing, const std::filesystem::path& path) {
   const int error = errno;
   return fail(error == ENOENT ? ErrorKind::not_found : ErrorKind::io,
               fmt::format("cannot {} {}: {}", doing, path.string(), std::strerror(error)));
 }
-
-}  // namespace
 
 Result<Bytes> read_file(const std::filesystem::path& path, std::uint64_t size_max) {
   const Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));

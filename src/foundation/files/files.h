@@ -14,6 +14,8 @@
 
 namespace zef::files {
 
+// "cannot DOING PATH", with the cause in errno: not_found or io.
+[[nodiscard]] std::unexpected<Error> io_error(std::string_view doing, const std::filesystem::path& path);
 // The whole file. not_found, io; invalid_input if it is longer than size_max.
 [[nodiscard]] Result<Bytes> read_file(const std::filesystem::path& path, std::uint64_t size_max);
 // Replaces the file.
