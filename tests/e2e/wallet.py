@@ -174,7 +174,7 @@ class Money(unittest.TestCase):
         self.do(*wages)
         self.assertTrue(self.do(*wages)["repeated"])
         for mark in ("copy", "original"):
-            marked = run("wallet", "mark", mark, "--wallet", f"{self.folder}/before-wages")
+            marked = run("wallet", "mark", mark, *self.elsewhere("before-wages"))
             self.assertEqual(marked.status, 0, marked)
             restored = run("wallet", *wages, *self.elsewhere("before-wages"))
             self.assertEqual(restored.status, usage, restored)
