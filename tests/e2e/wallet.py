@@ -179,6 +179,8 @@ class Money(unittest.TestCase):
             restored = run("wallet", *wages, *self.elsewhere("before-wages"))
             self.assertEqual(restored.status, usage, restored)
             self.assertIn("may be paid already", restored.err)
+        quoted = run("wallet", *wages, "--dry-run", *self.elsewhere("before-wages"))
+        self.assertIn("a dry run does not check", quoted.err)
 
     def test_phrase_brings_accounts_back(self):
         told = self.do("phrase")

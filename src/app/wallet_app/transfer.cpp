@@ -172,10 +172,11 @@ Exit make_transfer(const OperationFlags& flags) {
                          client::tagged_payments_max);
   if (session.wallet->is_copy() && payments.size() > client::tagged_payments_max)
     return invalid_usage(
-        "this wallet is marked as a copy, so a transfer carries at most {} payments. It may be paid already: check "
-        "with "
-        "'zef wallet sync' and 'zef wallet history ACCOUNT --csv', then split it or see 'zef wallet mark --help'",
+        "this wallet is marked as a copy, so a transfer carries at most {} payments; split it, or see 'zef wallet mark "
+        "--help'. If it may be paid already, first run 'zef wallet sync' and 'zef wallet history ACCOUNT --csv'",
         client::tagged_payments_max);
+  if (flags.dry_run && !flags.reference.empty() && payments.size() > client::tagged_payments_max)
+    print_err("warning: with 256 payments, a dry run does not check whether another copy of this wallet has paid\n");
   if (flags.reference.empty() && !recipients.empty())  // a failure shows again when the account is needed
     static_cast<void>(session.run("reading the accounts", session.wallet->read_ahead(signing.uid)));
   ZEF_TRY(session.check_recipients(checked.result()));
