@@ -1,10 +1,12 @@
 // Counts the sequential round trips of each operation in virtual time, from a wallet that has just been opened. The table in
 // docs/develop/latency.md has these numbers.
 #include <cmath>
+#include <set>
 
 #include "base/concurrent.h"
 #include "wallet/cheques.h"
 #include "wallet/payout_run.h"
+#include "wallet/phrase_keys.h"
 #include "wallet/recipients.h"
 #include "wallet/shared_accounts.h"
 #include "wallet/testing/payees.h"
@@ -41,6 +43,23 @@ class RoundTrips : public PayerAndNewcomer {
         co_await (reference.empty() ? alice->transfer(a, to(b, 500)) : alice->transfer_once(a, to(b, 500), reference));
     static_cast<void>(co_await alice.quorum().finish_background(std::chrono::seconds(1), Stragglers::optional));
     co_return done;
+  }
+  // Returns the round trips that the random keys save. The search sends the sorted keys of both phrases in 63 queries,
+  // eight at once, and a query that finds accounts takes a second round trip. That makes nine round trips, or eight if
+  // both accounts are in one query of the first seven rounds.
+  int begin_rekey() {
+    const auto phrase = crypto::RecoveryPhrase::generate();
+    const PhraseKeys new_keys(phrase);
+    const PhraseKeys old_keys(alice->phrase().value().value());
+    EXPECT_TRUE(alice->begin_rekey(phrase));
+    std::set<PublicKey> searched{net.key(4).public_key(), net.key(5).public_key()};
+    for (KeyNumber i = 0; i < KeySearch::usual_gap; ++i) searched.insert(old_keys.key(i).public_key());
+    for (KeyNumber i = 0; i < KeySearch::usual_gap + 2; ++i) searched.insert(new_keys.key(i).public_key());
+    const auto query_of = [&](KeyNumber number) {
+      const auto position = std::distance(searched.begin(), searched.find(new_keys.key(number).public_key()));
+      return static_cast<std::size_t>(position) / protocol::owners_per_query_max;
+    };
+    return query_of(0) == query_of(1) && query_of(0) / 8 < 7 ? 1 : 0;
   }
 
   static constexpr Duration trip = std::chrono::milliseconds(100);
@@ -137,14 +156,14 @@ TEST_F(RoundTrips, of_an_approval) {
 }
 
 TEST_F(RoundTrips, of_a_rekey) {
-  ASSERT_TRUE(alice->begin_rekey(crypto::RecoveryPhrase::generate()));
-  EXPECT_EQ(trips(alice->finish_rekey(std::chrono::seconds(30))), 18);
+  const int saved = begin_rekey();
+  EXPECT_EQ(trips(alice->finish_rekey(std::chrono::seconds(30))), 18 - saved);
 }
 
 TEST_F(RoundTrips, of_a_rekey_with_a_silent_validator) {
   net[3].set_fault(Fault::silent);
-  ASSERT_TRUE(alice->begin_rekey(crypto::RecoveryPhrase::generate()));
-  EXPECT_EQ(trips(alice->finish_rekey(std::chrono::seconds(30))), 20.5);
+  const int saved = begin_rekey();
+  EXPECT_EQ(trips(alice->finish_rekey(std::chrono::seconds(30))), 20.5 - saved);
 }
 
 }  // namespace
