@@ -25,7 +25,7 @@ spec:
       containerConcurrency: 1000
       timeoutSeconds: 300
       containers:
-        - image: REGION-docker.pkg.dev/PROJECT/zef/zef:0.4.0
+        - image: REGION-docker.pkg.dev/PROJECT/zef/zef:0.5.0
           command: [with-files]
           args:
             - /var/lib/zef/genesis.json=GENESIS
