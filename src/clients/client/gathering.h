@@ -23,6 +23,8 @@ class Broadcast : public std::enable_shared_from_this<Broadcast> {
   // Starts `ask` in `scope` and keeps this object alive for it. If it returns true, the validator's weight counts.
   void start(TaskScope& scope, ValidatorConnection& validator, Task<bool> ask);
   void start(TaskScope& scope, Task<bool> task);  // for a task without a validator or weight
+  // Released (docs/reference/compatibility.md): counts `weight` if `ask` returns true.
+  void start(TaskScope& scope, Weight weight, Task<bool> ask) { start(scope, add_weight(weight, std::move(ask))); }
   [[nodiscard]] Weight weight() const { return weight_; }
   [[nodiscard]] std::size_t count() const { return count_; }
 
@@ -49,6 +51,11 @@ class Broadcast : public std::enable_shared_from_this<Broadcast> {
   };
   static Task<void> run(std::shared_ptr<Broadcast> self, Task<bool> task);
   Task<bool> weigh(std::size_t index, Task<bool> ask);
+  Task<bool> add_weight(Weight weight, Task<bool> ask) {
+    const bool counts = co_await std::move(ask);
+    if (counts) weight_ += weight;
+    co_return counts;
+  }
 
   Executor& executor_;
   Event ended_;

@@ -10,7 +10,6 @@
 #include "client/groups.h"
 #include "client/proofs.h"
 #include "client/tags.h"
-#include "net/flow.h"
 #include "protocol/effects.h"
 #include "wallet/openings.h"
 #include "wallet/recovery.h"
@@ -334,6 +333,19 @@ Task<Outcome<void>> Wallet::finish_own(Uid account) {
   co_return !finished && finished.error().kind == FailureKind::out_of_date ? Outcome<void>{} : std::move(finished);
 }
 
+struct Finishing {
+  Wallet& wallet;
+  std::vector<Uid> accounts;
+  std::vector<Outcome<void>> outcomes = std::vector<Outcome<void>>(accounts.size());
+  std::size_t next = 0;
+};
+
+// Finishes the next account.
+Task<void> Wallet::Impl::finish_some(std::shared_ptr<Finishing> finishing) {
+  const std::size_t index = finishing->next++;
+  finishing->outcomes[index] = co_await finishing->wallet.finish_own(finishing->accounts[index]);
+}
+
 Task<Outcome<std::size_t>> Wallet::finish_pending() {
   if (!impl_->quorum) co_return failed(FailureKind::unavailable, not_connected);
   ZEF_CO_TRY_ASSIGN(auto& accounts, or_storage(impl_->file->unfinished_accounts()));
@@ -342,10 +354,10 @@ Task<Outcome<std::size_t>> Wallet::finish_pending() {
     const auto driver = impl_->driver_of(uid);
     return driver && (*driver)->locked_into() && (*driver)->lock();
   });
-  std::vector<std::optional<Outcome<void>>> finished(accounts.size());
+  const auto finishing = std::make_shared<Finishing>(*this, accounts);
   co_await in_parallel(impl_->executor, accounts.size(), finish_concurrency,
-                       [&](std::size_t i) { return net::detail::keep_result(finish_own(accounts[i]), finished[i]); });
-  for (const auto& one : finished) ZEF_CO_TRY(*one);
+                       [&](std::size_t) { return impl_->finish_some(finishing); });
+  for (const auto& outcome : finishing->outcomes) ZEF_CO_TRY(outcome);
   co_return accounts.size();
 }
 

@@ -425,4 +425,6 @@ std::optional<Proof> WalletFile::find_proof(const Uid& account, SequenceNumber a
   return std::nullopt;
 }
 
+std::uint64_t to_ms(WallTime time) { return to_unix_ms(time); }
+
 }  // namespace zef::wallet

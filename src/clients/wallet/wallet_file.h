@@ -211,9 +211,18 @@ class WalletFile final : public AccountStorage, public ApprovalStorage, public P
   // Runs before an order is saved. An error keeps the order from being saved, and therefore from being sent.
   using OrderCheck = std::function<Result<void>(const Request&)>;
   struct Reference {
-    std::vector<std::string> texts;  // several for a batch
+    // Two releases had one `text` as the first field (docs/reference/compatibility.md), so a string converts to a list.
+    struct Texts : std::vector<std::string> {
+      Texts() = default;
+      Texts(std::initializer_list<std::string> several) : vector(several) {}
+      Texts(std::vector<std::string> several) : vector(std::move(several)) {}
+      Texts(std::string one) : vector{std::move(one)} {}
+      Texts(const char* one) : vector{one} {}
+    };
+    Texts texts;  // several for a batch
     Operation operation;
     OrderCheck check{};
+    std::string text{};  // released; unless it is empty, refer() uses it instead of `texts`
   };
   // From now on, orders of this account for this operation are saved under the reference, at the same moment; nothing:
   // no longer.

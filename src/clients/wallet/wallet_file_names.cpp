@@ -86,6 +86,7 @@ Result<void> WalletFile::put_reference(const std::string& reference, const Reque
 }
 
 void WalletFile::refer(const Uid& account, std::optional<Reference> reference) {
+  if (reference && !reference->text.empty()) reference->texts = reference->text;
   if (reference)
     references_.insert_or_assign(account, std::move(*reference));
   else

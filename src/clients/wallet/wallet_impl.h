@@ -27,6 +27,7 @@ inline constexpr std::size_t recent_pages = 2;
 [[nodiscard]] Payment tag_of_everything(Payment tag);
 [[nodiscard]] Result<bool> may_sign(WalletFile& file, const Request& request, const std::optional<Payment>& tag);
 
+struct Finishing;
 struct Parties;
 
 // The keys of a phrase that a rekey has replaced. Other copies of the wallet, or a thief, may still derive further ones.
@@ -88,7 +89,8 @@ struct Wallet::Impl {
   Task<Outcome<SyncReport>> sync(Uid account);
   // The account's state and history, without its credits.
   Task<Outcome<void>> sync_operations(Uid account, SyncReport& report);
-  Task<Outcome<void>> sync_history(Uid uid, SequenceNumber to, SyncReport& report);
+  Task<Outcome<void>> sync_history(Uid uid, SequenceNumber to, SyncReport& report);  // what the file lacks
+  Task<Outcome<void>> sync_history(Uid uid, SequenceNumber from, SequenceNumber to, SyncReport& report);
   // Adopts the network's state of the account, and returns its next sequence number.
   enum class SyncFor {
     display,
@@ -99,6 +101,16 @@ struct Wallet::Impl {
   // Adds the accounts that these certified requests opened for, or handed to, keys of this wallet.
   Outcome<void> take_accounts(const std::vector<Request>& requests, SyncReport& report);
   Task<Outcome<void>> sync_credits(Uid account, SyncReport& report);
+  Task<void> finish_some(std::shared_ptr<Finishing> finishing);
+
+  // ---- released (docs/reference/compatibility.md)
+  Outcome<void> take_children(const std::vector<Request>& opening, SyncReport& report) {
+    return take_accounts(opening, report);
+  }
+  // Reads the credits from every member of the committee.
+  Task<Outcome<void>> sync_credits(Uid account, ValidatorConnection& /*validator*/, SyncReport& report) {
+    return sync_credits(std::move(account), report);
+  }
 
   // ---- wallet_groups.cpp
   // Whether a key of the wallet is a member; the group is then kept in the file.

@@ -62,7 +62,11 @@ Task<Outcome<SequenceNumber>> Wallet::Impl::sync_state(Uid account_uid, SyncRepo
 // What the account executed while this wallet did not know: made by a copy of it, or before it was imported. Saved part
 // by part, as a long history with its certificates may be larger than memory.
 Task<Outcome<void>> Wallet::Impl::sync_history(Uid uid, SequenceNumber to, SyncReport& report) {
-  ZEF_CO_TRY_ASSIGN(SequenceNumber from, or_storage(file->first_missing(uid, to)));
+  ZEF_CO_TRY_ASSIGN(const SequenceNumber from, or_storage(file->first_missing(uid, to)));
+  co_return co_await sync_history(std::move(uid), from, to, report);
+}
+
+Task<Outcome<void>> Wallet::Impl::sync_history(Uid uid, SequenceNumber from, SequenceNumber to, SyncReport& report) {
   while (from < to) {
     ZEF_CO_TRY_ASSIGN(auto& proofs, co_await fetch_history_page(*quorum, uid, from, to, "; synchronise again later"));
     const auto last = form_of(proofs.back());

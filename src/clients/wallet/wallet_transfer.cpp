@@ -153,7 +153,7 @@ struct ReferencedTransfer {
     };
     ZEF_CO_TRY_ASSIGN(const auto& driver, impl.signer_of(from));
     driver->tag_transfers(false);
-    impl.file->refer(from, WalletFile::Reference{{reference}, wanted, std::move(check)});
+    impl.file->refer(from, WalletFile::Reference{reference, wanted, std::move(check)});
     const AtExit referring([&] { impl.file->refer(from, std::nullopt); });
     co_return co_await driver->run(std::move(transfer));
   }
