@@ -4,6 +4,7 @@ import glob
 import hashlib
 import json
 import os
+import re
 import shutil
 import signal
 import tarfile
@@ -12,7 +13,7 @@ import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 
 from epochs import Newcomer
-from stored_objects import COOL_AT_ONCE, assert_intact, format_of, working_rows
+from stored_objects import COOL_AT_ONCE, INTACT, assert_intact, format_of, working_rows
 from support import Server, alive, done, patience, remove, run, temporary_folder, wait_until
 
 stored = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "compat")
@@ -141,7 +142,7 @@ class Version1(Stored):
 
 
 class WithShop(Stored):
-    """What the networks of formats 3 and 4 have in common."""
+    """What the networks from format 3 on have in common."""
 
     flags = ("--public", "--no-gateway", "--garbage-grace-s", "1")
 
@@ -218,6 +219,11 @@ class WithShop(Stored):
         executed = other_requests + sum(account["next"] for account in self.accounts().values())
         wait_until(lambda: self.published_requests() == executed, "the old public books are continued")
 
+    def scrub(self):
+        """Checks each validator, because a quorum would hide one with blocked shards."""
+        with ThreadPoolExecutor() as pool:
+            list(pool.map(lambda index: assert_intact("--dir", self.dir, "--validator", index), range(4)))
+
     def resume_audit(self, version):
         """Returns the bytes read by an audit from that release's state, and by the next."""
         self.unpack(version, "clean")
@@ -252,13 +258,13 @@ class Version3(WithShop):
         self.go_on(self.open(3, "killed"))
 
 
-class Version4(WithShop):
-    stored_event_ids = {"clean": 1798362478124046, "killed": 1798362500567248}
+class WithCheque(WithShop):
+    """What the networks from format 4 on have in common."""
 
     def compare_events(self, ids, payments):
-        """The shop also reports the shared account's payment, which arrived while the shop was stopped."""
+        """The shop also reports the payments of the stored orders, which arrived while the shop was stopped."""
         self.assertEqual([(int(payment["amount"]), payment["memo"]) for payment in payments],
-                         [(1000, "order 7"), (321, ""), (1000, "order 8")])
+                         [(1000, "order 7"), *((amount, "") for amount in self.order_amounts), (1000, "order 8")])
         self.assertEqual(ids[0], self.stored_event_ids[os.path.basename(self.dir)])
         self.assertEqual(ids, sorted(set(ids)))
 
@@ -287,6 +293,11 @@ class Version4(WithShop):
         self.assertEqual(states(), {"4/0": "claimed"})
         return shown["next"]
 
+
+class Version4(WithCheque):
+    stored_event_ids = {"clean": 1798362478124046, "killed": 1798362500567248}
+    order_amounts = (321,)
+
     def open_and_continue(self, name):
         server = self.open(4, name)
         self.finish_order()
@@ -301,6 +312,120 @@ class Version4(WithShop):
 
     def test_version_4_that_was_killed(self):
         self.open_and_continue("killed")
+
+
+class Version5(WithCheque):
+    stored_event_ids = {"clean": 1798791983330385, "killed": 1798792033894704}
+    order_amounts = (321, 444, 5)
+
+    def cold_lookups(self, validator):
+        """How often the workers of a validator have read an account from a table in the store."""
+        with open(self.file("metrics.json")) as file:
+            targets = json.load(file)[validator]["targets"]
+        direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+        pages = "".join(direct.open(f"http://{target}/metrics", timeout=patience).read().decode() for target in targets)
+        return sum(map(float, re.findall(r'^zef_tables_lookups_total\S*from="store"\S* (\S+)', pages, re.M)))
+
+    def repeat_payouts(self):
+        before = self.accounts()["0"]
+        paid = done("wallet", "transfer", "0", "--file", self.file("payouts.csv"), "--dir", self.dir, "--json").json
+        self.assertEqual((paid["paid"], paid["paid_earlier"]), (0, 2))
+        self.assertEqual(self.accounts()["0"], before)
+
+    def finish_cold_order(self):
+        """The cold wallet has signed the stored order. It then signs a new one."""
+        order, before = self.file("cold-order.json"), self.balance("1")
+        paid = done("wallet", "approve", order, "--yes", "--dir", self.dir, "--json").json
+        self.assertEqual((paid["account"], paid["sequence_number"]), ("0/4", 1))
+        order = self.file("next-order.json")
+        done("wallet", "transfer", "0/4", "1:5", "--out", order, "--dir", self.dir)
+        done("wallet", "approve", order, "--offline", "--yes", "--wallet", self.file("cold.sqlite"), "--genesis",
+             self.file("genesis.json"), "--network", self.file("network.json"), "--passphrase-file", self.file("passphrase"))
+        done("wallet", "approve", order, "--yes", "--dir", self.dir)
+        wait_until(lambda: self.balance("1") == before + 444 + 5, "account 1 receives both payments")
+
+    def audit(self, *flags):
+        """The saved state names its sources by these relative paths."""
+        return run("audit", "--dir", os.path.basename(self.dir), "--json", *flags, cwd=self.folder)
+
+    def open_and_continue(self, name):
+        server = self.open(5, name)
+        for validator in (0, 1):  # the others have no tables
+            wait_until(lambda: self.accounts() and self.cold_lookups(validator), "accounts are read from tables")
+        self.scrub()
+        self.repeat_payouts()
+        self.finish_cold_order()
+        self.finish_order()
+        self.go_on(server, other_requests=self.claim_cheque())
+        self.repeat_payouts()
+        resumed = self.audit("--resume", self.file("audit.state"))
+        self.assertIn(resumed.status, (0, 8), resumed)  # a publication may be in progress
+        self.assertEqual([validator["faults"] for validator in resumed.json["validators"]], [[]] * 4)
+
+    def test_an_audit_resumes_from_the_file_of_that_release(self):
+        """Unlike a converted state, it saves reading from the first run on."""
+        self.unpack(5, "clean")
+        fresh, resumed = (self.audit(*flags).json["validators"] for flags in ((), ("--resume", self.file("audit.state"))))
+        for one, other in zip(fresh, resumed, strict=True):
+            self.assertEqual((other["requests"], other["faults"]), (one["requests"], []))
+            self.assertLess(other["bytes"], one["bytes"])
+
+    def test_version_5_that_was_stopped(self):
+        self.open_and_continue("clean")
+
+    def test_version_5_that_was_killed(self):
+        self.open_and_continue("killed")
+
+
+class Anchored(Stored):
+    """One validator with an external anchor, and a copy of its store from before the last payments."""
+
+    def setUp(self):
+        self.unpack(5, "anchored")
+        self.store = ("--store", "file://" + self.file("store"))
+        self.anchor = ("--anchor", "file://" + self.file("anchor"))
+        self.validator = ("validator", *self.store, "--genesis", self.file("genesis.json"), "--key", self.file("key"),
+                          "--passphrase-file", self.file("passphrase"), "--store-wait-s", 0)
+
+    def enrol(self):
+        return run("store", "anchor", self.anchor[1], *self.store)
+
+    def swap_stores(self):
+        for old, new in (("store", "other"), ("older", "store"), ("other", "older")):
+            os.rename(self.file(old), self.file(new))
+
+    def assert_refused(self, outcome, words):
+        self.assertEqual(outcome.status, 4, outcome)
+        self.assertIn(words, outcome.err)
+
+    def test_the_stored_anchor_refuses_the_older_store(self):
+        self.assert_refused(run(*self.validator), "--anchor")
+        self.assert_refused(run(*self.validator, *self.anchor), "the anchor does not list this store URL")
+        self.swap_stores()
+        self.assert_refused(self.enrol(), "the store is older than its anchor")
+        self.swap_stores()
+        self.assertEqual(self.enrol().status, 0)
+        self.swap_stores()
+        self.assert_refused(run(*self.validator, *self.anchor), "the store is older than its anchor")
+
+    def test_the_current_store_is_whole_and_continues(self):
+        self.assertEqual(self.enrol().status, 0)  # adds the URL at which the store is unpacked
+        self.assertIn(INTACT, run("doctor", "--json", *self.store, *self.anchor).out)
+        with open(self.file("expected.json")) as file:
+            expected = {account["account"]: account for account in json.load(file)["accounts"]}
+        network = done("genesis", "check", self.file("genesis.json"), "--json").json["network"]
+        for paid in (0, 7):  # the second time this version opens what it stored itself
+            server = Server(*self.validator, *self.anchor)
+            self.addCleanup(server.kill)
+            seat = {"index": 0, "name": "validator-0", "address": server.ready()["client"]}
+            with open(self.file("network.json"), "w") as file:
+                json.dump({"network": network, "validators": [seat]}, file)
+            if not paid:
+                self.assertEqual([self.accounts()[uid] for uid in "01"], [expected[uid] for uid in "01"])
+            done("wallet", "transfer", "0", "1:7", "--dir", self.dir)
+            wait_until(lambda: self.balance("1") == int(expected["1"]["balance"]) + paid + 7, "account 1 is paid")
+            self.compare_history()
+            self.assertEqual(server.stop(), 0)
 
 
 class Format5(WithShop):
@@ -356,11 +481,6 @@ class Format5(WithShop):
         self.compare_history()
         self.compare_with_old_wallet()
         self.scrub()
-
-    def scrub(self):
-        """Checks each validator, because a quorum would hide one with blocked shards."""
-        with ThreadPoolExecutor() as pool:
-            list(pool.map(lambda index: assert_intact("--dir", self.dir, "--validator", index), range(4)))
 
     def test_version_1_that_was_stopped(self):
         self.check_upgrade(1, "clean")
