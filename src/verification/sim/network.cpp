@@ -89,9 +89,9 @@ class End final : public net::MemoryEnd {
     if (!sends()) return;
     ++network_.counters.frames;
     const auto other = other_.lock();
-    const bool hostile = network_.hostile.contains(is_listener_ && other ? other->site_ : site_);
+    const Site client = is_listener_ && other ? other->site_ : site_;
     if (const Uncounted checkers; network_.on_sent)
-      network_.on_sent({listening_, number_, !is_listener_, frame, hostile});
+      network_.on_sent({listening_, number_, !is_listener_, frame, network_.hostile.contains(client), client});
     if (!other || silent_ || other->silent_) return;
     if (network_.rng.chance(network_.fault_rates.cut_chance)) {
       ++network_.counters.cuts;

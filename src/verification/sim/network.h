@@ -37,6 +37,7 @@ struct Sent {
   bool to_listener;               // a request; else an answer
   ByteView frame;
   bool hostile = false;  // the client of the connection follows no procedure
+  Site client{};
 };
 
 class Network {

@@ -19,8 +19,10 @@ void RivalJudge::sent(std::size_t validator, const Sent& sent) {
     if (!sent.hostile && wallets_.contains(request.account)) check_funds(request);
     if (restored_.contains(request.account) && number.submitted.insert(hash_of(rules().id, request)).second &&
         !sent.hostile)
-      check_no_rival(request, number);
+      check_no_rival(request, number, last_read(request.account, sent.client));
     for (const Epoch epoch : {std::min(request.epoch, newest), newest}) number.epochs[epoch].unclaimed |= sent.hostile;
+  } else if (const auto read = restored_.empty() ? std::nullopt : message_in<QueryAccount>(sent)) {
+    if (restored_.contains(read->account)) reads_[{read->account, sent.client}][validator] = journal_.now();
   } else if (const auto voted = sent.hostile ? message_in<Voted>(sent) : std::nullopt) {
     if (const Request* request = request_in(voted->vote.value))
       number_at({request->account, request->sequence_number}).epochs[epoch_of(voted->vote.value)].unclaimed = true;
@@ -89,15 +91,24 @@ void RivalJudge::check_funds(const Request& request) {
                                  request.sequence_number.value(), request.account.text()));
 }
 
+// When the client began its last read of the account, which asks each member of the committee. A client must read just
+// before it signs, so a missing or stale read does not excuse it.
+MonotonicTime RivalJudge::last_read(const Uid& account, Site client) {
+  constexpr Duration read_age_max = std::chrono::seconds(1);
+  MonotonicTime began = journal_.now();
+  for (const auto& [validator, asked_at] : reads_[{account, client}])
+    if (committees_.weight(rules().newest().epoch, validator) > 0) began = std::min(began, asked_at);
+  return std::max(began, journal_.now() - read_age_max);
+}
+
 // Every quorum shows the wallet one of the votes of more than f weight, if they precede its last read.
-void RivalJudge::check_no_rival(const Request& request, Number& number) {
+void RivalJudge::check_no_rival(const Request& request, Number& number, MonotonicTime read_at) {
   const Epoch newest = rules().newest().epoch;
   if (!is_calm_ || faulty_weight(newest) > 0 || request.epoch != newest || amount_spent(request) == Amount(0)) return;
   client::Weight abandoned = 0;
   const Votes& votes = number.epochs[newest];
-  const MonotonicTime before_read = journal_.now() - std::chrono::seconds(1);
   for (const auto& [validator, hash] : votes.cast)
-    if (must_complete(number, hash) && votes.cast_at.at(validator) <= before_read)
+    if (must_complete(number, hash) && votes.cast_at.at(validator) <= read_at)
       abandoned += committees_.weight(newest, validator);
   if (abandoned > rules().newest().committee.faulty_max())
     journal_.violation(

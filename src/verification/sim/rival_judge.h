@@ -68,7 +68,8 @@ class RivalJudge {
   Number& number_at(const RequestKey& key) { return chains_[key.account].numbers[key.at]; }
   [[nodiscard]] bool has_claimed(const Number& number, const protocol::Hash& request) const;
   void check_claim(std::size_t validator, const protocol::Request& request, const Votes& votes);
-  void check_no_rival(const protocol::Request& request, Number& number);
+  [[nodiscard]] MonotonicTime last_read(const protocol::Uid& account, Site client);
+  void check_no_rival(const protocol::Request& request, Number& number, MonotonicTime read_at);
   void check_funds(const protocol::Request& request);
   [[nodiscard]] bool must_complete(const Number& number, const protocol::Hash& abandoned) const;
   [[nodiscard]] bool is_blocked(const Number& number, const protocol::Request* own, bool by_bounds) const;
@@ -84,6 +85,8 @@ class RivalJudge {
   std::set<protocol::Uid> wallets_;
   std::optional<std::size_t> unsigned_;
   std::set<protocol::Uid> restored_;
+  // When a client last asked each validator for the state of such an account.
+  std::map<std::pair<protocol::Uid, Site>, std::map<std::size_t, MonotonicTime>> reads_;
   bool is_calm_ = false;
 };
 

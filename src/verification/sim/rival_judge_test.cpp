@@ -32,11 +32,12 @@ struct RivalExcuses : ::testing::Test {
   void vote(const std::vector<std::uint64_t>& amounts) {
     for (std::size_t i = 0; i < amounts.size(); ++i) judge.voted(i, burn(amounts[i]), protocol::first_epoch);
   }
-  void relay() {
+  void send(std::size_t validator, const protocol::Query& query, Site client, bool hostile = false) {
     Bytes frame;
-    net::write_rpc_frame(frame, 1, codec::encode(protocol::Query(protocol::SubmitOrder{{.request = burn(1)}})));
-    judge.sent(0, {.listening = {}, .connection = 1, .to_listener = true, .frame = frame, .hostile = true});
+    net::write_rpc_frame(frame, 1, codec::encode(query));
+    judge.sent(validator, {{}, 1, true, frame, hostile, client});
   }
+  void relay() { send(0, protocol::SubmitOrder{{.request = burn(1)}}, Site{}, true); }
 };
 
 TEST_F(RivalExcuses, do_not_cover_a_split_among_honest_parties) {
@@ -54,6 +55,54 @@ TEST_F(RivalExcuses, do_not_cover_votes_that_leave_an_honest_quorum) {
   EXPECT_FALSE(judge.excuses(account, nullptr));
   genesis.byzantine[3] = true;
   EXPECT_TRUE(judge.excuses(account, nullptr));
+}
+
+// Two of four validators vote for an order that a restored wallet has lost. The steps are a millisecond apart.
+struct RivalOfAbandonedOrder : RivalExcuses {
+  static constexpr Site wallet{1}, other_client{2};
+
+  RivalOfAbandonedOrder() {
+    judge.watch_restores(account);
+    judge.faults_stopped();
+  }
+  void abandon() {
+    vote({1, 1});
+    clock.advance(std::chrono::milliseconds(1));
+  }
+  void read(Site client) {
+    for (std::size_t validator = 0; validator < 4; ++validator)
+      send(validator, protocol::QueryAccount{account, {}}, client);
+    clock.advance(std::chrono::milliseconds(1));
+  }
+  bool signing_is_a_violation() {
+    send(0, protocol::SubmitOrder{{.request = burn(2)}}, wallet);
+    return std::ranges::count(journal.violations(), "rival", &Violation::invariant) == 1;
+  }
+};
+
+TEST_F(RivalOfAbandonedOrder, is_a_violation_if_the_votes_precede_the_read) {
+  abandon();
+  read(wallet);
+  EXPECT_TRUE(signing_is_a_violation());
+}
+
+TEST_F(RivalOfAbandonedOrder, is_excused_if_the_votes_follow_the_wallets_own_read) {
+  read(wallet);
+  abandon();
+  read(other_client);
+  EXPECT_FALSE(signing_is_a_violation());
+}
+
+TEST_F(RivalOfAbandonedOrder, is_a_violation_without_a_read) {
+  abandon();
+  EXPECT_TRUE(signing_is_a_violation());
+}
+
+TEST_F(RivalOfAbandonedOrder, is_a_violation_after_a_stale_read) {
+  read(wallet);
+  abandon();
+  clock.advance(std::chrono::seconds(1));
+  EXPECT_TRUE(signing_is_a_violation());
 }
 
 }  // namespace
