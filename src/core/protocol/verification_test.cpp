@@ -328,9 +328,15 @@ TEST_F(Verification, of_a_batch_is_that_of_each_alone) {
   }
 }
 
-TEST_F(Verification, an_empty_batch_runs) {
+TEST_F(Verification, an_empty_batch_verifies_nothing_and_can_be_reused) {
   VerificationBatch batch(net.network(), caches);
   batch.run();
+  EXPECT_EQ(batch.signatures_verified(), 0U);
+  batch.clear();
+  const std::size_t index = batch.add(net.order(request, alice.key()));
+  batch.run();
+  EXPECT_EQ(batch.signatures_verified(), 1U);
+  EXPECT_TRUE(batch.take_order(index).has_value());
 }
 
 }  // namespace

@@ -394,7 +394,7 @@ TEST_F(WalTest, can_be_destroyed_in_its_own_callbacks) {
   EXPECT_FALSE(log_.has_value());
 }
 
-TEST_F(WalTest, can_be_destroyed_at_any_moment) {
+TEST_F(WalTest, neither_calls_back_nor_writes_after_its_destruction) {
   for (int moment = 0; moment < 6; ++moment) {
     worker_.bytes.fill(static_cast<std::uint8_t>(10 + moment));
     open();
@@ -404,10 +404,16 @@ TEST_F(WalTest, can_be_destroyed_at_any_moment) {
     if (moment == 3) store_.answer(0, {StoreErrorKind::unavailable, "down"});
     if (moment >= 4) store_.finish(0);
     if (moment >= 5) executor_.run_until_idle();
+    const auto effects = [this] {
+      return std::array{confirmed_.size(), fenced_.size(), error_.size(), store_.sent.size()};
+    };
+    const auto before = effects();
     log_.reset();
     executor_.advance(seconds(10));
     while (!store_.puts.empty()) finish(0);
+    EXPECT_EQ(effects(), before) << "destroyed at moment " << moment;
   }
+  EXPECT_EQ(confirmed_, std::vector<RecordNumber>{1}) << "only the last WAL lives to confirm a record";
 }
 
 TEST_F(WalTest, survives_every_fault_of_the_store_without_wrappers) {
