@@ -10,7 +10,6 @@ import time
 from memory_bucket import ENVIRONMENT
 from support import Outcome, zef
 
-COMMAND_SECONDS_MAX = 3600
 FENCED = 6
 
 
@@ -23,8 +22,11 @@ def wait_for(holds, what, seconds=300):
 
 
 class Machine:
-    def __init__(self, directory, history):
+    def __init__(self, directory, history, accounts):
         self.dir, self.history = directory, history
+        # A command that takes longer has hung. The longest, a recovery, sweeps every account: 22 minutes per million on
+        # two shared cores (docs/reference/benchmarks.md). This allows twice that, and ten minutes for everything else.
+        self.command_seconds_max = 600 + 2 * 22 * 60 * accounts // 1_000_000
         (directory / "logs").mkdir()
         inherited = {name: value for name, value in ENVIRONMENT.items() if not name.startswith("ZEF_")}
         self.environment = inherited | {"HISTORY": str(history.path), "TMPDIR": str(directory)}
@@ -57,7 +59,7 @@ class Machine:
         """Runs an operator's command. It yields the CPU to the servers, as it would not share their machine."""
         began = time.time()
         process = self.spawn(["nice", program, *words], variables)
-        out, err = process.communicate(timeout=COMMAND_SECONDS_MAX)
+        out, err = process.communicate(timeout=self.command_seconds_max)
         outcome = Outcome(subprocess.CompletedProcess(words, process.returncode, out, err))
         with open(self.dir / "logs/commands.log", "a") as log:
             print(time.strftime("%T", time.gmtime(began)), f"({time.time() - began:.0f} s)", *words, outcome, file=log)

@@ -2,7 +2,7 @@
 import time
 
 import faults
-from machine import COMMAND_SECONDS_MAX, wait_for
+from machine import wait_for
 from support import zef
 
 REFUSED = 4
@@ -87,7 +87,8 @@ def restore_and_recover(deployment, organisation, rng):
     places = ("--store", organisation.store.url, "--anchor", organisation.anchor.url)
     recovery = deployment.machine.thread(organisation.done, "validator", "recover", organisation.name, *places)
     proposal = organisation.config.with_name("recovery-1") / "proposal.json"
-    wait_for(lambda: proposal.exists() or not recovery.is_alive(), "the recovery has a proposal", COMMAND_SECONDS_MAX)
+    limit = deployment.machine.command_seconds_max
+    wait_for(lambda: proposal.exists() or not recovery.is_alive(), "the recovery has a proposal", limit)
     (deployment.machine.dir / "recovery.json").write_bytes(proposal.read_bytes())
     decide(deployment, "recovery.json", rng, absent=organisation)
     recovery.join()

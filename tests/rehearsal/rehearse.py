@@ -31,7 +31,7 @@ def read_settings():
 
 def rehearse(settings):
     record = history.History(settings.directory / "history.jsonl")
-    machine = Machine(settings.directory, record)
+    machine = Machine(settings.directory, record, settings.accounts)
     try:
         record.say(f"setting up {settings.accounts:,} accounts in {settings.directory}")
         deployment = Deployment(machine, settings)
