@@ -27,6 +27,7 @@ struct Flags {
   std::uint64_t minutes = 0;
   bool json = false;
   bool all_mutants = false;
+  bool search_all = false;
   bool list_mutants = false;
   std::optional<std::uint64_t> hash_key;
 };
@@ -87,15 +88,14 @@ void print_mutant(const MutantResult& result) {
     case MutantResult::Outcome::caught:
       fmt::print("caught  {:<30} seed {:<3}  {}\n", mutant.name, result.seed, result.violation);
       if (result.seed != world.seed)
-        fmt::print("STALE   {}: replace seed {} with {} in src/verification/sim/mutants.cpp\n", mutant.name, world.seed,
-                   result.seed);
+        fmt::print("STALE   {} seed {} replaces {}; run `make repin`\n", mutant.name, result.seed, world.seed);
       return;
     case MutantResult::Outcome::missed:
       fmt::print("MISSED  {}: no seed from 1 to {} violates {} with \"{}\"{}\n", mutant.name, mutant_seeds_max,
                  world.invariant, world.message, result.violation.empty() ? "" : "; also seen: " + result.violation);
       return;
-    case MutantResult::Outcome::not_searched:
-      fmt::print("MISSED  {}: seed {} does not violate {} with \"{}\"; no other seed was tried\n", mutant.name,
+    case MutantResult::Outcome::search_cut_off:
+      fmt::print("MISSED  {}: seed {} does not violate {} with \"{}\"; `make repin` searches further\n", mutant.name,
                  world.seed, world.invariant, world.message);
       return;
     case MutantResult::Outcome::control_failed:
@@ -116,12 +116,13 @@ int run_mutants(const Flags& flags) {
   }
   const auto run = [&](std::span<const WorldOptions> worlds) { return run_worlds(worlds, flags.run.jobs); };
   const auto announce = [](const Mutant& mutant) {
-    fmt::print("seed {} misses {}; searching seeds 1 to {}\n", mutant.world.seed, mutant.name, mutant_seeds_max);
+    fmt::print("seed {} misses {}; searching for another\n", mutant.world.seed, mutant.name);
     std::fflush(stdout);
   };
   std::size_t caught = 0;
   std::size_t stale = 0;
-  for (const MutantResult& result : check_mutants(selected, run, announce)) {
+  const std::uint64_t operations_max = flags.search_all ? UINT64_MAX : search_operations_max;
+  for (const MutantResult& result : check_mutants(selected, run, operations_max, announce)) {
     print_mutant(result);
     if (result.outcome != MutantResult::Outcome::caught) continue;
     ++caught;
@@ -155,6 +156,7 @@ int main(int argc, char** argv) {
   app.add_flag("--json", flags.json, "Print the last line only");
   app.add_option("--mutant", flags.run.world.mutant, "Break this rule; with --mutants, check only this mutant");
   app.add_flag("--mutants", flags.all_mutants, "Check that each mutant's pinned seed catches it and passes without it");
+  app.add_flag("--search-all", flags.search_all, "With --mutants, try 400 seeds for each mutant that its seed misses");
   app.add_flag("--list-mutants", flags.list_mutants, "Print each mutant with the invariant or test that catches it");
   app.add_option("--hash-key", flags.hash_key, "Of hash tables: a seed is the same run with any");
   CLI11_PARSE(app, argc, argv);

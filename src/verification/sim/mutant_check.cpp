@@ -32,12 +32,19 @@ WorldOptions mutated_world(const Mutant& mutant, std::uint64_t seed) {
   return world;
 }
 
-void search_seeds(MutantResult& result, const RunWorlds& run) {
+void search_seeds(MutantResult& result, const RunWorlds& run, std::uint64_t& operations_left) {
+  const PinnedWorld& pinned = result.mutant.world;
   std::uint64_t seed = 1;
-  while (seed <= mutant_seeds_max && result.outcome != MutantOutcome::caught) {
+  while (seed <= mutant_seeds_max && result.outcome == MutantOutcome::missed) {
     std::vector<WorldOptions> worlds;
     for (; seed <= mutant_seeds_max && worlds.size() < seeds_per_search_step; ++seed)
-      if (seed != result.mutant.world.seed) worlds.push_back(mutated_world(result.mutant, seed));
+      if (seed != pinned.seed) worlds.push_back(mutated_world(result.mutant, seed));
+    const std::uint64_t operations = worlds.size() * pinned.operations;
+    if (operations > operations_left) {
+      result.outcome = MutantOutcome::search_cut_off;
+      return;
+    }
+    operations_left -= operations;
     for (const WorldResult& world : run(worlds)) record_run(result, world);
   }
 }
@@ -71,6 +78,7 @@ WorldOptions pinned_world(const PinnedWorld& pinned, std::uint64_t seed) {
 }
 
 std::vector<MutantResult> check_mutants(std::span<const Mutant> list, const RunWorlds& run,
+                                        std::uint64_t operations_max,
                                         const std::function<void(const Mutant&)>& on_search) {
   std::vector<WorldOptions> worlds;
   for (const Mutant& mutant : list) {
@@ -79,18 +87,13 @@ std::vector<MutantResult> check_mutants(std::span<const Mutant> list, const RunW
   }
   const std::vector<WorldResult> pinned = run(worlds);
   std::vector<MutantResult> results;
-  bool searching = true;
+  std::uint64_t operations_left = operations_max;
   for (std::size_t i = 0; i < list.size(); ++i) {
     MutantResult& result = results.emplace_back(MutantResult{.mutant = list[i]});
     record_run(result, pinned.at(i));
     if (result.outcome == MutantOutcome::caught) continue;
-    if (!searching) {
-      result.outcome = MutantOutcome::not_searched;
-      continue;
-    }
     on_search(list[i]);
-    search_seeds(result, run);
-    searching = result.outcome == MutantOutcome::caught;
+    search_seeds(result, run, operations_left);
   }
   run_controls(results, run);
   return results;

@@ -16,12 +16,14 @@ namespace zef::sim {
 
 // A mutant that its pinned seed misses is searched for in the seeds from 1 to this one.
 inline constexpr std::uint64_t mutant_seeds_max = 400;
+// The operations that all searches of an ordinary check may simulate together: those of 100 short worlds.
+inline constexpr std::uint64_t search_operations_max = 100 * PinnedWorld{}.operations;
 
 struct MutantResult {
   enum class Outcome {
     caught,
     missed,          // no seed causes the expected violation
-    not_searched,    // the pinned seed missed, and the search had ended at another mutant's miss
+    search_cut_off,  // the pinned seed missed, and the searches reached their limit
     control_failed,  // the seed has a violation without the mutant too
   };
   Mutant mutant;
@@ -37,8 +39,9 @@ struct MutantResult {
 using RunWorlds = std::function<std::vector<WorldResult>(std::span<const WorldOptions>)>;
 
 // Returns one result for each mutant, in their order. No mutant may name a unit test. Calls `on_search` before it searches
-// for a mutant. A fruitless search takes many minutes and already fails the check, so no other search follows it.
+// for a mutant. All searches together simulate at most `operations_max` operations.
 [[nodiscard]] std::vector<MutantResult> check_mutants(std::span<const Mutant> list, const RunWorlds& run,
+                                                      std::uint64_t operations_max,
                                                       const std::function<void(const Mutant&)>& on_search);
 
 }  // namespace zef::sim

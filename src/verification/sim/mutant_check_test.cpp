@@ -14,7 +14,7 @@ class MutantCheck : public ::testing::Test {
  protected:
   using Outcome = MutantResult::Outcome;
 
-  std::vector<MutantResult> check(const std::vector<Mutant>& list) {
+  std::vector<MutantResult> check(const std::vector<Mutant>& list, std::uint64_t operations_max = UINT64_MAX) {
     const auto run = [this](std::span<const WorldOptions> worlds) {
       std::vector<WorldResult> results;
       for (const WorldOptions& world : worlds) {
@@ -23,7 +23,8 @@ class MutantCheck : public ::testing::Test {
       }
       return results;
     };
-    return check_mutants(list, run, [this](const Mutant& mutant) { searched.emplace_back(mutant.name); });
+    return check_mutants(list, run, operations_max,
+                         [this](const Mutant& mutant) { searched.emplace_back(mutant.name); });
   }
 
   const Mutant forgetful{"forgetful", "replay drops votes", {"epochs", 3, "votes", "voted twice", 50, 5}};
@@ -65,16 +66,28 @@ TEST_F(MutantCheck, misses_a_mutant_that_only_other_oracles_detect) {
   EXPECT_EQ(ran.size(), mutant_seeds_max);
 }
 
-TEST_F(MutantCheck, searches_no_further_after_a_fruitless_search) {
-  std::vector<Mutant> list(3, forgetful);
+TEST_F(MutantCheck, all_searches_share_one_limit) {
+  std::vector<Mutant> list(4, forgetful);
+  list[0].name = "stale";
+  list[2].name = "also_stale";
+  list[3].name = "pinned";
+  violations = {{{"stale", 4}, {expected}}, {{"also_stale", 1}, {expected}}, {{"pinned", 3}, {expected}}};
+  const std::vector<MutantResult> results = check(list, 10 * forgetful.world.operations);
+  EXPECT_EQ(results.at(0).outcome, Outcome::caught);
+  EXPECT_EQ(results.at(1).outcome, Outcome::search_cut_off);
+  EXPECT_EQ(results.at(2).outcome, Outcome::search_cut_off);
+  EXPECT_EQ(results.at(3).outcome, Outcome::caught);
+  EXPECT_EQ(std::ranges::count_if(ran, [](const WorldOptions& it) { return it.seed != 3 && !it.mutant.empty(); }), 10);
+}
+
+TEST_F(MutantCheck, without_a_limit_searches_on_after_a_fruitless_search) {
+  std::vector<Mutant> list(2, forgetful);
   list[1].name = "stale";
-  list[2].name = "pinned";
-  violations = {{{"stale", 1}, {expected}}, {{"pinned", 3}, {expected}}};
+  violations = {{{"stale", mutant_seeds_max}, {expected}}};
   const std::vector<MutantResult> results = check(list);
   EXPECT_EQ(results.at(0).outcome, Outcome::missed);
-  EXPECT_EQ(results.at(1).outcome, Outcome::not_searched);
-  EXPECT_EQ(results.at(2).outcome, Outcome::caught);
-  EXPECT_EQ(searched, std::vector<std::string>{"forgetful"});
+  EXPECT_EQ(results.at(1).seed, mutant_seeds_max);
+  EXPECT_EQ(searched, (std::vector<std::string>{"forgetful", "stale"}));
 }
 
 TEST_F(MutantCheck, fails_if_the_seed_has_any_violation_without_the_mutant) {
