@@ -1,5 +1,6 @@
 #include "ledger/ballot_store.h"
 
+#include "base/mutant.h"
 #include "ledger/anchor.h"
 #include "ledger/checksummed.h"
 #include "ledger/objects.h"

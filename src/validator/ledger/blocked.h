@@ -3,7 +3,6 @@
 
 #include <map>
 
-#include "base/mutant.h"
 #include "base/result.h"
 #include "protocol/types.h"
 
@@ -19,10 +18,6 @@ using BlockedShards = std::map<protocol::ShardId, Error>;
 
 // Records damage, so that the caller can continue with other shards. Returns the error if it is of another kind, or if
 // `blocked` is null.
-[[nodiscard]] inline Result<void> block(BlockedShards* blocked, protocol::ShardId shard, const Error& error) {
-  if (blocked == nullptr || !is_damage(error) || mutant("damage_blocks_all_shards")) return std::unexpected(error);
-  blocked->emplace(shard, error);
-  return {};
-}
+[[nodiscard]] Result<void> block(BlockedShards* blocked, protocol::ShardId shard, const Error& error);
 
 }  // namespace zef::ledger

@@ -1,5 +1,6 @@
 #include "ledger/copies.h"
 
+#include "base/mutant.h"
 #include "ledger/checksummed.h"
 
 namespace zef::ledger {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/mutant.h"
 #include "ledger/ballot_store.h"
 #include "ledger/checksummed.h"
 #include "ledger/fencing.h"

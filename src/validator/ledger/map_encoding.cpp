@@ -5,6 +5,7 @@
 // only the versions before format 5 accept.
 #include <algorithm>
 
+#include "base/mutant.h"
 #include "ledger/crc32c.h"
 #include "ledger/objects.h"
 

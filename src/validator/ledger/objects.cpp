@@ -1,5 +1,7 @@
 #include "ledger/objects.h"
 
+#include "base/mutant.h"
+
 namespace zef::ledger {
 
 std::unexpected<Error> corrupt_object(std::string_view key, std::string_view what) {

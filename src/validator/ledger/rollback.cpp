@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/mutant.h"
 #include "ledger/objects.h"
 
 namespace zef::ledger {

@@ -1,5 +1,6 @@
 #include "ledger/watermark_writer.h"
 
+#include "base/mutant.h"
 #include "ledger/checksummed.h"
 #include "ledger/objects.h"
 

@@ -1,5 +1,6 @@
 #include "tables/compaction.h"
 
+#include "base/mutant.h"
 #include "ledger/garbage.h"
 #include "ledger/objects.h"
 #include "tables/scan.h"

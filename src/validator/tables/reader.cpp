@@ -1,5 +1,6 @@
 #include "tables/reader.h"
 
+#include "base/mutant.h"
 #include "ledger/objects.h"
 
 namespace zef::tables {

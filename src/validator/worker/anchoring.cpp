@@ -1,5 +1,6 @@
 #include "worker/anchoring.h"
 
+#include "base/mutant.h"
 #include "ledger/objects.h"
 #include "ledger/ownership.h"
 #include "ledger/upgrade.h"

@@ -1,5 +1,6 @@
 #include "worker/cold_reads.h"
 
+#include "base/mutant.h"
 #include "base/parallel.h"
 #include "ledger/blocked.h"
 #include "ledger/lasting_refusal.h"

@@ -1,6 +1,7 @@
 #include "worker/cooler.h"
 
 #include "base/log.h"
+#include "base/mutant.h"
 #include "ledger/garbage.h"
 #include "ledger/objects.h"
 #include "tables/scan.h"

@@ -6,7 +6,6 @@
 #include <optional>
 #include <utility>
 
-#include "base/mutant.h"
 #include "store/forwarding_store.h"
 
 namespace zef::worker {
@@ -36,10 +35,11 @@ class GatedStore final : public store::ForwardingStore {
   }
 
  private:
+  [[nodiscard]] bool must_wait() const;
   // A task does nothing until it is awaited.
   template <class T>
   Task<store::StoreResult<T>> when_open(Task<store::StoreResult<T>> write) {
-    if (!mutant("write_before_probe")) co_await decided_.wait();
+    if (must_wait()) co_await decided_.wait();
     if (barred_) co_return std::unexpected(*barred_);
     co_return co_await std::move(write);
   }

@@ -2,6 +2,7 @@
 
 #include <set>
 
+#include "base/mutant.h"
 #include "ledger/objects.h"
 #include "net/flow_tag.h"
 #include "protocol/owned_pages.h"

@@ -9,6 +9,13 @@
 
 namespace zef::worker {
 
+Task<Result<bool>> has_lost_votes(Executor& executor, store::ObjectStore& store, std::string object) {
+  ZEF_CO_TRY_ASSIGN(const auto& found,
+                    co_await ledger::both(&executor, ledger::get_object(store, object),
+                                          ledger::get_object(store, ledger::anchor_prefix + object)));
+  co_return found.first || (found.second && !mutant("lost_votes_not_anchored"));
+}
+
 Task<Result<void>> LostVotes::look() {
   ZEF_CO_TRY_ASSIGN(const bool found, co_await has_lost_votes(parts_.executor, parts_.store, object_));
   if (found && !std::exchange(confirmed_, true))

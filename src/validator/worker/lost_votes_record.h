@@ -17,12 +17,7 @@ namespace zef::worker {
 }
 
 // The anchor has a copy of the object.
-inline Task<Result<bool>> has_lost_votes(Executor& executor, store::ObjectStore& store, std::string object) {
-  ZEF_CO_TRY_ASSIGN(const auto& found,
-                    co_await ledger::both(&executor, ledger::get_object(store, object),
-                                          ledger::get_object(store, ledger::anchor_prefix + object)));
-  co_return found.first || (found.second && !mutant("lost_votes_not_anchored"));
-}
+[[nodiscard]] Task<Result<bool>> has_lost_votes(Executor& executor, store::ObjectStore& store, std::string object);
 
 inline constexpr const char* lost_votes_detail =
     "the store has lost votes, so this validator no longer votes: replace its key";

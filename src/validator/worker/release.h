@@ -11,7 +11,6 @@
 #include <variant>
 #include <vector>
 
-#include "base/mutant.h"
 #include "ledger/peer_messages.h"
 #include "ledger/wal.h"
 #include "net/rpc.h"
@@ -88,12 +87,7 @@ class ReleaseQueue {
     const bool early = leaves_early(after, release);
     add(early, {after, std::move(release), nullptr});
   }
-  [[nodiscard]] Reservation reserve(ledger::RecordNumber after, std::size_t count) {
-    size_ += count;
-    auto reservation = std::make_shared<Signed>(Signed{.count = count});
-    add(mutant("answer_before_durable"), {after, {}, reservation});
-    return reservation;
-  }
+  [[nodiscard]] Reservation reserve(ledger::RecordNumber after, std::size_t count);
   void fill(const Reservation& reservation, std::vector<ClientAnswer> answers) {
     ZEF_CHECK(answers.size() == reservation->count && !reservation->filled);
     reservation->answers = std::move(answers);
@@ -145,12 +139,7 @@ class ReleaseQueue {
     size_ -= answers.count;
     for (ClientAnswer& answer : answers.answers) consume(std::move(answer));
   }
-  static bool leaves_early(ledger::RecordNumber after, const Release& release) {
-    return (mutant("repeat_before_durable") && after == 0) ||
-           (mutant("answer_before_durable") && std::holds_alternative<ClientAnswer>(release)) ||
-           (mutant("ack_before_durable") && std::holds_alternative<PeerAnswer>(release)) ||
-           (mutant("effects_before_durable") && std::holds_alternative<EffectsOut>(release));
-  }
+  static bool leaves_early(ledger::RecordNumber after, const Release& release);
 
   std::deque<Waiting> queue_;
   std::vector<Reservation> late_;  // signed after they became durable

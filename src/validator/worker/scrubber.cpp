@@ -1,6 +1,7 @@
 #include "worker/scrubber.h"
 
 #include "base/log.h"
+#include "base/mutant.h"
 #include "ledger/epochs.h"
 #include "ledger/fencing.h"
 #include "ledger/objects.h"

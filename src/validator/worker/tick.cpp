@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/mutant.h"
 #include "base/overload.h"
 #include "ledger/lasting_refusal.h"
 #include "protocol/votes.h"

@@ -1,5 +1,6 @@
 // The part of the tick that applies effects, from this worker's shards and from others.
 #include "base/log.h"
+#include "base/mutant.h"
 #include "worker/tick.h"
 
 namespace zef::worker {

@@ -1,4 +1,5 @@
 // The part of the tick that keeps T1: no message reaches a shard before its rows are working, lent or proven absent.
+#include "base/mutant.h"
 #include "net/flow_tag.h"
 #include "worker/tick.h"
 
