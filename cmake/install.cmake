@@ -1,13 +1,13 @@
 # What `make install` puts where, and the Debian packages of `make package`:
 #
-#   zef         the program, its manual page, completion for shells, systemd units, and what it is made of (SPDX)
+#   zef         the program and zef-drills, the manual page, completion for shells, systemd units, and what it is made of (SPDX)
 #   libzef-dev  the modules of `development` as libraries, for find_package(zef) (docs/develop/cpp.md)
 
 set(development base files codec crypto protocol net http client wallet)
 
 # ---- the program
 
-install(TARGETS zef RUNTIME COMPONENT program)
+install(TARGETS zef zef_run_drills RUNTIME COMPONENT program)
 install(FILES "${PROJECT_SOURCE_DIR}/LICENSE" DESTINATION "${CMAKE_INSTALL_DOCDIR}" RENAME copyright COMPONENT program)
 install(FILES "${PROJECT_SOURCE_DIR}/deploy/systemd/zef.env" DESTINATION "${CMAKE_INSTALL_DATADIR}/zef" COMPONENT program)
 # What the program says of itself, and units that name it where it stands.
@@ -77,6 +77,9 @@ install(FILES "${CMAKE_CURRENT_LIST_DIR}/zef-config.cmake" "${PROJECT_BINARY_DIR
 
 # ---- Debian packages
 
+if(NOT PROJECT_IS_TOP_LEVEL)  # CPack's settings are global
+  return()
+endif()
 set(CPACK_GENERATOR DEB)
 set(CPACK_PACKAGING_INSTALL_PREFIX /usr)
 set(CPACK_PACKAGE_DIRECTORY "${PROJECT_BINARY_DIR}/packages")

@@ -1,34 +1,34 @@
 # How much each module is optimised, and the precompiled header that goes with that level. Code generation is most of the
 # compile time, so only hot paths get -O2.
 #
-#            release   with sanitizers
-#   speed    -O2       -Oz               every transfer passes through it
-#   size     -Oz       -O0               control plane, wallets, test helpers
-#   none     -O0       -O0               commands and tests
+#            plain   with sanitizers
+#   speed    -O2     -Oz               every transfer passes through it
+#   size     -Oz     -O0               stores, the controller, wallets, test helpers
+#   none     -O0     -O0               other services, commands and tests
 #
 # The linker keeps the first copy of an inline function that it meets, so an unoptimised copy could replace an optimised one
 # in the whole program. Programs therefore link the most optimised objects first (zef_optimized_objects), and
-# tests/build/inline_copies.py checks the result.
+# tests/build/inline_copies.py checks the result. For the same reason, sanitized objects precede all others.
 #
 # Files may not rely on a precompiled header: `make lint THOROUGH=1` compiles them without one, and so does ZEF_PCH=OFF.
 
 option(ZEF_PCH "Use precompiled headers" ON)
 
 set(ZEF_FLAGS_speed "")
-set(ZEF_FLAGS_none "$<$<CONFIG:Release>:-O0>")
 set(ZEF_FLAGS_size "$<$<CONFIG:Release>:-Oz>")
-if(ZEF_SANITIZE)
-  set(ZEF_FLAGS_size ${ZEF_FLAGS_none})
-endif()
+set(ZEF_FLAGS_none "$<$<CONFIG:Release>:-O0>")
 
+# No header in these sets may include base/mutant.h, or the mutants preset would share nothing with the release build.
 # Name every header relative to an include directory. CMake copies the name into the generated header, and an absolute path
 # there would give each checkout its own compiler cache entries (tests/build/precompiled_test.cmake).
 set(ZEF_HEADERS_common
   <algorithm> <array> <bit> <chrono> <compare> <cstddef> <cstdint> <cstring> <deque> <expected> <filesystem>
   <functional> <map> <memory> <optional> <set> <span> <string> <string_view> <tuple> <unordered_map> <utility>
   <variant> <vector> <fmt/core.h>)
-set(ZEF_HEADERS_protocol ${ZEF_HEADERS_common} <protocol/messages.h> <protocol/verification.h>)
-set(ZEF_HEADERS_commands ${ZEF_HEADERS_protocol} <wallet/wallet.h> <CLI/CLI.hpp> <nlohmann/json.hpp>)
+set(ZEF_HEADERS_protocol ${ZEF_HEADERS_common} <protocol/precompiled.h> <base/log.h> <codec/json.h> <net/flow.h> <net/rpc.h>
+  <store/object_store.h>)
+set(ZEF_HEADERS_program ${ZEF_HEADERS_protocol} <http/client.h> <ledger/peer_messages.h> <ledger/shard_map.h>
+  <wallet/wallet.h> <rest/endpoint.h> <terminal/command.h>)
 
 if(ZEF_PCH AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   # clang finds x.hxx.pch for x.hxx by itself. CMake's own option names the header where ccache does not recognise a path,
@@ -54,10 +54,11 @@ function(zef_pch_library target headers options)
 endfunction()
 
 # Compiles a target like the module: with its level, unless OPTIMIZE names another, and with the headers that it needs.
-# TEST: unoptimised, with GoogleTest. SHIPPED: its objects are part of the module.
+# TEST: unoptimised, with GoogleTest. SHIPPED: its objects are part of the module. FUZZER: a fuzzer's own file.
 function(zef_compile_as target module)
-  cmake_parse_arguments(PARSE_ARGV 2 arg "TEST;SHIPPED" "OPTIMIZE" "")
+  cmake_parse_arguments(PARSE_ARGV 2 arg "TEST;SHIPPED;FUZZER" "OPTIMIZE" "")
   get_target_property(level zef_${module} ZEF_OPTIMIZE)
+  get_target_property(uses zef_${module} ZEF_USES)
   if(arg_TEST)
     set(level none)
   elseif(arg_OPTIMIZE)
@@ -68,36 +69,44 @@ function(zef_compile_as target module)
   if(NOT DEFINED ZEF_FLAGS_${level})
     message(FATAL_ERROR "module '${module}': OPTIMIZE is speed, size or none, not '${level}'")
   endif()
+
+  zef_is_sanitized(sanitized ${module} "${arg_SHIPPED}" "${arg_FUZZER}")
+  set(options ${ZEF_FLAGS_${level}})
+  if(sanitized AND level STREQUAL "speed")  # -Oz compiles nearly as quickly as -O0, and runs much faster
+    set(options ${ZEF_FLAGS_size} ${ZEF_SANITIZER_FLAGS})
+    set(level sanitized_speed)
+  elseif(sanitized)
+    set(options ${ZEF_FLAGS_none} ${ZEF_SANITIZER_FLAGS})
+    set(level sanitized_none)
+  endif()
+  target_compile_options(${target} PRIVATE ${options})
+  if(sanitized AND NOT arg_TEST AND (arg_FUZZER OR NOT module IN_LIST ZEF_UNFUZZED_MODULES))
+    target_compile_options(${target} PRIVATE ${ZEF_COVERAGE_FLAGS})
+  endif()
   if(arg_SHIPPED)
     # Files named *_released.cpp only keep libzef-dev compatible. They stay in the archive, which links them on demand.
     set_property(TARGET zef_${module} APPEND PROPERTY ZEF_OBJECTS_${level}
       "$<FILTER:$<TARGET_OBJECTS:${target}>,EXCLUDE,_released[.]cpp>")
   endif()
-  set(options ${ZEF_FLAGS_${level}})
-  if(ZEF_FUZZERS AND level STREQUAL "none")
-    list(APPEND options -fno-sanitize=fuzzer-no-link -Wno-unused-command-line-argument)  # no fuzzer tests these
-  endif()
-  target_compile_options(${target} PRIVATE ${options})
   if(NOT ZEF_PCH)
     return()
   endif()
 
-  get_target_property(uses zef_${module} ZEF_USES)
   set(kind common)
   set(libraries "")
-  if(level STREQUAL "none" AND (module STREQUAL "terminal" OR "terminal" IN_LIST uses))
-    set(kind commands)
-    set(libraries CLI11::CLI11 nlohmann_json::nlohmann_json)
-  elseif("protocol" IN_LIST uses)
+  if(level MATCHES "none" AND (module STREQUAL "terminal" OR "terminal" IN_LIST uses))
+    set(kind program)
+    set(libraries CLI11::CLI11)
+  elseif("protocol" IN_LIST uses OR (module STREQUAL "protocol" AND NOT arg_SHIPPED))
     set(kind protocol)
   endif()
   set(headers ${ZEF_HEADERS_${kind}})
   if(arg_TEST)
-    set(level test)
+    string(REPLACE none test level ${level})
     list(APPEND headers <gmock/gmock.h> <gtest/gtest.h>)
     list(APPEND libraries GTest::gmock)
   endif()
-  zef_pch_library(zef_${kind}_${level}_pch "${headers}" "${options}" ${libraries})
+  zef_pch_library(zef_${kind}_${level}_pch "${headers}" "${options}" nlohmann_json::nlohmann_json ${libraries})
   target_precompile_headers(${target} REUSE_FROM zef_${kind}_${level}_pch)
 endfunction()
 
@@ -112,7 +121,7 @@ function(zef_optimize_under_sanitizers module pattern)
     COMPILE_OPTIONS "-O2;-fno-sanitize-address-outline-instrumentation")
 endfunction()
 
-# The optimised objects of a module and of all that it uses, those for speed first.
+# The sanitized and the optimised objects of a module and of all that it uses, in the order in which they are linked.
 function(zef_optimized_objects result module)
   set(modules ${module})
   set(order ${ZEF_MODULES})
@@ -125,7 +134,7 @@ function(zef_optimized_objects result module)
   endforeach()
   list(REVERSE order)
   set(objects "")
-  foreach(level IN ITEMS speed size)
+  foreach(level IN ITEMS sanitized_speed sanitized_none speed size)
     foreach(one IN LISTS order)
       if(one IN_LIST modules)
         get_property(its TARGET zef_${one} PROPERTY ZEF_OBJECTS_${level})

@@ -1,12 +1,16 @@
 #!/usr/bin/env bash
-# The compiler launcher of precompiled headers:  precompile.sh <project folder> <compiler> <arguments>
-# Compiles, then writes beside x.pch what it was made of, x.pch.sum: the compiler, its arguments and the contents of all
-# files read, without the folders of project and build. The header itself names them, so only the sum lets ccache
-# (CCACHE_PCH_EXTSUM) find in another checkout, or another build folder of this one, what was compiled with it.
+# The compiler launcher of precompiled headers:  precompile.sh <project directory> <compiler> <arguments>
+#
+# Compiles x.pch, and writes x.pch.sum: a hash of the compiler, its arguments and all files read, without the paths of the
+# project and the build. The header itself names those paths, so only the sum lets ccache (CCACHE_PCH_EXTSUM) reuse what
+# was compiled with it in another checkout or build directory.
+#
+# If the release build beside this one has the header with the same sum, that header is copied instead.
 set -euo pipefail
 
 project=$1
 shift
+command=("$@")
 output='' dependencies='' previous=''
 for argument in "$@"; do
   case $previous in
@@ -17,16 +21,36 @@ for argument in "$@"; do
 done
 [[ $output == *.pch ]] || exec "$@"
 
-sum=$output.sum
-rm -f "$sum"
-touch "$sum.begun"
+# sum_of FILE...
+sum_of() {
+  local made_of
+  made_of=$("${command[0]}" --version && printf '%s\n' "${command[@]}" && sha256sum -- "$@") || return
+  made_of=${made_of//"$PWD"/build}  # compilers run in the build directory
+  sha256sum <<<"${made_of//"$project"/project}"
+}
+
+copy_from_release() {
+  local release=${PWD%/*}/release theirs ours sum
+  [[ $release != "$PWD" && -e $release/$output.sum ]] && mapfile -t theirs <"$release/$output.files" || return
+  ours=("${theirs[@]/#"$release"\//$PWD/}")
+  # The sum is compared after copying too, in case the release build has replaced the header meanwhile.
+  sum=$(sum_of "${ours[@]}") && [[ $sum == "$(<"$release/$output.sum")" ]] && cp "$release/$output" "$output" &&
+    [[ $sum == "$(<"$release/$output.sum")" ]] || return
+  # The copy refers to generated files of the release build, so it is remade if they are deleted.
+  echo "$output: ${ours[*]} ${theirs[*]}" >"$dependencies"
+  echo "$sum" >"$output.sum"
+}
+
+rm -f "$output.sum"
+copy_from_release 2>/dev/null && exit
+touch "$output.begun"
 "$@"
 
-# Make's syntax: "x.pch: a.h b.h", lines that go on end in a backslash.
+# Make's syntax: "x.pch: a.h b.h", where a continued line ends in a backslash.
 read -r -d '' -a files < <(sed -e '1s/^[^:]*://' -e 's/\\$//' "$dependencies") || true
 # What was edited meanwhile may not be what was read. Without a sum, ccache takes the bytes of the header itself.
-changed=$(find -L "${files[@]}" -newer "$sum.begun")
+changed=$(find -L "${files[@]}" -newer "$output.begun")
 [[ -z $changed ]] || exit 0
-made_of=$("$1" --version && printf '%s\n' "$@" && sha256sum -- "${files[@]}")
-made_of=${made_of//"$PWD"/build}  # compilers run in the build folder
-sha256sum <<<"${made_of//"$project"/project}" >"$sum"
+printf '%s\n' "${files[@]}" >"$output.files"
+sum=$(sum_of "${files[@]}")
+echo "$sum" >"$output.sum"

@@ -1,4 +1,4 @@
-# Language level, warnings, linker, sanitizers: what every target is built with.
+# Language level, warnings, linker, compiler cache: what every target is built with.
 
 set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
@@ -38,19 +38,4 @@ if(CCACHE)
   set(CMAKE_CXX_COMPILER_LAUNCHER "${CMAKE_COMMAND}" -E env
     "CCACHE_BASEDIR=${PROJECT_SOURCE_DIR}" CCACHE_NOHASHDIR=1 CCACHE_PCH_EXTSUM=1
     CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime "${CCACHE}")
-endif()
-
-if(ZEF_SANITIZE)
-  # -Oz compiles nearly as quickly as -O0, and runs much faster. Stack traces name functions; for lines, see above.
-  set(CMAKE_CXX_FLAGS_RELEASE "-Oz -DNDEBUG")
-  add_compile_options("-fsanitize=${ZEF_SANITIZE}" -fno-sanitize-recover=all)
-  add_link_options("-fsanitize=${ZEF_SANITIZE}")
-endif()
-file(RELATIVE_PATH lists "${CMAKE_BINARY_DIR}" "${CMAKE_CURRENT_LIST_DIR}")  # relative, for the compiler cache
-if(ZEF_SANITIZE MATCHES "address")
-  add_compile_options(-D_GLIBCXX_ASSERTIONS -fsanitize-address-outline-instrumentation
-    "-fsanitize-ignorelist=${lists}/sanitizer_ignore.txt")
-endif()
-if(ZEF_FUZZERS AND ZEF_SANITIZE)  # the lint preset needs only the fuzzers' compile commands
-  add_compile_options(-fsanitize=fuzzer-no-link "-fsanitize-coverage-ignorelist=${lists}/coverage_ignore.txt")
 endif()

@@ -18,8 +18,10 @@ zef_module(crypto USES base files codec LIBRARIES OpenSSL::Crypto PkgConfig::sod
   APART "/(ed25519/.*|merkle|sha256|sha256_many|verify_path|keys_test)\\.cpp$")
 zef_optimize_under_sanitizers(crypto "/(ed25519/(kernel/)?[a-z0-9_]*|sha256_many)\\.cpp$")
 
-# Event loop, length-prefixed frames, connections, mutual TLS, the HTTP server.
-zef_module(net USES base files LIBRARIES Boost::headers OpenSSL::SSL OpenSSL::Crypto Threads::Threads)
+# Event loop, length-prefixed frames, connections, mutual TLS, the HTTP server. The files with mutants are compiled apart,
+# so that the simulation reuses the rest.
+zef_module(net USES base files LIBRARIES Boost::headers OpenSSL::SSL OpenSSL::Crypto Threads::Threads
+  APART "/(fair_shares|rpc_server)\\.cpp$")
 
 # Asynchronous HTTP client.
 zef_module(http OPTIMIZE size USES base LIBRARIES CURL::libcurl Threads::Threads)
@@ -45,7 +47,9 @@ zef_module(shard USES base codec crypto protocol LIBRARIES Boost::headers TEST_L
 zef_layer(validator)
 
 # The worker's write-ahead log, fencing, takeover and failover, checkpoints, the shard map.
-zef_module(ledger USES base codec crypto protocol shard store LIBRARIES zstd::libzstd_shared Boost::headers TEST_USES net)
+# The cold files are coroutines that wait for the store, a few times per takeover or pass.
+zef_module(ledger COLD "/(anchor|ballot_store|copies|epochs|external_[a-z]+|failover|fencing|footprint|formats|garbage[a-z_]*|objects|ownership|public_urls|rollback|roster|seat|store_id|takeover|upgrade|voting)\\.cpp$"
+  USES base codec crypto protocol shard store LIBRARIES zstd::libzstd_shared Boost::headers TEST_USES net)
 
 # Idle accounts in the store: blocks, their cache, scans, compaction and repair.
 zef_module(tables USES base codec crypto protocol shard store ledger)
@@ -54,7 +58,7 @@ zef_module(tables USES base codec crypto protocol shard store ledger)
 zef_module(books USES base codec crypto protocol shard store ledger)
 
 # A validator's key outside its workers: in a separate process, an HSM or a cloud KMS. The PKCS#11 header defines many macros.
-zef_module(signer OPTIMIZE size APART "/hsm_" USES base files codec crypto protocol net http store ledger books
+zef_module(signer OPTIMIZE none APART "/hsm_" USES base files codec crypto protocol net http store ledger books
   LIBRARIES PkgConfig::seccomp PkgConfig::p11kit OpenSSL::Crypto nlohmann_json::nlohmann_json)
 if(ZEF_SANITIZE MATCHES "address")
   target_compile_definitions(zef_signer PRIVATE ZEF_ASAN)
@@ -89,33 +93,34 @@ zef_module(gateway USES base codec crypto protocol net rest http balancer LIBRAR
 zef_data_trees(gateway page "${PROJECT_SOURCE_DIR}/web" page "${ZEF_WEB_LIBRARIES}" sdk "${PROJECT_SOURCE_DIR}/sdk/js/src")
 
 # Wallets served over HTTP: to a shop's back end, with idempotent payments, invoices and events, and as a faucet.
-zef_module(shop OPTIMIZE size USES base files codec crypto protocol net rest http store client wallet
+zef_module(shop OPTIMIZE none USES base files codec crypto protocol net rest http store client wallet
   LIBRARIES nlohmann_json::nlohmann_json PkgConfig::qrcodegen)
 
 # Checks the books that validators publish, using the genesis alone.
-zef_module(audit USES base files codec crypto protocol store ledger books wallet TEST_USES shard)
+zef_module(audit COLD "/(auditor|head_chain|heads|legacy_state|mirror|public_reader|rounds|source|source_report|verdict|workspace)\\.cpp$"
+  USES base files codec crypto protocol store ledger books wallet TEST_USES shard)
 
 # Resource usage of a validator's processes: their registry in the store, price sheets, bills, and fees that cover them.
-zef_module(costs OPTIMIZE size USES base files codec crypto protocol store ledger LIBRARIES nlohmann_json::nlohmann_json)
+zef_module(costs OPTIMIZE none USES base files codec crypto protocol store ledger LIBRARIES nlohmann_json::nlohmann_json)
 zef_data_files(costs NAME_WE "${CMAKE_CURRENT_SOURCE_DIR}/services/costs/data/*")
 
 # Reconfiguration: the proposal for the next epoch with its votes, and whether its validators are ready.
-zef_module(reconfig OPTIMIZE size USES base files codec crypto protocol net client costs LIBRARIES nlohmann_json::nlohmann_json)
+zef_module(reconfig OPTIMIZE none USES base files codec crypto protocol net client costs LIBRARIES nlohmann_json::nlohmann_json)
 
 # Service logs in the object store: spooling, shipping, reading.
-zef_module(logs OPTIMIZE size USES base files codec crypto store ledger LIBRARIES zstd::libzstd_shared)
+zef_module(logs OPTIMIZE none USES base files codec crypto store ledger LIBRARIES zstd::libzstd_shared)
 
 # Pure: diagnosis of a validator for `zef status` and `zef doctor`, and the removal of secrets from diagnostics.
-zef_module(health OPTIMIZE size USES base codec LIBRARIES nlohmann_json::nlohmann_json)
+zef_module(health OPTIMIZE none USES base codec LIBRARIES nlohmann_json::nlohmann_json)
 
 # The Prometheus metrics of each role of a validator.
-zef_module(metrics OPTIMIZE size USES base codec crypto protocol net store costs ledger books worker balancer controller client
+zef_module(metrics OPTIMIZE none USES base codec crypto protocol net store costs ledger books worker balancer controller client
   signer gateway LIBRARIES prometheus-cpp::core)
 
 zef_layer(app)
 
 # The configuration file of a validator, and the environment variables that override it.
-zef_module(config OPTIMIZE size USES base files codec LIBRARIES PkgConfig::toml)
+zef_module(config OPTIMIZE none USES base files codec LIBRARIES PkgConfig::toml)
 
 # What every command has: flags, exit codes, tables, JSON, progress, Ctrl-C.
 zef_module(terminal OPTIMIZE none USES base files codec crypto net config LIBRARIES CLI11::CLI11 nlohmann_json::nlohmann_json)
@@ -140,18 +145,32 @@ zef_module(localnet OPTIMIZE none USES base files codec crypto protocol net stor
 zef_module(setup OPTIMIZE none USES base files codec crypto protocol net store ledger signer worker client wallet audit reconfig
   config terminal wallet_app daemon localnet TEST_USES cli)
 
-# The demo, benchmarks and drills, with the load and the untrusted clients that they need.
-zef_module(drills OPTIMIZE none HOT "/(bench_load|core_cost|large_state|made_transfers|scale_cost|scale_cluster)\\.cpp$"
-  USES base files codec crypto protocol shard net http rest store costs ledger tables books audit signer worker controller client wallet
-  terminal daemon localnet)
+# The demo, and what it shares with the drills: a temporary network, a steady load, and checks of the result.
+zef_module(demo OPTIMIZE none USES base files codec crypto protocol net http store ledger client wallet terminal daemon localnet)
 
 # The commands of the program `zef`.
 zef_module(cli OPTIMIZE none USES base files codec crypto protocol net http rest store costs ledger logs books audit signer worker
-  balancer gateway controller client health metrics wallet shop reconfig config terminal wallet_app daemon inspection localnet setup drills)
+  balancer gateway controller client health metrics wallet shop reconfig config terminal wallet_app daemon inspection localnet setup demo
+  TEST_USES drills)
 zef_program(zef NAME zef MODULE cli)
 target_link_options(zef PRIVATE "LINKER:-Map=${PROJECT_BINARY_DIR}/zef.map")  # for tests/build/inline_copies.py
-if(NOT ZEF_SANITIZE)
-  target_link_libraries(zef PRIVATE PkgConfig::jemalloc)  # a tenth less CPU time per transfer than glibc's malloc
+
+# `zef bench` and `zef drill`, with the S3 server and the untrusted clients that they need. They are a program of their own.
+zef_module(drills OPTIMIZE none HOT "/(bench_load|core_cost|large_state|made_transfers|scale_cost|scale_cluster)\\.cpp$"
+  USES base files codec crypto protocol shard net http rest store costs ledger tables books audit signer worker controller client wallet
+  terminal daemon localnet demo cli)
+zef_program(zef_run_drills NAME zef-drills MODULE drills)
+# `make run` builds only zef. Linking zef therefore leaves a script that builds zef-drills on first use, so that a benchmark
+# neither fails nor measures an older build. Its date makes it out of date.
+configure_file("${PROJECT_SOURCE_DIR}/cmake/zef-drills.sh.in" zef-drills.sh @ONLY)
+add_custom_command(TARGET zef POST_BUILD VERBATIM
+  COMMAND install "${CMAKE_CURRENT_BINARY_DIR}/zef-drills.sh" "${PROJECT_BINARY_DIR}/zef-drills"
+  COMMAND touch -t 200001010000 "${PROJECT_BINARY_DIR}/zef-drills")
+set_property(TARGET zef_run_drills PROPERTY LINK_DEPENDS "${PROJECT_BINARY_DIR}/zef")
+
+if(NOT ZEF_SANITIZE)  # a tenth less CPU time per transfer than glibc's malloc
+  target_link_libraries(zef PRIVATE PkgConfig::jemalloc)
+  target_link_libraries(zef_run_drills PRIVATE PkgConfig::jemalloc)
 endif()
 
 zef_layer(verification)  # never shipped

@@ -38,6 +38,13 @@ class Packages(unittest.TestCase):
         for library in ("libsodium23", "libsqlite3-0", "libstdc++6", "adduser"):
             self.assertIn(library, needs)
 
+    def test_benchmarks_and_drills_come_with_the_program(self):
+        command = [self.path("usr/bin/zef"), "bench", "--validators", "1", "--accounts", "20", "--seconds", "1", "--warm-up", "0",
+                   "--json"]
+        self.assertTrue(json.loads(subprocess.run(command, capture_output=True, check=True).stdout)["supply_ok"])
+        with open(self.path("usr/share/man/man1/zef.1")) as manual:
+            self.assertIn("zef drill crash", manual.read())
+
     def test_units_name_the_program_where_it_is(self):
         units = glob.glob(self.path("usr/lib/systemd/system/*.service"))
         self.assertEqual(len(units), 6)

@@ -17,6 +17,7 @@
 #include "daemon/server_pages.h"
 #include "daemon/service_metrics.h"
 #include "daemon/single_validator.h"
+#include "drills/commands.h"
 #include "metrics/roles.h"
 
 namespace {
@@ -99,7 +100,7 @@ std::string command_entry(const CLI::App& command, const std::vector<FlagSet>& s
 
 std::string commands_page() {
   terminal::Program program;
-  cli::add_commands(program);
+  cli::add_commands(program, drills::add_drills);
   const std::vector<FlagSet> sets = shared_sets(program.app);
   std::string page = page_heading(
       "Command reference",

@@ -8,7 +8,7 @@
 
 #include "client/account_driver.h"
 #include "client/transport.h"
-#include "drills/steady_pace.h"
+#include "demo/steady_pace.h"
 #include "localnet/network_directory.h"
 #include "net/flow.h"
 #include "net/system_rng.h"
@@ -60,7 +60,7 @@ class SteadyLoad {
   std::vector<std::unique_ptr<client::AccountDriver>> payers_;
   std::uint64_t paid_ = 0, failed_ = 0;
   Event stop_{loop_};
-  drills::SteadyPace pace_;  // last: its tasks use everything above
+  demo::SteadyPace pace_;  // last: its tasks use everything above
 };
 
 Result<void> run(const std::vector<std::string>& words) {

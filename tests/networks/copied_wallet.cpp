@@ -104,7 +104,7 @@ Task<void> CopiedWallet::synchronise(std::size_t copy) {
         fmt::format("account {}, copy {}: it cannot be synchronised: {}", account_.text(), copy, run.last_words));
 }
 
-Task<void> CopiedWallet::check(drills::DemoBook& book) {
+Task<void> CopiedWallet::check(demo::DemoBook& book) {
   for (std::size_t copy = 0; copy < files_.size(); ++copy) co_await pay({.copy = copy, .amount = next_amount_++});
   for (std::size_t copy = 0; copy < files_.size(); ++copy) {
     co_await synchronise(copy);

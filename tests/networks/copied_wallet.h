@@ -35,7 +35,7 @@ class CopiedWallet {
   [[nodiscard]] Task<void> race();
   // Each copy pays once more, and brings itself up to date. Then compares the account's certified chain with what was
   // called done, enters it into the book, and looks into both files.
-  [[nodiscard]] Task<void> check(drills::DemoBook& book);
+  [[nodiscard]] Task<void> check(demo::DemoBook& book);
 
   [[nodiscard]] const Metrics& metrics() const { return metrics_; }
   [[nodiscard]] const Problems& problems() const { return problems_; }

@@ -120,7 +120,7 @@ class CopyRaces {
   Rig& rig_;
   Flags flags_;
   zef::testing::SeededRng rng_;
-  drills::DemoBook book_;
+  demo::DemoBook book_;
   Killer killer_;
   std::vector<std::unique_ptr<CopiedWallet>> people_;
   std::uint64_t racing_ = flags_.people;

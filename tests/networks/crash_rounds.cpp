@@ -122,14 +122,14 @@ class CrashTest {
   Task<void> finish() {
     co_await wallet_.check(book_);
     for (const client::ChainState& chain : load_.chains()) {
-      const auto states = co_await drills::states_of(*rig_.quorum, chain.account);
+      const auto states = co_await demo::states_of(*rig_.quorum, chain.account);
       for (const auto& state : states)
         if (state && state->next > chain.next)
           problems_.push_back(fmt::format("account {} has executed more than its owner asked", chain.account.text()));
     }
     const auto check = co_await settle_and_compare(rig_, book_, problems_);
     for (const client::ChainState& chain : load_.chains()) {
-      const auto states = co_await drills::states_of(*rig_.quorum, chain.account);
+      const auto states = co_await demo::states_of(*rig_.quorum, chain.account);
       for (const auto& state : states)
         if (!state || state->next != chain.next || state->head != chain.head) {
           ++lost_;
@@ -171,7 +171,7 @@ class CrashTest {
   Rig& rig_;
   Flags flags_;
   zef::testing::SeededRng rng_;
-  drills::DemoBook book_;
+  demo::DemoBook book_;
   Load load_;
   Prober prober_;
   WalletUser wallet_;

@@ -7,7 +7,7 @@
 
 #include "base/parallel.h"
 #include "crypto/batch_signer.h"
-#include "drills/direct_orders.h"
+#include "demo/direct_orders.h"
 #include "protocol/instance_rules.h"
 #include "protocol/signing.h"
 
@@ -34,7 +34,7 @@ Task<bool> Equivocator::join(Uid instance) {
                         (summary ? start.error().message : summary.error().message));
     co_return false;
   }
-  RequestOrder order = drills::sign_order(
+  RequestOrder order = demo::sign_order(
       rig_.network->network(), key_,
       {first_epoch, account_, summary->next, summary->head, LockInto{instance_, delegate_.public_key()}});
   order.proof = std::move(*start);

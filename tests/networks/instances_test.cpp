@@ -81,9 +81,9 @@ class Instances : public ::testing::Test {
       ASSERT_TRUE(agreeing) << agreeing.error().message;
       EXPECT_EQ(*agreeing, rig_->quorum->size());
     }
-    EXPECT_TRUE(run(drills::wait_until_quiet(*rig_->quorum, time_max)));
+    EXPECT_TRUE(run(demo::wait_until_quiet(*rig_->quorum, time_max)));
     const auto check =
-        run(drills::check_network(*rig_->quorum, supply_of(rig_->network->genesis()), rig_->genesis_accounts()));
+        run(demo::check_network(*rig_->quorum, supply_of(rig_->network->genesis()), rig_->genesis_accounts()));
     EXPECT_THAT(check.unequal, IsEmpty());
   }
 

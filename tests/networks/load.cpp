@@ -23,7 +23,7 @@ constexpr std::size_t payments_at_once = 32;
 
 }  // namespace
 
-Load::Load(Rig& rig, drills::DemoBook& book, std::size_t users, std::uint64_t seed)
+Load::Load(Rig& rig, demo::DemoBook& book, std::size_t users, std::uint64_t seed)
     : rig_(rig), book_(book), rng_(seed), all_stopped_(rig.loop) {
   const localnet::LocalNetwork& network = *rig.network;
   for (std::size_t i = 0; i < users; ++i) {

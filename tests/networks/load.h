@@ -11,7 +11,7 @@
 
 #include "base/testing/seeded_rng.h"
 #include "client/account_driver.h"
-#include "drills/demo_steps.h"
+#include "demo/demo_steps.h"
 #include "rig.h"
 
 namespace zef::networks {
@@ -19,7 +19,7 @@ namespace zef::networks {
 class Load {
  public:
   // Users own the genesis accounts 0 to `users` - 1 of a network without a wallet.
-  Load(Rig& rig, drills::DemoBook& book, std::size_t users, std::uint64_t seed);
+  Load(Rig& rig, demo::DemoBook& book, std::size_t users, std::uint64_t seed);
 
   void start();
   // No new operations; what is in flight is finished.
@@ -52,7 +52,7 @@ class Load {
   [[nodiscard]] protocol::Uid anybody_but(const protocol::Uid& account);
 
   Rig& rig_;
-  drills::DemoBook& book_;
+  demo::DemoBook& book_;
   zef::testing::SeededRng rng_;
   std::vector<std::unique_ptr<User>> users_;
   std::vector<protocol::Uid> known_;  // accounts that can be paid

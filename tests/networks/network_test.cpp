@@ -89,7 +89,7 @@ Task<bool> all_killed_at_once(Rig& rig) {
 
 // ---- assertions
 
-void expect_all_held(Rig& rig, Load& load, drills::DemoBook& book) {
+void expect_all_held(Rig& rig, Load& load, demo::DemoBook& book) {
   std::vector<std::string> problems;
   const auto check = net::run_flow(rig.loop, settle_and_compare(rig, book, problems));
   EXPECT_THAT(problems, IsEmpty());
@@ -114,7 +114,7 @@ TEST(Networks, restart_of_all_workers_in_the_middle_loses_nothing) {
   const auto rig = open_rig(directory, small_network(users));
   ASSERT_TRUE(rig);
   ASSERT_TRUE(net::run_flow(rig->loop, started(*rig)));
-  drills::DemoBook book(rig->network->genesis(), rig->network->network());
+  demo::DemoBook book(rig->network->genesis(), rig->network->network());
   Load load(*rig, book, users, 1);
   load.start();
   ASSERT_TRUE(net::run_flow(rig->loop, operations_reached(*rig, load, 50)));
@@ -139,7 +139,7 @@ TEST(Networks, stop_under_load_drains_and_start_goes_on) {
   ASSERT_TRUE(net::run_flow(rig->loop, started(*rig)));
   std::vector<std::string> news;
   rig->network->on_news([&](const std::string& line) { news.push_back(line); });
-  drills::DemoBook book(rig->network->genesis(), rig->network->network());
+  demo::DemoBook book(rig->network->genesis(), rig->network->network());
   Load load(*rig, book, users, 2);
   load.start();
   ASSERT_TRUE(net::run_flow(rig->loop, operations_reached(*rig, load, 50)));
@@ -159,7 +159,7 @@ TEST(Networks, power_cut_of_all_processes_at_once_loses_nothing) {
   const auto rig = open_rig(directory, small_network(users));
   ASSERT_TRUE(rig);
   ASSERT_TRUE(net::run_flow(rig->loop, started(*rig)));
-  drills::DemoBook book(rig->network->genesis(), rig->network->network());
+  demo::DemoBook book(rig->network->genesis(), rig->network->network());
   Load load(*rig, book, users, 3);
   load.start();
   for (int cut = 0; cut < 2; ++cut) {
@@ -183,7 +183,7 @@ TEST(Networks, folder_of_a_dead_network_is_opened_again) {
     EXPECT_TRUE(rig->network->is_new());
     id = rig->network->network().id;
     ASSERT_TRUE(net::run_flow(rig->loop, started(*rig)));
-    drills::DemoBook book(rig->network->genesis(), rig->network->network());
+    demo::DemoBook book(rig->network->genesis(), rig->network->network());
     Load load(*rig, book, users, 4);
     load.start();
     ASSERT_TRUE(net::run_flow(rig->loop, operations_reached(*rig, load, 50)));
@@ -198,7 +198,7 @@ TEST(Networks, folder_of_a_dead_network_is_opened_again) {
   EXPECT_EQ(rig->network->network().id, id);
   ASSERT_TRUE(net::run_flow(rig->loop, started(*rig)));
   for (const client::ChainState& chain : chains) {
-    const auto states = net::run_flow(rig->loop, drills::states_of(*rig->quorum, chain.account));
+    const auto states = net::run_flow(rig->loop, demo::states_of(*rig->quorum, chain.account));
     for (const auto& state : states) {
       ASSERT_TRUE(state) << chain.account.text();
       EXPECT_EQ(state->next, chain.next) << chain.account.text();

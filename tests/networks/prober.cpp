@@ -3,7 +3,7 @@
 #include <fmt/core.h>
 
 #include "base/parallel.h"
-#include "drills/direct_orders.h"
+#include "demo/direct_orders.h"
 
 namespace zef::networks {
 namespace {
@@ -40,7 +40,7 @@ std::string describe_answer(const Answer& answer) {
 
 }  // namespace
 
-Prober::Prober(Rig& rig, drills::DemoBook& book, std::uint64_t first, std::size_t count, std::uint64_t seed)
+Prober::Prober(Rig& rig, demo::DemoBook& book, std::uint64_t first, std::size_t count, std::uint64_t seed)
     : rig_(rig), book_(book), rng_(seed) {
   const localnet::LocalNetwork& network = *rig.network;
   for (std::uint64_t i = first; i < first + count; ++i)
@@ -79,8 +79,8 @@ Task<void> Prober::collect_votes(std::size_t from, std::size_t to) {
     const auto order = [&](std::uint64_t recipient, std::uint64_t amount) {
       Transfer transfer;
       transfer.payments.push_back({Account{Uid::genesis(recipient)}, Amount(amount), {}});
-      return drills::sign_order(rig_.network->network(), probe.key,
-                                {first_epoch, probe.chain.account, probe.chain.next, probe.chain.head, transfer});
+      return demo::sign_order(rig_.network->network(), probe.key,
+                              {first_epoch, probe.chain.account, probe.chain.next, probe.chain.head, transfer});
     };
     probe.first = order(0, 1 + rng_.below(1000));
     probe.second = order(1, 1 + rng_.below(1000));

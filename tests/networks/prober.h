@@ -11,7 +11,7 @@
 
 #include "base/testing/seeded_rng.h"
 #include "client/account_driver.h"
-#include "drills/demo_steps.h"
+#include "demo/demo_steps.h"
 #include "rig.h"
 
 namespace zef::networks {
@@ -19,7 +19,7 @@ namespace zef::networks {
 class Prober {
  public:
   // Owns the genesis accounts `first` to `first + count` - 1 of a network without a wallet.
-  Prober(Rig& rig, drills::DemoBook& book, std::uint64_t first, std::size_t count, std::uint64_t seed);
+  Prober(Rig& rig, demo::DemoBook& book, std::uint64_t first, std::size_t count, std::uint64_t seed);
 
   // New orders of these accounts (numbered from 0), each sent to some validators, one at least.
   [[nodiscard]] Task<void> collect_votes(std::size_t from, std::size_t to);
@@ -53,7 +53,7 @@ class Prober {
   void problem(const Probe& probe, std::size_t validator, std::string_view what, const protocol::Answer& answer);
 
   Rig& rig_;
-  drills::DemoBook& book_;
+  demo::DemoBook& book_;
   zef::testing::SeededRng rng_;
   std::vector<Probe> probes_;
   std::uint64_t refusals_ = 0;

@@ -32,8 +32,8 @@ Task<void> catch_up(Rig& rig, Uid account, MonotonicTime give_up, std::vector<st
   }
 }
 
-Task<void> compare_with_book(Rig& rig, Uid account, const drills::DemoBook& book, std::vector<std::string>& problems) {
-  const auto states = co_await drills::states_of(*rig.quorum, account);
+Task<void> compare_with_book(Rig& rig, Uid account, const demo::DemoBook& book, std::vector<std::string>& problems) {
+  const auto states = co_await demo::states_of(*rig.quorum, account);
   for (std::size_t i = 0; i < states.size(); ++i)
     if (states[i] && states[i]->balance != book.balance(account))
       problems.push_back(fmt::format("account {}: validator {} says {}, the acknowledged operations make {}",
@@ -87,15 +87,14 @@ std::vector<Uid> Rig::genesis_accounts() const {
   return accounts;
 }
 
-Task<drills::NetworkCheck> settle_and_compare(Rig& rig, const drills::DemoBook& book,
-                                              std::vector<std::string>& problems) {
+Task<demo::NetworkCheck> settle_and_compare(Rig& rig, const demo::DemoBook& book, std::vector<std::string>& problems) {
   const std::vector<Uid> accounts = book.accounts();
   const MonotonicTime give_up = rig.loop.now() + catch_up_time_max;
   co_await in_parallel(rig.loop, accounts.size(), accounts_at_once,
                        [&](std::size_t i) { return catch_up(rig, accounts[i], give_up, problems); });
-  if (!co_await drills::wait_until_quiet(*rig.quorum, quiet_time_max))
+  if (!co_await demo::wait_until_quiet(*rig.quorum, quiet_time_max))
     problems.emplace_back("effects or fees are still under way, or validators have executed different numbers");
-  auto check = co_await drills::check_network(*rig.quorum, protocol::supply_of(rig.network->genesis()), accounts);
+  auto check = co_await demo::check_network(*rig.quorum, protocol::supply_of(rig.network->genesis()), accounts);
   problems.insert(problems.end(), check.unequal.begin(), check.unequal.end());
   co_await in_parallel(rig.loop, accounts.size(), accounts_at_once,
                        [&](std::size_t i) { return compare_with_book(rig, accounts[i], book, problems); });

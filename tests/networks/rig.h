@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "client/quorum_driver.h"
-#include "drills/demo_steps.h"
-#include "drills/network_check.h"
+#include "demo/demo_steps.h"
+#include "demo/network_check.h"
 #include "localnet/local_network.h"
 #include "net/loop.h"
 #include "net/system_rng.h"
@@ -56,7 +56,7 @@ class Rig {
 
 // Brings every validator up to date with every account and waits until nothing is in flight any more, then compares all
 // of them with each other, with the genesis supply, and with the book. What differs is added to `problems`.
-[[nodiscard]] Task<drills::NetworkCheck> settle_and_compare(Rig& rig, const drills::DemoBook& book,
-                                                            std::vector<std::string>& problems);
+[[nodiscard]] Task<demo::NetworkCheck> settle_and_compare(Rig& rig, const demo::DemoBook& book,
+                                                          std::vector<std::string>& problems);
 
 }  // namespace zef::networks

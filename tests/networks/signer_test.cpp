@@ -45,7 +45,7 @@ TEST(Signers, are_killed_and_start_again_and_payments_go_on) {
   Rig& rig = **opened;
   const auto started = net::run_flow(rig.loop, rig.network->start());
   ASSERT_TRUE(started) << started.error().message;
-  drills::DemoBook book(rig.network->genesis(), rig.network->network());
+  demo::DemoBook book(rig.network->genesis(), rig.network->network());
   Load load(rig, book, users, 1);
   load.start();
   ASSERT_TRUE(net::run_flow(rig.loop, operations_reached(rig, load, 50)));

@@ -69,7 +69,7 @@ Task<WalletRun> run_wallet(Rig& rig, std::filesystem::path file, std::vector<std
   co_return run;
 }
 
-Task<std::multiset<std::uint64_t>> paid_amounts(Rig& rig, Uid account, drills::DemoBook& book, Problems& problems) {
+Task<std::multiset<std::uint64_t>> paid_amounts(Rig& rig, Uid account, demo::DemoBook& book, Problems& problems) {
   std::multiset<std::uint64_t> paid;
   const auto summary = co_await rig.quorum->query_account(account);
   if (!summary) {

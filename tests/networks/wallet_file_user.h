@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "drills/demo_steps.h"
+#include "demo/demo_steps.h"
 #include "rig.h"
 
 namespace zef::networks {
@@ -33,7 +33,7 @@ struct WalletRun {
 
 // The amounts that the account has paid by its certified chain, which is entered into the book. Anything but a
 // single payment, with or without a tag, is a problem.
-[[nodiscard]] Task<std::multiset<std::uint64_t>> paid_amounts(Rig& rig, protocol::Uid account, drills::DemoBook& book,
+[[nodiscard]] Task<std::multiset<std::uint64_t>> paid_amounts(Rig& rig, protocol::Uid account, demo::DemoBook& book,
                                                               Problems& problems);
 
 // The file agrees with the network, with nothing pending.

@@ -46,7 +46,7 @@ Task<void> WalletUser::pay() {
   }
 }
 
-Task<void> WalletUser::check(drills::DemoBook& book) {
+Task<void> WalletUser::check(demo::DemoBook& book) {
   const std::multiset<std::uint64_t> paid = co_await paid_amounts(rig_, account_, book, problems_);
   payments_ = paid.size();
   if (!problems_.empty()) co_return;  // the test has failed, and a partial history would show every payment as lost

@@ -9,7 +9,7 @@
 #include <optional>
 #include <set>
 
-#include "drills/demo_steps.h"
+#include "demo/demo_steps.h"
 #include "rig.h"
 #include "wallet_file_user.h"
 
@@ -26,7 +26,7 @@ class WalletUser {
   [[nodiscard]] Task<void> pay();
   // Compares the account's certified chain with what was started and what succeeded, enters it into the book, and looks
   // into the wallet file.
-  [[nodiscard]] Task<void> check(drills::DemoBook& book);
+  [[nodiscard]] Task<void> check(demo::DemoBook& book);
 
   [[nodiscard]] std::uint64_t killed() const { return killed_; }
   [[nodiscard]] std::uint64_t payments() const { return payments_; }  // in the chain; after check()

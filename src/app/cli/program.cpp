@@ -3,19 +3,25 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <csignal>
 #include <span>
 
+#include "base/keyed_hash.h"
 #include "cli/commands.h"
 #include "cli/help/help.h"
 #include "cli/wallet/commands.h"
+#include "crypto/keys.h"
 #include "crypto/verify_path.h"
-#include "drills/commands.h"
+#include "demo/demo.h"
+#include "net/system_rng.h"
 #include "wallet/cheque_link.h"
+
+// Has jemalloc, if it is linked, use huge pages, because a worker accesses a large state at random.
+extern "C" const char* malloc_conf = "thp:always,metadata_thp:auto";  // NOLINT(readability-identifier-naming)
 
 namespace zef::cli {
 
 using namespace terminal;
-using namespace drills;
 
 namespace {
 
@@ -33,6 +39,13 @@ std::string one_line(std::string text) {
 }
 
 using Arguments = std::span<const char* const>;  // without the program's name
+
+Arguments arguments_of(int argc, const char* const* argv) {
+  return Arguments(argv, static_cast<std::size_t>(argc)).subspan(argc > 0 ? 1 : 0);
+}
+
+// Even if the arguments cannot be parsed.
+bool asks_for_json(Arguments words) { return std::ranges::count(words, std::string_view("--json")) > 0; }
 
 // CLI11 first reports what is missing or malformed, which is often the result of a misspelt word. That word is named
 // instead, with the command that it follows.
@@ -102,11 +115,11 @@ std::string_view json_name_of(ErrorKind kind) {
 namespace {
 
 // Runs the command that the arguments name, and returns its exit status.
-int run_command(int argc, const char* const* argv) {
-  const Arguments words = Arguments(argv, static_cast<std::size_t>(argc)).subspan(argc > 0 ? 1 : 0);
-  const bool json = std::ranges::count(words, std::string_view("--json")) > 0;  // even if they cannot be parsed
+int run_command(int argc, const char* const* argv, AddDrills add_drills) {
+  const Arguments words = arguments_of(argc, argv);
+  const bool json = asks_for_json(words);
   Program program;
-  const auto configuration = add_commands(program);
+  const auto configuration = add_commands(program, add_drills);
   try {
     program.app.parse(argc, argv);
   } catch (const CLI::CallForHelp&) {
@@ -133,7 +146,7 @@ int run_command(int argc, const char* const* argv) {
 
 }  // namespace
 
-std::shared_ptr<const Configuration> add_commands(Program& program) {
+std::shared_ptr<const Configuration> add_commands(Program& program, AddDrills add_drills) {
   CLI::App& app = program.app;
   app.name("zef");
   app.description("The reference validator and wallet for Zefchain, a Byzantine fault-tolerant payment network");
@@ -161,18 +174,27 @@ std::shared_ptr<const Configuration> add_commands(Program& program) {
   add_audit_commands(program);
   add_catch_up_command(program, *add_group(app, "books", "Use the books that validators publish").group(""), "follow")
       .group("Commands");
-  add_drill_commands(program);
   add_wallet_commands(program);
-  add_demo_command(program);
-  add_bench_command(program);
+  demo::add_demo_command(program);
+  add_drills(program);
   add_shell_commands(program);
   return add_configuration(program);  // last, as it covers the flags of all other commands
 }
 
-int run_program(int argc, const char* const* argv) {
-  const int status = run_command(argc, argv);
+int run_program(int argc, const char* const* argv, AddDrills add_drills) {
+  const int status = run_command(argc, argv, add_drills);
   const auto written = check_output();
   return written || status != 0 ? status : print_error(written.error(), false);
+}
+
+int run_process(int argc, const char* const* argv, AddDrills add_drills) {
+  std::signal(SIGPIPE, SIG_IGN);  // a closed socket or pipe fails one write, not the process
+  auto ready = add_drills == add_drills_names ? forward_to_drills_program(argc, argv) : Result<void>();
+  if (ready) ready = crypto::protect_process();
+  if (!ready) return print_error(ready.error(), asks_for_json(arguments_of(argc, argv)));
+  net::SystemRng rng;
+  set_hash_key({rng.next_u64(), rng.next_u64()});
+  return run_program(argc, argv, add_drills);
 }
 
 }  // namespace zef::cli

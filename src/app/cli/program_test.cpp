@@ -9,6 +9,7 @@
 #include "client/genesis_file.h"
 #include "codec/json.h"
 #include "crypto/sealed.h"
+#include "drills/commands.h"
 
 namespace zef::cli {
 
@@ -31,7 +32,7 @@ Outcome run(std::vector<std::string> words) {
   ::testing::internal::CaptureStdout();
   ::testing::internal::CaptureStderr();
   Outcome outcome;
-  outcome.status = run_program(static_cast<int>(arguments.size()), arguments.data());
+  outcome.status = run_program(static_cast<int>(arguments.size()), arguments.data(), drills::add_drills);
   outcome.out = ::testing::internal::GetCapturedStdout();
   outcome.err = ::testing::internal::GetCapturedStderr();
   return outcome;

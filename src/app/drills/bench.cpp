@@ -2,18 +2,20 @@
 #include <csignal>
 
 #include "base/concurrent.h"
+#include "cli/drills_program.h"
 #include "daemon/process_usage.h"
+#include "demo/network_check.h"
 #include "drills/bench_load.h"
 #include "drills/commands.h"
 #include "drills/distant_transport.h"
-#include "drills/network_check.h"
-#include "drills/testbed.h"
+#include "drills/stand_in_testbed.h"
 #include "wallet/recipients.h"
 #include "wallet/wallet.h"
 #include "worker/stages.h"
 
 namespace zef::drills {
 
+using namespace demo;
 using namespace terminal;
 using namespace localnet;
 
@@ -206,7 +208,7 @@ void print_bench_result(const BenchFlags& flags, const BenchResult& result) {
 }
 
 Result<ExitCode> bench(const BenchFlags& flags) {
-  Testbed stage;
+  StandInTestbed stage;
   stage.clients = make_distant(stage.loop, std::move(stage.clients), std::chrono::milliseconds(flags.round_trip_ms));
   std::string store = flags.store;
   if (store == "stand-in") ZEF_TRY_SET(store, stage.start_stand_in_store());
@@ -228,8 +230,7 @@ Result<ExitCode> bench(const BenchFlags& flags) {
 }  // namespace
 
 void add_bench_command(Program& program) {
-  auto [app, flags] = add_command(program, program.app, "bench",
-                                  "Measure throughput, latency and CPU time on a temporary local network", bench);
+  auto [app, flags] = add_command(program, program.app, "bench", cli::bench_description, bench);
   app.require_subcommand(0, 1);
   add_ranged(app, "--validators", flags.validators, 1, 32, "Number of validators");
   add_ranged(app, "--workers", flags.workers, 1, 64, "Number of workers per validator");

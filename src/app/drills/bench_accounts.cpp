@@ -3,11 +3,11 @@
 
 #include "costs/price_sheet.h"
 #include "daemon/process_usage.h"
+#include "demo/single_process.h"
 #include "drills/commands.h"
 #include "drills/large_state.h"
 #include "drills/raw_flood.h"
-#include "drills/single_process.h"
-#include "drills/testbed.h"
+#include "drills/stand_in_testbed.h"
 #include "ledger/objects.h"
 #include "ledger/parallel.h"
 #include "localnet/ports.h"
@@ -15,6 +15,9 @@
 #include "store/prefixed_store.h"
 
 namespace zef::drills {
+
+using namespace demo;
+
 namespace {
 
 using namespace terminal;
@@ -28,7 +31,7 @@ struct AccountsFlags {
   bool json = false;
 };
 
-class AccountsBench : public Testbed {
+class AccountsBench : public StandInTestbed {
  public:
   static constexpr std::uint32_t active = 10'000;
 

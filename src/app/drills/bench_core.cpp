@@ -1,10 +1,11 @@
 #include "drills/commands.h"
 
+#include "demo/testbed.h"
 #include "drills/core_cost.h"
-#include "drills/testbed.h"
 
 namespace zef::drills {
 
+using namespace demo;
 using namespace terminal;
 
 namespace {

@@ -2,14 +2,15 @@
 #include "drills/commands.h"
 
 #include "daemon/process_usage.h"
+#include "demo/testbed.h"
 #include "drills/made_transfers.h"
-#include "drills/testbed.h"
 #include "ledger/parallel.h"
 #include "net/rpc.h"
 #include "protocol/messages.h"
 
 namespace zef::drills {
 
+using namespace demo;
 using namespace terminal;
 using namespace localnet;
 

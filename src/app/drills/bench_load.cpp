@@ -3,9 +3,11 @@
 #include <algorithm>
 
 #include "base/parallel.h"
-#include "drills/steady_pace.h"
+#include "demo/steady_pace.h"
 
 namespace zef::drills {
+
+using namespace demo;
 
 // A lane owns every lanes-th account, so no account is ever asked for two transfers at once.
 Task<void> Load::run_lane(std::size_t lane, std::size_t lanes) {

@@ -6,9 +6,11 @@
 #include <functional>
 
 #include "client/account_driver.h"
-#include "drills/results.h"
+#include "demo/results.h"
 
 namespace zef::drills {
+
+using namespace demo;
 
 struct LoadResult {
   std::uint64_t confirmed = 0;  // in the measured time

@@ -4,12 +4,13 @@
 
 #include "base/log.h"
 #include "crypto/verify_path.h"
+#include "demo/testbed.h"
 #include "drills/commands.h"
 #include "drills/scale_cost.h"
-#include "drills/testbed.h"
 
 namespace zef::drills {
 
+using namespace demo;
 using namespace terminal;
 
 namespace {

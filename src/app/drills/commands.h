@@ -1,12 +1,12 @@
-// Registration of the demo, the benchmarks and the drills.
+// Registration of the benchmarks and the drills.
 #pragma once
 
 #include "terminal/command.h"
 
 namespace zef::drills {
 
-// `zef demo`: shows and checks the features and the fault tolerance of a temporary network.
-void add_demo_command(terminal::Program& program);
+// Registers `zef drill` and `zef bench` (cli::AddDrills).
+void add_drills(terminal::Program& program);
 
 // `zef bench`: confirmed transfers per second through a whole network of its own, with clients that each sign alone.
 void add_bench_command(terminal::Program& program);

@@ -8,9 +8,9 @@
 #include "crypto/keys.h"
 #include "crypto/verify.h"
 #include "daemon/process_usage.h"
+#include "demo/network_check.h"
 #include "drills/core_signer.h"
 #include "drills/made_transfers.h"
-#include "drills/network_check.h"
 #include "net/asio_transport.h"
 #include "net/flow.h"
 #include "net/loop.h"
@@ -20,6 +20,8 @@
 #include "worker/tick.h"
 
 namespace zef::drills {
+
+using namespace demo;
 
 namespace {
 

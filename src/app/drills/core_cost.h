@@ -7,9 +7,11 @@
 #pragma once
 
 #include "base/result.h"
-#include "drills/results.h"
+#include "demo/results.h"
 
 namespace zef::drills {
+
+using namespace demo;
 
 struct CoreBenchOptions {
   std::size_t accounts = 2048;          // each makes `rounds` transfers

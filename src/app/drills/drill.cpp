@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <csignal>
 
+#include "cli/drills_program.h"
 #include "controller/process_driver.h"
 #include "drills/commands.h"
 #include "drills/drill_stage.h"
@@ -281,8 +282,7 @@ std::pair<DrillFlags&, CLI::App&> add_drill(Program& program, CLI::App& group, c
 }  // namespace
 
 void add_drill_commands(Program& program) {
-  CLI::App& group = add_group(program.app, "drill",
-                              "Inject failures into a local network under load, and report what clients observe");
+  CLI::App& group = add_group(program.app, "drill", cli::drill_description);
   auto [crashed, crash_app] = add_drill(
       program, group, "crash", "Kill workers with SIGKILL, one after another, and measure the failover", crash);
   add_ranged(crash_app, "--times", crashed.times, 1, 10'000, "Number of workers to kill");
@@ -305,6 +305,11 @@ void add_drill_commands(Program& program) {
             zombie, {.accounts = 128});
   add_epoch_drill(program, group);
   add_hosted_drill(program, group);
+}
+
+void add_drills(Program& program) {
+  add_drill_commands(program);
+  add_bench_command(program);
 }
 
 }  // namespace zef::drills

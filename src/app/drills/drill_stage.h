@@ -6,11 +6,13 @@
 
 #include "controller/fleet.h"
 #include "costs/process_registry.h"
-#include "drills/drill_load.h"
-#include "drills/testbed.h"
+#include "demo/drill_load.h"
+#include "demo/testbed.h"
 #include "store/server_store.h"
 
 namespace zef::drills {
+
+using namespace demo;
 
 struct DrillFlags {
   std::string store;

@@ -9,15 +9,16 @@
 
 #include "base/log.h"
 #include "base/parallel.h"
-#include "drills/acknowledged.h"
+#include "demo/acknowledged.h"
+#include "demo/network_check.h"
+#include "demo/steady_pace.h"
+#include "demo/testbed.h"
 #include "drills/epoch_steps.h"
 #include "drills/forger.h"
-#include "drills/network_check.h"
-#include "drills/steady_pace.h"
-#include "drills/testbed.h"
 
 namespace zef::drills {
 
+using namespace demo;
 using namespace terminal;
 using namespace localnet;
 

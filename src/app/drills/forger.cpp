@@ -1,11 +1,14 @@
 #include "drills/forger.h"
 
-#include "drills/direct_orders.h"
-#include "drills/network_check.h"
+#include "demo/direct_orders.h"
+#include "demo/network_check.h"
 #include "protocol/signing.h"
 #include "protocol/verification.h"
 
 namespace zef::drills {
+
+using namespace demo;
+
 namespace {
 
 using namespace protocol;

@@ -7,15 +7,18 @@
 #include <algorithm>
 
 #include "base/concurrent.h"
-#include "drills/drill_load.h"
+#include "demo/drill_load.h"
 #include "drills/hosted_checks.h"
 #include "drills/stand_in_platform.h"
-#include "drills/testbed.h"
+#include "drills/stand_in_testbed.h"
 #include "ledger/public_urls.h"
 #include "ledger/store_id.h"
 #include "net/rpc.h"
 
 namespace zef::drills {
+
+using namespace demo;
+
 namespace {
 
 using namespace std::chrono_literals;
@@ -27,7 +30,7 @@ struct HostedFlags {
   bool json = false;
 };
 
-class HostedDrill : public Testbed {
+class HostedDrill : public StandInTestbed {
  public:
   static constexpr std::uint64_t wakes_per_day = 10;
 

@@ -1,11 +1,14 @@
 // Stores the largest values that one account can, and lists the queries that return them, for `zef drill flood`.
 //
 // Thread rule: the loop's thread.
-#include "drills/direct_orders.h"
+#include "demo/direct_orders.h"
 #include "drills/drill_stage.h"
 #include "protocol/group.h"
 
 namespace zef::drills {
+
+using namespace demo;
+
 namespace {
 
 using namespace protocol;

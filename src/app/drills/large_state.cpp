@@ -1,7 +1,7 @@
 #include "drills/large_state.h"
 
 #include "base/keyed_hash.h"
-#include "drills/direct_orders.h"
+#include "demo/direct_orders.h"
 #include "ledger/checkpoint.h"
 #include "ledger/fencing.h"
 #include "ledger/objects.h"
@@ -12,6 +12,9 @@
 #include "tables/compaction.h"
 
 namespace zef::drills {
+
+using namespace demo;
+
 namespace {
 
 using namespace protocol;

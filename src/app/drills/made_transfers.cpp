@@ -4,11 +4,12 @@
 #include <utility>
 
 #include "crypto/batch_signer.h"
-#include "drills/direct_orders.h"
+#include "demo/direct_orders.h"
 #include "protocol/messages.h"
 
 namespace zef::drills {
 
+using namespace demo;
 using namespace protocol;
 
 BenchKeys::BenchKeys(std::size_t validator_count, std::size_t account_count) {

@@ -6,14 +6,17 @@
 
 #include "crypto/batch_signer.h"
 #include "daemon/process_usage.h"
-#include "drills/direct_orders.h"
+#include "demo/direct_orders.h"
+#include "demo/network_check.h"
 #include "drills/made_transfers.h"
-#include "drills/network_check.h"
 #include "net/asio_transport.h"
 #include "net/flow.h"
 #include "store/file_store.h"
 
 namespace zef::drills {
+
+using namespace demo;
+
 namespace {
 
 using namespace protocol;

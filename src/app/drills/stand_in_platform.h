@@ -7,11 +7,13 @@
 
 #include <deque>
 
-#include "drills/single_process.h"
+#include "demo/single_process.h"
 #include "drills/stand_in_store.h"
 #include "net/clock_shift.h"
 
 namespace zef::drills {
+
+using namespace demo;
 
 class StandInPlatform {
  public:

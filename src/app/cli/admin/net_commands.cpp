@@ -4,7 +4,7 @@
 #include "cli/commands.h"
 #include "client/transport.h"
 #include "daemon/server_flags.h"
-#include "drills/background_traffic.h"
+#include "demo/background_traffic.h"
 #include "files/files.h"
 #include "localnet/local_faucet.h"
 #include "localnet/network_text.h"
@@ -50,7 +50,7 @@ struct Running {
   std::unique_ptr<LocalNetwork> network;
   std::unique_ptr<LiveAccounts> accounts;
   std::optional<LocalFaucet> faucet;
-  std::optional<drills::BackgroundTraffic> traffic;
+  std::optional<demo::BackgroundTraffic> traffic;
   std::uint64_t traffic_per_second = 0;
   StopSignals stop{loop, [this] {
                      print_err("\nstopping; press Ctrl-C again to exit immediately\n");

@@ -1,0 +1,35 @@
+# Which code gets the sanitizers of ZEF_SANITIZE, and the coverage that guides the fuzzers.
+#
+# Whatever gets neither is compiled exactly as in the release build, so the compiler cache already has it. With
+# ZEF_SANITIZE_ALL=OFF that holds for the modules below and for tests, which would be half of the build.
+
+# They parse no input from the network, and the release build runs the same tests.
+set(ZEF_UNSANITIZED_MODULES logs metrics terminal wallet_app daemon inspection localnet setup demo drills cli model sim)
+# Much of their code is templates, which only their tests instantiate.
+set(ZEF_MODULES_WITH_SANITIZED_TESTS base codec)
+# No fuzzer reaches them.
+set(ZEF_UNFUZZED_MODULES files http signer controller audit ${ZEF_UNSANITIZED_MODULES})
+
+set(ZEF_SANITIZER_FLAGS "-fsanitize=${ZEF_SANITIZE}" -fno-sanitize-recover=all)
+set(ZEF_COVERAGE_FLAGS "")
+file(RELATIVE_PATH lists "${CMAKE_BINARY_DIR}" "${CMAKE_CURRENT_LIST_DIR}")  # relative, for the compiler cache
+if(ZEF_SANITIZE)
+  add_link_options("-fsanitize=${ZEF_SANITIZE}")
+endif()
+if(ZEF_SANITIZE MATCHES "address")
+  list(APPEND ZEF_SANITIZER_FLAGS -D_GLIBCXX_ASSERTIONS -fsanitize-address-outline-instrumentation
+    "-fsanitize-ignorelist=${lists}/sanitizer_ignore.txt")
+endif()
+if(ZEF_FUZZERS)
+  set(ZEF_COVERAGE_FLAGS -fsanitize=fuzzer-no-link "-fsanitize-coverage-ignorelist=${lists}/coverage_ignore.txt")
+endif()
+
+# Whether a target of the module is sanitized: its shipped code, a fuzzer, or otherwise a test or a helper of tests.
+function(zef_is_sanitized result module shipped fuzzer)
+  if(ZEF_SANITIZE AND (ZEF_SANITIZE_ALL OR fuzzer OR module IN_LIST ZEF_MODULES_WITH_SANITIZED_TESTS
+      OR (shipped AND NOT module IN_LIST ZEF_UNSANITIZED_MODULES)))
+    set(${result} TRUE PARENT_SCOPE)
+  else()
+    set(${result} FALSE PARENT_SCOPE)
+  endif()
+endfunction()
