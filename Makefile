@@ -15,7 +15,7 @@ ACCOUNTS ?= 1000000
 PREFIX ?= /usr/local
 
 .PHONY: help setup setup-build setup-package setup-test setup-stores setup-lint setup-arm64 build install package run test \
-  long crash copies stores slow update rehearsal model sim soak mutants forgeries bench format lint asan tsan fuzz arm64 graph reference \
+  long crash copies stores slow update rehearsal model sim soak mutants repin forgeries bench format lint asan tsan fuzz arm64 graph reference \
   thorough clean image kubernetes s3 hosted setup-image setup-kubernetes setup-s3 setup-hosted
 
 help: ## what can be made
@@ -27,8 +27,8 @@ setup-build setup-package setup-test setup-stores setup-lint setup-arm64 setup-i
   setup-hosted: setup-%:
 	@scripts/setup $*
 
-build: setup-build ## the release program, build/zef
-	@scripts/build release zef
+build: setup-build ## the release program build/zef, and zef-drills for its benchmarks and drills
+	@scripts/build release zef zef_run_drills
 	@ln -sfn release/zef build/zef
 
 install: build ## the program with its manual page, shell completion and systemd units, below PREFIX=/usr/local
@@ -40,14 +40,17 @@ package: setup-package ## Debian packages: zef, and libzef-dev for programs in C
 image: setup-image build ## the container image build/zef-image.tar, named IMAGE=localhost/zef:VERSION; needs no Docker
 	@scripts/image build/zef build/zef-image.tar --name "$(IMAGE)"
 
-run: build ## start a small network, move money through it, show what happens (zef demo)
+run: setup-build ## start a small network, move money through it, show what happens (zef demo)
+	@scripts/build release zef
+	@ln -sfn release/zef build/zef
 	@build/zef demo
 
 test: setup-test ## build and run the tests, except the long ones
 	@scripts/test release -LE long
 	@echo 'Left to make long: Ceph and Azurite, repeated crash rounds, wallet races, drills, outages, the lying proxy,'
 	@echo 'and the longer scenarios of browsers, cheques and shared accounts.'
-	@echo 'Left to .ci/run and make thorough: models, the simulation and its tests, mutants, sanitizers, fuzzers, arm64, Kubernetes.'
+	@echo 'Left to .ci/run and make thorough: models, the simulation and its tests, mutants, sanitizers, fuzzers, arm64,'
+	@echo 'Kubernetes, and the tests in tests/thorough.txt.'
 
 long: setup-stores ## the long tests: real object stores, repeated crash rounds, wallet races, drills, the lying proxy
 	@scripts/test release -L long
@@ -61,12 +64,12 @@ copies: setup-test ## two copies of a wallet pay at one moment, ROUNDS=100 times
 	@build/release/tests/networks/zef_copy_races --races $(ROUNDS)
 
 stores: setup-stores ## real object stores: their tests, ROUNDS=100 rounds of crashes; with 100 or more, a power cut and all drills
-	@scripts/build release zef zef_store_tests zef_real_store_tests zef_crash_rounds
+	@scripts/build release zef zef_run_drills zef_store_tests zef_real_store_tests zef_crash_rounds
 	@ZEF_SOURCE=$(CURDIR) ROUNDS=$(ROUNDS) tests/stores/run build/release/src/zef_store_tests \
 		build/release/tests/stores/zef_real_store_tests build/release/tests/networks/zef_crash_rounds build/release/zef
 
 s3: setup-s3 ## SeaweedFS as a store, with ROUNDS=100 rounds of crashes; MinIO and Garage are refused (needs micromamba)
-	@scripts/build release zef zef_store_tests zef_crash_rounds
+	@scripts/build release zef zef_run_drills zef_store_tests zef_crash_rounds
 	@ROUNDS=$(ROUNDS) tests/stores/run-s3 build/release/src/zef_store_tests build/release/tests/networks/zef_crash_rounds \
 		build/release/zef
 
@@ -78,15 +81,15 @@ hosted: setup-hosted build ## check the files for Cloud Run, Container Apps and 
 		python3 -B tests/deploy/hosted.py
 
 slow: setup-test ## ROUNDS=100 rounds of crashes and the drills, on a store with 20 to 40 ms of latency
-	@scripts/build release zef zef_crash_rounds
+	@scripts/build release zef zef_run_drills zef_crash_rounds
 	@scripts/slow-store build/release/zef build/release/tests/networks/zef_crash_rounds $(ROUNDS)
 
-update: setup-test ## replace the release FROM=588fdfa (or cdf6ad7, 1c4121e) by this one, process by process, while people pay
+update: setup-test ## replace the release FROM=588fdfa (or cdf6ad7, 1c4121e, cdf46f1) by this one, process by process, while people pay
 	@scripts/build release zef
 	@earlier=$$(scripts/earlier $(FROM)) && export ZEF="$(CURDIR)/build/release/zef" ZEF_EARLIER="$$earlier" && \
 		export ZEF_SOURCE="$(CURDIR)" && python3 -B tests/e2e/update.py Update \
 		$(if $(filter cdf6ad7,$(FROM)),&& python3 -B tests/e2e/update_shared.py) \
-		$(if $(filter cdf6ad7 1c4121e,$(FROM)),&& python3 -B tests/e2e/cheques.py \
+		$(if $(filter cdf6ad7 1c4121e cdf46f1,$(FROM)),&& python3 -B tests/e2e/cheques.py \
 		OtherPrograms.test_wallets_with_cheques_stay_usable)
 
 rehearsal: setup-test ## MINUTES=60 of payments, faults and operators' tasks, with ACCOUNTS=1000000 and the schedule SEED=1
@@ -114,6 +117,9 @@ soak: setup-build ## the same for MINUTES=60, with new seeds, in eight scenarios
 
 mutants: setup-test ## break each rule in turn: its pinned seed or unit test must detect the fault
 	@scripts/mutants
+
+repin: setup-lint ## find new seeds for the mutants that their seeds miss, and write them into sim/mutants.cpp
+	@scripts/mutants --repin
 
 forgeries: setup-test ## audit FORGERIES=10000 forged publications, from seed FIRST=1: each lie must reach status 1
 	@scripts/build release zef_forgeries
@@ -152,8 +158,8 @@ reference: setup-test ## regenerate the references for commands, metrics and exi
 	@scripts/build release zef_reference
 	@build/release/tests/e2e/zef_reference write docs/reference
 
-thorough: ## the checks of .ci/run, and those that do not fit its time: some hours
-	@.ci/run thorough
+thorough: ## the checks of .ci/run and those that do not fit its time: some hours; resumes, or runs only STAGES='a b'
+	@.ci/run thorough $(STAGES)
 
 clean: ## remove all that was built
 	@rm -rf build

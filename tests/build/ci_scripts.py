@@ -1,4 +1,4 @@
-"""The scripts that CI's verdict depends on: a skip is reported, and a cached result needs the same inputs."""
+"""The scripts that CI's verdict depends on: a skip is reported, and a recorded pass needs the same inputs."""
 import os
 import pathlib
 import shutil
@@ -122,33 +122,99 @@ class Cache(InDirectory):
 
 
 class Run(InDirectory):
-    """.ci/run, with stubs for the commands of its stages."""
+    """.ci/run in a small repository, with stubs for the commands of its stages."""
 
-    def run_ci(self, action=":"):
+    def setUp(self):
+        super().setUp()
+        stubs = self.directory / "scripts"
+        stubs.mkdir()
+        for name in ("setup", "format", "build", "lint", "test", "arm64", "make", "python3"):
+            (stubs / name).write_text('#!/bin/sh\nstage="${0##*/} $*"\necho "$stage" >>calls\neval "$ACTION"\n')
+            (stubs / name).chmod(0o755)
+        for name in ("chrt", "clang++-19", "dpkg-query"):  # at idle priority, other tests would starve the stages
+            (stubs / name).symlink_to("/bin/true")
+        shutil.copytree(scripts.parent / ".ci", self.directory / ".ci")
+        (self.directory / ".gitignore").write_text("build\ncache\ncalls\n")
+        self.assertEqual(self.call("git", "init").returncode, 0)
+
+    def run_ci(self, *arguments, action=":"):
         """`action` runs in each stub, with the command line in $stage. Returns the outcome and all command lines."""
-        stub = f'#!/bin/sh\nstage="${{0##*/}} $*"\necho "$stage" >>calls\n{action}\n'
-        for name in ("setup", "format", "build", "lint", "arm64", "make"):
-            path = self.directory / "scripts" / name
-            path.parent.mkdir(exist_ok=True)
-            path.write_text(stub)
-            path.chmod(0o755)
-        shutil.copy("/bin/true", self.directory / "scripts" / "chrt")  # at idle priority, other tests would starve them
-        shutil.copytree(scripts.parent / ".ci", self.directory / ".ci", dirs_exist_ok=True)
         (self.directory / "calls").write_text("")
-        outcome = self.call(".ci/run", PATH=f"{self.directory}/scripts:{os.environ['PATH']}")
+        variables = {"PATH": f"{self.directory}/scripts:{os.environ['PATH']}", "ACTION": action}
+        outcome = self.call(".ci/run", *arguments, XDG_CACHE_HOME=str(self.directory / "cache"), **variables)
         return outcome, sorted((self.directory / "calls").read_text().splitlines())
 
-    def test_any_failed_stage_fails_the_run_and_the_others_still_run(self):
+    def passed(self):
+        return {line.split()[0] for line in self.run_ci("status")[0].stdout.splitlines() if line.split()[1] == "passed"}
+
+    def test_a_failed_stage_of_any_kind_fails_the_run_and_the_others_still_run(self):
         outcome, calls = self.run_ci()
         self.assertEqual((outcome.returncode, outcome.stdout.splitlines()[-1]), (0, "all stages passed"))
-        self.assertLessEqual({"make run", "make test", "make mutants"}, set(calls))
-        for call in set(calls) - {"setup "}:
-            outcome, called = self.run_ci(f'[ "$stage" != "{call}" ]')
+        failing = {"make run", "make test", "make tsan", "build mutants zef_sim_tests zef_simulate", "make mutants"}
+        self.assertLessEqual(failing, set(calls))
+        for call in failing:
+            outcome, called = self.run_ci(action=f'[ "$stage" != "{call}" ]')
             self.assertEqual((outcome.returncode, called), (1, calls), call)
 
     def test_a_lost_summary_or_a_dead_background_fails_the_run(self):
         for action in ('[ "$stage" != "make long" ] || rm -r build', '[ "$stage" != "lint " ] || kill -9 $PPID'):
-            self.assertEqual(self.run_ci(action)[0].returncode, 1, action)
+            self.assertEqual(self.run_ci(action=action)[0].returncode, 1, action)
+
+    def test_thorough_resumes_with_the_stages_that_have_not_passed(self):
+        outcome, calls = self.run_ci("thorough", action='[ "$stage" != "make slow" ]')
+        self.assertEqual((outcome.returncode, outcome.stdout.splitlines()[-1]), (1, "failed: slow-store"))
+        self.assertLessEqual({"make test", "make mutants", "make update FROM=cdf46f1"}, set(calls))
+        outcome, calls = self.run_ci("thorough")
+        self.assertEqual((outcome.stdout.splitlines()[-1], calls), ("all stages passed", ["make slow", "setup "]))
+
+    def test_named_stages_run_alone_and_the_rest_is_reported(self):
+        outcome, calls = self.run_ci("thorough", "arm64")
+        self.assertEqual((outcome.returncode, calls), (0, ["make arm64", "setup "]))
+        self.assertIn("still to do with the present inputs: format run ", outcome.stdout)
+        self.assertEqual(self.passed(), {"arm64"})
+        self.run_ci("thorough", "arm64", action='[ "$stage" != "make arm64" ]')
+        self.assertEqual(self.passed(), set())
+        outcome, calls = self.run_ci("thorough", "arm")
+        self.assertEqual((outcome.returncode, calls), (2, []))
+
+    def test_a_pass_counts_only_for_its_inputs(self):
+        self.run_ci("thorough", "test", "forgeries")
+        (self.directory / "README.md").write_text("only some stages read this")
+        self.assertEqual(self.passed(), {"forgeries"})
+        (self.directory / "new.cpp").write_text("")
+        self.assertEqual(self.passed(), set())
+        (self.directory / "new.cpp").unlink()
+        self.assertEqual(self.passed(), {"forgeries"})
+
+    def test_a_stage_whose_inputs_change_meanwhile_is_not_recorded(self):
+        self.run_ci("thorough", "slow-store", action='[ "$stage" != "make slow" ] || touch new.cpp')
+        self.assertNotIn("slow-store", self.passed())
+        (self.directory / "new.cpp").unlink()
+        self.assertNotIn("slow-store", self.passed())
+
+    def test_the_summary_compares_each_stage_with_its_budget(self):
+        (self.directory / "summary").write_text("lint passed 9000 30000 10\nsim passed 1000 50000 20\n")
+        printed = self.call("awk", "-v", "unit_ms=2500", "-f", ".ci/summary.awk", "summary").stdout.splitlines()
+        expected = ["lint passed 9 30 12.0 10 OVER BUDGET", "sim passed 1 50 20.0 20", "total 80 32.0 30 OVER BUDGET"]
+        self.assertEqual([" ".join(line.split()) for line in printed[2:]], expected)
+
+
+class Repin(InDirectory):
+    def test_only_the_reported_seeds_are_replaced(self):
+        listed = self.directory / "src/verification/sim/mutants.cpp"
+        for directory in (listed.parent, self.directory / "scripts", self.directory / "build/mutants"):
+            directory.mkdir(parents=True)
+        entries = '{"lost", "R5, 2", {"", %d, "I4", "x", 9}},\n{"lost_too",\n "a" "b",\n {"epochs", %d, "I4", "y"}},\n'
+        listed.write_text(entries % (1, 2) + '{"kept", "c", {"", 3, "I4", "z"}}')
+        report = "STALE   lost_too seed 17 replaces 2\nSTALE   lost seed 400 replaces 1\nMISSED  kept"
+        stubs = {"build/mutants/zef_sim": f'echo "{report}"; exit 1', "scripts/build": "", "clang-format-19": ""}
+        for name, command in stubs.items():
+            (self.directory / name).write_text(f"#!/bin/sh\n{command}\n")
+            (self.directory / name).chmod(0o755)
+        shutil.copy(scripts / "mutants", self.directory / "scripts")
+        outcome = self.call("scripts/mutants", "--repin", PATH=f"{self.directory}:{os.environ['PATH']}")
+        self.assertEqual((outcome.returncode, outcome.stdout.splitlines()[-1]), (1, "MISSED  kept"))
+        self.assertEqual(listed.read_text(), entries % (400, 17) + '{"kept", "c", {"", 3, "I4", "z"}}')
 
 
 if __name__ == "__main__":
