@@ -45,14 +45,13 @@ run: setup-build ## start a small network, move money through it, show what happ
 	@ln -sfn release/zef build/zef
 	@build/zef demo
 
-test: setup-test ## build and run the tests, except the long ones
+test: setup-test ## build and run the tests, except the long ones; THOROUGH=1: also those in tests/thorough.txt
 	@scripts/test release -LE long
-	@echo 'Left to make long: Ceph and Azurite, repeated crash rounds, wallet races, drills, outages, the lying proxy,'
-	@echo 'and the longer scenarios of browsers, cheques and shared accounts.'
+	@echo 'Left to make long: Ceph and Azurite, wallet races, recovery, the lying proxy, and longer scenarios.'
 	@echo 'Left to .ci/run and make thorough: models, the simulation and its tests, mutants, sanitizers, fuzzers, arm64,'
 	@echo 'Kubernetes, and the tests in tests/thorough.txt.'
 
-long: setup-stores ## the long tests: real object stores, repeated crash rounds, wallet races, drills, the lying proxy
+long: setup-stores ## the long tests: real object stores, wallet races, the lying proxy; THOROUGH=1: also drills and crash rounds
 	@scripts/test release -L long
 
 crash: setup-test ## kill and stop processes of a network under load, in ROUNDS=100 rounds

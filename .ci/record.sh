@@ -1,33 +1,35 @@
-# Sourced by .ci/run: the record of which stages have passed with which inputs. It is a file per pass in
+# Sourced by .ci/run: the record of which stages have passed with which inputs. A pass is a file STAGE-HASH in
 # ~/.cache/zef-stages, which all checkouts of a user share.
 #
 # The inputs of a stage are the files of the checkout that git does not ignore, the versions of the compiler and the
 # libraries, and the CPU's features. Markdown files and images count only for the stages that read the manual.
-# shellcheck disable=SC2154  # .ci/stages lists those
+# shellcheck disable=SC2034,SC2154  # .ci/stages lists those
 
 record=${XDG_CACHE_HOME:-$HOME/.cache}/zef-stages
 
-# Describes the files that match these git pathspecs: their names, their bytes, and which of them are executable.
-describe_files() {
-  git ls-files -z --cached --others --exclude-standard -- "$@" | LC_ALL=C sort -zu |
-    xargs -0 -r sh -c 'stat -c "%A %n" -- "$@" | cut -c4,11-; sha256sum -- "$@"' sh
+# Sets `reads` to what the stage reads: "code", or "all" if it also reads the manual.
+choose_inputs() { [[ " ${stages_that_read_the_manual[*]} " == *" $1 "* ]] && reads=all || reads=code; }
+
+# files_of code|all: prints their names, each followed by a NUL.
+files_of() {
+  local file excluded=()
+  [[ $1 == all ]] || excluded=(':!*.md' ':!docs/images')
+  git ls-files -z --cached --others --exclude-per-directory=.gitignore -- . "${excluded[@]}" | LC_ALL=C sort -zu |
+    while IFS= read -r -d '' file; do [[ ! -f $file ]] || printf '%s\0' "$file"; done
 }
 
-describe_machine() {
-  xargs dpkg-query --show clang-19 libstdc++6 <scripts/libraries.txt
-  sed -n '/^\(flags\|Features\)/{p;q}' /proc/cpuinfo
-}
-
-# Hashes the present inputs, for entry_of. Outside a git checkout nothing is recorded.
-hash_inputs() {
-  code_hash='' manual_hash=''
+# hash_of code|all: prints the hash of the inputs, or nothing if they cannot be read, as outside a git checkout.
+hash_of() {
+  local hash
   [[ $(git rev-parse --show-toplevel) -ef . ]] || return 0
-  code_hash=$({ describe_files . ':!*.md' ':!docs/images'; describe_machine; } | sha256sum)
-  manual_hash=$(describe_files '*.md' docs/images | sha256sum)
+  hash=$({
+    xargs dpkg-query --show clang-19 libstdc++6 <scripts/libraries.txt
+    sed -n '/^\(flags\|Features\)/{p;q}' /proc/cpuinfo
+    # The fourth character of the mode tells whether a file is executable.
+    files_of "$1" | xargs -0 sh -c 'stat -c "%A %n" -- "$@" | cut -c4,11-; sha256sum -- "$@"' sh
+  } | sha256sum) && echo "${hash:0:32}"
 } 2>/dev/null
 
-# Sets `entry` to the file that records a pass of this stage with the hashed inputs, or to nothing.
-entry_of() {
-  entry=${code_hash:+$record/$1-${code_hash:0:24}}
-  [[ -z $entry || " ${stages_that_read_the_manual[*]} " != *" $1 "* ]] || entry+=-${manual_hash:0:24}
-}
+# was_edited code|all FILE: whether an input has been written since that file was, even if it was then changed back.
+# shellcheck disable=SC2016
+was_edited() { [[ -n $(files_of "$1" | xargs -0 sh -c 'find "$@" -cnewer "$0"' "$2" 2>&1) ]]; }

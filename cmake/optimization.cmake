@@ -79,10 +79,10 @@ function(zef_compile_as target module)
     set(options ${ZEF_FLAGS_none} ${ZEF_SANITIZER_FLAGS})
     set(level sanitized_none)
   endif()
-  target_compile_options(${target} PRIVATE ${options})
-  if(sanitized AND NOT arg_TEST AND (arg_FUZZER OR NOT module IN_LIST ZEF_UNFUZZED_MODULES))
-    target_compile_options(${target} PRIVATE ${ZEF_COVERAGE_FLAGS})
+  if(sanitized AND NOT arg_TEST)
+    list(APPEND options ${ZEF_COVERAGE_FLAGS})
   endif()
+  target_compile_options(${target} PRIVATE ${options})
   if(arg_SHIPPED)
     # Files named *_released.cpp only keep libzef-dev compatible. They stay in the archive, which links them on demand.
     set_property(TARGET zef_${module} APPEND PROPERTY ZEF_OBJECTS_${level}
@@ -110,8 +110,9 @@ function(zef_compile_as target module)
   target_precompile_headers(${target} REUSE_FROM zef_${kind}_${level}_pch)
 endfunction()
 
-# For vector kernels, which most tests spend most of their time in unless the kernels are inlined. They keep every check.
-function(zef_optimize_under_sanitizers module pattern)
+# For vector kernels, which most tests spend most of their time in unless the kernels are inlined.
+# Inlined and sanitized, they compile five times slower, so only ZEF_SANITIZE_ALL sanitizes those that match `kernels`.
+function(zef_optimize_under_sanitizers module pattern kernels)
   if(NOT ZEF_SANITIZE MATCHES "address")
     return()
   endif()
@@ -119,6 +120,11 @@ function(zef_optimize_under_sanitizers module pattern)
   list(FILTER files INCLUDE REGEX "${pattern}")
   set_source_files_properties(${files} PROPERTIES SKIP_PRECOMPILE_HEADERS ON
     COMPILE_OPTIONS "-O2;-fno-sanitize-address-outline-instrumentation")
+  if(NOT ZEF_SANITIZE_ALL)
+    list(FILTER files INCLUDE REGEX "${kernels}")
+    set_source_files_properties(${files} PROPERTIES
+      COMPILE_OPTIONS "-O2;-fno-sanitize=all;-Wno-unused-command-line-argument")
+  endif()
 endfunction()
 
 # The sanitized and the optimised objects of a module and of all that it uses, in the order in which they are linked.

@@ -3,12 +3,11 @@
 # Whatever gets neither is compiled exactly as in the release build, so the compiler cache already has it. With
 # ZEF_SANITIZE_ALL=OFF that holds for the modules below and for tests, which would be half of the build.
 
-# They parse no input from the network, and the release build runs the same tests.
-set(ZEF_UNSANITIZED_MODULES logs metrics terminal wallet_app daemon inspection localnet setup demo drills cli model sim)
+# Commands, start-up, supervision and auditing, and what is never shipped. `make asan THOROUGH=1` sanitizes them too.
+set(ZEF_UNSANITIZED_MODULES controller audit logs metrics terminal wallet_app daemon inspection localnet setup demo drills cli
+  model sim)
 # Much of their code is templates, which only their tests instantiate.
 set(ZEF_MODULES_WITH_SANITIZED_TESTS base codec)
-# No fuzzer reaches them.
-set(ZEF_UNFUZZED_MODULES files http signer controller audit ${ZEF_UNSANITIZED_MODULES})
 
 set(ZEF_SANITIZER_FLAGS "-fsanitize=${ZEF_SANITIZE}" -fno-sanitize-recover=all)
 set(ZEF_COVERAGE_FLAGS "")

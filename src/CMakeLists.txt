@@ -16,7 +16,7 @@ zef_module(codec USES base LIBRARIES nlohmann_json::nlohmann_json)
 # compiled apart target particular CPUs, define macros, or hold what the simulation replaces at link time.
 zef_module(crypto USES base files codec LIBRARIES OpenSSL::Crypto PkgConfig::sodium
   APART "/(ed25519/.*|merkle|sha256|sha256_many|verify_path|keys_test)\\.cpp$")
-zef_optimize_under_sanitizers(crypto "/(ed25519/(kernel/)?[a-z0-9_]*|sha256_many)\\.cpp$")
+zef_optimize_under_sanitizers(crypto "/(ed25519/(kernel/)?[a-z0-9_]*|sha256_many)\\.cpp$" "_(kernel|released)\\.cpp$")
 
 # Event loop, length-prefixed frames, connections, mutual TLS, the HTTP server. The files with mutants are compiled apart,
 # so that the simulation reuses the rest.
@@ -166,6 +166,8 @@ configure_file("${PROJECT_SOURCE_DIR}/cmake/zef-drills.sh.in" zef-drills.sh @ONL
 add_custom_command(TARGET zef POST_BUILD VERBATIM
   COMMAND install "${CMAKE_CURRENT_BINARY_DIR}/zef-drills.sh" "${PROJECT_BINARY_DIR}/zef-drills"
   COMMAND touch -t 200001010000 "${PROJECT_BINARY_DIR}/zef-drills")
+file(GLOB drills_files CONFIGURE_DEPENDS app/drills/*)
+set_property(TARGET zef PROPERTY LINK_DEPENDS ${drills_files})
 set_property(TARGET zef_run_drills PROPERTY LINK_DEPENDS "${PROJECT_BINARY_DIR}/zef")
 
 if(NOT ZEF_SANITIZE)  # a tenth less CPU time per transfer than glibc's malloc

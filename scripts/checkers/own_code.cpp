@@ -2,17 +2,30 @@
 // instantiations of their templates, and then discards the findings. That is more than half of its time.
 #include <clang/AST/ASTConsumer.h>
 #include <clang/AST/ASTContext.h>
+#include <clang/AST/DeclTemplate.h>
 #include <clang/Basic/SourceManager.h>
 #include <clang/Frontend/FrontendPluginRegistry.h>
+#include <llvm/ADT/SetVector.h>
 
 namespace {
 
+// The instantiations of a partial specialisation, as of std::hash, belong to the library's template.
+void add_specialised_templates(clang::Decl* declaration, llvm::SetVector<clang::Decl*>& scope) {
+  if (auto* partial = llvm::dyn_cast<clang::ClassTemplatePartialSpecializationDecl>(declaration))
+    scope.insert(partial->getSpecializedTemplate()->getCanonicalDecl());
+  else if (auto* space = llvm::dyn_cast<clang::NamespaceDecl>(declaration); space && space->getName() != "zef")
+    for (clang::Decl* inner : space->decls()) add_specialised_templates(inner, scope);
+}
+
 class OwnCodeScope : public clang::ASTConsumer {
   void HandleTranslationUnit(clang::ASTContext& context) override {
-    std::vector<clang::Decl*> own;
-    for (clang::Decl* declaration : context.getTranslationUnitDecl()->decls())
-      if (!context.getSourceManager().isInSystemHeader(declaration->getLocation())) own.push_back(declaration);
-    context.setTraversalScope(own);
+    llvm::SetVector<clang::Decl*> scope;
+    for (clang::Decl* declaration : context.getTranslationUnitDecl()->decls()) {
+      if (context.getSourceManager().isInSystemHeader(declaration->getLocation())) continue;
+      scope.insert(declaration);
+      add_specialised_templates(declaration, scope);
+    }
+    context.setTraversalScope({scope.begin(), scope.end()});
   }
 };
 

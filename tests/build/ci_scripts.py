@@ -187,10 +187,22 @@ class Run(InDirectory):
         self.assertEqual(self.passed(), {"forgeries"})
 
     def test_a_stage_whose_inputs_change_meanwhile_is_not_recorded(self):
-        self.run_ci("thorough", "slow-store", action='[ "$stage" != "make slow" ] || touch new.cpp')
-        self.assertNotIn("slow-store", self.passed())
-        (self.directory / "new.cpp").unlink()
-        self.assertNotIn("slow-store", self.passed())
+        for edit in ("touch new.cpp", "mv .gitignore x; mv x .gitignore"):
+            self.run_ci("thorough", "slow-store", action=f'[ "$stage" != "make slow" ] || {{ {edit}; }}')
+            (self.directory / "new.cpp").unlink(missing_ok=True)
+            self.assertEqual(self.passed(), set(), edit)
+
+    def test_a_deleted_page_neither_stops_a_run_nor_confuses_the_record(self):
+        (self.directory / "page.md").touch()
+        self.call("git", "add", "page.md")
+        action = '[ "$stage" != "make slow" ] || { rm page.md; false; }'
+        self.assertEqual(self.run_ci("thorough", "slow-store", "forgeries", action=action)[0].returncode, 1)
+        self.assertEqual(self.passed(), {"forgeries"})
+
+    def test_a_second_run_in_one_checkout_is_refused(self):
+        outcome, _ = self.run_ci("thorough", "hosted", action='[ "$stage" != "make hosted" ] || ACTION=: .ci/run')
+        self.assertEqual(outcome.stdout.splitlines()[-1], "failed: hosted")
+        self.assertIn("another run is using this checkout", outcome.stdout)
 
     def test_the_summary_compares_each_stage_with_its_budget(self):
         (self.directory / "summary").write_text("lint passed 9000 30000 10\nsim passed 1000 50000 20\n")

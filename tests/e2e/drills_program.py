@@ -14,6 +14,7 @@ class Together(unittest.TestCase):
         self.assertRegex(done("--help").out, r"\n +drill +Inject.*\n(.*\n)? +bench +Measure")
         self.assertIn("--vote-batches", done("help", "bench", "core").out)
         self.assertIn("--times", done("drill", "crash", "--help").out)
+        self.assertIn("--times", done("--help", "drill", "crash").out)
         self.assertIn("zombie", done("completion", "words", "--", "drill").out.split())
         self.assertIn("zef bench scale", done("manual").out)
 
@@ -22,6 +23,11 @@ class Together(unittest.TestCase):
         self.assertEqual((refused.status, refused.json["error"]), (2, "invalid"))
         measured = done("bench", "core", "--accounts", 16, "--rounds", 2, "--idle-accounts", 1000, "--json")
         self.assertEqual(len(measured.json["runs"]), 2)
+
+    def test_a_drill_runs_its_own_network(self):
+        report = done("drill", "crash", "--times", 1, "--rate", 20, "--json").json
+        self.assertEqual((report["killed"], report["lost"], report["supply_ok"]), (1, 0, True))
+        self.assertGreater(report["acknowledged"], 0)
 
     def test_only_zef_drills_contains_the_server_the_forger_and_the_floods(self):
         program = pathlib.Path(zef).resolve()

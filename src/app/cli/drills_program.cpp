@@ -34,14 +34,15 @@ void add_drills_names(terminal::Program& program) {
 }
 
 Result<void> forward_to_drills_program(int argc, const char* const* argv) {
-  const std::vector<std::string_view> words(argv + std::min(argc, 1), argv + argc);
+  std::vector<std::string_view> words(argv + std::min(argc, 1), argv + argc);
+  std::erase_if(words, [](std::string_view word) { return word.starts_with('-'); });  // no flag before them has a value
   const auto follows = [&](std::initializer_list<std::string_view> start) {
     return words.size() > start.size() && std::equal(start.begin(), start.end(), words.begin()) &&
            (words[start.size()] == "drill" || words[start.size()] == "bench");
   };
   if (follows({}) || follows({"help"})) return std::unexpected(execute_drills_program(argv));
   // Without that program, these two describe the other commands.
-  if (follows({"completion", "words", "--"}) || (!words.empty() && words.front() == "manual"))
+  if (follows({"completion", "words"}) || (!words.empty() && words.front() == "manual"))
     (void)execute_drills_program(argv);
   return {};
 }

@@ -12,6 +12,9 @@
 
 #include "crypto/verify.h"
 
+// A sanitizer's runtime turns mlock() into nothing, for its shadow memory's sake, even if this file is not sanitized.
+extern "C" [[gnu::weak]] void __sanitizer_print_stack_trace();  // NOLINT(readability-identifier-naming)
+
 namespace zef::crypto {
 namespace {
 
@@ -69,19 +72,8 @@ TEST(SecretBytes, is_zeroed_when_overwritten_by_a_move) {
   EXPECT_NE(secret.data(), index);
 }
 
-// Sanitizers turn mlock() into nothing, for their own shadow memory's sake.
-#if defined(__has_feature)
-#if __has_feature(address_sanitizer) || __has_feature(thread_sanitizer) || __has_feature(memory_sanitizer)
-#define ZEF_TEST_LOCKS_NOTHING
-#endif
-#endif
-#ifdef ZEF_TEST_LOCKS_NOTHING
-constexpr bool locks_memory = false;
-#else
-constexpr bool locks_memory = true;
-#endif
-
 TEST(SecretBytes, is_locked_in_memory_and_left_out_of_core_dumps) {
+  const bool locks_memory = __sanitizer_print_stack_trace == nullptr;
   for (const std::size_t size : {32U, 5000U}) {
     const SecretBytes secret(size);
     const std::string flags = page_flags(secret.view().data());
