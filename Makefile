@@ -47,11 +47,11 @@ run: setup-build ## start a small network, move money through it, show what happ
 
 test: setup-test ## build and run the tests, except the long ones; THOROUGH=1: also those in tests/thorough.txt
 	@scripts/test release -LE long
-	@echo 'Left to make long: Ceph and Azurite, wallet races, recovery, the lying proxy, and longer scenarios.'
+	@echo 'Left to make long: Ceph and Azurite, the lying proxy, and longer scenarios.'
 	@echo 'Left to .ci/run and make thorough: models, the simulation and its tests, mutants, sanitizers, fuzzers, arm64,'
 	@echo 'Kubernetes, and the tests in tests/thorough.txt.'
 
-long: setup-stores ## the long tests: real object stores, wallet races, the lying proxy; THOROUGH=1: also drills and crash rounds
+long: setup-stores ## the long tests: real object stores, the lying proxy, longer scenarios; THOROUGH=1: also drills and crash rounds
 	@scripts/test release -L long
 
 crash: setup-test ## kill and stop processes of a network under load, in ROUNDS=100 rounds
