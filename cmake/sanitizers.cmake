@@ -6,8 +6,9 @@
 # Commands, start-up, supervision and auditing, and what is never shipped. `make asan THOROUGH=1` sanitizes them too.
 set(ZEF_UNSANITIZED_MODULES controller audit logs metrics terminal wallet_app daemon inspection localnet setup demo drills cli
   model sim)
-# Much of their code is templates, which only their tests instantiate.
-set(ZEF_MODULES_WITH_SANITIZED_TESTS base codec)
+# Much of their code is templates, which only their tests instantiate. A test of `net` also uses up all descriptors, and
+# must let UBSan inspect some classes before that.
+set(ZEF_MODULES_WITH_SANITIZED_TESTS base codec net)
 
 set(ZEF_SANITIZER_FLAGS "-fsanitize=${ZEF_SANITIZE}" -fno-sanitize-recover=all)
 set(ZEF_COVERAGE_FLAGS "")
