@@ -6,6 +6,8 @@
 # shellcheck disable=SC2034,SC2154  # .ci/stages lists those
 
 record=${XDG_CACHE_HOME:-$HOME/.cache}/zef-stages
+began=build/ci-began  # an empty file, of which only the date counts
+declare -A hash_in_run
 
 # Sets `reads` to what the stage reads: "code", or "all" if it also reads the manual.
 choose_inputs() { [[ " ${stages_that_read_the_manual[*]} " == *" $1 "* ]] && reads=all || reads=code; }
@@ -30,6 +32,32 @@ hash_of() {
   } | sha256sum) && echo "${hash:0:32}"
 } 2>/dev/null
 
-# was_edited code|all FILE: whether an input has been written since that file was, even if it was then changed back.
+# was_edited code|all: whether an input has been written since a run last began, even if it was then changed back.
 # shellcheck disable=SC2016
-was_edited() { [[ -n $(files_of "$1" | xargs -0 sh -c 'find "$@" -cnewer "$0"' "$2" 2>&1) ]]; }
+was_edited() { [[ -n $(files_of "$1" | xargs -0 sh -c 'find "$@" -cnewer "$0"' "$began" 2>&1) ]]; } 2>/dev/null
+
+# The record goes by content, but ninja goes by dates. It overlooks a file that was saved during its compilation, or
+# replaced by an older one. After any edit, everything is therefore built again, mostly from the compiler cache.
+begin_record() {
+  ! was_edited code || rm -f build/*/{.ninja_log,build.ninja}
+  touch "$began"
+}
+
+# The passes of this run count only for the inputs as they are now.
+fix_inputs() { hash_in_run=([code]=$(hash_of code) [all]=$(hash_of all)); }
+
+forget_pass() {
+  local reads
+  choose_inputs "$1"
+  rm -f "$record/$1-${hash_in_run[$reads]:-}"
+}
+
+# Records nothing after an edit, which the stage, its builds or the list of stages may have missed.
+record_pass() {
+  local reads hash
+  choose_inputs "$1"
+  hash=${hash_in_run[$reads]:-}
+  if [[ -n $hash && $hash == "$(hash_of "$reads")" ]] && ! was_edited "$reads"; then
+    mkdir -p "$record" && date -u '+%F %R UTC' >"$record/$1-$hash"
+  fi
+}

@@ -156,6 +156,11 @@ class Run(InDirectory):
             outcome, called = self.run_ci(action=f'[ "$stage" != "{call}" ]')
             self.assertEqual((outcome.returncode, called), (1, calls), call)
 
+    def test_a_stage_that_a_signal_ends_fails_the_run_and_the_others_still_run(self):
+        outcome, calls = self.run_ci("thorough", "hosted", "arm64", action='[ "$stage" != "make hosted" ] || kill $$')
+        self.assertEqual((outcome.returncode, outcome.stdout.splitlines()[-1]), (1, "failed: hosted"))
+        self.assertIn("make arm64", calls)
+
     def test_a_lost_summary_or_a_dead_background_fails_the_run(self):
         for action in ('[ "$stage" != "make long" ] || rm -r build', '[ "$stage" != "lint " ] || kill -9 $PPID'):
             self.assertEqual(self.run_ci(action=action)[0].returncode, 1, action)
@@ -186,11 +191,23 @@ class Run(InDirectory):
         (self.directory / "new.cpp").unlink()
         self.assertEqual(self.passed(), {"forgeries"})
 
-    def test_a_stage_whose_inputs_change_meanwhile_is_not_recorded(self):
-        for edit in ("touch new.cpp", "mv .gitignore x; mv x .gitignore"):
-            self.run_ci("thorough", "slow-store", action=f'[ "$stage" != "make slow" ] || {{ {edit}; }}')
+    def test_nothing_is_recorded_after_an_edit_during_the_run(self):
+        for edit in ("touch new.cpp", "mv .gitignore x; mv x .gitignore", "echo >>.ci/stages"):
+            self.run_ci("thorough", "slow-store", "arm64", action=f'[ "$stage" != "make slow" ] || {{ {edit}; }}')
+            self.assertEqual(self.passed(), set(), edit)
             (self.directory / "new.cpp").unlink(missing_ok=True)
             self.assertEqual(self.passed(), set(), edit)
+
+    def test_builds_start_again_after_an_edit_whatever_its_date(self):
+        log = self.directory / "build/release/.ninja_log"
+        self.run_ci("thorough", "arm64")
+        log.parent.mkdir()
+        log.touch()
+        self.run_ci("thorough", "arm64")
+        self.assertTrue(log.exists())
+        os.utime(self.directory / ".gitignore", (0, 0))
+        self.run_ci("thorough", "arm64")
+        self.assertFalse(log.exists())
 
     def test_a_deleted_page_neither_stops_a_run_nor_confuses_the_record(self):
         (self.directory / "page.md").touch()
@@ -227,6 +244,9 @@ class Repin(InDirectory):
         outcome = self.call("scripts/mutants", "--repin", PATH=f"{self.directory}:{os.environ['PATH']}")
         self.assertEqual((outcome.returncode, outcome.stdout.splitlines()[-1]), (1, "MISSED  kept"))
         self.assertEqual(listed.read_text(), entries % (400, 17) + '{"kept", "c", {"", 3, "I4", "z"}}')
+        (self.directory / "build/mutants/zef_sim").write_text("#!/bin/sh\necho 'STALE   absent seed 3 replaces 2'\n")
+        outcome = self.call("scripts/mutants", "--repin", PATH=f"{self.directory}:{os.environ['PATH']}")
+        self.assertEqual((outcome.returncode, outcome.stdout), (1, ""))
 
 
 if __name__ == "__main__":
