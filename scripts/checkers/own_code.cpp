@@ -1,5 +1,6 @@
 // A plug-in for clang-tidy (scripts/lint) that keeps its checks out of system headers. clang-tidy 19 visits them and all
 // instantiations of their templates, and then discards the findings. That is more than half of its time.
+// It also skips instantiations of a template that a system header declares and we define. Specialisations are checked.
 #include <clang/AST/ASTConsumer.h>
 #include <clang/AST/ASTContext.h>
 #include <clang/AST/DeclTemplate.h>
