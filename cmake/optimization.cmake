@@ -61,6 +61,8 @@ function(zef_compile_as target module)
   get_target_property(uses zef_${module} ZEF_USES)
   if(arg_TEST)
     set(level none)
+  elseif(ZEF_MUTANTS AND arg_SHIPPED AND module MATCHES "^(ledger|controller)$")
+    set(level speed)  # the simulation's failovers and placements otherwise take over a fifth of its time
   elseif(arg_OPTIMIZE)
     set(level ${arg_OPTIMIZE})
   elseif(NOT level)
