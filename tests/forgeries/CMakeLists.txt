@@ -10,8 +10,14 @@ add_library(zef_forgery_trials OBJECT EXCLUDE_FROM_ALL command.cpp outputs.cpp u
 target_link_libraries(zef_forgery_trials PUBLIC zef_cli SQLite::SQLite3)
 zef_compile_as(zef_forgery_trials cli)
 
-zef_unity(zef_forger)
-zef_unity(zef_forgery_trials)
+foreach(target IN ITEMS zef_forger zef_forgery_trials)
+  zef_unity(${target})
+  get_target_property(files ${target} SOURCES)
+  list(FILTER files EXCLUDE REGEX "^/")
+  list(TRANSFORM files PREPEND "${CMAKE_CURRENT_SOURCE_DIR}/")
+  list(JOIN files "\n" files)
+  file(WRITE "${PROJECT_BINARY_DIR}/layers/${target}" "${files}\n")  # scripts/lint checks them together too
+endforeach()
 
 # As in `zef`, the optimised copy of each inline function comes first.
 zef_optimized_objects(optimized cli)
