@@ -114,7 +114,7 @@ soak: setup-build ## the same for MINUTES=60, with new seeds, in eight scenarios
 	  build/mutants/zef_sim --minutes $$((($(MINUTES) + 7) / 8)) --first $$(date +%s) $${scenario:+--scenario $$scenario} || status=1; \
 	done; exit $$status
 
-mutants: setup-test ## break each rule in turn: its pinned seed or unit test must detect the fault
+mutants: setup-test ## break each rule in turn: its pinned seed or unit test must detect the fault; THOROUGH=1: and pass otherwise
 	@scripts/mutants
 
 repin: setup-lint ## find new seeds for the mutants that their seeds miss, and write them into sim/mutants.cpp

@@ -28,6 +28,7 @@ struct Flags {
   bool json = false;
   bool all_mutants = false;
   bool search_all = false;
+  bool all_controls = false;
   bool list_mutants = false;
   std::optional<std::uint64_t> hash_key;
 };
@@ -122,7 +123,8 @@ int run_mutants(const Flags& flags) {
   std::size_t caught = 0;
   std::size_t stale = 0;
   const std::uint64_t operations_max = flags.search_all ? UINT64_MAX : search_operations_max;
-  for (const MutantResult& result : check_mutants(selected, run, operations_max, announce)) {
+  const Controls controls = flags.all_controls ? Controls::of_all_seeds : Controls::of_new_seeds;
+  for (const MutantResult& result : check_mutants(selected, run, operations_max, controls, announce)) {
     print_mutant(result);
     if (result.outcome != MutantResult::Outcome::caught) continue;
     ++caught;
@@ -155,7 +157,8 @@ int main(int argc, char** argv) {
                  "Of the trace, only the lines with this, as in --about 'account 7 '");
   app.add_flag("--json", flags.json, "Print the last line only");
   app.add_option("--mutant", flags.run.world.mutant, "Break this rule; with --mutants, check only this mutant");
-  app.add_flag("--mutants", flags.all_mutants, "Check that each mutant's pinned seed catches it and passes without it");
+  app.add_flag("--mutants", flags.all_mutants, "Check that each mutant's pinned seed catches it");
+  app.add_flag("--controls", flags.all_controls, "With --mutants, also check that each seed passes without its mutant");
   app.add_flag("--search-all", flags.search_all, "With --mutants, try 400 seeds for each mutant that its seed misses");
   app.add_flag("--list-mutants", flags.list_mutants, "Print each mutant with the invariant or test that catches it");
   app.add_option("--hash-key", flags.hash_key, "Of hash tables: a seed is the same run with any");

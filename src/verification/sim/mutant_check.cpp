@@ -50,11 +50,12 @@ void search_seeds(MutantResult& result, const RunWorlds& run, std::uint64_t& ope
 }
 
 // Most mutants share their world with others, so each distinct control runs once.
-void run_controls(std::vector<MutantResult>& results, const RunWorlds& run) {
+void run_controls(std::vector<MutantResult>& results, const RunWorlds& run, Controls wanted) {
   std::vector<WorldOptions> worlds;
   std::vector<std::pair<MutantResult*, std::size_t>> controls;
   for (MutantResult& result : results) {
     if (result.outcome != MutantOutcome::caught) continue;
+    if (wanted == Controls::of_new_seeds && result.seed == result.mutant.world.seed) continue;
     const WorldOptions world = pinned_world(result.mutant.world, result.seed);
     const auto index = static_cast<std::size_t>(std::ranges::find(worlds, world) - worlds.begin());
     if (index == worlds.size()) worlds.push_back(world);
@@ -78,7 +79,7 @@ WorldOptions pinned_world(const PinnedWorld& pinned, std::uint64_t seed) {
 }
 
 std::vector<MutantResult> check_mutants(std::span<const Mutant> list, const RunWorlds& run,
-                                        std::uint64_t operations_max,
+                                        std::uint64_t operations_max, Controls wanted,
                                         const std::function<void(const Mutant&)>& on_search) {
   std::vector<WorldOptions> worlds;
   for (const Mutant& mutant : list) {
@@ -95,7 +96,7 @@ std::vector<MutantResult> check_mutants(std::span<const Mutant> list, const RunW
     on_search(list[i]);
     search_seeds(result, run, operations_left);
   }
-  run_controls(results, run);
+  run_controls(results, run, wanted);
   return results;
 }
 

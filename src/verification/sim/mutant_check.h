@@ -38,10 +38,13 @@ struct MutantResult {
 // Returns one result for each world, in their order.
 using RunWorlds = std::function<std::vector<WorldResult>(std::span<const WorldOptions>)>;
 
+// Which seeds also run without their mutant.
+enum class Controls { of_all_seeds, of_new_seeds };
+
 // Returns one result for each mutant, in their order. No mutant may name a unit test. Calls `on_search` before it searches
 // for a mutant. All searches together simulate at most `operations_max` operations.
 [[nodiscard]] std::vector<MutantResult> check_mutants(std::span<const Mutant> list, const RunWorlds& run,
-                                                      std::uint64_t operations_max,
+                                                      std::uint64_t operations_max, Controls wanted,
                                                       const std::function<void(const Mutant&)>& on_search);
 
 }  // namespace zef::sim

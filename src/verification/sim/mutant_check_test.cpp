@@ -23,13 +23,14 @@ class MutantCheck : public ::testing::Test {
       }
       return results;
     };
-    return check_mutants(list, run, operations_max,
+    return check_mutants(list, run, operations_max, controls,
                          [this](const Mutant& mutant) { searched.emplace_back(mutant.name); });
   }
 
   const Mutant forgetful{"forgetful", "replay drops votes", {"epochs", 3, "votes", "voted twice", 50, 5}};
   const Violation expected{"votes", "validator 1 voted twice for account 2"};
   std::map<std::pair<std::string, std::uint64_t>, std::vector<Violation>> violations;
+  Controls controls = Controls::of_all_seeds;
   std::vector<WorldOptions> ran;
   std::vector<std::string> searched;
 };
@@ -98,6 +99,17 @@ TEST_F(MutantCheck, fails_if_the_seed_has_any_violation_without_the_mutant) {
     EXPECT_EQ(result.seed, seed);
     EXPECT_EQ(result.violation, "I6: a user does not finish");
   }
+}
+
+TEST_F(MutantCheck, can_run_the_controls_of_new_seeds_only) {
+  controls = Controls::of_new_seeds;
+  std::vector<Mutant> list(2, forgetful);
+  list[1].name = "stale";
+  violations = {{{"forgetful", 3}, {expected}}, {{"stale", 9}, {expected}}, {{"", 9}, {expected}}};
+  const std::vector<MutantResult> results = check(list);
+  EXPECT_EQ(results.at(0).outcome, Outcome::caught);
+  EXPECT_EQ(results.at(1).outcome, Outcome::control_failed);
+  EXPECT_EQ(std::ranges::count(ran, "", &WorldOptions::mutant), 1);
 }
 
 TEST_F(MutantCheck, shares_a_control_only_between_equal_worlds) {
