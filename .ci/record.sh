@@ -38,13 +38,19 @@ was_edited() { [[ -n $(files_of "$1" | xargs -0 sh -c 'find "$@" -cnewer "$0"' "
 
 # The record goes by content, but ninja goes by dates. It overlooks a file that was saved during its compilation, or
 # replaced by an older one. After any edit, everything is therefore built again, mostly from the compiler cache.
+forget_builds() { rm -f build/*/{.ninja_log,build.ninja}; }
+
 begin_record() {
-  ! was_edited code || rm -f build/*/{.ninja_log,build.ninja}
+  ! was_edited code || forget_builds
   touch "$began"
 }
 
 # The passes of this run count only for the inputs as they are now.
-fix_inputs() { hash_in_run=([code]=$(hash_of code) [all]=$(hash_of all)); }
+fix_inputs() {
+  hash_in_run=([code]=$(hash_of code) [all]=$(hash_of all))
+  grep -qsx "${hash_in_run[code]}" build/ci-hash || forget_builds  # moving a directory changes no file's date
+  echo "${hash_in_run[code]}" >build/ci-hash
+}
 
 forget_pass() {
   local reads

@@ -58,6 +58,19 @@ class Skips(InDirectory):
         (self.directory / "output").write_text("[==========] 0 tests from 0 test suites ran. (0 ms total)\n")
         self.assertEqual(self.check("add_test(x cat output)"), (1, ["UNEXPECTED SKIP x: no test matches its filter"]))
 
+    def test_a_suite_that_ends_early_or_has_a_disabled_test_fails(self):
+        begun, ended = (
+            "[==========] Running 2 tests from 1 test suite.\n",
+            "[==========] 2 tests from 1 test suite ran.\n",
+        )
+        for output, lines in (
+            (begun + ended, []),
+            (begun, ["UNEXPECTED SKIP x: the program ended before its tests"]),
+            (begun + ended + "  YOU HAVE 1 DISABLED TEST\n", ["UNEXPECTED SKIP x: disabled"]),
+        ):
+            (self.directory / "output").write_text(output)
+            self.assertEqual(self.check("add_test(x cat output)"), (len(lines), lines))
+
     def test_a_disabled_test_fails(self):
         tests = "add_test(fine true)\nadd_test(off false)\nset_tests_properties(off PROPERTIES DISABLED ON)"
         self.assertEqual(self.check(tests), (1, ["UNEXPECTED SKIP off: disabled or not run"]))
@@ -206,6 +219,13 @@ class Run(InDirectory):
         self.run_ci("thorough", "arm64")
         self.assertTrue(log.exists())
         os.utime(self.directory / ".gitignore", (0, 0))
+        self.run_ci("thorough", "arm64")
+        self.assertFalse(log.exists())
+        log.touch()
+        (self.directory / "build/older").mkdir()
+        (self.directory / "build/older/x.cpp").touch()
+        os.utime(self.directory / "build/ci-began")
+        (self.directory / "build/older").rename(self.directory / "src")
         self.run_ci("thorough", "arm64")
         self.assertFalse(log.exists())
 
