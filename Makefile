@@ -144,7 +144,7 @@ asan: setup-stores ## tests with AddressSanitizer and UndefinedBehaviorSanitizer
 tsan: setup-test ## tests with ThreadSanitizer; THOROUGH=1: whole networks too
 	@scripts/test tsan
 
-fuzz: setup-test ## every fuzzer for SECONDS=60
+fuzz: setup-test ## every fuzzer for SECONDS=60; THOROUGH=1: with all code sanitized
 	@scripts/fuzz $(SECONDS)
 
 arm64: setup-arm64 ## cross-compile for arm64, and run the crypto, protocol and shard tests under qemu-user

@@ -4,8 +4,9 @@
 # ZEF_SANITIZE_ALL=OFF that holds for the modules below and for tests, which would be half of the build.
 
 # Commands, start-up, supervision and auditing, and what is never shipped. `make asan THOROUGH=1` sanitizes them too.
-set(ZEF_UNSANITIZED_MODULES controller audit costs reconfig logs metrics terminal wallet_app daemon inspection localnet
-  setup demo drills cli model sim)
+# List no module whose parser has a fuzzer.
+set(ZEF_UNSANITIZED_MODULES controller audit logs metrics terminal wallet_app daemon inspection localnet setup demo drills cli
+  model sim)
 # Much of their code is templates, which only their tests instantiate. A test of `net` also uses up all descriptors, and
 # must let UBSan inspect some classes before that.
 set(ZEF_MODULES_WITH_SANITIZED_TESTS base codec net)
