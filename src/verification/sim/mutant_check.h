@@ -1,5 +1,5 @@
 // Checks that the simulation detects mutants. A mutant is caught if a seed causes the violation that the list names,
-// and the same seed causes no violation without the mutant.
+// and, where `Controls` asks for that, the same seed causes no violation without the mutant.
 //
 // Pure: the caller runs the worlds.
 #pragma once
