@@ -20,10 +20,12 @@ constexpr std::pair<Kind, std::string_view> kinds[] = {
 
 struct Validator {
   bool outdated = false;
+  bool unchanged = false;
   bool credited = false;
   int epoch = 0;
   bool left = false;
   Requests executed = 0;
+  bool serves_late = false;  // it executed on Late votes, and serves them to clients
   Requests pending = 0;
   Requests bound = 0;
   bool keeps = false;  // `kept` is its standing for the epoch before `epoch`
@@ -33,10 +35,12 @@ struct Validator {
 
   static void each_field(auto& self, auto field) {
     field(1, self.outdated);
+    field(1, self.unchanged);
     field(1, self.credited);
     field(2, self.epoch);
     field(1, self.left);
     field(requests_max, self.executed);
+    field(1, self.serves_late);
     field(requests_max, self.pending);
     field(requests_max, self.bound);
     field(1, self.keeps);
@@ -54,7 +58,11 @@ struct Validator {
 struct State {
   std::array<Validator, validators_max> validators;
   bool leaked = false;
-  static void each_field(auto& self, auto field) { field(1, self.leaked); }
+  bool swept = false;  // a sweep has left a pair at every member
+  static void each_field(auto& self, auto field) {
+    field(1, self.leaked);
+    field(1, self.swept);
+  }
 };
 using Steps = Successors<State>;
 
@@ -75,13 +83,19 @@ class Model : public Rows<State> {
       if (std::popcount(standing) <= 2) lies_ |= 1U << standing;
   }
 
-  [[nodiscard]] State first() const { return with_outdated<State>(scope_.outdated); }
+  [[nodiscard]] State first() const {
+    auto state = with_outdated<State>(scope_.outdated);
+    for (int who = 0; who < validators_max; ++who) state.validators[who].unchanged = (scope_.unchanged >> who & 1) != 0;
+    return state;
+  }
 
   void for_each_step(const State& state, const Steps::Found& found, bool describe) const {
     const Steps steps{state, found, describe};
     if (may_leak(state)) steps.add([](State& next) { next.leaked = true; }, [] { return "the keys of epoch 0 leak"; });
+    if (sweep_leaves_pairs(state)) steps.add([](State& next) { next.swept = true; }, [] { return "the sweep ends"; });
     for (int who = 0; who < committees().validators(); ++who) {
       const Validator& now = state.validators[who];
+      if (takes_evidence(now) && committees().has(1, who)) uses_evidence(steps, who);
       if (now.executed != 0) continue;
       if (!now.credited && of(Kind::credited) != 0)
         step(steps, who, [](Validator& it) { it.credited = true; }, [] { return "receives the credit"; });
@@ -126,6 +140,7 @@ class Model : public Rows<State> {
         why = stuck(state, it);
       if (why) return *why + " at validator " + std::to_string(who);
     }
+    if (checks_following() && certified(state, 0) != 0) return left_behind(state, certified(state, 0));
     return std::nullopt;
   }
 
@@ -240,10 +255,19 @@ class Model : public Rows<State> {
   // E7: the requests for which it executes a certificate of that epoch.
   [[nodiscard]] Requests accepted(const Validator& it, int epoch) const {
     if (epoch >= it.epoch) return all_;
+    if (takes_evidence(it)) return 0;
     return it.outdated || rule_ == Rule::old_certificate_unfunded ? it.bound : it.bound & payable(it);
   }
 
   // Only its signatures matter afterwards: its later standings are ahead, and bind no validator at this number.
+  void execute(Validator& it, Requests request, bool late) const {
+    it = {.unchanged = it.unchanged,
+          .executed = request,
+          .serves_late = late && checks_following(),
+          .votes = it.votes,
+          .standings = it.standings};
+  }
+
   void executes(const Steps& steps, int who) const {
     const Validator& now = steps.state.validators[who];
     if (steps.state.leaked && !committees().has(1, who)) return;
@@ -252,8 +276,7 @@ class Model : public Rows<State> {
       for (Requests request = 1; request <= executable; request <<= 1)
         if ((executable & request) != 0)
           step(
-              steps, who,
-              [&](Validator& it) { it = {.executed = request, .votes = now.votes, .standings = now.standings}; },
+              steps, who, [&](Validator& it) { execute(it, request, epoch > 0); },
               [&] { return "executes " + names(request) + " by a certificate of epoch " + std::to_string(epoch); });
     }
   }
@@ -293,6 +316,106 @@ class Model : public Rows<State> {
       step(steps, who, narrow,
            [&] { return "is shown standings that give " + names(shown) + ", and narrows to " + names(bound); });
     }
+  }
+
+  // ---- old certificates as evidence
+
+  [[nodiscard]] bool takes_evidence(const Validator& it) const { return is_of_evidence(rule_) && !it.unchanged; }
+  [[nodiscard]] bool checks_following() const {
+    return is_of_evidence(rule_) || rule_ == Rule::old_certificate_expires;
+  }
+
+  // The honest members of that epoch for which `holds(validator)` is true.
+  template <class Holds>
+  [[nodiscard]] int count_members(const State& state, int epoch, const Holds& holds) const {
+    int count = 0;
+    for (int who = 0; who < committees().validators(); ++who)
+      if (committees().has(epoch, who) && holds(state.validators[who])) ++count;
+    return count;
+  }
+
+  // The bounds that the current standings of epoch 0's honest members give. None if one of them is ahead.
+  [[nodiscard]] Choices honest_bounds(const State& state) const {
+    std::array<Requests, honest_members> standings{};
+    auto standing = standings.begin();
+    for (int who = 0; who < committees().validators(); ++who) {
+      if (!committees().has(0, who)) continue;
+      if (state.validators[who].executed != 0) return 0;
+      *standing++ = state.validators[who].named(0);
+    }
+    return bounds_of(standings, reading({}, 0));
+  }
+
+  [[nodiscard]] bool sweep_leaves_pairs(const State& state) const {
+    if (!checks_following() || scope_.unchanged != 0 || scope_.leak || state.swept) return false;
+    const auto keeps_pair = [&](const Validator& it) {
+      return is_pair(it.bound) && has(honest_bounds(state), it.bound);
+    };
+    return count_members(state, 1, keeps_pair) == honest_members;
+  }
+
+  void uses_evidence(const Steps& steps, int who) const {
+    const State& state = steps.state;
+    const Validator& now = state.validators[who];
+    if ((now.executed & ~now.votes[1]) != 0)
+      step(
+          steps, who, [](Validator& it) { it.votes[1] |= it.executed; },
+          [] { return "votes in epoch 1 for what it has executed"; });
+    if (now.bound == 0) return;
+    for (Requests request = 1; request <= all_; request <<= 1) {
+      if ((certified(state, 0) & request) == 0) continue;
+      const Requests bound = narrowed(now.bound, request, rule_);
+      if (bound != now.bound)
+        step(
+            steps, who, [&](Validator& it) { it.bound = bound; },
+            [&] { return "is shown a certificate of " + names(request) + ", and narrows to " + names(bound); });
+      // The Byzantine member adds the second testimony.
+      const auto testifies = [&](const Validator& it) { return it.executed == request; };
+      const bool by_previous =
+          rule_ == Rule::evidence_old_testimony && (state.leaked || count_members(state, 0, testifies) > 0);
+      if (bound == request && (by_previous || count_members(state, 1, testifies) > 0))
+        step(
+            steps, who, [&](Validator& it) { execute(it, request, false); },
+            [&] { return "executes " + names(request) + " on testimony"; });
+    }
+  }
+
+  // Whether a client with epoch 0's certificate can have every honest member of epoch 1 execute it. Credits arrive, and the
+  // Byzantine member is silent. `trusted`: E11 still accepts the certificate without testimony.
+  [[nodiscard]] bool all_follow(const State& state, Requests request, bool trusted) const {
+    const bool standings_bind = honest_bounds(state) == 1U << request;
+    const auto lists = [&](const Validator& it) {
+      return (it.bound & request) != 0 || standings_bind || (trusted && takes_evidence(it));
+    };
+    const auto testifies = [&](const Validator& it) {
+      return it.executed != 0 || (trusted && (it.epoch == 0 || (!takes_evidence(it) && lists(it))));
+    };
+    // It asks for the vote before it shows the certificate to an unchanged validator.
+    const auto votes_late = [&](const Validator& it) {
+      if (rule_ == Rule::evidence_proofs_only) return false;
+      if (rule_ == Rule::evidence_mixed_quorum && testifies(it)) return true;
+      if (it.executed != 0) return takes_evidence(it);
+      return it.bound == request || standings_bind || (trusted && takes_evidence(it));
+    };
+    const bool late = count_members(state, 1, votes_late) == honest_members ||
+                      count_members(state, 1, [](const Validator& it) { return it.serves_late; }) > 0;
+    const bool testified =
+        count_members(state, 1, testifies) >= honest_votes_needed ||
+        (trusted && rule_ == Rule::evidence_old_testimony && count_members(state, 0, testifies) >= honest_votes_needed);
+    const auto follows = [&](const Validator& it) {
+      const bool reads_late = rule_ != Rule::evidence_mixed_quorum || takes_evidence(it);
+      return testifies(it) || (late && reads_late) || (testified && lists(it));
+    };
+    return count_members(state, 1, follows) == honest_members;
+  }
+
+  [[nodiscard]] std::optional<std::string> left_behind(const State& state, Requests request) const {
+    if (!pairs_list_certified() && (scope_.unchanged != 0 || !is_of_evidence(rule_))) return std::nullopt;
+    if (!all_follow(state, request, true)) return "honest members cannot all execute a certified request";
+    const auto is_ahead = [](const Validator& it) { return it.executed != 0; };
+    if (state.swept && count_members(state, 1, is_ahead) > 0 && !all_follow(state, request, false))
+      return "a validator stays ahead once the certificate is no longer trusted";
+    return std::nullopt;
   }
 
   // ---- progress

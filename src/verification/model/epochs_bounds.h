@@ -18,6 +18,14 @@
 // An outdated validator refuses group orders and the standings that name one, and may be upgraded at any step. Unless a
 // group vote is open, a client must be able to move the account there by retrying without those standings. It first
 // catches up honest members whose group vote is for a used number, since the others may not be a quorum.
+//
+// Rule::old_certificate_is_evidence changes E7 for an account that has entered epoch 1:
+// 1. A certificate of epoch 0 narrows the bound to its request (E12), and is not executed.
+// 2. The request is executed on a Late certificate, or on testimony of epoch 1's members, without a check of funds.
+// 3. A member that has executed the request gives the Late vote too.
+// The holder of the certificate must be able to have every member execute it while the Byzantine one is silent. If all
+// validators follow the rule, and under Rule::old_certificate_expires, members must also be able to follow one that
+// executes after the sweep, even once E11 no longer trusts the certificate.
 #pragma once
 
 #include <optional>
@@ -49,7 +57,8 @@ struct Scope {
   // A bit for each validator that may also follow the rules of the previous release. It cannot read group orders until it
   // is upgraded.
   unsigned outdated = 0;
-  bool leak = false;  // the keys of epoch 0 leak once the account has entered epoch 1 everywhere
+  bool leak = false;       // the keys of epoch 0 leak once the account has entered epoch 1 everywhere
+  unsigned unchanged = 0;  // a bit for each validator that keeps E7 as written under the rules of evidence
 };
 
 [[nodiscard]] SearchResult search(const Scope& scope, Rule rule, int steps_max);

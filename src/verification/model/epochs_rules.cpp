@@ -63,9 +63,19 @@ constexpr std::pair<Rule, std::string_view> names[] = {
     {Rule::group_orders_ignored, "group_orders_ignored"},
     {Rule::no_retry_without_groups, "no_retry_without_groups"},
     {Rule::retry_without_catch_up, "retry_without_catch_up"},
+    {Rule::old_certificate_expires, "old_certificate_expires"},
+    {Rule::old_certificate_is_evidence, "old_certificate_is_evidence"},
+    {Rule::evidence_old_testimony, "evidence_old_testimony"},
+    {Rule::evidence_proofs_only, "evidence_proofs_only"},
+    {Rule::evidence_mixed_quorum, "evidence_mixed_quorum"},
 };
 
 }  // namespace
+
+bool is_of_evidence(Rule rule) {
+  return rule == Rule::old_certificate_is_evidence || rule == Rule::evidence_old_testimony ||
+         rule == Rule::evidence_proofs_only || rule == Rule::evidence_mixed_quorum;
+}
 
 std::optional<Rule> rule_named(std::string_view name) { return find_rule(names, name); }
 std::string_view name_of(Rule rule) { return find_name(names, rule); }

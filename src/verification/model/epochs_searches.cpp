@@ -50,8 +50,11 @@ std::optional<SearchResult> run_with_releases(const Search& search, const Commit
     return lineage::search({committees, search.numbers, *outdated}, rule, search.steps_max);
   }
   const auto kinds = bounds::kinds_named(search.signed_kinds);
-  if (!kinds) return std::nullopt;
-  return bounds::search({committees, *kinds, *outdated, search.subject == Subject::leaked_bounds}, rule,
+  const std::optional<unsigned> unchanged = validators_named(search.unchanged, committees);
+  if (!kinds || !unchanged) return std::nullopt;
+  if ((is_of_evidence(rule) || rule == Rule::old_certificate_expires) && (committees.epochs() != 2 || *outdated != 0))
+    return std::nullopt;
+  return bounds::search({committees, *kinds, *outdated, search.subject == Subject::leaked_bounds, *unchanged}, rule,
                         search.steps_max);
 }
 
@@ -112,6 +115,7 @@ std::string flags_of(const Search& search) {
   }
   if (search.narrowing) text += " --narrowing on";
   if (!search.outdated.empty()) text += " --outdated " + search.outdated;
+  if (!search.unchanged.empty()) text += " --unchanged " + search.unchanged;
   if (search.steps_max != all_steps) add("--steps", search.steps_max);
   return text;
 }
@@ -216,11 +220,17 @@ std::vector<Search> searches_of(Rule rule) {
     case Rule::group_orders_ignored: return {of_bounds("012,345", "approved,approved", "345")};
     case Rule::no_retry_without_groups: return {of_bounds("012,012", "valid,invented", "0")};
     case Rule::retry_without_catch_up: return {of_bounds("012,012", "approved,approved", "0")};
+    case Rule::old_certificate_expires:
+    case Rule::evidence_proofs_only: return {search_of(Subject::bounds)};
+    case Rule::old_certificate_is_evidence:
+    case Rule::evidence_mixed_quorum: return {{.subject = Subject::bounds, .committees = "012,012", .unchanged = "0"}};
+    case Rule::evidence_old_testimony: return {search_of(Subject::leaked_bounds)};
   }
   return {};
 }
 
 std::optional<SearchResult> run(const Search& search, Rule rule) {
+  if (!search.unchanged.empty() && !(is_of_bounds(search.subject) && is_of_evidence(rule))) return std::nullopt;
   if (search.subject == Subject::next_epoch)
     return search.rounds > rounds_max ? std::nullopt
                                       : std::optional(decision::search(search.rounds, rule, search.steps_max));

@@ -2,7 +2,7 @@
 //
 // `--outdated` applies to bounds, leaked-bounds, lineage and history. An outdated validator lacks E12, E5's filter, the
 // funds check for late locks and the check of forgotten numbers. It gives every child a late window, and cannot read
-// group orders.
+// group orders. `--unchanged` names the validators that do not follow `--rule old_certificate_is_evidence` or its variants.
 //
 // Besides short_searches(), these pass in full. A million states take about 3 s and up to 200 MB on one AMD EPYC core.
 //   search and flags                                     committees
@@ -62,6 +62,7 @@ struct Search {
   bool narrowing = false;                    // of accounts: later standings narrow bounds
   std::string signed_kinds = "valid,valid";  // of bounds: the requests that the owner signs
   std::string outdated{};                    // digits of the validators that may follow the previous release
+  std::string unchanged{};                   // of bounds: digits of those that keep E7 under the rules of evidence
 };
 // With the bounds that it has unless told otherwise.
 [[nodiscard]] Search search_of(Subject subject);

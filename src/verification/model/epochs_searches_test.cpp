@@ -5,8 +5,8 @@
 namespace zef::model::epochs {
 namespace {
 
-std::uint64_t states_where_all_holds(const Search& search) {
-  const auto result = run(search, Rule::as_written);
+std::uint64_t states_where_all_holds(const Search& search, Rule rule = Rule::as_written) {
+  const auto result = run(search, rule);
   if (!result) return 0;
   EXPECT_FALSE(result->conflict) << result->conflict->text;
   EXPECT_FALSE(result->refusal) << result->refusal->text;
@@ -219,6 +219,35 @@ TEST(EpochsBroken, an_incomplete_retry_keeps_an_outdated_member_out) {
   expect_refusal(Rule::retry_without_catch_up, "an outdated member cannot enter", 5);
 }
 
+Search with_unchanged(const char* committees, const char* unchanged) {
+  return {.subject = Subject::bounds, .committees = committees, .unchanged = unchanged};
+}
+const std::string not_executed = "honest members cannot all execute a certified request";
+
+TEST(EpochsLimits, a_validator_that_executes_an_old_certificate_after_the_sweep_stays_ahead) {
+  expect_refusal(Rule::old_certificate_expires, "a validator stays ahead", 10);
+}
+TEST(EpochsEvidence, holds_if_every_validator_follows_it) {
+  const Rule rule = Rule::old_certificate_is_evidence;
+  EXPECT_EQ(states_where_all_holds(bounds_with("valid,valid,valid"), rule), 34'355U);
+  EXPECT_EQ(states_where_all_holds(bounds_with("credited,lock"), rule), 2'288U);
+  EXPECT_EQ(states_where_all_holds(search_of(Subject::leaked_bounds), rule), 109'580U);
+}
+TEST(EpochsEvidence, blocks_a_certified_request_with_one_unchanged_validator_but_not_with_two) {
+  expect_refusal(Rule::old_certificate_is_evidence, not_executed, 7);
+  EXPECT_EQ(states_where_all_holds(with_unchanged("012,012", "01"), Rule::old_certificate_is_evidence), 12'973U);
+}
+TEST(EpochsEvidence, tolerates_an_unchanged_validator_if_testimonies_count_as_late_votes) {
+  EXPECT_EQ(states_where_all_holds(with_unchanged("012,012", "0"), Rule::evidence_mixed_quorum), 13'831U);
+  EXPECT_EQ(states_where_all_holds(with_unchanged("012,234", "2"), Rule::evidence_mixed_quorum), 46'562U);
+}
+TEST(EpochsEvidence, blocks_clients_that_only_submit_proofs) {
+  expect_refusal(Rule::evidence_proofs_only, not_executed, 6);
+}
+TEST(EpochsEvidence, overdraws_the_account_if_leaked_keys_may_testify) {
+  expect_conflicts(Rule::evidence_old_testimony, "an unfunded request is executed", {7});
+}
+
 TEST(EpochsSearches, every_rule_and_every_subject_has_a_name) {
   for (const Rule rule : all_rules()) EXPECT_EQ(rule_named(name_of(rule)), rule);
   for (const Subject subject : all_subjects()) EXPECT_EQ(subject_named(name_of(subject)), subject);
@@ -236,6 +265,7 @@ TEST(EpochsSearches, refuse_bounds_that_they_do_not_have) {
            {.subject = Subject::locked, .committees = "any"},
            {.subject = Subject::next_epoch, .rounds = 9},
            {.outdated = "0"},
+           with_unchanged("012,012", "0"),
            bounds_with("valid,"),
            bounds_with("valid,valid,valid,valid,valid"),
            bounds_with("valid", "3"),
