@@ -270,7 +270,7 @@ class Recovery {
       if (remainder.empty()) {
         ZEF_TRY(peers_.run(reconfig::check_swept(*peers_.quorum, output_.warning)));
         for (const auto& one : report.stuck)
-          output_.warning(fmt::format("account {} has migrated, but cannot pay: {}", one.account.text(), one.why));
+          output_.warning(fmt::format("account {} is stuck: {}", one.account.text(), one.why));
         output_.progress(fmt::format("all accounts have migrated to epoch {}", epoch().value()));
         return {};
       }

@@ -148,7 +148,7 @@ Task<Outcome<Completed>> AccountDriver::close(bool burn_balance) {
   const Request request = make_request(CloseAccount{});
   const Balance fee = cost_of(quorum_.network(), request);
   if (!burn_balance) {
-    ZEF_CO_TRY(co_await adopt_network());
+    ZEF_CO_TRY(co_await adopt_network(Fresh::credits));
     if (chain_.balance > fee)
       co_return failed(
           FailureKind::invalid,
@@ -239,9 +239,9 @@ Task<Outcome<void>> AccountDriver::finish_others() {
   co_return pending_ ? Outcome<void>{} : co_await look_around(Abandoned::complete);
 }
 
-Task<Outcome<AccountSummary>> AccountDriver::refresh() {
+Task<Outcome<AccountSummary>> AccountDriver::refresh(Fresh fresh) {
   const Turn turn = co_await take_turn();
-  co_return co_await adopt_network();
+  co_return co_await adopt_network(fresh);
 }
 
 // ---- steps

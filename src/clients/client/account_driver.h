@@ -162,7 +162,8 @@ class AccountDriver {
   // Completes an order that another copy of the key has left at the validators, as share() does before signing.
   [[nodiscard]] Task<Outcome<void>> finish_others();
   // Reads the account's state from the validators and adopts it.
-  [[nodiscard]] Task<Outcome<AccountSummary>> refresh();
+  [[nodiscard]] Task<Outcome<AccountSummary>> refresh(Fresh fresh);
+  [[nodiscard]] Task<Outcome<AccountSummary>> refresh() { return refresh(Fresh::credits); }
   // The request, signed by another copy of the key, that more than f weight has voted for at the next number.
   Task<std::optional<Request>> signed_elsewhere(AccountSummary found);
 
@@ -208,6 +209,10 @@ class AccountDriver {
   Task<Outcome<void>> execute_earlier();  // the pending request
   Task<Outcome<void>> execute_other(Request request, Certificate certificate);
   Task<std::vector<RequestOrder>> held_orders(AccountSummary found);
+  // All of them, also beside one that has more votes. None if this driver lacks the key to ask.
+  Task<std::vector<RequestOrder>> signed_orders(AccountSummary found);
+  Task<Outcome<AccountSummary>> read_votes();
+  Task<bool> has_rival(AccountSummary found);
   Task<Outcome<void>> complete_abandoned(AccountSummary found);
   // Migrates the account to the newest epoch, once per epoch.
   Task<Outcome<void>> leave_old_votes();
@@ -230,7 +235,7 @@ class AccountDriver {
   Task<Outcome<void>> settle_refused(Failure why);
   // Moves the proof into `executed`, if given, instead of dropping it.
   Task<Outcome<ExecutionSummary>> execute_pending(Proof* executed = nullptr);
-  Task<Outcome<AccountSummary>> adopt_network();
+  Task<Outcome<AccountSummary>> adopt_network(Fresh fresh = Fresh::owner);
   Task<Outcome<AccountSummary>> adopt(AccountSummary summary);
   Task<Outcome<void>> adopt_certified(Proof proof);
   Task<Outcome<void>> check_against_rules(Request request, const std::optional<Proof>& start);
@@ -273,7 +278,6 @@ class AccountDriver {
     MonotonicTime at;
   };
   std::optional<OfferedRead> offered_;
-  std::set<ValidatorIndex> unproven_voters_;  // last reported a vote without its order, and are not awaited
   std::function<void(const Completed&)> on_certified_;
   std::function<void(const Request&)> on_finished_;
   bool reported_ = false;     // of pending_

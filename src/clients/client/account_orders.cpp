@@ -59,7 +59,7 @@ Task<Outcome<void>> AccountDriver::check_against_rules(Request request, const st
     const auto* funds = std::get_if<InsufficientFunds>(&checked.error());
     if (!funds) co_return failed(kind_of(checked.error()), describe(checked.error()), checked.error());
     bool seen_by_somebody = attempt == 0;
-    ZEF_CO_TRY_ASSIGN(const auto& summary, co_await adopt_network());
+    ZEF_CO_TRY_ASSIGN(const auto& summary, co_await adopt_network(attempt == 1 ? Fresh::credits : Fresh::owner));
     if (chain_.next != request.sequence_number || chain_.head != request.previous)
       co_return failed(FailureKind::out_of_date,
                        fmt::format("account {} was changed by another wallet; try again", uid().text()));
@@ -210,11 +210,11 @@ Task<Outcome<ExecutionSummary>> AccountDriver::execute_pending(Proof* executed) 
 }
 
 // Adopts the state on which more than f weight agrees, if it is ahead of the chain.
-Task<Outcome<AccountSummary>> AccountDriver::adopt_network() {
-  auto summary = co_await quorum_.query_account(chain_.account);
+Task<Outcome<AccountSummary>> AccountDriver::adopt_network(Fresh fresh) {
+  auto summary = co_await quorum_.read_account(chain_.account, fresh);
   if (summary && summary->pending && !pending_ && quorum_.network().epoch > first_epoch) {  // E12: perhaps a bound
     (void)co_await quorum_.migrate_to_newest(uid());
-    summary = co_await quorum_.query_account(chain_.account);
+    summary = co_await quorum_.read_account(chain_.account, fresh);
   }
   if (!summary) co_return std::unexpected(std::move(summary.error()));
   co_return co_await adopt(std::move(*summary));

@@ -228,6 +228,13 @@ Task<bool> Arrivals::meet_committee() {
 
 Task<void> Arrivals::follow(Followed& followed, CreditReader& reader, std::vector<Arrival>& arrivals, bool& answered) {
   ArrivalProgress& progress = followed.progress;
+  if (followed.handed_over < epoch_) {  // before the sweep, only replaced members may list a payment
+    const auto state = co_await quorum_.read_account(followed.account, Fresh::credits);
+    if (state || state.error().kind == FailureKind::not_found)
+      followed.handed_over = epoch_;
+    else
+      complete_ = false;
+  }
   if (followed.start) {
     auto started = co_await read_old_credits(quorum_, epoch_, followed.account, *followed.start, &reader);
     if (!started) {

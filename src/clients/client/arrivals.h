@@ -57,6 +57,7 @@ class Arrivals {
     Uid account;
     std::optional<StartingPoint> start;  // until the old credits have been read; `progress` is unused until then
     ArrivalProgress progress;
+    Epoch handed_over = first_epoch;  // this epoch's committee has the credits that its predecessor executed
   };
 
   // Switches to the newest committee. False: the state that was resumed knows a later one.

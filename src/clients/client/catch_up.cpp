@@ -4,6 +4,7 @@
 
 #include <set>
 
+#include "base/parallel.h"
 #include "client/credit_reader.h"
 #include "client/quorum_impl.h"
 
@@ -109,31 +110,54 @@ Task<CatchUpResult> QuorumDriver::Impl::catch_up_account(ValidatorConnection& va
   co_return result;
 }
 
-// The newest credits of an account as one validator lists them; empty if it does not respond.
+namespace {
+
+// Appends the entries `from` to `to` - 1, as far as the validator returns them.
+Task<void> read_credit_range(QuorumDriver::Impl& driver, ValidatorConnection& validator, const Uid& account,
+                             std::uint64_t from, std::uint64_t to, MonotonicTime deadline,
+                             std::vector<ReceivedCredit>& credits) {
+  while (from < to && !driver.has_passed(deadline)) {
+    auto page =
+        co_await validator.received(account, from, static_cast<std::uint32_t>(to - from), driver.until(deadline));
+    if (!page || page->credits.empty()) break;
+    for (auto credit = page->credits.begin(); credit != page->credits.end() && from < to; ++credit, ++from)
+      credits.push_back(std::move(*credit));
+  }
+}
+
+}  // namespace
+
+Task<std::optional<std::vector<ReceivedCredit>>> QuorumDriver::Impl::read_credits(ValidatorConnection& validator,
+                                                                                  Uid account, std::uint64_t from,
+                                                                                  MonotonicTime deadline) {
+  constexpr std::size_t pages_at_once = 16;
+  const MonotonicTime give_up = std::min(deadline, executor.now() + options.query_time_max);
+  auto first = co_await validator.received(account, from, options.page_limit, until(give_up));
+  if (!first) co_return std::nullopt;
+  const std::uint64_t length = first->total - std::min(first->total, from);
+  const std::uint64_t wanted = std::min<std::uint64_t>(length, options.catch_up_credits_max);
+  std::vector<ReceivedCredit> credits;
+  if (wanted == length) credits.assign(first->credits.begin(), first->credits.end());
+  const std::uint64_t rest = wanted - std::min<std::uint64_t>(wanted, credits.size());
+  std::vector<std::vector<ReceivedCredit>> pages((rest + options.page_limit - 1) / options.page_limit);
+  co_await in_parallel(executor, pages.size(), pages_at_once, [&](std::size_t i) {
+    const std::uint64_t start = first->total - rest + i * options.page_limit;
+    const std::uint64_t count = std::min<std::uint64_t>(options.page_limit, first->total - start);
+    return read_credit_range(*this, validator, account, start, start + count, give_up, pages[i]);
+  });
+  for (auto& page : pages) std::ranges::move(page, std::back_inserter(credits));
+  co_return credits;
+}
+
 Task<std::vector<ReceivedCredit>> QuorumDriver::Impl::list_credits(ValidatorConnection& validator, Uid account,
                                                                    MonotonicTime deadline) {
-  std::vector<ReceivedCredit> credits;
-  const MonotonicTime give_up = std::min(deadline, executor.now() + options.query_time_max);
-  auto page = co_await validator.received(account, 0, options.page_limit, until(give_up));
-  if (!page) co_return credits;
-  std::uint64_t from = 0;
-  if (page->total > options.catch_up_credits_max) {
-    from = page->total - options.catch_up_credits_max;
-    page = co_await validator.received(account, from, options.page_limit, until(give_up));
-  }
-  while (page && !page->credits.empty()) {
-    credits.insert(credits.end(), page->credits.begin(), page->credits.end());
-    from = page->next;
-    if (from >= page->total || credits.size() >= options.catch_up_credits_max || has_passed(give_up)) break;
-    page = co_await validator.received(account, from, options.page_limit, until(give_up));
-  }
-  co_return credits;
+  co_return (co_await read_credits(validator, std::move(account), 0, deadline)).value_or(std::vector<ReceivedCredit>());
 }
 
 namespace {
 
 // The credits that one validator lacks. Each other validator's list is worked through by a task of its own, which stops at
-// the first entry that cannot be uploaded: a false list delays nothing but itself.
+// the first entry without a proof: a false list delays nothing but itself.
 struct CreditsQuery : Broadcast {
   CreditsQuery(Executor& executor, ValidatorConnection& lagging_in) : Broadcast(executor), lagging(lagging_in) {}
   struct Upload {
@@ -167,6 +191,9 @@ Task<bool> catch_up_listed(QuorumDriver::Impl& driver, CreditsQuery& query, Vali
       upload.ended.set();
     }
     co_await upload.ended.wait();
+    // A true entry may be one that only the lister could execute (E7).
+    if (upload.caught_up == CatchUpResult::impossible && co_await driver.demand_proof(lister, id.first, id.second))
+      continue;
     if (is_behind(upload.caught_up)) break;
     query.caught_up_any = true;  // or the effect is in flight: either way the funds will come
   }

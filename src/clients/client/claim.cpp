@@ -75,7 +75,9 @@ class Claim : public std::enable_shared_from_this<Claim> {
   // After run() has failed.
   Task<Failure> failure() {
     if (number_may_be_used_ && !attempt_->verdict.decided()) co_await end_if_number_is_used(driver_, attempt_);
-    co_return attempt_->verdict.without_quorum("voted for the operation");
+    Failure why = attempt_->verdict.without_quorum("voted for the operation");
+    if (yields_ && !why.refusal) why.kind = FailureKind::other_pending;
+    co_return why;
   }
   [[nodiscard]] bool may_need_more_time() const { return was_silent_ && is_current() && !attempt_->verdict.decided(); }
 

@@ -58,13 +58,6 @@ struct Votes {
   bool goes_on = false;
 };
 
-std::set<ValidatorIndex> voters_of(const AccountSummary& found) {
-  std::set<ValidatorIndex> voters;
-  for (const auto& [index, state] : found.answers)
-    if (state.next == found.next && state.pending) voters.insert(index);
-  return voters;
-}
-
 std::string what_frees(const Votes& votes) {
   if (votes.binding() == 0) return "the account can pay again in the network's next epoch";
   if (votes.binding() == 1) return "the network's next epoch finishes one of them, and then the account can pay again";
@@ -141,16 +134,27 @@ Task<Outcome<void>> AccountDriver::read_before_signing(Abandoned abandoned) {
   co_return co_await look_around(abandoned);
 }
 
+// Which request can still win depends on every vote, and a further vote for another can make the split permanent. A faulty
+// validator can invent a vote, so slow validators are awaited only if two orders are signed.
+Task<Outcome<AccountSummary>> AccountDriver::read_votes() {
+  ZEF_CO_TRY_ASSIGN(auto& summary, co_await quorum_.query_account(uid()));
+  const Votes votes(quorum_.network().committee, summary);
+  if (votes.are_split() && votes.silent > 0 && (co_await signed_orders(summary)).size() > 1)
+    co_return co_await quorum_.query_votes(uid());
+  co_return std::move(summary);
+}
+
 // Reads the account before anything new is signed, and finishes the request that more than f weight has voted for. A
 // request with fewer votes is given time, as another copy may be claiming it, and is then taken as abandoned.
 Task<Outcome<void>> AccountDriver::look_around(Abandoned abandoned) {
   constexpr int others_max = 16;
   const MonotonicTime give_up = quorum_.executor().now() + quorum_.options().credit_time_max;
   Backoff delays(quorum_.options().retry_delay_min, quorum_.options().retry_delay_max);
-  std::optional<SequenceNumber> tried;  // by complete_abandoned()
+  std::optional<SequenceNumber> tried;     // by complete_abandoned()
+  std::optional<SequenceNumber> examined;  // by signed_orders()
   Outcome<void> completed;
   for (int others = 0;;) {
-    ZEF_CO_TRY_ASSIGN(auto& summary, co_await quorum_.query_account(uid()));
+    ZEF_CO_TRY_ASSIGN(auto& summary, co_await read_votes());
     if (has_votes(summary)) note_other_signer();
     if ((key_ || membership_) && summary.owner && !acts_for(summary.owner) && summary.next >= chain_.next) {
       summary.pending.reset();  // what a new owner has begun is no obstacle to learning that the account is gone
@@ -158,8 +162,10 @@ Task<Outcome<void>> AccountDriver::look_around(Abandoned abandoned) {
       co_return Outcome<void>{};
     }
     const bool has_minority = has_votes(summary) && !summary.pending;
-    if (has_minority && quorum_.executor().now() < give_up &&
-        !std::ranges::includes(unproven_voters_, voters_of(summary))) {
+    if (has_minority && std::exchange(examined, summary.next) != summary.next &&
+        (co_await signed_orders(summary)).empty())
+      tried = summary.next;  // the votes may be invented
+    if (has_minority && tried != summary.next && quorum_.executor().now() < give_up) {
       co_await sleep_for(quorum_.executor(), delays.take());
       continue;
     }
@@ -191,20 +197,27 @@ Task<std::vector<RequestOrder>> AccountDriver::held_orders(AccountSummary found)
   co_return co_await quorum_.pending_orders(std::move(query), std::move(found));
 }
 
+Task<std::vector<RequestOrder>> AccountDriver::signed_orders(AccountSummary found) {
+  if (!acts_for(found.owner)) co_return std::vector<RequestOrder>();
+  found.pending.reset();
+  co_return co_await held_orders(std::move(found));
+}
+
 // Any holder of two valid orders for one number can freeze the account, so the first is completed instead of signing a
 // second. Fails if a new order would fare no better.
 Task<Outcome<void>> AccountDriver::complete_abandoned(AccountSummary found) {
   if (mutant("abandoned_order_ignored")) co_return Outcome<void>{};
   abandoned_.clear();
   std::vector<RequestOrder> orders = co_await held_orders(found);
-  unproven_voters_ = orders.empty() ? voters_of(found) : std::set<ValidatorIndex>();
   const AccountFacts facts{found.owner, found.proven_balance, found.next, found.head};
   std::erase_if(orders, [&](const RequestOrder& order) {
     return (!order.approved && !completes_when_abandoned(order.request)) ||
            order.request.epoch > quorum_.network().epoch || !check_operation(quorum_.network(), facts, order.request);
   });
   for (auto order = orders.begin(); order != orders.end();) {
-    const bool burns = !order->approved && co_await pays_closed_account(quorum_.executor(), quorum_, order->request);
+    bool burns = false;
+    if (!order->approved)
+      ZEF_CO_TRY_SET(burns, co_await pays_closed_account(quorum_.executor(), quorum_, order->request));
     order = burns ? orders.erase(order) : order + 1;
   }
   bool is_votable = false;  // some order is, at every validator without another vote
@@ -220,7 +233,7 @@ Task<Outcome<void>> AccountDriver::complete_abandoned(AccountSummary found) {
   }
   if (orders.empty()) co_return Outcome<void>{};
   // Further votes for an order that cannot win could make a split permanent.
-  ZEF_CO_TRY_ASSIGN(const auto& now, co_await quorum_.query_account(uid()));
+  ZEF_CO_TRY_ASSIGN(const auto& now, co_await read_votes());
   const Votes votes(quorum_.network().committee, now);
   std::erase_if(orders,
                 [&](const auto& order) { return !votes.can_win(hash_of(quorum_.network().id, order.request)); });
@@ -361,6 +374,13 @@ Task<Outcome<void>> AccountDriver::finish_other_lock(RequestOrder order) {
   co_return Outcome<void>{};
 }
 
+// Whether a rival of the pending request is more than the word of a faulty validator.
+Task<bool> AccountDriver::has_rival(AccountSummary found) {
+  if (found.pending && found.pending != hash_of(quorum_.network().id, pending_->request)) co_return true;
+  const auto orders = co_await signed_orders(std::move(found));
+  co_return std::ranges::any_of(orders, [&](const RequestOrder& it) { return it.request != pending_->request; });
+}
+
 // The certificate of the pending request, which may have rivals. Fails with out_of_date once its number is used.
 Task<Outcome<Certificate>> AccountDriver::race_for_number() {
   const MonotonicTime began = quorum_.executor().now();
@@ -371,8 +391,9 @@ Task<Outcome<Certificate>> AccountDriver::race_for_number() {
   bool repaired = false;
   bool finished_other = false;
   bool all_moved = false;
+  bool yields = true;
   while (true) {
-    ClaimMode mode = quorum_.executor().now() >= insist ? ClaimMode::insist : ClaimMode::yield;
+    ClaimMode mode = yields && quorum_.executor().now() < insist ? ClaimMode::yield : ClaimMode::insist;
     if (std::exchange(skips_claim_, false)) mode = ClaimMode::sole_signer;
     auto certificate = co_await quorum_.claim_and_submit(*pending_, mode);
     if (certificate || !may_pass(certificate.error())) co_return certificate;
@@ -385,9 +406,11 @@ Task<Outcome<Certificate>> AccountDriver::race_for_number() {
       (void)co_await quorum_.migrate_to_newest(uid());
     }
     const Request& ours = pending_->request;
-    auto summary = co_await quorum_.query_account(uid());
+    auto summary = co_await read_votes();
     if (summary && summary->next > ours.sequence_number)
       co_return failed(FailureKind::out_of_date, fmt::format("account {} was changed by another wallet", uid().text()));
+    if (summary && mode != ClaimMode::insist && certificate.error().kind == FailureKind::other_pending)
+      yields = co_await has_rival(*summary);
     // Two abandoned orders may each hold one of the votes that ours needs.
     if (repairs && summary && Votes(quorum_.network().committee, *summary).are_split() && !summary->pending &&
         acts_for(summary->owner)) {

@@ -16,7 +16,8 @@ constexpr std::size_t certificates_at_once_max = 64;
 
 CreditId id_of(const ReceivedCredit& credit) { return {credit.sender, credit.sequence_number}; }
 
-// What the request with this number credits to the recipient; 0 if nothing. The proof is verified.
+}  // namespace
+
 Amount amount_credited(const Network& network, const Proof& proof, SequenceNumber number, const Uid& recipient) {
   const auto requests = requests_of(network, proof);
   ZEF_CHECK(requests);
@@ -28,20 +29,22 @@ Amount amount_credited(const Network& network, const Proof& proof, SequenceNumbe
   return Amount(0);
 }
 
-Task<void> execute_credit(QuorumDriver& quorum, const CertifiedCredit& credit, std::set<CreditId>& unexecuted) {
-  if (co_await quorum.execute(credit.proof)) unexecuted.erase(id_of(credit.credit));
-}
-
-}  // namespace
-
 struct CreditReader::Reading {
   explicit Reading(Executor& executor) : changed(executor) {}
   Uid account;
   Known known;
   CreditsRead result;
-  std::map<CreditId, std::unique_ptr<Event>> lookups;  // one per credit, shared by all lists; set when it has ended
+  std::map<CreditId, std::unique_ptr<Event>> lookups;    // one per credit, shared by all lists; set when it has ended
+  std::map<CreditId, std::set<ValidatorIndex>> deniers;  // a quorum for each
   std::set<std::size_t> running;
   Event changed;
+
+  // A denier that lists the credit has executed it since, or lies.
+  [[nodiscard]] bool may_pass(const ListPart& list, const CreditId& id) const {
+    const auto denied = deniers.find(id);
+    const ValidatorIndex lister(static_cast<std::uint16_t>(&list - result.lists.data()));
+    return denied != deniers.end() && !denied->second.contains(lister) && !mutant("entry_blocks_list");
+  }
 };
 
 CreditReader::CreditReader(QuorumDriver& quorum, Epoch epoch, Duration timeout, CreditAlerts* alerts)
@@ -116,7 +119,8 @@ Task<void> CreditReader::read_list(Reading& reading, std::size_t validator) {
 // validator can waste are proportional to the new credits that it has listed.
 Task<bool> CreditReader::pass_page(Reading& reading, ListPart& list, std::vector<ReceivedCredit> page) {
   const auto is_settled = [&](const ReceivedCredit& hint) {
-    return reading.result.found.contains(id_of(hint)) || reading.known(id_of(hint));
+    return reading.result.found.contains(id_of(hint)) || reading.known(id_of(hint)) ||
+           reading.may_pass(list, id_of(hint));
   };
   std::size_t width = 1;
   for (auto hint = page.begin(); hint != page.end(); ++hint) {
@@ -147,8 +151,23 @@ Task<void> CreditReader::certify(Reading& reading, ReceivedCredit hint) {
           co_await (alerts_ != nullptr ? alerts_->fetch_proof(id) : quorum_.fetch_proof(id.first, id.second))) {
     hint.amount = amount_credited(quorum_.network(), *proof, hint.sequence_number, reading.account);
     if (hint.amount != Amount(0)) reading.result.found.emplace(id, CertifiedCredit{std::move(hint), std::move(*proof)});
+  } else {
+    co_await ask_for_denials(reading, id);
   }
   lookup->set();
+}
+
+Task<void> CreditReader::ask_for_denials(Reading& reading, CreditId id) {
+  if (auto deniers = co_await members_.find_deniers(id.first, id.second); !deniers.empty())
+    reading.deniers.emplace(std::move(id), std::move(deniers));
+}
+
+Task<void> CreditReader::execute_credit(Reading& reading, CreditId id, std::set<CreditId>& unexecuted) {
+  const auto done = co_await quorum_.execute(reading.result.found.at(id).proof);
+  if (done)
+    unexecuted.erase(id);
+  else if (done.error().refusal)
+    co_await ask_for_denials(reading, std::move(id));
 }
 
 // A sender and a faulty validator could show a certificate to the recipient alone, and the money would never arrive. So a
@@ -165,14 +184,15 @@ Task<void> CreditReader::keep_executed(Reading& reading) {
   if (unexecuted.empty()) co_return;
   if (result.answered >= members_.network().committee.quorum()) {
     const std::vector<CreditId> ids(unexecuted.begin(), unexecuted.end());
-    const ItemFlow flow = [&](std::size_t i) { return execute_credit(quorum_, result.found.at(ids[i]), unexecuted); };
+    const ItemFlow flow = [&](std::size_t i) { return execute_credit(reading, ids[i], unexecuted); };
     TaskScope scope;
     auto executions = in_parallel(quorum_.executor(), ids.size(), certificates_at_once_max, flow);
     co_await spawn_and_wait(quorum_.executor(), scope, std::move(executions), credit_answer_time_max);
   }
   for (const CreditId& id : unexecuted) result.found.erase(id);
   for (ListPart& list : result.lists) {
-    const auto first = std::ranges::find_if(list.passed, [&](const CreditId& id) { return unexecuted.contains(id); });
+    const auto first = std::ranges::find_if(
+        list.passed, [&](const CreditId& id) { return unexecuted.contains(id) && !reading.may_pass(list, id); });
     if (first == list.passed.end()) continue;
     list.position -= static_cast<std::uint64_t>(list.passed.end() - first);
     list.passed.erase(first, list.passed.end());

@@ -5,6 +5,10 @@
 // at the first entry that no certificate backs, and stops waiting for a slow validator shortly after a quorum has finished.
 // A payment that a quorum executed is in the list of an honest member of every quorum, so no validator can hide it.
 //
+// An honest validator may list a credit that the others can never execute (E7, E11). The reader passes such an entry if a
+// quorum of other validators denies it. Should a quorum execute it after all, it includes an honest one of those, whose
+// list then gets the entry.
+//
 // Thread rule: the executor's thread. Tasks must not outlive the reader, nor the reader the driver.
 #pragma once
 
@@ -27,7 +31,7 @@ inline constexpr Duration credit_answer_time_max = std::chrono::seconds(2);
 
 // The part of one validator's list that a read() covered.
 struct ListPart {
-  std::vector<CreditId> passed;  // in list order; each was known, or is in CreditsRead::found
+  std::vector<CreditId> passed;  // in list order; each was known or denied, or is in CreditsRead::found
   std::uint64_t position = 0;    // where the next read() starts
   std::uint64_t total = 0;       // the length of the list, according to the validator
   bool answered = false;
@@ -41,6 +45,10 @@ struct CreditsRead {
   Weight answered = 0;
   bool more = false;  // lists of more than f weight continue
 };
+
+// What the request with this number credits to the recipient; 0 if nothing. The proof is verified.
+[[nodiscard]] Amount amount_credited(const Network& network, const Proof& proof, SequenceNumber number,
+                                     const Uid& recipient);
 
 class CreditAlerts;
 
@@ -60,6 +68,8 @@ class CreditReader {
   Task<void> read_list(Reading& reading, std::size_t validator);
   Task<bool> pass_page(Reading& reading, ListPart& list, std::vector<ReceivedCredit> page);
   Task<void> certify(Reading& reading, ReceivedCredit hint);
+  Task<void> ask_for_denials(Reading& reading, CreditId id);
+  Task<void> execute_credit(Reading& reading, CreditId id, std::set<CreditId>& unexecuted);
   Task<void> wait_for_lists(Reading& reading);
   Task<void> keep_executed(Reading& reading);
 

@@ -72,7 +72,7 @@ Task<bool> complete_disclosed(QuorumDriver::Impl& driver, std::shared_ptr<Standi
   if (mutant("disclosed_order_stays_open")) co_return false;
   co_await query->wait(driver.executor.now() + driver.options.standing_time);
   for (const RequestOrder& order : disclosed_orders(driver, query->standings, state)) {
-    if (co_await pays_closed_account(driver.executor, driver, order.request)) continue;
+    if (co_await pays_closed_account(driver.executor, driver, order.request) != false) continue;
     if (auto certificate = co_await driver.claim_and_submit(order, ClaimMode::yield)) {
       const auto proof = std::make_shared<const Proof>(Proof{state.account, {}, std::move(*certificate), {}});
       co_return (co_await driver.execute(proof)).has_value();

@@ -11,9 +11,11 @@ struct PendingQuery : Broadcast {
   using Broadcast::Broadcast;
   AccountSummary found;
   std::map<Hash, RequestOrder> orders;  // by the hash of the request
+  std::set<ValidatorIndex> responded;
 
   Task<bool> ask(QuorumDriver::Impl& driver, ValidatorConnection& validator, AskPending query) {
     auto answer = co_await validator.ask(std::move(query), driver.options.query_time_max);
+    responded.insert(validator.index());
     auto* pending = answer ? std::get_if<PendingOrder>(&*answer) : nullptr;
     if (pending == nullptr) co_return answer.has_value();
     RequestOrder& order = pending->order;
@@ -40,7 +42,8 @@ Task<std::vector<RequestOrder>> QuorumDriver::pending_orders(AskPending query, A
   else
     co_await asked->wait_for_weight(driver.network.committee.quorum(), deadline, options().standing_time, [&] {
       return std::ranges::all_of(found.answers, [&](const auto& answer) {
-        return !answer.second.pending || asked->orders.contains(*answer.second.pending);
+        return !answer.second.pending || asked->responded.contains(answer.first) ||
+               asked->orders.contains(*answer.second.pending);
       });
     });
   std::vector<RequestOrder> orders;

@@ -115,10 +115,17 @@ Task<Outcome<ExecutionSummary>> QuorumDriver::execute(Certificate certificate) {
   Uid account = request->account;
   return execute(Proof{std::move(account), {}, std::move(certificate), std::nullopt});
 }
-Task<Outcome<AccountSummary>> QuorumDriver::query_account(Uid account) {
+Task<Outcome<AccountSummary>> QuorumDriver::read_account(Uid account, Fresh fresh) {
   co_return co_await with_newest(
-      *impl_, pinned_, [&](Impl& it) { return it.query_account(account); },
+      *impl_, pinned_, [&](Impl& it) { return it.read_account(account, fresh); },
       /*only_reads=*/!mutant("reads_in_sequence"));
+}
+Task<Outcome<AccountSummary>> QuorumDriver::query_account(Uid account) {
+  return read_account(std::move(account), Fresh::owner);
+}
+Task<Outcome<AccountSummary>> QuorumDriver::query_votes(Uid account) { return now().query_account(std::move(account)); }
+Task<std::set<ValidatorIndex>> QuorumDriver::find_deniers(Uid account, SequenceNumber at) {
+  return now().find_deniers(std::move(account), at);
 }
 Task<Outcome<std::vector<Proof>>> QuorumDriver::fetch_executed(Uid account, SequenceNumber from, SequenceNumber to) {
   co_await now().learn_at_first();
@@ -126,6 +133,9 @@ Task<Outcome<std::vector<Proof>>> QuorumDriver::fetch_executed(Uid account, Sequ
 }
 Task<Outcome<Proof>> QuorumDriver::fetch_proof(Uid account, SequenceNumber at) {
   co_return co_await with_newest(*impl_, pinned_, [&](Impl& it) { return it.fetch_proof(account, at); });
+}
+Task<std::optional<Proof>> QuorumDriver::demand_proof(ValidatorConnection& validator, Uid account, SequenceNumber at) {
+  return now().demand_proof(validator, std::move(account), at);
 }
 Task<Outcome<CertifiedCredit>> QuorumDriver::certify_credit(Uid recipient, ReceivedCredit credit) {
   co_await now().learn_at_first();

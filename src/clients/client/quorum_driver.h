@@ -18,6 +18,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <unordered_map>
 #include <vector>
 
@@ -54,6 +55,13 @@ struct DriverOptions {
 
 // Whether to wait for validators that were late before (ValidatorConnection::is_late).
 enum class Stragglers { wanted, optional };
+
+// What a decision depends on, and so what a read must not miss. Each includes those before it.
+enum class Fresh {
+  owner,       // the owner, and whether the account is closed
+  operations,  // its opening, and every request that it has executed
+  credits      // every payment that it has received
+};
 
 // How a claim starts, and how it treats a vote for another request.
 enum class ClaimMode {
@@ -158,12 +166,21 @@ class QuorumDriver {
   [[nodiscard]] Task<Outcome<ExecutionSummary>> execute(Proof proof);
   [[nodiscard]] Task<Outcome<ExecutionSummary>> execute(Certificate certificate);  // of a Confirm
 
-  // Fails with not_found if more than f weight does not know the account and no quorum does, or `unavailable`.
-  [[nodiscard]] Task<Outcome<AccountSummary>> query_account(Uid account);
+  // The account's state. If a single validator, or one that the newest epoch replaced, proves more than a quorum has, the
+  // quorum executes that first. Fails with not_found if more than f weight does not know the account and no quorum does,
+  // or `unavailable`.
+  [[nodiscard]] Task<Outcome<AccountSummary>> read_account(Uid account, Fresh fresh);
+  [[nodiscard]] Task<Outcome<AccountSummary>> query_account(Uid account);  // with Fresh::owner
+  // What the newest committee reports. If its votes are split, slow validators are awaited too.
+  [[nodiscard]] Task<Outcome<AccountSummary>> query_votes(Uid account);
+  // The members that have not executed the request, if they are a quorum; otherwise none.
+  [[nodiscard]] Task<std::set<ValidatorIndex>> find_deniers(Uid account, SequenceNumber at);
   // Verified proofs of requests from..(to - 1), ascending and linked; fewer if no validator has more.
   [[nodiscard]] Task<Outcome<std::vector<Proof>>> fetch_executed(Uid account, SequenceNumber from, SequenceNumber to);
   // A verified proof that vouches for that request. not_found: no reachable validator has one.
   [[nodiscard]] Task<Outcome<Proof>> fetch_proof(Uid account, SequenceNumber at);
+  // The same from one validator, which gets little time. The signatures are valid, but may be those of retired keys.
+  [[nodiscard]] Task<std::optional<Proof>> demand_proof(ValidatorConnection& validator, Uid account, SequenceNumber at);
   // Checks a credit against its sender's certificate. invalid: they differ.
   [[nodiscard]] Task<Outcome<CertifiedCredit>> certify_credit(Uid recipient, ReceivedCredit credit);
 

@@ -36,12 +36,20 @@ struct Submission;
 struct Execution;
 struct StandingsQuery;
 
-// What validators report about one account.
+// One response to a read, from a member or from a validator that the newest epoch has replaced.
+struct StateReport {
+  ValidatorConnection* validator;
+  bool is_member;
+  std::optional<AccountState> state;  // nothing: it does not know the account
+};
+
+// What validators report about one account. All but `reports` is about the members.
 struct ReportedStates {
   std::vector<std::pair<ValidatorIndex, AccountState>> states;
   Weight weight = 0;          // of all responses
   Weight unknown_weight = 0;  // of the validators that do not know the account
   std::string last_silence;
+  std::vector<StateReport> reports{};
 };
 
 struct QuorumDriver::Impl {
@@ -107,6 +115,9 @@ struct QuorumDriver::Impl {
   Task<CatchUpResult> catch_up_credits(ValidatorConnection& validator, Uid account, MonotonicTime deadline);
   Task<CatchUpResult> upload(ValidatorConnection& validator, std::shared_ptr<const Proof> proof,
                              MonotonicTime deadline);
+  // One validator's list from position `from` on, or its newest `catch_up_credits_max`. Nothing: it does not respond.
+  Task<std::optional<std::vector<ReceivedCredit>>> read_credits(ValidatorConnection& validator, Uid account,
+                                                                std::uint64_t from, MonotonicTime deadline);
   Task<std::vector<ReceivedCredit>> list_credits(ValidatorConnection& validator, Uid account, MonotonicTime deadline);
   Task<Outcome<std::size_t>> catch_up_all(Uid account);
 
@@ -118,15 +129,29 @@ struct QuorumDriver::Impl {
   // `asks_for_next` marks the call to the previous committee, which recurses no further.
   Task<std::vector<Proof>> fetch_page(Uid account, SequenceNumber from, SequenceNumber to, std::uint32_t limit,
                                       const ValidatorConnection* not_this, bool asks_for_next = false);
-  Task<Outcome<AccountSummary>> query_account(Uid account);
-
-  Task<ReportedStates> ask_states(Uid account, Stragglers stragglers = Stragglers::wanted);
   Task<Outcome<std::vector<Proof>>> fetch_executed(Uid account, SequenceNumber from, SequenceNumber to);
   Task<Outcome<Proof>> fetch_proof(Uid account, SequenceNumber at);
+  Task<std::optional<Proof>> demand_proof(ValidatorConnection& validator, Uid account, SequenceNumber at);
   Task<Outcome<CertifiedCredit>> certify_credit(Uid recipient, ReceivedCredit credit);
   // The proofs up to the first that is not valid or leaves a gap, of those that vouch for requests from..(to - 1). All
   // are verified together.
   std::vector<Proof> verify_page(std::vector<Proof> proofs, const Uid& account, SequenceNumber from, SequenceNumber to);
+
+  // ---- account_states.cpp
+  Task<ReportedStates> ask_states(Uid account, Stragglers stragglers = Stragglers::wanted);
+  // With `fresh`, it also hears a quorum of the previous committee, if that responds in time.
+  Task<ReportedStates> collect_states(Uid account, Stragglers stragglers, std::optional<Fresh> fresh);
+  // The members of the previous committee that are not in this one.
+  [[nodiscard]] std::vector<ValidatorConnection*> replaced() const;
+  // What this committee agrees on. It may lack what the previous one has executed.
+  Task<Outcome<AccountSummary>> query_account(Uid account);
+  Task<Outcome<AccountSummary>> summarise(Uid account, ReportedStates reported);
+  Task<std::set<ValidatorIndex>> find_deniers(Uid account, SequenceNumber at);
+
+  // ---- fresh_read.cpp
+  Task<Outcome<AccountSummary>> read_account(Uid account, Fresh fresh);
+  // How long a single validator may take to back a claim that only it makes.
+  [[nodiscard]] Duration hint_time() const { return std::max(options.claim_time_max, 4 * read_time); }
 
   // ---- epochs.cpp
   [[nodiscard]] Impl& newest();
@@ -213,6 +238,7 @@ struct QuorumDriver::Impl {
 
   net::Transport& transport;
   Impl* previous = nullptr;           // of the epoch before
+  bool previous_is_silent = false;    // a read has waited long for its quorum, and none has had one since
   std::shared_ptr<Event> first_look;  // set when the first query for epochs has ended
   std::map<Uid, std::weak_ptr<StandingsQuery>> standings;
   std::size_t standings_live = 0;   // when expired ones were last removed

@@ -175,35 +175,49 @@ Task<std::set<Uid>> Sweeper::find_lagging() {
       std::ranges::copy_if(*behind_[i], std::back_inserter(strays),
                            [&](const Uid& it) { return known[it] <= faulty_max; });
     if (strays.empty()) continue;
-    report_.lagging[quorum_.validator(i).info().name] += strays.size();
-    settled_ |= co_await settle_strays(i, std::move(strays));
+    const Strays result = co_await settle_strays(i, strays);
+    if (strays.size() > result.denied)
+      report_.lagging[quorum_.validator(i).info().name] += strays.size() - result.denied;
+    settled_ |= result.settled > 0;
   }
   co_return lagging;
 }
 
 // Settles accounts that at most f weight has open in an earlier epoch, where retired keys could still act for them.
-// They may be invented, so a round that settles none is the last. Returns whether any was settled.
-Task<bool> Sweeper::settle_strays(std::size_t index, std::vector<Uid> accounts) {
+// They may be invented, so a round that finds no real one is the last.
+Task<Sweeper::Strays> Sweeper::settle_strays(std::size_t index, std::vector<Uid> accounts) {
   ValidatorConnection& validator = quorum_.validator(index);
-  std::size_t settled = 0;
+  Strays strays;
   for (std::size_t first = 0; first < accounts.size(); first += options_.at_once) {
-    const std::size_t before = settled;
+    const std::size_t before = strays.settled + strays.proven;
     co_await in_parallel(quorum_.executor(), std::min(options_.at_once, accounts.size() - first), options_.at_once,
-                         [&](std::size_t i) { return settle_stray(validator, accounts[first + i], settled); });
-    if (settled == before) break;
+                         [&](std::size_t i) { return settle_stray(validator, accounts[first + i], strays); });
+    if (strays.settled + strays.proven == before) break;
   }
-  co_return settled > 0;
+  co_return strays;
 }
 
-// The account was closed before this validator joined, or the other validators have missed its opening.
-Task<void> Sweeper::settle_stray(ValidatorConnection& validator, Uid account, std::size_t& settled) {
+// The account was closed before this validator joined, or the other validators have missed its opening. They cannot follow
+// if this one executed the opening on a certificate that nobody trusts any more (E11).
+Task<void> Sweeper::settle_stray(ValidatorConnection& validator, Uid account, Strays& strays) {
   co_await pace_.turn();
   const auto known = co_await quorum_.query_account(account);
-  if (known && known->closed && co_await quorum_.catch_up_validator(validator, account, known->next)) ++settled;
+  if (known && known->closed && co_await quorum_.catch_up_validator(validator, account, known->next)) ++strays.settled;
   const auto parent = account.parent();
-  if (known || known.error().kind != FailureKind::not_found || !parent) co_return;
+  const bool is_unopened = known ? !known->owner && !known->closed : known.error().kind == FailureKind::not_found;
+  if (!is_unopened || !parent) co_return;
   (void)co_await quorum_.catch_up(*parent);
-  if (co_await quorum_.query_account(account)) ++settled;
+  const SequenceNumber opening(account.parts().back());
+  if (const auto deniers = co_await quorum_.find_deniers(*parent, opening); deniers.empty()) {
+    if (const auto now = co_await quorum_.read_account(account, Fresh::operations); now && now->owner) ++strays.settled;
+    co_return;
+  }
+  ++strays.denied;
+  if (co_await quorum_.demand_proof(validator, *parent, opening)) ++strays.proven;
+  std::string why =
+      fmt::format("only {} has it, and a quorum cannot execute the request that opens it", validator.info().name);
+  if (std::ranges::count(report_.stuck, account, &SweepReport::Left::account) == 0)
+    report_.stuck.push_back({std::move(account), std::move(why)});
 }
 
 Task<void> Sweeper::move(Uid account) {

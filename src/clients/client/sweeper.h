@@ -31,7 +31,8 @@ struct SweepReport {
   std::map<std::string, std::uint64_t> lagging;
   // Accounts that are bound to a request which could not be finished now. The old committee is still needed for them.
   std::vector<Left> unfinished;
-  // Accounts that are bound to a pair, or to a request that validators refuse. Only their owners can change that.
+  // Accounts that are bound to a pair or to a request that validators refuse, and accounts that a quorum cannot open. No
+  // sweep can change that.
   std::vector<Left> stuck;
   bool awaits_old_members = false;  // silent previous members may be able to free some stuck accounts
   double share_done = 0;            // of the first pass over the shards, which does nearly all of the work
@@ -68,8 +69,13 @@ class Sweeper {
   void report_progress(double share_of_scope);
   [[nodiscard]] bool has_all_shards() const { return scope_.end - scope_.first == shard_count; }
   Task<std::set<Uid>> find_lagging();
-  Task<bool> settle_strays(std::size_t index, std::vector<Uid> accounts);
-  Task<void> settle_stray(ValidatorConnection& validator, Uid account, std::size_t& settled);
+  struct Strays {
+    std::size_t settled = 0;
+    std::size_t denied = 0;  // by a quorum
+    std::size_t proven = 0;  // denied, although the validator has a certificate of the opening
+  };
+  Task<Strays> settle_strays(std::size_t index, std::vector<Uid> accounts);
+  Task<void> settle_stray(ValidatorConnection& validator, Uid account, Strays& strays);
   [[nodiscard]] bool is_behind(const Uid& account) const;
   [[nodiscard]] std::string moved_by(std::size_t validators) const;  // an error, unless these are all voters
   Task<void> move(Uid account);

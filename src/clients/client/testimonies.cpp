@@ -50,7 +50,10 @@ Task<Outcome<Testimonies>> QuorumDriver::Impl::gather_testimonies(std::shared_pt
   for (Impl* one : {this, previous})
     if (one != nullptr && one->network.epoch >= from)
       one->broadcast(*query, Whom::voters, [&](auto& validator) { return query->ask(*one, validator); });
-  co_await query->wait(executor.now() + options.query_time_max, [&] { return query->enough.has_value(); });
+  const bool asks_previous = previous != nullptr && previous->network.epoch >= from;
+  co_await query->wait(executor.now() + options.query_time_max, [&] {
+    return query->enough || (!asks_previous && query->weight() >= network.committee.quorum());
+  });
   if (query->enough) co_return *query->enough;
   if (query->weight() >= network.committee.quorum())
     co_return failed(

@@ -100,8 +100,7 @@ Result<ExitCode> sweep(const SweepFlags& flags) {
     if (report.finished > 0) print_out("{} requests of the previous epoch completed\n", grouped(report.finished));
     for (const auto& one : report.unfinished)
       print_out("account {} has an unfinished request: {}\n", one.account.text(), visible(one.why));
-    for (const auto& one : report.stuck)
-      print_out("account {} has migrated, but cannot pay: {}\n", one.account.text(), visible(one.why));
+    for (const auto& one : report.stuck) print_out("account {} is stuck: {}\n", one.account.text(), visible(one.why));
     for (const auto& one : report.left)
       print_out("account {} has not migrated: {}\n", one.account.text(), visible(one.why));
     for (const auto& [name, count] : report.lagging)
