@@ -12,7 +12,7 @@ struct ShareFlags : OperationFlags {
 };
 
 [[nodiscard]] Exit make_transfer(const OperationFlags& flags);
-[[nodiscard]] Exit pay_file(const OperationFlags& flags);
+[[nodiscard]] Exit pay_file(OperationFlags flags);
 [[nodiscard]] Exit open_account(const OperationFlags& flags);
 [[nodiscard]] Exit rotate_key(const OperationFlags& flags);
 [[nodiscard]] Exit give_account(const OperationFlags& flags);

@@ -73,7 +73,7 @@ std::filesystem::path second_order_path(const std::filesystem::path& first) {
 Resumed resume_repeated(WalletSession& session, const protocol::Uid& account, const Repeats& repeats) {
   wallet::SharedAccounts shared(*session.wallet);
   ZEF_TRY_ASSIGN(const auto& unfinished, shared.unfinished(account));
-  if (!unfinished || !repeats(*unfinished)) return std::nullopt;
+  if (!unfinished || unfinished->may_have_reference || !repeats(*unfinished)) return std::nullopt;
   ZEF_TRY_ASSIGN(auto& done, session.run("completing the unfinished operation", shared.resume(unfinished->request)));
   if (!done) return std::nullopt;
   print_err("this command repeats the unfinished operation {} of account {}, so it does not sign a second one\n",
@@ -87,31 +87,44 @@ client::Failure naming_rival(client::Failure failure) {
   return failure;
 }
 
-Result<bool> needs_order(WalletSession& session, const protocol::Uid& account, const OrderOptions& options) {
-  ZEF_TRY_ASSIGN(const auto& stored, session.wallet->account(account));
-  if (!stored.group && !stored.watched && options.out.empty()) return false;
-  wallet::SharedAccounts shared(*session.wallet);
-  const auto view = session.run("querying the account", shared.refresh(account));
-  if (!view) return std::unexpected(client::as_error(view.error()));
-  if (view->watched && options.out.empty())
-    return invalid_usage("account {} is watch-only; add --out FILE to write an order for its keys", account.text());
-  if (view->watched) return true;
-  if (!view->held() && !view->chain.closed)
+namespace {
+
+Result<bool> decide_on_order(const wallet::AccountView& view, const OrderOptions& options) {
+  const std::string account = view.uid.text();
+  if (!view.watched && !view.held() && !view.chain.closed)
     return std::unexpected(
         client::as_error({client::FailureKind::not_owner,
                           fmt::format("account {} now belongs to another key, or to a group without a key of this "
                                       "wallet; if its keys are offline, run 'zef wallet adopt --watch-only'",
-                                      account.text())}));
-  if (view->needs_approvals() && options.out.empty())
-    return invalid_usage(
-        "account {} is shared, and each operation needs the approval of {} members; add --out FILE to write an order "
-        "for them",
-        account.text(), view->group->threshold);
-  if (view->needs_approvals() || options.out.empty()) return view->needs_approvals();
-  if (view->owned)
-    return invalid_usage("account {} is not shared; omit --out to execute the operation", account.text());
-  if (view->group) print_err("this wallet's keys reach the threshold, so no order file is written\n");
-  return false;
+                                      account)}));
+  if (!view.watched && !view.needs_approvals()) {
+    if (view.owned && !options.out.empty())
+      return invalid_usage("account {} is not shared; omit --out to execute the operation", account);
+    if (view.group && !options.out.empty())
+      print_err("this wallet's keys reach the threshold, so no order file is written\n");
+    return false;
+  }
+  const std::string kind =
+      view.watched ? "watch-only"
+                   : fmt::format("shared, and each operation needs the approval of {} members", view.group->threshold);
+  if (!options.unsupported.empty()) return invalid_usage("account {} is {}; {}", account, kind, options.unsupported);
+  if (options.out.empty())
+    return invalid_usage("account {} is {}; add --out FILE to write an order for {}", account, kind,
+                         view.watched ? "its keys" : "them");
+  return true;
+}
+
+}  // namespace
+
+Result<bool> needs_order(WalletSession& session, const protocol::Uid& account, const OrderOptions& options,
+                         bool dry_run) {
+  ZEF_TRY_ASSIGN(const auto& stored, session.wallet->account(account));
+  if (!stored.group && !stored.watched && options.out.empty()) return false;
+  if (dry_run) return decide_on_order(stored, options);  // which may not change the wallet
+  wallet::SharedAccounts shared(*session.wallet);
+  const auto view = session.run("querying the account", shared.refresh(account));
+  if (!view) return std::unexpected(client::as_error(view.error()));
+  return decide_on_order(*view, options);
 }
 
 Exit write_orders(WalletSession& session, const WalletFlags& flags, const OrderOptions& options,

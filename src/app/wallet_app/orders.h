@@ -25,6 +25,7 @@ struct GroupOptions {
 struct OrderOptions {
   std::filesystem::path out;
   bool instead = false;
+  std::string unsupported{};  // for an operation that has no order file: why not, and what to do
 
   void add_to(CLI::App& app);
 };
@@ -41,9 +42,9 @@ using Resumed = std::optional<client::Outcome<client::Completed>>;
 // Adds what the other order does, if a rival order caused the failure.
 [[nodiscard]] client::Failure naming_rival(client::Failure failure);
 
-// Whether the account's operations need other members' approvals. Fails if --out contradicts that.
+// Whether the operation needs the approval of keys in other wallets. Fails if the options contradict that.
 [[nodiscard]] Result<bool> needs_order(WalletSession& session, const protocol::Uid& account,
-                                       const OrderOptions& options);
+                                       const OrderOptions& options, bool dry_run = false);
 
 // Approves the steps, writes the first order to --out and a second one beside it, and prints what to do next.
 // `proposal.instead` is taken from `options`.

@@ -64,7 +64,9 @@ Exit reject_stopped(client::Failure why, std::size_t rows, std::size_t paid, std
 
 }  // namespace
 
-Exit pay_file(const OperationFlags& flags) {
+Exit pay_file(OperationFlags flags) {
+  flags.order.unsupported =
+      "such an account cannot pay a file. Pay each row with its own 'zef wallet transfer' and its reference";
   ZEF_TRY_ASSIGN(auto& file, read_payouts(flags));
   ZEF_TRY_ASSIGN(const auto& signing, prepare(flags, [](const wallet::Unfinished&) { return false; }));
   WalletSession& session = *signing.session;

@@ -112,7 +112,7 @@ ExitCode Signing::print_quote(const std::string& what, const wallet::Spending::Q
   std::string objection;
   if (quote.total > quote.balance) objection = " (insufficient funds)";
   if (max_fee && quote.fee > max_fee->value()) objection = " (the fee exceeds --max-fee)";
-  if (const auto view = session->wallet->account(uid); view && !view->held() && (!view->watched || view->chain.closed))
+  if (const auto view = session->wallet->account(uid); view && !view->held() && (!by_order || view->chain.closed))
     objection = view->chain.closed ? " (the account is closed)" : " (the account belongs to another key)";
   const bool enough = objection.empty();
   const std::string text = fmt::format("account {} {}; fee {}, total {}; balance {}{}", uid.text(), what,
@@ -150,9 +150,8 @@ Result<Signing> prepare(const OperationFlags& flags, const Repeats& repeats,
     print_err("account {} has an unfinished operation ({}), which {}\n", uid.text(), in_words(view.pending->operation),
               flags.dry_run ? "this dry run may not count" : "comes first");
   if (!flags.dry_run) signing.resumed = resume_repeated(*signing.session, uid, repeats);
-  if (flags.dry_run || signing.resumed || (wanted && wanted == view.group && flags.order.out.empty()))
-    return std::move(signing);
-  ZEF_TRY_SET(signing.by_order, needs_order(*signing.session, uid, flags.order));
+  if (signing.resumed || (wanted && wanted == view.group && flags.order.out.empty())) return std::move(signing);
+  ZEF_TRY_SET(signing.by_order, needs_order(*signing.session, uid, flags.order, flags.dry_run));
   return std::move(signing);
 }
 

@@ -71,16 +71,16 @@ Exit transfer_to_key(const OperationFlags& flags) {
   if (!signing.by_order && !flags.dry_run) return pay_key(flags, *signing.session, payment);
 
   wallet::KeyPayments payments(*signing.session->wallet);
-  if (flags.dry_run) {
-    const auto before = payments.find_referenced(payment);
-    if (!before) return reject(before.error());
-    if (*before) return print_earlier(flags, **before, /*same=*/true);
-  } else if (!payment.memo.empty() || !payment.reference.empty()) {
+  if (signing.by_order && (!payment.memo.empty() || !payment.reference.empty())) {
     // One order opens and funds the account. A memo or a reference would need a transfer as well.
     return invalid_usage(
         "account {0} pays by order file, so a payment to a key cannot have a memo or a reference; open the account "
         "with 'zef wallet open {0} --owner KEY', then pay it",
         signing.uid.text());
+  }
+  if (flags.dry_run) {
+    ZEF_TRY_ASSIGN(const auto& before, signing.session->query("checking the reference", payments.peek(payment)));
+    if (before) return print_earlier(flags, *before, /*same=*/true);
   }
   ZEF_TRY_ASSIGN(const auto& quote, signing.session->query("querying the balance", payments.quote(payment)));
   const protocol::Balance amount = std::max<protocol::Balance>(quote.amount, 1);
@@ -150,7 +150,13 @@ Exit make_transfer(const OperationFlags& flags) {
   Concurrent checked(session.loop,
                      wallet::check_recipients(*session.wallet, *session.quorum, recipients, flags.new_account));
   if (!flags.reference.empty()) {
-    if (signing.by_order) {  // an order that this wallet was submitting may carry the reference
+    const auto known = session.wallet->find_reference(signing.uid, flags.reference);
+    if (known && !*known && !everything)
+      if (const auto alone =
+              wallet::refuse_unreferenced_twin(*session.wallet, signing.uid, wallet::transfer_of(payments).value());
+          !alone)
+        return reject(alone.error());
+    if (signing.by_order && !flags.dry_run) {  // an order that this wallet was submitting may carry the reference
       wallet::SharedAccounts shared(*session.wallet);
       if (const auto before = shared.unfinished(signing.uid); before && *before) {
         ZEF_TRY(session.run("completing the unfinished operation", shared.resume((*before)->request)));
@@ -191,7 +197,7 @@ Exit make_transfer(const OperationFlags& flags) {
   }
   if (!signing.by_order && !flags.dry_run) return pay();
   const protocol::Transfer transfer = wallet::transfer_of(payments).value();
-  if (signing.by_order) return signing.propose({{transfer}}, everything);
+  if (!flags.dry_run) return signing.propose({{transfer}}, everything);
   ZEF_TRY_ASSIGN(const auto& quote, session.query("querying the balance", signing.spending().quote(transfer)));
   signing.note = addresses_line(session.network.id, transfer);
   return signing.print_quote(in_words(transfer), quote);

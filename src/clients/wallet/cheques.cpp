@@ -133,7 +133,7 @@ Task<Outcome<ChequeQuote>> Cheques::quote(Uid from, Amount amount) {
   if (!impl_.quorum) co_return failed(FailureKind::unavailable, not_connected);
   ZEF_CO_TRY_ASSIGN(const auto& child, sample_child(from));
   ZEF_CO_TRY(co_await require_newest_epoch(*impl_.quorum));
-  ZEF_CO_TRY_ASSIGN(const auto& summary, co_await impl_.quorum->query_account(from));
+  ZEF_CO_TRY_ASSIGN(const auto& summary, co_await impl_.quorum->read_account(from, Fresh::credits));
   const Network& network = impl_.quorum->network();
   ZEF_CO_TRY(cheque_funding(network, child, amount));
   co_return ChequeQuote{summary.balance, opening_fee(network, child), owner_change_fee(network, child)};

@@ -17,11 +17,14 @@ Outcome<Request> advance(const Network& network, ChainState& chain, const Step& 
 
 Outcome<Request> as_approved_before(WalletFile& file, Request request, bool any_tag) {
   ZEF_TRY_ASSIGN(auto& approved, or_storage(file.approved(request.account, request.sequence_number)));
-  for (Request& earlier : approved)
-    if (earlier.previous == request.previous &&
-        (any_tag ? without_tag(earlier.operation) == without_tag(request.operation)
-                 : earlier.operation == request.operation))
-      return std::move(earlier);
+  for (Request& earlier : approved) {
+    if (earlier.previous != request.previous) continue;
+    if (earlier.operation == request.operation) return std::move(earlier);
+    if (!any_tag || without_tag(earlier.operation) != without_tag(request.operation)) continue;
+    ZEF_TRY_ASSIGN(const bool referenced, or_storage(file.may_have_reference(earlier)));
+    if (!referenced) return std::move(earlier);
+  }
+  if (any_tag) ZEF_TRY(or_storage(file.put_random_tag(request)));
   return request;
 }
 

@@ -10,6 +10,7 @@ namespace zef::wallet {
 [[nodiscard]] Outcome<Request> advance(const Network& network, ChainState& chain, const Step& step);
 
 // A repeated command gets the request that it got before, although a new one would have another tag or epoch.
+// `any_tag`: the command has no reference, so it repeats only a request that has none either.
 [[nodiscard]] Outcome<Request> as_approved_before(WalletFile& file, Request request, bool any_tag);
 
 // A reference becomes the transfer's tag, under the invariant of wallet_transfer.cpp.

@@ -18,6 +18,23 @@ Payment payment_to(const Uid& account, Amount amount, const std::string& memo) {
   return {.recipient = Account{account}, .amount = amount, .memo = {memo.begin(), memo.end()}};
 }
 
+// The payer's child into which an untagged operation makes this payment; nullptr if it does something else.
+const Uid* funded_child(const KeyPayment& payment, const Operation& operation) {
+  const auto* transfer = std::get_if<Transfer>(&operation);
+  if (transfer == nullptr || transfer->payments.size() != 1) return nullptr;
+  const Payment& paid = transfer->payments.front();
+  const auto* to = std::get_if<Account>(&paid.recipient);
+  const bool fits = to != nullptr && to->uid.parent() == payment.from &&
+                    to->uid.parts().back() <= sequence_number_last.value() &&
+                    paid == payment_to(to->uid, payment.amount.value_or(paid.amount), payment.memo);
+  return fits ? &to->uid : nullptr;
+}
+
+bool opens_for(const Request& request, const PublicKey& owner) {
+  const auto* opening = std::get_if<OpenAccount>(&request.operation);
+  return opening != nullptr && opening->new_owner == owner;
+}
+
 KeyPaid paid_by_opening(Completed done) {
   const OpenAccount open = std::get<OpenAccount>(done.request.operation);
   const Balance fee = done.fee.value();
@@ -77,29 +94,39 @@ Outcome<bool> KeyPayments::is_same(const KeyPayment& payment, const Request& req
   if (const auto* opening = std::get_if<OpenAccount>(&operation))
     return payment.memo.empty() && payment.reference.empty() && opening->new_owner == payment.key &&
            opening->funding != Amount(0) && opening->funding == payment.amount.value_or(opening->funding);
-  const auto* transfer = std::get_if<Transfer>(&operation);
-  if (transfer == nullptr || transfer->payments.size() != 1) return false;
-  const Payment& paid = transfer->payments.front();
-  const auto* to = std::get_if<Account>(&paid.recipient);
-  if (to == nullptr || to->uid.parent() != payment.from ||
-      paid != payment_to(to->uid, payment.amount.value_or(paid.amount), payment.memo))
-    return false;
-  if (to->uid.parts().back() > sequence_number_last.value()) return false;
+  const Uid* child = funded_child(payment, operation);
+  if (child == nullptr) return false;
   // A certificate suffices: another copy may have executed the opening that this one was interrupted in.
   ZEF_TRY_ASSIGN(const auto& stored,
-                 or_storage(impl_.file->request(payment.from, SequenceNumber(to->uid.parts().back()))));
+                 or_storage(impl_.file->request(payment.from, SequenceNumber(child->parts().back()))));
   if (!stored || (stored->state != RequestState::certified && stored->state != RequestState::executed)) return false;
-  const auto* opened = std::get_if<OpenAccount>(&stored->request.operation);
-  return opened != nullptr && opened->new_owner == payment.key;
+  return opens_for(stored->request, payment.key);
 }
 
 Outcome<std::optional<Request>> KeyPayments::find_referenced(const KeyPayment& payment) {
   if (payment.reference.empty()) return std::nullopt;
-  ZEF_TRY_ASSIGN(auto& before, or_storage(wallet_.find_reference(payment.reference)));
+  ZEF_TRY_ASSIGN(auto& before, or_storage(wallet_.find_reference(payment.from, payment.reference)));
   if (!before) return std::nullopt;
   ZEF_TRY_ASSIGN(const bool same, is_same(payment, before->request));
   if (same) return std::move(before->request);
   return failed(FailureKind::invalid, reference_conflict(payment.reference, before->request));
+}
+
+Task<Outcome<std::optional<Request>>> KeyPayments::peek(KeyPayment payment) {
+  if (auto known = find_referenced(payment); !known || *known || payment.reference.empty()) co_return known;
+  ZEF_CO_TRY_ASSIGN(const auto& pending, or_storage(impl_.file->unfinished(payment.from)));
+  ZEF_CO_TRY_ASSIGN(const bool is_twin, pending ? is_same(payment, pending->request) : false);
+  if (is_twin) ZEF_CO_TRY(refuse_unreferenced_twin(wallet_, payment.from, without_tag(pending->request.operation)));
+  ZEF_CO_TRY_ASSIGN(auto& found, co_await wallet_.peek_reference(payment.from, payment.reference));
+  if (!found) co_return std::nullopt;
+  const Operation operation = without_tag(found->request.operation);
+  if (const Uid* child = funded_child(payment, operation)) {
+    const SequenceNumber at(child->parts().back());
+    ZEF_CO_TRY_ASSIGN(const auto& opening,
+                      co_await fetch_operations(*impl_.quorum, payment.from, at, SequenceNumber(at.value() + 1)));
+    if (opens_for(opening.front(), payment.key)) co_return std::move(found->request);
+  }
+  co_return failed(FailureKind::invalid, reference_conflict(payment.reference, found->request));
 }
 
 // The request that an earlier call signed for this payment, and that must be finished in place of a new one.
@@ -113,7 +140,7 @@ Task<Outcome<std::optional<Request>>> KeyPayments::find_signed(KeyPayment paymen
   }
   ZEF_CO_TRY_ASSIGN(auto& pending, or_storage(impl_.file->unfinished(payment.from)));
   if (!pending) co_return std::nullopt;
-  ZEF_CO_TRY_ASSIGN(const bool referenced, or_storage(impl_.file->has_reference(pending->request)));
+  ZEF_CO_TRY_ASSIGN(const bool referenced, or_storage(impl_.file->may_have_reference(pending->request)));
   ZEF_CO_TRY_ASSIGN(const bool same, is_same(payment, pending->request));
   ZEF_CO_TRY_ASSIGN(const bool reported, or_storage(impl_.file->is_reported(pending->request)));
   if (referenced || reported || !same) co_return std::nullopt;

@@ -42,6 +42,8 @@ class KeyPayments {
   [[nodiscard]] Task<Outcome<KeyQuote>> quote(KeyPayment payment);
   // The request that the file has under the payment's reference, if any. invalid: it is another payment.
   [[nodiscard]] Outcome<std::optional<Request>> find_referenced(const KeyPayment& payment);
+  // The same for a dry run, which also searches the ledger. It changes nothing, and needs no unlock().
+  [[nodiscard]] Task<Outcome<std::optional<Request>>> peek(KeyPayment payment);
   // Repeating an interrupted call pays once. With a reference, so does repeating a completed one, from any copy.
   [[nodiscard]] Task<Outcome<KeyPaid>> pay(KeyPayment payment);
 

@@ -73,11 +73,11 @@ Task<bool> is_being_opened(QuorumDriver& quorum, const Uid& uid) {
 Task<Outcome<AccountSummary>> read_open_account(QuorumDriver& quorum, Uid account) {
   const MonotonicTime give_up = quorum.executor().now() + quorum.options().operation_time_max;
   Backoff delays(quorum.options().retry_delay_min, quorum.options().retry_delay_max);
-  auto summary = co_await quorum.query_account(account);
+  auto summary = co_await quorum.read_account(account, Fresh::credits);
   while ((summary ? !summary->owner && !summary->closed : summary.error().kind == FailureKind::not_found) &&
          quorum.executor().now() < give_up && co_await is_being_opened(quorum, account)) {
     co_await sleep_for(quorum.executor(), delays.take());
-    summary = co_await quorum.query_account(account);
+    summary = co_await quorum.read_account(account, Fresh::credits);
   }
   ZEF_CO_TRY_ASSIGN(auto& found, std::move(summary));
   if (found.closed) co_return failed(FailureKind::closed, fmt::format("account {} is closed", account.text()));

@@ -150,7 +150,7 @@ Task<Outcome<OrderReview>> SharedAccounts::review(DraftOrder order) {
   const Request& request = order.request;
   const std::string account = request.account.text();
   OrderReview review;
-  ZEF_CO_TRY_ASSIGN(const auto& found, co_await quorum.query_account(request.account));
+  ZEF_CO_TRY_ASSIGN(const auto& found, co_await quorum.read_account(request.account, Fresh::credits));
   if (found.next > request.sequence_number) {
     ZEF_CO_TRY_SET(review.executed, co_await find_executed(quorum, request));
     co_return review;

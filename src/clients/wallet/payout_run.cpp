@@ -52,13 +52,13 @@ Task<Outcome<PayoutPlan>> PayoutRun::plan(std::vector<Payout> payouts) {
   }
   std::vector<std::string> references;
   for (const Payout& payout : payouts) references.push_back(payout.reference);
-  Concurrent payer(quorum_.executor(), quorum_.query_account(from_));
+  Concurrent payer(quorum_.executor(), quorum_.read_account(from_, Fresh::credits));
   ZEF_CO_TRY_ASSIGN(auto& on_ledger, co_await wallet_.peek_references(from_, std::move(references)));
   ZEF_CO_TRY_ASSIGN(const auto& state, co_await payer.result());
   PayoutPlan plan{.balance = state.proven_balance};
   std::vector<std::size_t> positions;  // of `unpaid`
   for (std::size_t i = 0; i < payouts.size(); ++i) {
-    ZEF_CO_TRY_ASSIGN(auto& earlier, or_storage(wallet_.find_reference(payouts[i].reference)));
+    ZEF_CO_TRY_ASSIGN(auto& earlier, or_storage(wallet_.find_reference(from_, payouts[i].reference)));
     if (!earlier) earlier = std::move(on_ledger[i]);
     if (earlier && earlier->request.account == from_ &&
         is_signed_for(earlier->request.operation, Transfer{{payouts[i].payment}})) {

@@ -4,7 +4,6 @@
 #include "client/tags.h"
 #include "protocol/effects.h"
 #include "protocol/request_rules.h"
-#include "wallet/at_exit.h"
 #include "wallet/openings.h"
 
 namespace zef::wallet {
@@ -42,24 +41,6 @@ Result<std::size_t> Payouts::count_unused(std::span<const Payout> payouts) {
   return unused.size();
 }
 
-Task<Outcome<Completed>> Payouts::sign(std::span<const Payout> batch, Operation operation, bool& behind) {
-  WalletFile::Reference references{.operation = operation};
-  for (const Payout& payout : batch) references.texts.push_back(payout.reference);
-  references.check = [&](const Request& request) -> Result<void> {
-    for (const Payment* tag : tags_of(request.operation)) {
-      ZEF_TRY_ASSIGN(const bool allowed, may_sign(*impl_.file, request, *tag));
-      behind = !allowed;
-      if (behind) return fail(ErrorKind::refused, "the account's history must be searched for these payments first");
-    }
-    return {};
-  };
-  ZEF_CO_TRY_ASSIGN(const auto& driver, impl_.signer_of(from_));
-  driver->tag_transfers(false);
-  impl_.file->refer(from_, std::move(references));
-  const AtExit referring([&] { impl_.file->refer(from_, std::nullopt); });
-  co_return co_await driver->run(std::move(operation));
-}
-
 Task<Outcome<std::optional<Completed>>> Payouts::pay_batch(std::span<const Payout> payouts, std::size_t& count) {
   constexpr int attempts_max = 32;
   const PrioritySemaphore::Pass turn = co_await impl_.turn_to_pay(from_);
@@ -74,7 +55,10 @@ Task<Outcome<std::optional<Completed>>> Payouts::pay_batch(std::span<const Payou
     if (!is_batch(request.operation)) break;
     count = std::get<Transfer>(request.operation).payments.size() / 2;
     bool behind = false;
-    auto done = co_await sign(payouts.first(count), std::move(request.operation), behind);
+    std::vector<std::string> references;
+    for (const Payout& payout : payouts.first(count)) references.push_back(payout.reference);
+    auto done = co_await sign_referenced(impl_, from_, std::get<Transfer>(std::move(request.operation)),
+                                         std::move(references), std::nullopt, behind);
     if (done || done.error().kind == FailureKind::unavailable) co_return done;
     const FailureKind why = done.error().kind;
     // Another copy may have made some of the payouts, and then have emptied or closed the account.

@@ -41,7 +41,6 @@ class Payouts {
   // Nothing: the first payout must be made alone. Sets `count` once the batch is chosen.
   Task<Outcome<std::optional<Completed>>> pay_batch(std::span<const Payout> payouts, std::size_t& count);
   Result<std::size_t> count_unused(std::span<const Payout> payouts);
-  Task<Outcome<Completed>> sign(std::span<const Payout> batch, Operation operation, bool& behind);
   Task<void> pay_waiting();
 
   struct Waiting {

@@ -44,7 +44,7 @@ Task<Outcome<std::vector<Step>>> SharedAccounts::plan(Uid account, Group group, 
   if (const auto finished = co_await driver->finish_pending(); !finished && driver->pending())
     co_return std::unexpected(finished.error());
   ZEF_CO_TRY_ASSIGN(const auto& view, co_await refresh(account));
-  ZEF_CO_TRY_ASSIGN(const auto& found, co_await quorum.query_account(account));
+  ZEF_CO_TRY_ASSIGN(const auto& found, co_await quorum.read_account(account, Fresh::credits));
   const PublicKey owner = group_key(group);
   const bool stays = std::holds_alternative<ChangeOwner>(giving) && found.owner == owner;
   if (found.closed) co_return failed(FailureKind::closed, fmt::format("account {} is closed", account.text()));

@@ -89,10 +89,10 @@ Task<Outcome<Balance>> Spending::settled_balance() {
     const auto after = wallet_.account(account_);
     if (!finished && after && after->pending) co_return std::unexpected(finished.error());
   }
-  auto summary = co_await quorum_.query_account(account_);
+  auto summary = co_await quorum_.read_account(account_, Fresh::credits);
   if (summary && has_votes(*summary) && !options_.dry_run) {
     ZEF_CO_TRY(co_await wallet_.finish_others(account_));
-    summary = co_await quorum_.query_account(account_);
+    summary = co_await quorum_.read_account(account_, Fresh::credits);
   }
   if (summary) co_return summary->balance;
   summary.error().message += "; nothing more was signed";
@@ -101,7 +101,7 @@ Task<Outcome<Balance>> Spending::settled_balance() {
 
 Task<Outcome<Spending::Quote>> Spending::quote(Transfer transfer) {
   Concurrent epochs(quorum_.executor(), quorum_.learn_epochs(quorum_.options().query_time_max));
-  ZEF_CO_TRY_ASSIGN(const auto& summary, co_await quorum_.query_account(account_));
+  ZEF_CO_TRY_ASSIGN(const auto& summary, co_await quorum_.read_account(account_, Fresh::credits));
   static_cast<void>(co_await epochs.result());
   const Balance fee = fee_for(transfer);
   Balance total = fee;
@@ -111,7 +111,7 @@ Task<Outcome<Spending::Quote>> Spending::quote(Transfer transfer) {
 
 Task<Outcome<std::optional<Spending::Earlier>>> Spending::earlier(std::string reference, std::vector<Payment> payments,
                                                                   bool everything) {
-  ZEF_CO_TRY_ASSIGN(auto& found, or_storage(wallet_.find_reference(reference)));
+  ZEF_CO_TRY_ASSIGN(auto& found, or_storage(wallet_.find_reference(account_, reference)));
   if (!found) {
     auto search =
         options_.dry_run ? wallet_.peek_reference(account_, reference) : wallet_.recall_reference(account_, reference);
@@ -125,7 +125,7 @@ Task<Outcome<std::optional<Spending::Earlier>>> Spending::earlier(std::string re
   bool same = request.account == account_ && paid != nullptr && std::ranges::equal(paid->payments, payments);
   if (same && everything && !is_tagged_as_everything(quorum_.network().id, request, reference)) {
     // A payment with a stated amount was everything if the account has been empty since.
-    ZEF_CO_TRY_ASSIGN(const auto& state, co_await quorum_.query_account(account_));
+    ZEF_CO_TRY_ASSIGN(const auto& state, co_await quorum_.read_account(account_, Fresh::credits));
     same = state.next.value() == request.sequence_number.value() + 1 && state.proven_balance == 0;
   }
   co_return Earlier{std::move(*found), same ? std::move(payments) : std::vector<Payment>()};

@@ -26,6 +26,10 @@ namespace zef::wallet {
 // The message for a reference that `other`, a different payment, has used.
 [[nodiscard]] std::string reference_conflict(const std::string& reference, const Request& other);
 
+// other_pending: this wallet has signed the same payment without a reference, and has not finished it. Its user may mean
+// that payment or a second one.
+[[nodiscard]] Outcome<void> refuse_unreferenced_twin(Wallet& wallet, const Uid& from, const Operation& wanted);
+
 // Whether Wallet::transfer_all_once() signed the request for this reference.
 [[nodiscard]] bool is_tagged_as_everything(const NetworkId& network, const Request& request,
                                            const std::string& reference);

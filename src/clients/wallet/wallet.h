@@ -225,7 +225,8 @@ class Wallet {
   // The whole history, newest first, with running balances if the file has all of it (wallet/running_balance.h).
   // `opening` is the account's balance in the genesis, or 0.
   [[nodiscard]] Result<std::vector<HistoryEntry>> statement(const Uid& uid, Balance opening);
-  // The payment that was signed under that reference; nothing if there is none, or if it never happened.
+  // The payment that this file records under the reference, of any account; nothing if it never happened. To find out
+  // whether a reference has paid, name the account.
   [[nodiscard]] Result<std::optional<ReferencedPayment>> find_reference(const std::string& reference);
   // The account that is called so: one of this wallet by its label, or a contact. invalid_input: several are.
   [[nodiscard]] Result<std::optional<Uid>> find_account(const std::string& name);
@@ -291,7 +292,8 @@ class Wallet {
   [[nodiscard]] Task<Outcome<Completed>> transfer(Uid from, std::vector<Payment> payments);
   // As transfer, but a reference pays only once, so a caller that is unsure of the outcome can retry. The payment is
   // finished if it was signed, and otherwise signed now; an earlier one is returned with `acknowledged` empty.
-  // Refuses (invalid) a reference of another payment, and (unavailable) one that is being paid now. The transfer ends with
+  // Refuses (invalid) a reference of another payment, (unavailable) one that is being paid now, and (other_pending) a
+  // payment that equals an unfinished one without a reference. A reference belongs to one account. The transfer ends with
   // a tag derived from the reference, by which copies and restored backups find it in the account's history. A transfer
   // of 256 payments has no space for the tag, so its reference is known to this file only.
   [[nodiscard]] Task<Outcome<Completed>> transfer_once(Uid from, std::vector<Payment> payments, std::string reference);

@@ -74,6 +74,14 @@ Result<void> insert_tag(Database& database, const std::string& uid, ByteView tag
   return database.run("INSERT OR IGNORE INTO transfer_tags VALUES (?,?,?)", uid, tag, number.value());
 }
 
+Result<void> index_tags(Database& database, const Request& certified) {
+  const auto tags = tags_of(certified.operation);
+  if (!tags.empty()) ZEF_TRY(add_optional_tables(database));
+  for (const Payment* tag : tags)
+    ZEF_TRY(insert_tag(database, certified.account.text(), tag->memo, certified.sequence_number));
+  return {};
+}
+
 Result<void> insert_key(Database& database, const crypto::PublicKey& public_key, const SealedSecret& sealed) {
   return database.run("INSERT OR IGNORE INTO keys (public_key, nonce, sealed) VALUES (?,?,?)", public_key.view(),
                       sealed.nonce, sealed.ciphertext);
@@ -185,11 +193,7 @@ Task<Result<void>> WalletFile::save_certified(Proof proof, SequenceNumber at, Ch
       ZEF_TRY(keep_start_proof(after.account.child(at), proof));
     if (after.account.depth() < Uid::depth_max)
       ZEF_TRY(database_->run("UPDATE accounts SET announced = 1 WHERE uid = ?", after.account.child(at).text()));
-    for (const Payment* tag : tags_of(certified->request->operation)) {  // it may stand for another member's reference
-      ZEF_TRY_ASSIGN(const auto& shared, group(after.owner));
-      if (shared) ZEF_TRY(add_optional_tables(*database_));
-      if (shared) ZEF_TRY(insert_tag(*database_, after.account.text(), tag->memo, at));
-    }
+    ZEF_TRY(index_tags(*database_, *certified->request));
     return update_chain(*database_, after);
   });
 }
@@ -246,7 +250,6 @@ Result<SequenceNumber> WalletFile::first_missing(const Uid& account, SequenceNum
 Task<Result<void>> WalletFile::save_history(std::vector<Proof> proofs, SequenceNumber from, SequenceNumber to) {
   return write([this, proofs = std::move(proofs), from, to]() -> Result<void> {
     if (proofs.empty()) return {};
-    ZEF_TRY(add_optional_tables(*database_));
     // A request that lost its number is about to be replaced by the winner, which its reference must not name.
     const std::string account = proofs.front().account.text();
     ZEF_TRY(
@@ -267,8 +270,7 @@ Task<Result<void>> WalletFile::save_history(std::vector<Proof> proofs, SequenceN
                            "at_ms = excluded.at_ms WHERE state = 3",
                            uid, number.value(), codec::encode(*item.request), now_ms()));
         if (database_->changed_rows() == 1) newest = number;
-        for (const Payment* tag : tags_of(item.request->operation))
-          ZEF_TRY(insert_tag(*database_, uid, tag->memo, number));
+        ZEF_TRY(index_tags(*database_, *item.request));
       }
       if (!newest) continue;
       ZEF_TRY(database_->run("UPDATE requests SET proof = ? WHERE uid = ? AND number = ?", codec::encode(proof), uid,

@@ -21,7 +21,7 @@
 //   copy_mark     one row: whether the file is marked as a copy, and where it was last opened (wallet_file_mark.cpp)
 //   settings      named values (namespace `setting`)
 //   retired_phrases  encrypted phrases that a rekey has replaced, each with the number of keys derived from it
-//   transfer_tags    the tags of fetched transfers, by which a reference is found again (wallet_transfer.cpp)
+//   transfer_tags    the tags of certified transfers, by which a reference is found again (wallet_transfer.cpp)
 //   owning_groups    the groups of which a key of the wallet is a member, by their group keys
 //   approvals        the requests that those keys have approved, until their numbers are used (S6)
 //
@@ -128,8 +128,12 @@ inline constexpr std::string_view receiving_key = "receiving_key";  // hexadecim
 inline std::string other_signer(const Uid& account) { return "other_signer " + account.text(); }
 // The last sequence number whose certificate was reported before its execution.
 inline std::string reported(const Uid& account) { return "reported " + account.text(); }
-// The sequence number below which `transfer_tags` has every tag of the fetched batches.
+// The sequence number below which `transfer_tags` has every tag.
+inline std::string all_tags_indexed(const Uid& account) { return "all_tags_indexed " + account.text(); }
+// Released: the same for fetched batches only, which earlier releases still write.
 inline std::string tags_indexed(const Uid& account) { return "tags_indexed " + account.text(); }
+// A sequence number, then the random tags of the order files that this wallet wrote for it, in hexadecimal.
+inline std::string random_tags(const Uid& account) { return "random_tags " + account.text(); }
 // Present for a watch-only account: its last known owner, a key or a group, as hexadecimal BCS.
 inline std::string watched(const Uid& account) { return "watched " + account.text(); }
 }  // namespace setting
@@ -208,6 +212,10 @@ class WalletFile final : public AccountStorage, public ApprovalStorage, public P
   [[nodiscard]] Result<void> put_contact(const std::string& name, const std::optional<Uid>& account);
   [[nodiscard]] Result<void> put_reference(const std::string& reference, const Request& request);
   [[nodiscard]] Result<bool> has_reference(const Request& request);
+  // Of an order that is signed or approved here. False only if this wallet made it without a reference.
+  [[nodiscard]] Result<bool> may_have_reference(const Request& request);
+  // Records that a command without a reference wrote this request to an order file.
+  [[nodiscard]] Result<void> put_random_tag(const Request& draft);
   // Runs before an order is saved. An error keeps the order from being saved, and therefore from being sent.
   using OrderCheck = std::function<Result<void>(const Request&)>;
   struct Reference {
@@ -233,6 +241,7 @@ class WalletFile final : public AccountStorage, public ApprovalStorage, public P
   }
 
   // ---- reads
+  [[nodiscard]] bool is_writable() const { return lock_.has_value(); }
   [[nodiscard]] bool is_copy() const { return mark_.marked; }
   [[nodiscard]] Result<SealedDataKey> data_key();
   [[nodiscard]] Result<std::optional<SealedSecret>> key(const crypto::PublicKey& public_key);
@@ -244,7 +253,7 @@ class WalletFile final : public AccountStorage, public ApprovalStorage, public P
   [[nodiscard]] Result<std::optional<std::filesystem::path>> shop_file();
   [[nodiscard]] Result<bool> is_reported(const Request& request);                          // setting::reported
   [[nodiscard]] Result<bool> has_fetched(const Uid& account, const Operation& operation);  // signed by another file
-  // The fetched transfer of this account that has this tag.
+  // The certified transfer of this account that has this tag.
   [[nodiscard]] Result<std::optional<SequenceNumber>> find_tag(const Uid& account, ByteView tag);
   // Of an account that the wallet no longer controls (wallet_losses.cpp).
   [[nodiscard]] Result<bool> is_lost(const Uid& account);
@@ -296,7 +305,7 @@ class WalletFile final : public AccountStorage, public ApprovalStorage, public P
   Result<void> keep_lock(const RequestOrder& order);
   Result<void> keep_start_proof(const Uid& instance, const Proof& proof);
   Result<std::vector<StoredLock>> locks_of(const Uid& instance);
-  Result<void> index_batches(const Uid& uid);
+  Result<void> complete_tag_index(const Uid& uid);
   Result<void> load_mark(const std::filesystem::path& path);
   // Parts of events.
   Result<StoredEvent> executed_event(const Uid& uid, SequenceNumber number);
@@ -314,7 +323,7 @@ class WalletFile final : public AccountStorage, public ApprovalStorage, public P
   std::vector<Queued> queued_;
   std::map<Uid, Reference> references_;  // of payments under way
   OrderCheck order_check_;
-  std::map<Uid, std::map<Bytes, SequenceNumber>> unindexed_tags_;  // found by index_batches(), and not saved
+  std::map<Uid, std::map<Bytes, SequenceNumber>> unindexed_tags_;  // found by complete_tag_index(), and not saved
   std::map<Uid, std::uint64_t> whole_below_;                       // first_missing() found no gap below this number
   std::shared_ptr<WalletFile*> self_;  // empty once this is gone: for callbacks of the executor
 };

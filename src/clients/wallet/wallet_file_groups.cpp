@@ -96,6 +96,7 @@ Task<Result<void>> WalletFile::drop_order(Request refused) {
   return write([this, uid = refused.account.text(), number = refused.sequence_number.value()]() -> Result<void> {
     ZEF_TRY(forget_created(*database_, uid, number));
     ZEF_TRY(database_->run("DELETE FROM locks WHERE uid = ? AND number = ? AND certificate IS NULL", uid, number));
+    ZEF_TRY(database_->run("DELETE FROM payment_references WHERE uid = ? AND number = ?", uid, number));
     return database_->run("DELETE FROM requests WHERE uid = ? AND number = ? AND state = 0", uid, number);
   });
 }

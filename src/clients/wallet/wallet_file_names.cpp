@@ -36,41 +36,65 @@ Result<bool> WalletFile::has_reference(const Request& request) {
                  request.sequence_number.value());
 }
 
+// The tag in an order file does not show whether it is random or that of a reference.
+Result<bool> WalletFile::may_have_reference(const Request& request) {
+  ZEF_TRY_ASSIGN(const bool recorded, has_reference(request));
+  const Payment* tag = tag_of(request.operation);
+  if (recorded || tag == nullptr) return recorded;
+  ZEF_TRY_ASSIGN(const auto& of_files, approved(request.account, request.sequence_number));
+  ZEF_TRY_ASSIGN(const auto& random, read_setting(setting::random_tags(request.account)));
+  return std::ranges::count(of_files, request) > 0 && !random.value_or("").contains(" " + to_hex(tag->memo));
+}
+
+Result<void> WalletFile::put_random_tag(const Request& draft) {
+  const Payment* tag = tag_of(draft.operation);
+  if (tag == nullptr) return {};
+  const std::string name = setting::random_tags(draft.account);
+  const std::string number = std::to_string(draft.sequence_number.value());
+  ZEF_TRY_ASSIGN(const auto& before, read_setting(name));
+  return put_setting(name, (before && before->starts_with(number + " ") ? *before : number) + " " + to_hex(tag->memo));
+}
+
 Result<bool> WalletFile::has_fetched(const Uid& account, const Operation& operation) {
   return has_row(*database_, "SELECT 1 FROM requests WHERE uid = ? AND signed_order IS NULL AND instr(request, ?)",
                  account.text(), codec::encode(operation));
 }
 
-// An earlier release indexes only the last tag of a transfer that it fetches, and may have used the file at any time.
-Result<void> WalletFile::index_batches(const Uid& uid) {
+// Earlier releases index only some tags, and may have used the file at any time.
+Result<void> WalletFile::complete_tag_index(const Uid& uid) {
   constexpr std::uint64_t unsaved_requests_max = 64;  // reading them again is cheaper than a commit
-  ZEF_TRY_ASSIGN(const auto& saved, read_setting(setting::tags_indexed(uid)));
+  ZEF_TRY_ASSIGN(const auto& saved, read_setting(setting::all_tags_indexed(uid)));
   const auto from = static_cast<std::uint64_t>(codec::parse_decimal(saved.value_or("0")).value_or(0));
-  std::map<Bytes, SequenceNumber> tags;
+  ZEF_TRY_ASSIGN(const auto& stored, account(uid));
+  const bool saves = lock_ && stored && stored->chain.next.value() > from + unsaved_requests_max;
+  std::map<Bytes, SequenceNumber> unsaved;
   const auto read = [&](const Statement& row) -> Result<int> {
-    ZEF_TRY_ASSIGN(const auto& fetched, decoded<Request>(row.bytes(0), "a request"));
-    if (is_batch(fetched.operation))
-      for (const Payment* tag : tags_of(fetched.operation)) tags.emplace(tag->memo, fetched.sequence_number);
+    ZEF_TRY_ASSIGN(const auto& certified, decoded<Request>(row.bytes(0), "a request"));
+    if (saves) ZEF_TRY(index_tags(*database_, certified));
+    if (!saves)
+      for (const Payment* tag : tags_of(certified.operation)) unsaved.emplace(tag->memo, certified.sequence_number);
     return 0;
   };
-  ZEF_TRY(database_->all("SELECT request FROM requests WHERE uid = ? AND number >= ? AND signed_order IS NULL", read,
-                         uid.text(), from));
-  ZEF_TRY_ASSIGN(const auto& stored, account(uid));
-  if (lock_ && stored && stored->chain.next.value() > from + unsaved_requests_max) {
+  const auto scan = [&]() -> Result<void> {
+    ZEF_TRY(database_->all("SELECT request FROM requests WHERE uid = ? AND number >= ? AND state IN (1, 2)", read,
+                           uid.text(), from));
+    return {};
+  };
+  if (saves) {
     ZEF_TRY_ASSIGN(const SequenceNumber end, first_missing(uid, stored->chain.next));
     ZEF_TRY(write_now([&]() -> Result<void> {
-      ZEF_TRY(write_setting(*database_, setting::tags_indexed(uid), std::to_string(end.value())));
-      for (const auto& [tag, number] : std::exchange(tags, {}))
-        ZEF_TRY(insert_tag(*database_, uid.text(), tag, number));
-      return {};
+      ZEF_TRY(write_setting(*database_, setting::all_tags_indexed(uid), std::to_string(end.value())));
+      return scan();
     }));
+  } else {
+    ZEF_TRY(scan());
   }
-  unindexed_tags_[uid] = std::move(tags);
+  unindexed_tags_[uid] = std::move(unsaved);
   return {};
 }
 
 Result<std::optional<SequenceNumber>> WalletFile::find_tag(const Uid& account, ByteView tag) {
-  if (!unindexed_tags_.contains(account)) ZEF_TRY(index_batches(account));
+  if (!unindexed_tags_.contains(account)) ZEF_TRY(complete_tag_index(account));
   if (const auto found = unindexed_tags_[account].find(to_bytes(tag)); found != unindexed_tags_[account].end())
     return found->second;
   ZEF_TRY_ASSIGN(const bool exists, has_table(*database_, "transfer_tags"));

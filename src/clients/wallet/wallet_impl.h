@@ -26,6 +26,11 @@ inline constexpr std::size_t recent_pages = 2;
 [[nodiscard]] Payment reference_tag(const NetworkId& network, const Uid& account, const std::string& reference);
 [[nodiscard]] Payment tag_of_everything(Payment tag);
 [[nodiscard]] Result<bool> may_sign(WalletFile& file, const Request& request, const std::optional<Payment>& tag);
+// Signs a transfer that has the tags of its references, saves it under them, and completes it. Sets `behind` if nothing was
+// signed because may_sign() refused, or because the next number is not `only_at`.
+[[nodiscard]] Task<Outcome<Completed>> sign_referenced(Wallet::Impl& impl, Uid from, Transfer transfer,
+                                                       std::vector<std::string> references,
+                                                       std::optional<SequenceNumber> only_at, bool& behind);
 
 struct Finishing;
 struct Parties;

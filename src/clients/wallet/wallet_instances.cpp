@@ -29,7 +29,7 @@ Task<Outcome<StartInstance>> Wallet::Impl::terms_for(Uid from, std::vector<Uid> 
       participants.push_back({account, SequenceNumber(0)});
       continue;
     }
-    ZEF_CO_TRY_ASSIGN(const auto& summary, co_await quorum->query_account(account));
+    ZEF_CO_TRY_ASSIGN(const auto& summary, co_await quorum->read_account(account, Fresh::operations));
     if (summary.closed) co_return failed(FailureKind::closed, fmt::format("account {} is closed", account.text()));
     participants.push_back({account, summary.next});
   }
@@ -88,7 +88,7 @@ Task<void> Wallet::Impl::look_at_party(std::shared_ptr<Parties> parties, std::si
   const Participant& named = parties->view.terms.accounts[index];
   InstanceParty& party = parties->parties[index];
   party = {.account = named.account, .number = named.sequence_number, .locked = parties->view.locks[index].has_value()};
-  const auto summary = co_await quorum->query_account(named.account);
+  const auto summary = co_await quorum->read_account(named.account, Fresh::credits);
   if (!summary && summary.error().kind != FailureKind::not_found) parties->failure = summary.error();
   if (!summary) co_return;
   party.next = summary->next;

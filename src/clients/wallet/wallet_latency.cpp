@@ -44,7 +44,7 @@ Result<void> Wallet::Impl::configure(AccountDriver& driver) {
 
 Task<Outcome<AccountSummary>> Wallet::read_ahead(Uid account_uid) {
   ZEF_CO_TRY(impl_->driver_of(account_uid));
-  auto found = co_await impl_->quorum->query_account(account_uid);
+  auto found = co_await impl_->quorum->read_account(account_uid, Fresh::operations);
   ZEF_CO_TRY_ASSIGN(const auto& driver, impl_->driver_of(account_uid));
   const bool is_usable = found && has_only_own_votes(*impl_, *found).value_or(false);
   driver->offer_read(is_usable ? std::optional(*found) : std::nullopt);

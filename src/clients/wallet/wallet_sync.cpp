@@ -32,7 +32,8 @@ Task<Outcome<void>> Wallet::Impl::sync_operations(Uid account_uid, SyncReport& r
 Task<Outcome<SequenceNumber>> Wallet::Impl::sync_state(Uid account_uid, SyncReport& report, SyncFor use) {
   const bool completes_abandoned = use == SyncFor::search, offers_read = use != SyncFor::display;
   ZEF_CO_TRY_ASSIGN(AccountDriver * driver, driver_of(account_uid));
-  auto summary = co_await driver->refresh();
+  const Fresh fresh = use == SyncFor::display ? Fresh::credits : Fresh::operations;
+  auto summary = co_await driver->refresh(fresh);
   // Another member or copy may begin its next operation as soon as one is finished.
   constexpr int others_max = 16;
   bool claimed = false;
@@ -46,7 +47,7 @@ Task<Outcome<SequenceNumber>> Wallet::Impl::sync_state(Uid account_uid, SyncRepo
       break;
     }
     ZEF_CO_TRY(co_await driver->finish_others());
-    summary = co_await driver->refresh();
+    summary = co_await driver->refresh(fresh);
   }
   if (!summary) co_return std::unexpected(summary.error());
   report.balance = summary->balance;

@@ -1,7 +1,7 @@
 // Payments, and how a payment with a reference happens once, however often and from whichever copy it is requested.
 //
-// The file maps each reference to its request. A restored backup lacks the newer references, so the transfer also carries
-// a tag (client/tags.h) derived from its reference:
+// A transfer carries a tag (client/tags.h) derived from its reference, and the file indexes the tags of all certified
+// requests. That index decides whether a reference has paid:
 //
 //   tag = the first 8 bytes of SHA-256("zefchain-reference-1", network id, BCS of the account, reference)
 //
@@ -11,6 +11,9 @@
 // Invariant: a tagged order for sequence number n is saved, and so sent, only if the file has all of the account's
 // requests below n and none of them has the tag (may_sign). At most one request is certified per number, so at most one
 // certified request has the tag. A transfer with no space for a tag must instead differ from all fetched requests.
+//
+// The table of references adds what no tag shows: pending orders, untagged transfers, and references of other accounts.
+// An order never changes its reference, and a payment without one never resumes an order that has one.
 #include <fmt/core.h>
 
 #include "client/tags.h"
@@ -18,6 +21,7 @@
 #include "protocol/effects.h"
 #include "wallet/at_exit.h"
 #include "wallet/openings.h"
+#include "wallet/shared_accounts.h"
 #include "wallet/spending.h"
 #include "wallet/wallet_impl.h"
 
@@ -51,6 +55,12 @@ ReferencedPayment referenced_part(const NetworkId& network, Request request, con
   return {std::move(part), done, std::make_shared<const Request>(std::move(request))};
 }
 
+bool is_tagged_for(const NetworkId& network, const Request& request, const std::string& reference) {
+  const Payment tag = reference_tag(network, request.account, reference);
+  return std::ranges::any_of(tags_of(request.operation),
+                             [&](const Payment* it) { return *it == tag || *it == tag_of_everything(tag); });
+}
+
 Result<bool> may_sign(WalletFile& file, const Request& request, const std::optional<Payment>& tag) {
   ZEF_TRY_ASSIGN(const auto& missing, file.first_missing(request.account, request.sequence_number));
   if (missing != request.sequence_number) return false;
@@ -60,6 +70,42 @@ Result<bool> may_sign(WalletFile& file, const Request& request, const std::optio
   }
   ZEF_TRY_ASSIGN(const auto& earlier, find_either_tag(file, request.account, *tag));
   return !earlier;
+}
+
+Task<Outcome<Completed>> sign_referenced(Wallet::Impl& impl, Uid from, Transfer transfer,
+                                         std::vector<std::string> references, std::optional<SequenceNumber> only_at,
+                                         bool& behind) {
+  behind = false;
+  auto check = [&](const Request& request) -> Result<void> {
+    std::vector<std::optional<Payment>> tags;
+    if (is_tagged_for(impl.network.id, request, references.back()))
+      for (const Payment* tag : tags_of(request.operation)) tags.emplace_back(*tag);
+    if (tags.empty()) tags.emplace_back();
+    behind = only_at && only_at != request.sequence_number;
+    for (const auto& tag : tags) {
+      ZEF_TRY_ASSIGN(const bool allowed, may_sign(*impl.file, request, tag));
+      behind |= !allowed;
+    }
+    if (behind) return fail(ErrorKind::refused, "the account's history must be searched for this payment first");
+    return {};
+  };
+  ZEF_CO_TRY_ASSIGN(const auto& driver, impl.signer_of(from));
+  driver->tag_transfers(false);
+  impl.file->refer(from, WalletFile::Reference{references, transfer, std::move(check)});
+  const AtExit referring([&] { impl.file->refer(from, std::nullopt); });
+  co_return co_await driver->run(transfer);
+}
+
+Outcome<void> refuse_unreferenced_twin(Wallet& wallet, const Uid& from, const Operation& wanted) {
+  ZEF_TRY_ASSIGN(const auto& view, or_storage(wallet.account(from)));
+  if (!view.pending || !is_signed_for(view.pending->operation, wanted)) return {};
+  ZEF_TRY_ASSIGN(const auto& twin, SharedAccounts(wallet).unfinished(from));
+  if (!twin || twin->may_have_reference) return {};
+  return failed(FailureKind::other_pending,
+                fmt::format("operation {} of account {} is the same payment without a reference, and is unfinished; "
+                            "nothing new was signed. 'zef wallet sync' completes it, and repeating this command then "
+                            "makes a second payment",
+                            twin->request.sequence_number.value(), from.text()));
 }
 
 namespace {
@@ -75,13 +121,13 @@ constexpr const char* possibly_paid =
 struct ReferencedTransfer {
   Task<Outcome<Completed>> run() {
     for (int attempt = 0; attempt < referenced_attempts_max; ++attempt) {
-      ZEF_CO_TRY(co_await claim_pending());
+      ZEF_CO_TRY(co_await finish_equal_order());
       ZEF_CO_TRY_ASSIGN(auto& earlier, co_await finish_earlier());
       if (earlier) co_return std::move(*earlier);
       if (history_check) ZEF_CO_TRY(co_await check_history());
       auto done = co_await sign();
       if (done || done.error().kind == FailureKind::unavailable) co_return done;
-      ZEF_CO_TRY_ASSIGN(const auto& saved, or_storage(wallet.find_reference(reference)));
+      ZEF_CO_TRY_ASSIGN(const auto& saved, or_storage(wallet.find_reference(from, reference)));
       if (saved) co_return done;
       // The payment itself, made by another copy, may be why the account lacks funds or is closed.
       ZEF_CO_TRY_ASSIGN(const auto& recalled, co_await wallet.recall_reference(from, reference));
@@ -92,27 +138,25 @@ struct ReferencedTransfer {
         fmt::format("another copy of this wallet keeps using account {}; retry with the same reference", from.text()));
   }
 
-  // The same payment may have been signed without a reference: it then becomes this one. An equal payment with another
-  // reference is completed first.
-  Task<Outcome<void>> claim_pending() {
-    ZEF_CO_TRY_ASSIGN(const auto& known, or_storage(wallet.find_reference(reference)));
+  // The driver would take an equal pending order for this payment.
+  Task<Outcome<void>> finish_equal_order() {
     ZEF_CO_TRY_ASSIGN(const auto& pending, or_storage(impl.file->unfinished(from)));
-    if (known || !pending || !is_signed_for(pending->request.operation, wanted)) co_return Outcome<void>{};
-    ZEF_CO_TRY_ASSIGN(const bool referenced, or_storage(impl.file->has_reference(pending->request)));
-    ZEF_CO_TRY_ASSIGN(const bool reported, or_storage(impl.file->is_reported(pending->request)));
-    if (!referenced && !reported) co_return or_storage(impl.file->put_reference(reference, pending->request));
+    if (!pending || !is_signed_for(pending->request.operation, wanted)) co_return Outcome<void>{};
+    ZEF_CO_TRY_ASSIGN(const auto& known, or_storage(wallet.find_reference(from, reference)));
+    if (known) co_return Outcome<void>{};
+    ZEF_CO_TRY(refuse_unreferenced_twin(wallet, from, wanted));
     co_return co_await finish_pending_of(impl, from);
   }
 
   // The payment that the file has under the reference, completed if necessary.
   Task<Outcome<std::optional<Completed>>> finish_earlier() {
-    ZEF_CO_TRY_ASSIGN(auto& before, or_storage(wallet.find_reference(reference)));
+    ZEF_CO_TRY_ASSIGN(auto& before, or_storage(wallet.find_reference(from, reference)));
     if (before && (before->request.account != from || !is_signed_for(before->request.operation, wanted)))
       co_return failed(FailureKind::invalid, reference_conflict(reference, before->request));
     if (before && !before->done) {
       ZEF_CO_TRY_ASSIGN(const auto& driver, impl.signer_of(from));
       const auto finished = co_await driver->finish_pending();
-      ZEF_CO_TRY_SET(before, or_storage(wallet.find_reference(reference)));  // nothing if another request has won
+      ZEF_CO_TRY_SET(before, or_storage(wallet.find_reference(from, reference)));  // nothing if another request has won
       if (!finished && before) co_return std::unexpected(finished.error());
     }
     if (!before) co_return std::nullopt;
@@ -134,28 +178,17 @@ struct ReferencedTransfer {
   Task<Outcome<Completed>> sign() {
     behind = false;
     Transfer transfer = std::get<Transfer>(wanted);
-    std::optional<Payment> tag;
     if (transfer.payments.size() <= tagged_payments_max) {
-      tag = reference_tag(impl.network.id, from, reference);
-      if (everything) tag = tag_of_everything(*tag);
-      if (tag->memo == transfer.payments.front().memo)  // no search would find this tag
+      Payment tag = reference_tag(impl.network.id, from, reference);
+      if (everything) tag = tag_of_everything(std::move(tag));
+      if (tag.memo == transfer.payments.front().memo)  // no search would find this tag
         co_return failed(FailureKind::invalid, "the memo equals the tag of the reference; change either");
-      transfer.payments.push_back(*tag);
+      transfer.payments.push_back(std::move(tag));
     } else {
       ZEF_CO_TRY_ASSIGN(const bool fetched, or_storage(impl.file->has_fetched(from, wanted)));
       if (fetched || impl.file->is_copy()) co_return failed(FailureKind::invalid, possibly_paid);
     }
-    auto check = [this, tag](const Request& request) -> Result<void> {
-      ZEF_TRY_ASSIGN(const bool allowed, may_sign(*impl.file, request, tag));
-      behind = !allowed || (checked && checked != request.sequence_number);
-      if (behind) return fail(ErrorKind::refused, "the account's history must be searched for this payment first");
-      return {};
-    };
-    ZEF_CO_TRY_ASSIGN(const auto& driver, impl.signer_of(from));
-    driver->tag_transfers(false);
-    impl.file->refer(from, WalletFile::Reference{reference, wanted, std::move(check)});
-    const AtExit referring([&] { impl.file->refer(from, std::nullopt); });
-    co_return co_await driver->run(std::move(transfer));
+    co_return co_await sign_referenced(impl, from, std::move(transfer), {reference}, checked, behind);
   }
 
   Wallet& wallet;
@@ -193,6 +226,10 @@ Task<PrioritySemaphore::Pass> Wallet::Impl::turn_to_pay(const Uid& from) {
 
 Task<Outcome<Completed>> Wallet::transfer(Uid from, std::vector<Payment> payments) {
   const PrioritySemaphore::Pass turn = co_await impl_->turn_to_pay(from);
+  ZEF_CO_TRY_ASSIGN(const auto& pending, or_storage(impl_->file->unfinished(from)));
+  ZEF_CO_TRY_ASSIGN(const bool referenced,
+                    or_storage(pending ? impl_->file->may_have_reference(pending->request) : false));
+  if (referenced) ZEF_CO_TRY(co_await finish_pending_of(*impl_, from));  // so that an equal payment does not resume it
   ZEF_CO_TRY_ASSIGN(const auto& driver, impl_->signer_of(from));
   driver->tag_transfers(is_copy());
   co_return co_await driver->transfer(std::move(payments));
@@ -216,17 +253,20 @@ Result<std::optional<ReferencedPayment>> Wallet::find_reference(const std::strin
 }
 
 Result<std::optional<ReferencedPayment>> Wallet::find_reference(const Uid& from, const std::string& reference) {
-  if (auto known = find_reference(reference); !known || *known) return known;
   WalletFile& file = *impl_->file;
+  ZEF_TRY_ASSIGN(auto& recorded, find_reference(reference));
   ZEF_TRY_ASSIGN(const auto& number, find_either_tag(file, from, reference_tag(impl_->network.id, from, reference)));
-  if (!number) return std::nullopt;
-  ZEF_TRY_ASSIGN(const auto& stored, file.request(from, *number));
-  if (stored) ZEF_TRY(file.put_reference(reference, stored->request));
-  return find_reference(reference);
+  if (!number) return std::move(recorded);
+  ZEF_TRY_ASSIGN(auto& stored, file.request(from, *number));
+  if (!stored) return fail(ErrorKind::corrupt, "the wallet is missing a tagged request; restore it from a backup");
+  if (!recorded && file.is_writable())
+    ZEF_TRY(file.put_reference(reference, stored->request));  // earlier releases need it
+  return referenced_part(impl_->network.id, std::move(stored->request), reference,
+                         stored->state == RequestState::executed);
 }
 
 Task<Outcome<std::optional<ReferencedPayment>>> Wallet::recall_reference(Uid from, std::string reference) {
-  if (auto known = or_storage(find_reference(reference)); !known || *known) co_return known;
+  if (auto known = or_storage(find_reference(from, reference)); !known || *known) co_return known;
   ZEF_CO_TRY(co_await catch_up(from));
   co_return or_storage(find_reference(from, reference));
 }
@@ -239,7 +279,7 @@ Task<Outcome<std::optional<ReferencedPayment>>> Wallet::peek_reference(Uid from,
 Task<Outcome<std::vector<std::optional<ReferencedPayment>>>> Wallet::peek_references(
     Uid from, std::vector<std::string> references) {
   if (!impl_->quorum) co_return failed(FailureKind::unavailable, not_connected);
-  const auto state = co_await impl_->quorum->query_account(from);
+  const auto state = co_await impl_->quorum->read_account(from, Fresh::operations);
   if (!state && state.error().kind != FailureKind::not_found) co_return std::unexpected(state.error());
   const SequenceNumber end = state ? state->next : SequenceNumber(0);
   WalletFile& file = *impl_->file;

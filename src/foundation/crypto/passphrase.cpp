@@ -250,7 +250,7 @@ Result<SecretBytes> passphrase_from_prompt(std::string_view prompt, Confirm conf
                                            const std::filesystem::path& terminal) {
   const files::Descriptor opened(::open(terminal.c_str(), O_RDWR | O_CLOEXEC | O_NOCTTY));
   if (!opened.valid())
-    return fail(ErrorKind::unavailable,
+    return fail(ErrorKind::invalid_input,
                 "no terminal to ask for the passphrase: pass it in a file descriptor, or in a file of mode 0600");
   auto passphrase = ask(opened.get(), prompt);
   if (!passphrase || confirm == Confirm::no) return passphrase;
@@ -286,7 +286,7 @@ Result<Passphrase> passphrase_from_file(const std::filesystem::path& path) {
 Result<SecretBytes> secret_text_from_prompt(std::string_view prompt, std::size_t words,
                                             const std::filesystem::path& terminal) {
   const files::Descriptor opened(::open(terminal.c_str(), O_RDWR | O_CLOEXEC | O_NOCTTY));
-  if (!opened.valid()) return fail(ErrorKind::unavailable, "no terminal to prompt on");
+  if (!opened.valid()) return fail(ErrorKind::invalid_input, "no terminal to prompt on");
   return ask(opened.get(), prompt, words);
 }
 

@@ -366,7 +366,7 @@ TEST(SecretText, comes_from_files_and_descriptors_without_a_mark) {
 TEST(PassphraseFromPrompt, says_how_to_do_without_a_terminal) {
   const auto none = passphrase_from_prompt("Passphrase: ", Confirm::no, "/nonexistent/terminal");
   ASSERT_FALSE(none.has_value());
-  EXPECT_EQ(none.error().kind, ErrorKind::unavailable);
+  EXPECT_EQ(none.error().kind, ErrorKind::invalid_input);
   EXPECT_NE(none.error().message.find("file descriptor"), std::string::npos);
   EXPECT_EQ(passphrase_from_prompt("Passphrase: ", Confirm::no, "/dev/null").error().kind, ErrorKind::io);
 }

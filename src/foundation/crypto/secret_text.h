@@ -13,7 +13,7 @@ namespace zef::crypto {
 [[nodiscard]] SecretBytes secret_copy(ByteView bytes);
 
 // Without echo. It may take several lines, until there are so many words or a line is empty; lines that are pasted
-// together are one text. `unavailable` if there is no terminal.
+// together are one text. `invalid_input` if there is no terminal.
 [[nodiscard]] Result<SecretBytes> secret_text_from_prompt(std::string_view prompt, std::size_t words,
                                                           const std::filesystem::path& terminal = "/dev/tty");
 // What is left in it.

@@ -11,7 +11,6 @@ namespace zef::shop {
 using client::AccountSummary;
 using client::FailureKind;
 using client::Outcome;
-using protocol::SequenceNumber;
 using protocol::Uid;
 
 namespace {
@@ -42,35 +41,20 @@ Custody custody_of(const wallet::AccountView& view) {
   return view.owned ? Custody::owned : Custody::taken;
 }
 
-// A liar and a validator that lags can agree on an old state, while only one honest response has the new one.
-Task<Outcome<AccountSummary>> CustodyCheck::newest_state(Uid account) {
-  ZEF_CO_TRY_ASSIGN(auto& state, co_await session_.quorum->query_account(account));
-  bool advanced = false;
-  for (const auto& [validator, claimed] : state.answers) {
-    if (claimed.next <= state.next || (claimed.owner == state.owner && claimed.closed == state.closed)) continue;
-    auto proof = co_await session_.quorum->fetch_proof(account, SequenceNumber(claimed.next.value() - 1));
-    if (!proof) continue;
-    if (!co_await session_.quorum->execute(std::move(*proof))) co_return owner_is_changing(account);
-    advanced = true;
-  }
-  if (advanced) co_return co_await session_.quorum->query_account(account);
-  co_return std::move(state);
-}
-
 Task<Outcome<Holding>> CustodyCheck::read(Uid account) {
-  auto state = co_await newest_state(account);
+  auto state = co_await session_.quorum->read_account(account, client::Fresh::operations);
   co_return co_await judge(std::move(account), std::move(state));
 }
 
 Task<Outcome<Holding>> CustodyCheck::read_settled(Uid account) {
-  auto state = co_await newest_state(account);
+  auto state = co_await session_.quorum->read_account(account, client::Fresh::operations);
   ZEF_CO_TRY_ASSIGN(const auto& view, wallet::or_storage(session_.wallet->account(account)));
   if (is_leaving(*session_.wallet, view)) co_return owner_is_changing(account);
   const bool foreign = state && state->pending && !view.pending && state->next >= view.chain.next;
   if (foreign && state->pending != unfinishable_[account]) {
     const protocol::Hash pending = *state->pending;
     const auto synced = co_await session_.wallet->sync(account);
-    state = co_await newest_state(account);
+    state = co_await session_.quorum->read_account(account, client::Fresh::operations);
     if (state && state->pending == pending) {
       if (!synced && synced.error().kind == FailureKind::unavailable) co_return std::unexpected(synced.error());
       unfinishable_[account] = pending;

@@ -44,7 +44,6 @@ class CustodyCheck {
     std::optional<protocol::PublicKey> owner;
     Holding holding;
   };
-  Task<client::Outcome<client::AccountSummary>> newest_state(protocol::Uid account);
   Task<client::Outcome<Holding>> judge(protocol::Uid account, client::Outcome<client::AccountSummary> state);
   Task<client::Outcome<Custody>> examine_new_owner(client::AccountSummary state);
 

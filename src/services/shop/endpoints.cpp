@@ -76,7 +76,8 @@ Schema new_refund_schema() {
   return object_schema(
       "NewRefund",
       {{"amount?", described(amount_schema(), "Default: all that is not refunded yet")},
-       {"to?", described(account_schema(), "A UID or a checked address. Default: the account that paid")}});
+       {"to?", described(account_schema(),
+                         "A UID or a checked address. Default: the account that paid, unless its owner has changed")}});
 }
 
 Schema accounts_schema() {
@@ -286,7 +287,9 @@ ShopEndpoints shop_endpoints() {
       .return_payment = post_endpoint(
           "/v1/unmatched-payments/{id}/return", "returnPayment",
           "Pays an unmatched payment back, after which no invoice can count it",
-          object_schema("NewReturn", {{"to?", described(account_schema(), "Default: the account that paid")}}),
+          object_schema(
+              "NewReturn",
+              {{"to?", described(account_schema(), "Default: the account that paid, unless its owner has changed")}}),
           payment_schema(), {{"id", "The payment's id", of_type("string"), "path"}, key}),
       .events = get_endpoint(
           "/v1/events", "listEvents", "Events, oldest first: one page, or a stream with Accept: text/event-stream",

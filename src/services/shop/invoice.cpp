@@ -55,6 +55,15 @@ bool Invoice::receive(protocol::Amount payment, std::int64_t now) {
   return true;
 }
 
+std::string_view first_difference(const Invoice& stored, const Invoice& wanted) {
+  if (stored.account != wanted.account) return "account";
+  if (stored.amount != wanted.amount) return "amount";
+  if (stored.description != wanted.description) return "description";
+  if (stored.return_url != wanted.return_url) return "return URL";
+  const std::int64_t delay = wanted.created_at != 0 ? wanted.created_at - stored.created_at : 0;
+  return stored.expires_at != wanted.expires_at - delay ? "deadline" : "";
+}
+
 std::string payment_link(const Invoice& invoice, const Checkout& checkout) {
   std::string link = fmt::format("{}#pay={}&amount={}&memo={}&invoice=1", checkout.wallet_url,
                                  protocol::format_address(checkout.network, invoice.account), to_decimal(invoice.due()),

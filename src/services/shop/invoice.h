@@ -47,6 +47,10 @@ struct Invoice {
   bool receive(protocol::Amount payment, std::int64_t now = 0);
 };
 
+// The first term in which a request differs from the invoice with its reference; empty: the request repeats it. If
+// `wanted` has a `created_at`, its deadline counts from then.
+[[nodiscard]] std::string_view first_difference(const Invoice& stored, const Invoice& wanted);
+
 // What payment links have in common (docs/develop/web-wallet.md#links).
 struct Checkout {
   std::string wallet_url;         // of a web wallet; empty: links are fragments

@@ -34,6 +34,10 @@ Json incoming_json(const IncomingPayment& payment) {
 
 std::expected<void, Problem> InvoiceApi::check_payable(const protocol::Uid& account) const {
   const auto custody = accounts_.custody(account);
+  if (!custody && session_.wallet->account(account).value_or(wallet::AccountView{}).watched)
+    return problem(404, "NotFound",
+                   fmt::format("account {} is watch-only, and the shop serves only accounts with a key in its wallet",
+                               account.text()));
   if (!custody)
     return problem(404, "NotFound",
                    fmt::format("account {} is closed, is ignored, or does not belong to this wallet", account.text()));

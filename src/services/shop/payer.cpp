@@ -9,6 +9,7 @@
 #include "client/receipt.h"
 #include "client/tags.h"
 #include "protocol/effects.h"
+#include "wallet/spending.h"
 
 namespace zef::shop {
 
@@ -58,6 +59,17 @@ std::unexpected<Problem> key_unchecked(const client::Failure& failure) {
   return problem(
       503, "NoAnswer",
       fmt::format("cannot check whether this key has paid already: {}. Retry with the same key", failure.message), 2);
+}
+
+std::unexpected<Problem> owner_unchecked(const client::Failure& failure) {
+  return problem(
+      503, "NoAnswer",
+      fmt::format("cannot check who owns the account that paid: {}. Retry with the same key", failure.message), 2);
+}
+
+std::unexpected<Problem> owner_may_differ(const Uid& payer, std::string_view why) {
+  return problem(409, "OwnerChanged",
+                 fmt::format("account {} {}: ask the customer, and name the recipient in 'to'", payer.text(), why));
 }
 
 // Whether the request refunds the order's invoice; with `exactly`, also as the order specifies.
@@ -287,12 +299,17 @@ Task<Payer::Paid> Payer::transfer(const std::string& key, Uid from, protocol::Pa
   in_flight_.at(key).reference = reference;
   const bool is_refund = is_refund_memo(as_text(payment.memo));
   client::Outcome<void> done;
-  if (batches_ && !is_refund)
+  // A key always names a payment of its own, also beside an equal one that a command has left unfinished.
+  if (!wallet::refuse_unreferenced_twin(*session_.wallet, from, protocol::Transfer{{payment}}))
+    done = co_await session_.wallet->finish_own(from);
+  if (done && batches_ && !is_refund) {
     done = co_await payouts_.try_emplace(from, *session_.wallet, from).first->second.pay({payment, reference});
-  else if (auto paid = co_await session_.wallet->transfer_once(from, {payment}, reference, std::move(check)); !paid)
-    done = std::unexpected(std::move(paid.error()));
+  } else if (done) {
+    auto paid = co_await session_.wallet->transfer_once(from, {payment}, reference, std::move(check));
+    if (!paid) done = std::unexpected(std::move(paid.error()));
+  }
   if (done && is_refund) static_cast<void>(co_await refunds_.update(from));
-  const auto now = session_.wallet->find_reference(reference);
+  const auto now = session_.wallet->find_reference(from, reference);
   if (done && now && *now) co_return result_of(key, **now);
   if (done)
     co_return problem(503, "NoAnswer", "the payment was made, but the wallet cannot be read: retry with the same key",
@@ -353,6 +370,7 @@ Task<Payer::Paid> Payer::refund_once(RefundOrder order, Uid account, const Token
   ZEF_CO_TRY_ASSIGN(const auto& payment, plan_refund(order));
   order.amount = payment.payment.amount;
   ZEF_CO_TRY(co_await check_recipient(*session_.quorum, recipient_of(payment.payment), payment.new_account));
+  if (!order.to) ZEF_CO_TRY(co_await check_same_owner(order, recipient_of(payment.payment)));
   if (order.is_return) ZEF_CO_TRY(or_problem(file_.set_returning(order.subject, true)));
   std::optional<Problem> obstacle;
   Paid paid =
@@ -360,6 +378,27 @@ Task<Payer::Paid> Payer::refund_once(RefundOrder order, Uid account, const Token
   if (const auto saved = session_.wallet->find_reference(earlier.reference); order.is_return && saved && !*saved)
     static_cast<void>(file_.set_returning(order.subject, false));
   co_return obstacle ? std::unexpected(std::move(*obstacle)) : std::move(paid);
+}
+
+// The payer may have given its account away or swapped it. The ledger does not tell that from a rotation of its key.
+Task<std::expected<void, Problem>> Payer::check_same_owner(const RefundOrder& order, Uid payer) {
+  constexpr std::uint64_t operations_max = 10'000;
+  ZEF_CO_TRY_ASSIGN(const auto& paid,
+                    or_problem(order.is_return ? file_.payment(order.subject) : file_.oldest_payment(order.subject)));
+  const auto state = co_await session_.quorum->read_account(payer, client::Fresh::operations);
+  if (!state) co_return owner_unchecked(state.error());
+  protocol::SequenceNumber next(static_cast<std::uint64_t>(codec::parse_decimal(paid.sequence_number).value_or(0)) + 1);
+  if (state->next.value() > next.value() + operations_max)
+    co_return owner_may_differ(payer, "has made too many operations since its payment to check its owner");
+  while (next < state->next) {
+    const auto page = co_await wallet::fetch_operations(*session_.quorum, payer, next, state->next);
+    if (!page) co_return owner_unchecked(page.error());
+    for (const protocol::Request& request : *page)
+      if (std::holds_alternative<protocol::ChangeOwner>(request.operation))
+        co_return owner_may_differ(payer, "has changed its key or its owner since its payment");
+    next = protocol::SequenceNumber(next.value() + page->size());
+  }
+  co_return std::expected<void, Problem>();
 }
 
 // Just before it signs, the wallet may complete a refund that another copy abandoned.

@@ -62,6 +62,7 @@ class Payer {
   codec::Json result_of(const std::string& key, const wallet::ReferencedPayment& payment);
   Task<Paid> pay_once(PaymentOrder order, const Token& token);
   Task<Paid> refund_once(RefundOrder order, protocol::Uid account, const Token& token);
+  Task<std::expected<void, Problem>> check_same_owner(const RefundOrder& order, protocol::Uid payer);
   Task<client::Outcome<void>> recheck_refund(const RefundOrder& order, protocol::Uid account,
                                              std::optional<rest::Problem>& obstacle);
   // For an invoice that the state file lacks, as after a restore.

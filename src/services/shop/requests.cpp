@@ -154,6 +154,7 @@ std::expected<NewInvoice, Problem> invoice_in(const net::HttpRequest& request, c
   ZEF_TRY_SET(invoice.account, account_in(json, "account", network));
   ZEF_TRY_SET(invoice.amount, amount_in(json));
   ZEF_TRY_SET(invoice.expires_at, expiry_in(json, now));
+  if (json.contains("expires_in")) invoice.created_at = unix_seconds(now);
   if (json.contains("description")) {
     ZEF_TRY_SET(invoice.description, text_in(json, "description"));
     if (invoice.description.size() > description_bytes_max)

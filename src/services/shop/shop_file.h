@@ -126,6 +126,7 @@ class ShopFile {
   // Those that `count_earlier` would assign to the invoice, oldest first.
   [[nodiscard]] Result<std::vector<IncomingPayment>> earlier_payments(const Invoice& invoice);
   [[nodiscard]] Result<std::vector<IncomingPayment>> unmatched(Paging page);
+  [[nodiscard]] Result<IncomingPayment> oldest_payment(const std::string& reference);
   [[nodiscard]] Result<std::vector<IncomingPayment>> payments_of(const Invoice& invoice, Paging page);
   // Up to two of the accounts that paid the invoice.
   [[nodiscard]] Result<std::vector<std::string>> payers_of(const Invoice& invoice);

@@ -111,6 +111,13 @@ Result<std::vector<std::string>> ShopFile::payers_of(const Invoice& invoice) {
                         invoice.reference);
 }
 
+Result<IncomingPayment> ShopFile::oldest_payment(const std::string& reference) {
+  ZEF_TRY_ASSIGN(auto& oldest, database_->first(fmt::format("{} WHERE invoice = ? ORDER BY number", select_payments),
+                                                payment_of, reference));
+  if (!oldest) return fail(ErrorKind::not_found, fmt::format("invoice '{}' has no payment", reference));
+  return std::move(*oldest);
+}
+
 Result<std::optional<std::string>> ShopFile::similar_invoice(const IncomingPayment& payment) {
   return database_->first("SELECT reference FROM invoices WHERE folded = ? AND account = ? ORDER BY number DESC",
                           first_text, fold_memo(payment.memo), payment.account);
@@ -161,10 +168,13 @@ Result<Invoice> ShopFile::add_invoice(const Invoice& wanted, bool count_earlier,
         "INSERT INTO invoices(reference, folded, account, amount, paid, status, description, created_at, expires_at,"
         " return_url) VALUES(?,?,?,?,'0','open',?,?,?,?) ON CONFLICT DO NOTHING",
         wanted.reference, fold_memo(wanted.reference), wanted.account.text(), std::to_string(wanted.amount.value()),
-        wanted.description, unix_seconds(now), wanted.expires_at, wanted.return_url));
+        wanted.description, wanted.created_at != 0 ? wanted.created_at : unix_seconds(now), wanted.expires_at,
+        wanted.return_url));
     ZEF_TRY_SET(stored, invoice(wanted.reference));
-    if (stored.account != wanted.account || stored.amount != wanted.amount)
-      return fail(ErrorKind::refused, "another invoice has this reference: give each invoice its own");
+    if (const std::string_view field = first_difference(stored, wanted); !field.empty())
+      return fail(
+          ErrorKind::refused,
+          fmt::format("another invoice has this reference, and a different {}: give each invoice its own", field));
     if (!count_earlier) return {};
     ZEF_TRY_ASSIGN(const auto& earlier, earlier_payments(stored));
     for (const IncomingPayment& payment : earlier) ZEF_TRY(assign_to(stored, payment, now));

@@ -53,11 +53,11 @@ Exit write_cheque(const NewChequeFlags& flags) {
   ZEF_TRY_ASSIGN(const auto& signing, Signing::open(flags));
   const auto& session = signing.session;
   ZEF_TRY_ASSIGN(const auto& view, session->wallet->account(from));
-  if (view.needs_approvals())
-    return invalid_usage(
-        "account {0} is shared and cannot write a cheque, which one member alone would control; pay a key with 'zef "
-        "wallet transfer {0} key:KEY AMOUNT --out FILE'",
-        from.text());
+  const std::string unsupported = fmt::format(
+      "such an account cannot write a cheque, which this wallet alone would control. Pay a key with 'zef wallet "
+      "transfer {} key:KEY AMOUNT --out FILE'",
+      from.text());
+  ZEF_TRY(needs_order(*session, from, {.out = {}, .unsupported = unsupported}, flags.dry_run));
   wallet::Cheques cheques(*session->wallet);
   if (flags.dry_run) {
     ZEF_TRY_ASSIGN(const auto& quote, session->query("querying the balance", cheques.quote(from, amount)));

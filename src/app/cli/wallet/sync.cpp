@@ -6,6 +6,7 @@
 #include "wallet_app/instance_text.h"
 #include "wallet_app/order_text.h"
 #include "wallet_app/orders.h"
+#include "wallet_app/text.h"
 
 namespace zef::cli {
 
@@ -60,9 +61,16 @@ std::vector<SyncOutcome> sync_all(WalletSession& session, std::vector<protocol::
 }
 
 struct Finished {
-  std::size_t count = 0;
+  std::size_t count = 0;                    // executed
+  codec::Json open = codec::Json::array();  // may still be executed
+  codec::Json lost = codec::Json::array();  // another request has used the sequence number
   std::map<protocol::Uid, client::Failure> failures;
 };
+
+bool is_proven(const protocol::Proof& proof, const protocol::Request& request) {
+  const auto requests = protocol::form_of(proof);
+  return requests && std::ranges::any_of(*requests, [&](const auto& item) { return *item.request == request; });
+}
 
 // An order that cannot be completed concerns only its own account.
 Result<Finished> finish_orders(WalletSession& session) {
@@ -73,10 +81,20 @@ Result<Finished> finish_orders(WalletSession& session) {
                                               [&](std::size_t i) { return session.wallet->finish_own(views[i].uid); });
   Finished finished;
   for (std::size_t i = 0; i < views.size(); ++i) {
-    if (!*outcomes[i])
-      finished.failures.emplace(views[i].uid, outcomes[i]->error());
-    else if (!views[i].locked_into)
+    const protocol::Request& request = *views[i].pending;
+    if (!*outcomes[i]) finished.failures.emplace(views[i].uid, outcomes[i]->error());
+    if (views[i].locked_into) continue;
+    ZEF_TRY_ASSIGN(const auto& now, session.wallet->account(request.account));
+    const auto proof = session.wallet->find_proof(request.account, request.sequence_number);
+    if (now.pending == request) {
+      finished.open.push_back(request_json(request));
+    } else if (proof && is_proven(*proof, request)) {
       ++finished.count;
+    } else {
+      finished.lost.push_back(request_json(request));
+      print_err("this order did not happen and never will: account {} {}; operation {}\n", request.account.text(),
+                in_words(request.operation), grouped(request.sequence_number.value()));
+    }
   }
   return finished;
 }
@@ -163,7 +181,11 @@ Exit sync(const SyncFlags& flags) {
             *one)));
     table.add({uid, grouped(one->balance), grouped(one->received), grouped(one->executed), grouped(one->unverified)});
   }
-  codec::Json json = {{"ok", failure == nullptr}, {"finished", finished.count}, {"accounts", std::move(accounts)}};
+  codec::Json json = {{"ok", failure == nullptr},
+                      {"finished", finished.count},
+                      {"open", finished.open},
+                      {"lost", finished.lost},
+                      {"accounts", std::move(accounts)}};
   if (failure != nullptr) json.update({{"error", client::to_string(failure->kind)}, {"message", failure->message}});
   flags.print(json_with(std::move(json), search), table.text());
   return failure != nullptr ? wallet_app::exit_code_for(failure->kind) : ExitCode::ok;

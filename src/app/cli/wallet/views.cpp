@@ -143,8 +143,9 @@ Exit show_accounts(const ViewFlags& flags) {
   ZEF_TRY_ASSIGN(const auto& views, chosen(*session->wallet, flags.accounts));
   std::vector<SummaryAnswer> summaries(views.size());
   if (!flags.offline)
-    summaries = session->run_each<SummaryAnswer::value_type>(
-        "accounts queried", views.size(), [&](std::size_t i) { return session->quorum->query_account(views[i].uid); });
+    summaries = session->run_each<SummaryAnswer::value_type>("accounts queried", views.size(), [&](std::size_t i) {
+      return session->quorum->read_account(views[i].uid, client::Fresh::credits);
+    });
   Shown shown;
   for (std::size_t i = 0; i < views.size(); ++i) ZEF_TRY(show_one(*session, views[i], summaries[i], shown));
   const std::string unanswered =
