@@ -195,7 +195,10 @@ export interface ClientOptions {
    * which the client has seen a vote or request that it did not sign.
    */
   soleSigner?: boolean;
-  /** Gateways of replaced validators that still run, by index. */
+  /**
+   * Gateways of replaced validators that still run, by index. Until the sweep, migration needs them, and reads ask them
+   * for closures and credits that the new committee lacks.
+   */
   retired?: Record<number, string>;
 }
 
@@ -247,6 +250,10 @@ export interface Done extends Finished {
   cost: bigint;
   /** Only with `proposeTo`: the text of an order file without approvals. */
   order?: string;
+  /** Only with `reference`. If true, nothing new was signed or proposed, and the result describes the earlier request. */
+  repeated?: boolean;
+  /** Only for a CloseAccount: the balance that it destroys. */
+  burned?: bigint;
 }
 
 /** A payment that a quorum has certified. Keep its saved order until `executed` resolves. */
@@ -267,6 +274,12 @@ export type PaymentOptions = Memo & {
   to: Uid;
   amount: bigint | number;
   newAccount?: boolean;
+  /**
+   * A non-empty text with which the paying account pays once, also across restarts, copies of the key and `zef wallet`.
+   * An equal earlier payment is returned with `repeated`, and a different one throws NotPossible. A client's first
+   * use reads the account's history. Other calls that could pay twice throw TypeError for this option.
+   */
+  reference?: string | null;
   /** What the call waits for. Default: "execution". */
   wait?: "certificate" | "execution";
   /**
@@ -282,7 +295,7 @@ export class Client {
   readonly network: Network;
   gateways: string[];
 
-  /** null for an unknown account. */
+  /** null for an unknown account. Operations and credits that only some validators have are delivered first. */
   account(account: Uid): Promise<Account | null>;
   /**
    * The open accounts of these keys, richest first; up to `limit` (256) per key. Throws Refused if the validators
@@ -313,9 +326,16 @@ export class Client {
   /**
    * Runs any operation. `operation` receives the request's sequence number. A Skip throws NotPossible if the order that
    * it was to cancel is executed.
+   *
+   * A CloseAccount destroys the balance. With `burn: false`, it throws NotPossible instead. Without `burn`, it throws
+   * only if it finds a credit that a quorum had not applied yet.
    */
   run(
-    options: Authority & { account: Uid; operation: (number: bigint) => Operation | Promise<Operation> },
+    options: Authority & {
+      account: Uid;
+      operation: (number: bigint) => Operation | Promise<Operation>;
+      burn?: boolean;
+    },
   ): Promise<Done>;
   /** Completes a saved order. Idempotent. */
   finish(order: SavedOrder, key?: Key): Promise<Finished>;

@@ -5,10 +5,11 @@ import shutil
 import subprocess
 import unittest
 
-from support import Network, done, remove, temporary_folder, zef
+from epochs import Newcomer
+from support import Network, Server, done, remove, temporary_folder, zef
 
 library = os.path.join(os.environ["ZEF_SOURCE"], "sdk", "js")
-changing_epochs = ("migration.test.js", "shared_network.test.js")
+changing_epochs = ("migration.test.js", "shared_network.test.js", "replacement.test.js")
 
 
 class SdkTest(unittest.TestCase):
@@ -21,13 +22,13 @@ class SdkTest(unittest.TestCase):
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         return done.stdout
 
-    def use(self, net, *files):
+    def use(self, net, *files, **more):
         """Runs these test files; by default all but those that change the network's epoch."""
         tests = os.path.join(library, "test")
         files = files or [name for name in os.listdir(tests) if name.endswith(".test.js") and name not in changing_epochs]
         described = {"genesis": net.line["genesis"], "phrase": net.wallet("phrase").json["phrase"],
                      "account": "0", "zef": os.path.abspath(shutil.which(zef)), "dir": net.dir,
-                     "gateways": [validator["gateway"] for validator in net.line["validators"]]}
+                     "gateways": [validator["gateway"] for validator in net.line["validators"]], **more}
         said = self.call("node", "--test", *files, cwd=tests, env={**os.environ, "ZEF_NETWORK": json.dumps(described)})
         self.assertNotRegex(said, r"(?m)^.* # (SKIP|TODO)\b")
 
@@ -87,6 +88,25 @@ class Scenarios(SdkTest):
         net = Network(self.folder, "--accounts", "8", "--workers", "1", "--gateway")
         self.addCleanup(net.kill)
         self.use(net, "shared_network.test.js")
+
+    def newcomer(self, net, seat):
+        """Starts a validator with a new key and store, and its gateway."""
+        new = Newcomer(net, self.folder, seat)
+        self.addCleanup(new.kill)
+        gateway = Server("gateway", "--balancer", new.address, err=os.path.join(new.folder, "gateway.log"))
+        self.addCleanup(gateway.kill)
+        return {"seat": seat, "change": f"validator-{seat}={new.key}@{new.address}", "gateway": gateway.ready()["gateway"]}
+
+    def replace(self, *seats):
+        net = Network(self.folder, "--accounts", "9", "--workers", "1", "--gateway")
+        self.addCleanup(net.kill)
+        self.use(net, "replacement.test.js", newcomers=[self.newcomer(net, seat) for seat in seats])
+
+    def test_the_library_destroys_nothing_after_one_replacement(self):
+        self.replace(3)
+
+    def test_the_library_destroys_nothing_after_three_replacements(self):
+        self.replace(1, 2, 3)
 
 
 if __name__ == "__main__":

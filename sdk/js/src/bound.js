@@ -67,7 +67,8 @@ async function signedByOwner(network, orders, state) {
 
 /**
  * Whether the account's owner authorised this order for the account's next number.
- * @param {Network} network @param {any} order @param {import("./reader.js").Account} state
+ * @param {Network} network @param {any} order
+ * @param {Pick<import("./reader.js").Account, "account" | "owner" | "next" | "head">} state
  */
 export async function isNextOrder(network, order, { account, owner, next, head }) {
   const { request } = order;

@@ -6,6 +6,7 @@ import { isTransient } from "./errors.js";
 import { sleep, within } from "./gateways.js";
 import { requestsIn } from "./proofs.js";
 import { creatorOf } from "./rules.js";
+import { hintWaitMs } from "./sources.js";
 import { testimonies } from "./testimony.js";
 import { sequenceNumberMax } from "./validity.js";
 
@@ -13,10 +14,10 @@ import { sequenceNumberMax } from "./validity.js";
 
 const timeMost = 60_000; // for one that lags: it may only say so
 const soon = () => performance.now() + timeMost;
-const hintWaitMs = 1000; // for work on the word of a single validator, which may be invented
-const hintWorkMs = 5000; // such work continues in the background for this long
+const hintWorkMs = 5000; // work on the word of a single validator continues in the background for this long
 const proofsPerPage = 64;
 const creditsPerPage = 256;
+const sendersInFlight = 8;
 const decisionsPerQuery = 64;
 const submissionsMax = 4; // of one proof
 
@@ -194,12 +195,18 @@ export async function bringCredits(gateways, account, only) {
   let found = false;
   /** @param {number} validator @param {Hint[]} missing @param {number} end */
   const show = async (validator, missing, end) => {
-    for (const { sender, number, backed } of missing) {
-      if (performance.now() > end) return;
-      const brought = await bring(gateways, validator, sender, number + 1n, end).catch(() => false);
-      if (!brought && !backed) return; // its list is invented
-      found ||= brought;
-    }
+    // One sender's credits ascend, so its last one brings the others. An entry that fails or hangs holds up no other.
+    /** @type {Map<string, bigint>} */
+    const lasts = new Map();
+    for (const { sender, number } of missing) if (number >= (lasts.get(sender) ?? 0n)) lasts.set(sender, number);
+    const queue = lasts.entries();
+    const work = async () => {
+      for (const [sender, number] of queue) {
+        if (performance.now() > end) return;
+        if (await bring(gateways, validator, sender, number + 1n, end).catch(() => false)) found = true;
+      }
+    };
+    await Promise.all(Array.from({ length: sendersInFlight }, work));
   };
   const serve = async (/** @type {number} */ validator) => {
     const missing = hints.filter((it) => !it.listedBy.has(validator));

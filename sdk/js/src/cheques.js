@@ -9,6 +9,7 @@ import { damagedLink, readChequeLink, seedsOfCheque, variantCount, writeChequeLi
 import { FeeTooHigh, NotPossible, Unavailable } from "./errors.js";
 import { sleep } from "./gateways.js";
 import { Key } from "./keys.js";
+import { checkOptions, onceOptions, signingOf, signingOptions } from "./options.js";
 import { handled } from "./overlap.js";
 import { creatorOf, feeOf, paymentTo, sampleRequest, zeros } from "./rules.js";
 import { depthMax } from "./validity.js";
@@ -38,7 +39,10 @@ export class Cheques {
    * @param {Signing & { from: string, chequebook: Chequebook, amount: bigint | number, base?: string }} options
    *   `base`: the URL of a web wallet
    */
-  async write({ from, chequebook, amount, base = "", ...signing }) {
+  async write(options) {
+    checkOptions(options, signingOptions, onceOptions);
+    const { from, chequebook, amount, base = "" } = options;
+    const signing = signingOf(options);
     const { client } = this;
     const { network } = client;
     if (signing.proposeTo)
@@ -56,7 +60,7 @@ export class Cheques {
       const funding = BigInt(amount) + this.#feeOf(cheque, changeOwner(zeros));
       return { OpenAccount: { new_id: cheque, new_owner: publicKey, funding } };
     };
-    const done = await client.run({ account, operation, ...signing });
+    const done = await client.run({ ...signing, account, operation });
     /** @type {string} */
     const cheque = done.request.operation.OpenAccount.new_id;
     return { ...done, cheque, link: done.proof ? writeChequeLink(network, cheque, await seedOf(cheque), base) : "" };
@@ -125,14 +129,14 @@ export class Cheques {
    */
   async cancel({ link, owner, refund = true, ...using }) {
     const { client } = this;
-    const read = await this.#read(link);
+    const read = await this.#read(link, "credits"); // the whole balance moves
     const { cheque, writer, amount, fee, leftover } = read.report;
     if (leftover === 0n) checkUnused(read.report);
     const operation = async () => {
       const back = (/** @type {bigint} */ sum) => ({ Transfer: { payments: [paymentTo(writer, sum)] } });
       const rest = (leftover || amount + fee) - this.#feeOf(cheque, back(0n));
       const isPayable = rest > 0n && rest >= BigInt(client.network.newest.fees.min_credit);
-      return refund && isPayable && (await client.account(writer))?.owner ? back(rest) : giveAway(read.key, owner);
+      return refund && isPayable && (await client.recipient(writer))?.owner ? back(rest) : giveAway(read.key, owner);
     };
     return this.#use(read, read.next, operation, using);
   }
@@ -143,6 +147,8 @@ export class Cheques {
    * @param {() => any} operationOf @param {Using} using @param {import("./client.js").Plan} [plan]
    */
   async #use({ key, opening, isOpen, report: { cheque } }, at, operationOf, using, plan) {
+    checkOptions(using, ["feeMax", "dryRun"], ["proposeTo"]);
+    const { save, dryRun, feeMax } = using;
     if (!isOpen) await this.#awaitOpening(cheque, opening.proof);
     const operation = (/** @type {bigint} */ number) => {
       if (number !== at) throw new NotPossible(`a holder of its link has just used cheque ${cheque}`);
@@ -150,7 +156,7 @@ export class Cheques {
     };
     try {
       const signing = { key, tag: false, retries: 0, soleSigner: false }; // every holder of the link has the key
-      return await this.client.run({ ...using, ...signing, account: cheque, operation }, plan);
+      return await this.client.run({ ...signing, save, dryRun, feeMax, account: cheque, operation }, plan);
     } catch (error) {
       // After a lost race, the winner is a better reason than a wrong owner or number.
       if (at === 0n && error instanceof NotPossible && !(error instanceof FeeTooHigh)) {
@@ -162,10 +168,10 @@ export class Cheques {
     }
   }
 
-  /** @param {string} link */
-  async #read(link) {
+  /** @param {string} link @param {import("./reader.js").Level} [level] */
+  async #read(link, level = "operations") {
     const { cheque, key } = await readChequeLink(this.client.network, link);
-    const reading = handled(this.client.latest(cheque));
+    const reading = handled(this.client.readFresh(cheque, level));
     const opening = await this.#opening(cheque);
     if (!opening) throw damagedLink(`there is no cheque ${cheque}`);
     if (opening.request.operation.OpenAccount.new_owner !== key.publicKey)
@@ -212,7 +218,7 @@ export class Cheques {
   /** Validators open an account shortly after they execute its parent's request. @param {string} cheque @param {any} proof */
   async #awaitOpening(cheque, proof) {
     for (let i = 0; i < openingChecksMax; ++i) {
-      const state = await this.client.account(cheque);
+      const state = await this.client.recipient(cheque);
       if (state?.owner || state?.closed) return;
       await (i === 0 ? this.client.execute(proof) : sleep(openingPauseMs));
     }

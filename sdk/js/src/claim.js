@@ -10,7 +10,9 @@ import { Uid } from "./types.js";
 
 /**
  * @typedef {import("./votes.js").Voting} Voting
- * @typedef {{ claimed: boolean, refusal: Record<string, any> | null }} Outcome `refusal`: by more than f of the weight
+ *
+ * `refusal`: by more than f of the weight. `rivals`: the validators that report a vote for another request.
+ * @typedef {{ claimed: boolean, refusal: Record<string, any> | null, rivals: number[] }} Outcome
  */
 
 const firstWaitMinMs = 100;
@@ -50,6 +52,9 @@ export async function tryClaim(voting, time, insist, isSoleSigner = false) {
   /** @type {Outcome | undefined} */
   let outcome;
 
+  const ignored = client.inventedVotes.at(voting.order.request.account, voting.order.request.sequence_number);
+  const rivals = () => order.filter((it) => answers[it]?.Refused?.why.PreviousRequestPending && !ignored.includes(it));
+
   /** The validators that may have the request now. */
   const permitted = () => {
     isAlone &&= !firstWait.isOver;
@@ -66,7 +71,7 @@ export async function tryClaim(voting, time, insist, isSoleSigner = false) {
   return new Promise((resolve) => {
     const end = (/** @type {boolean} */ claimed) => {
       firstWait.stop();
-      resolve((outcome = { claimed, refusal: claimed ? null : members.refusal(answers) }));
+      resolve((outcome = { claimed, refusal: claimed ? null : members.refusal(answers), rivals: rivals() }));
     };
     const ask = async (/** @type {number} */ validator) => {
       asked.add(validator);
@@ -79,7 +84,7 @@ export async function tryClaim(voting, time, insist, isSoleSigner = false) {
     const advance = () => {
       if (outcome) return;
       if (members.weigh(voting.signatures, Boolean) > faulty) return end(true);
-      if (!insist && answers.some((it) => it?.Refused?.why.PreviousRequestPending)) return end(false);
+      if (!insist && rivals().length > 0) return end(false);
       if (members.network.epoch === epoch) for (const it of permitted()) if (!asked.has(it)) void ask(it);
       if (outstanding === 0) end(false);
     };

@@ -4,10 +4,12 @@
 
 import { readAddress } from "./address.js";
 import { trimKey } from "./bytes.js";
-import { bring, bringCredits, submitProof } from "./catch_up.js";
+import { submitProof } from "./catch_up.js";
 import { tryClaim } from "./claim.js";
+import { lossOfClosing } from "./closing.js";
 import { claim, completeAbandoned, finishOther, orderOf, signOrder, textOf, whyStuck } from "./copies.js";
 import { FeeTooHigh, LostRace, NotPossible, Refused, Unavailable } from "./errors.js";
+import { acknowledges, submitWithPast } from "./execution.js";
 import { isFirstSigner } from "./first_signer.js";
 import { awaitFunds } from "./funds.js";
 import { sleep } from "./gateways.js";
@@ -16,13 +18,14 @@ import { memoOf } from "./memos.js";
 import { moveAccount } from "./migration.js";
 import { epochOf } from "./network.js";
 import { openAccount, refuseUnfunded } from "./openings.js";
-import { checkOptions, signingOptions } from "./options.js";
+import { checkOptions, onceOptions, signingOf, signingOptions } from "./options.js";
 import { writeOrder } from "./order_file.js";
 import { handled } from "./overlap.js";
-import { proves, requestsIn } from "./proofs.js";
+import { proves } from "./proofs.js";
 import { Quotes } from "./quotes.js";
 import { Reader } from "./reader.js";
 import { writeReceipt } from "./receipts.js";
+import { referenceOf, References, referenceTag } from "./references.js";
 import { Rivals } from "./rivals.js";
 import { costOf, costOfLock, feeOf, feeOfLock, paymentTo } from "./rules.js";
 import { readForSigning } from "./signing_read.js";
@@ -41,25 +44,30 @@ import { Voting } from "./votes.js";
  * @typedef {{ key?: import("./keys.js").Key, save?: (order: string) => unknown, dryRun?: boolean, tag?: boolean,
  *             feeMax?: bigint | number, retries?: number, proposeTo?: import("./group.js").Group,
  *             soleSigner?: boolean }} Signing
- * @typedef {Signing & { account: string, operation: (number: bigint) => any, start?: any }} Run
+ * @typedef {Signing & { account: string, operation: (number: bigint) => any, burn?: boolean }} Run
  *
  * `check` reads other accounts during the read before signing, and throws to stop the operation. `isEarly`: return at the
  * certificate. `terms` identify a payment, for its `quote`. `sequel`: the operation that will follow, which counts towards
  * the fee and the cost. `secondLeaf` marks the signature. `isExclusive`: of equal requests, only one returns (first_signer.js).
+ * `start`, for a lock: the proof and the terms of the instance. `recall`, for a transfer that has the tag of its reference:
+ * finds the request that has made the payment already.
  * @typedef {{ check?: () => Promise<unknown>, isEarly?: boolean, terms?: string, quote?: object,
- *             sequel?: (operation: any) => any, secondLeaf?: string, isExclusive?: boolean }} Plan
+ *             sequel?: (operation: any) => any, secondLeaf?: string, isExclusive?: boolean, start?: any,
+ *             recall?: (state: Latest) => Promise<{ request: any, proof: any } | null> }} Plan
  * @typedef {import("./reader.js").Latest} Latest
  *
  * `cost`: amounts, fee and the unit of a tag. `proof`: a quorum certifies that it was executed. `lock`: the certificate
- * of a LockInto.
- * @typedef {{ request: any, fee: bigint, cost: bigint, proof: any, lock: any, order?: string }} Done
+ * of a LockInto. `repeated`: the reference had paid already. `burned`: the balance that a CloseAccount destroys.
+ * @typedef {{ request: any, fee: bigint, cost: bigint, proof: any, lock: any, order?: string, repeated?: boolean,
+ *             burned?: bigint }} Done
  * @typedef {Done & { status: "final", receipt: string, executed: Promise<void> }} Final
  * @typedef {Signing & { from: string, to: string, amount: bigint | number, memo?: string, memoText?: string,
- *   newAccount?: boolean, wait?: "certificate" | "execution", quote?: object }} Payment
+ *   newAccount?: boolean, wait?: "certificate" | "execution", quote?: object, reference?: string | null }} Payment
  */
 
 const othersMax = 16; // requests of other copies that are finished before one of our own
 const retriesDefault = 16;
+const searchMaxMs = 1000; // for a reference; after a longer search, the checks are repeated
 
 export class Client extends Reader {
   /** @type {Map<string, Promise<any>>} by account: its operations come one after the other */
@@ -69,6 +77,7 @@ export class Client extends Reader {
   /** @type {Map<string, { proof: any, executed: Promise<void> }>} by account: reported as final, and not executed yet */
   #reported = new Map();
   #quotes = new Quotes();
+  #references = new References(this);
   rivals = new Rivals();
 
   /**
@@ -90,20 +99,31 @@ export class Client extends Reader {
   /**
    * Pays, and returns once a quorum has executed it, or with `wait: "certificate"` once it is final.
    * @param {Payment} payment `memo`: hexadecimal. `memoText`: text, in its place. `quote`: the result of its dry run.
-   *   `newAccount`: allow a recipient that is not open yet; the funds wait until it is opened
+   *   `newAccount`: allow a recipient that is not open yet; the funds wait until it is opened. `reference`: pay only
+   *   if the account has not paid with it before (references.js)
    */
   async pay(payment) {
-    checkOptions(payment, [...signingOptions, "memo", "memoText", "newAccount"]);
-    const { from, to, amount, memo, memoText, newAccount = false, wait, quote, ...signing } = payment;
+    checkOptions(payment, [...signingOptions, "memo", "memoText", "newAccount", "reference"], ["idempotencyKey"]);
+    const { from, to, amount, memo, memoText, newAccount = false, wait, quote } = payment;
+    const reference = referenceOf(payment.reference);
     if (typeof wait === "string" && wait !== "certificate" && wait !== "execution")
       throw new TypeError(`option 'wait' must be "certificate" or "execution", not "${wait}"`);
     const uid = await readAddress(this.network, to);
     const payments = [paymentTo(uid, BigInt(amount), memoOf({ memo, memoText }))];
     const isEarly = wait === "certificate";
     const check = () => this.checkRecipient(uid, newAccount);
-    const terms = [uid, payments[0].amount, payments[0].memo, !!newAccount].join();
-    const wish = { account: from, operation: () => ({ Transfer: { payments } }), ...signing };
-    const done = await this.run(wish, { check, isEarly, terms, quote: isEarly ? quote : undefined });
+    const terms = [uid, payments[0].amount, payments[0].memo, !!newAccount, reference].join();
+    /** @type {Plan} */
+    const plan = { check, isEarly, terms, quote: isEarly ? quote : undefined };
+    let transfer = { Transfer: { payments } };
+    if (reference !== undefined) {
+      const tag = await referenceTag(this.network, await readAddress(this.network, from), reference);
+      if (tag === payments[0].memo.toLowerCase()) // no search would find this tag
+        throw new NotPossible("the memo equals the tag of the reference; change either");
+      transfer = withTag(transfer, tag);
+      plan.recall = (state) => this.#references.find(state, reference, payments[0]);
+    }
+    const done = await this.run({ ...signingOf(payment), account: from, operation: () => transfer }, plan);
     if (!isEarly || !done.proof) return done;
     return { executed: Promise.resolve(), ...done, status: "final", receipt: writeReceipt(this.network, done) };
   }
@@ -113,7 +133,7 @@ export class Client extends Reader {
    * @param {Signing & { from: string, owner: string, funding?: bigint | number }} wish
    */
   async open(wish) {
-    checkOptions(wish, [...signingOptions, "funding"]);
+    checkOptions(wish, [...signingOptions, "funding"], onceOptions);
     return openAccount(this, wish);
   }
 
@@ -121,8 +141,10 @@ export class Client extends Reader {
    * Changes the owner of an account. Store the new owner's secret key before calling this.
    * @param {Signing & { account: string, owner: string }} wish
    */
-  async changeOwner({ account, owner, ...signing }) {
-    return this.run({ account, operation: () => ({ ChangeOwner: { new_owner: trimKey(owner) } }), ...signing });
+  async changeOwner(wish) {
+    checkOptions(wish, signingOptions);
+    const { account, owner } = wish;
+    return this.run({ ...signingOf(wish), account, operation: () => ({ ChangeOwner: { new_owner: trimKey(owner) } }) });
   }
 
   /**
@@ -138,12 +160,12 @@ export class Client extends Reader {
 
   /**
    * Runs any operation. `operation` receives the sequence number that the request will have.
-   * @param {Run} wish `start`, for a lock: the proof and the terms of the instance
+   * @param {Run} wish `burn`, for a CloseAccount: whether it may destroy a balance (closing.js)
    * @param {Plan} [plan]
    * @returns {Promise<Done>}
    */
   async run(wish, plan = {}) {
-    checkOptions(wish, signingOptions);
+    checkOptions(wish, [...signingOptions, "burn"], onceOptions);
     const { retries = retriesDefault } = wish;
     const account = await readAddress(this.network, wish.account).catch(async (error) => {
       await plan.check?.(); // its errors come first
@@ -157,17 +179,43 @@ export class Client extends Reader {
         try {
           return await this.#runOnce({ ...wish, account }, plan, lost > 0);
         } catch (error) {
-          if (!(error instanceof LostRace && lost < retries)) throw error;
+          if (error instanceof LostRace && lost < retries) continue;
+          // The payment itself may be why the funds are gone, and it stands though an account has closed since.
+          const earlier = error instanceof NotPossible && plan.recall && (await this.#recallAnyway({ ...wish, account }, plan));
+          if (earlier) return earlier;
+          throw error;
         }
       }
     });
   }
 
+  /**
+   * The payment that the plan's reference has made, or null.
+   * @param {Latest} state @param {Plan} plan @param {boolean} [dryRun] @returns {Promise<Done | null>}
+   */
+  async #recall(state, { recall }, dryRun) {
+    const found = await recall?.(state);
+    if (!found) return null;
+    if (!dryRun) await this.#execute(found.proof);
+    const { request, proof } = found;
+    const [fee, cost] = [feeOf(this.network, request), costOf(this.network, request)];
+    return { request, fee, cost, proof: dryRun ? null : proof, lock: null, repeated: true };
+  }
+
+  /** The same, for a payment that cannot be signed now. Its earlier order may still be unfinished. @param {Run} wish @param {Plan} plan */
+  async #recallAnyway({ account, key, operation, dryRun }, plan) {
+    const read = await this.latest(account);
+    if (read === null) return null;
+    const earlier = await this.#recall(read, plan, dryRun);
+    if (earlier || dryRun || key?.publicKey !== read.owner) return earlier;
+    return this.#recall((await this.#free(read, key, operation)).state, plan);
+  }
+
   /** Checks, signs and completes one order. @param {Run} wish @param {Plan} plan @returns {Promise<Done>} */
-  async #runOnce({ account, key, operation, start = null, save, dryRun = false, feeMax, proposeTo, ...more }, plan, hasLost = false) {
+  async #runOnce({ account, key, operation, burn, save, dryRun = false, feeMax, proposeTo, ...more }, plan, hasLost = false) {
     const { tag = this.tag || !!proposeTo } = more; // two members' equal payments must stay two
     const { soleSigner = this.soleSigner } = more;
-    const { check = async () => {}, isEarly = false, terms } = plan;
+    const { check = async () => {}, isEarly = false, terms, start = null, recall } = plan;
     if (!key && !proposeTo) {
       await check();
       throw new TypeError("the key option is required, or proposeTo for a shared account");
@@ -176,17 +224,24 @@ export class Client extends Reader {
     const quoted = !dryRun && this.#quotes.take(account, plan, this.network.epoch);
     const checkOwn = async (/** @type {Latest | null} */ it) =>
       proposeTo ? this.#freeShared(account, it, proposeTo) : this.#owned(account, it, key);
-    const read = await (quoted ? checkOwn(quoted) : readForSigning(this, account, check, checkOwn));
+    // Votes may be invented. #free reads again if they are real.
+    const agreement = proposeTo ? "votes" : "balance";
+    const read = await (quoted ? checkOwn(quoted) : readForSigning(this, account, check, checkOwn, agreement));
     this.rivals.watch(read);
+    const readAt = performance.now();
+    const earlier = await this.#recall(read, plan, dryRun);
+    if (earlier) return earlier;
     /** @type {Map<bigint, any>} `operation` is called once for each number */
     const made = new Map();
     const operationAt = (/** @type {bigint} */ at) => made.get(at) ?? made.set(at, operation(at)).get(at);
     const { state, completed = [] } =
       !key || proposeTo || dryRun ? { state: read } : await this.#free(read, key, operationAt);
+    const resumed = state !== read && (await this.#recall(state, plan));
+    if (resumed) return resumed;
     // Without a tag, an equal abandoned transfer is an earlier attempt at this one. But unless a quorum denies having voted
     // for it, it may have been reported as final before a restart.
     const denied = this.weigh(read.states, (it) => it?.next === read.next && it.pending === null);
-    for (const done of tag ? [] : completed) {
+    for (const done of tag || recall ? [] : completed) {
       const own = { ...done.request, operation: await operationAt(done.request.sequence_number) };
       if ((await this.network.hashOf(own)) !== (await this.network.hashOf(done.request))) continue;
       if (isEarly && denied < this.network.quorum)
@@ -196,7 +251,10 @@ export class Client extends Reader {
         );
       return { ...done, fee: feeOf(this.network, own), cost: costOf(this.network, own) };
     }
-    if (state !== read) await this.confirmEpoch();
+    // The first search of a long history can outlast the epoch, and the recipient.
+    const isStale = recall && performance.now() - readAt > searchMaxMs;
+    if (state !== read || isStale) await this.confirmEpoch();
+    if (isStale) await check();
     const wanted = await operationAt(state.next);
     if (wanted.Skip && (hasLost || state.next > read.next))
       throw new NotPossible(`nothing was cancelled: another order of account ${account} had been sent, and is now executed`);
@@ -205,7 +263,7 @@ export class Client extends Reader {
       account,
       sequence_number: state.next,
       previous: state.head,
-      operation: tag ? withTag(wanted) : wanted,
+      operation: tag && !recall ? withTag(wanted) : wanted,
     };
     const never =
       whyNever(this.network, request) ||
@@ -219,7 +277,9 @@ export class Client extends Reader {
     const ownCost = start ? costOfLock(this.network, start.terms, request) : costOf(this.network, request);
     const cost = ownCost + (sequel ? costOf(this.network, sequel) : 0n);
     await awaitFunds(this, state, cost);
-    const checked = { request, fee, cost, proof: null, lock: null };
+    /** @type {Done} */
+    const checked = { request, fee, cost, proof: null, lock: null, ...(recall && { repeated: false }) };
+    if (wanted.CloseAccount) checked.burned = await lossOfClosing(this, state, fee, burn);
     if (proposeTo) {
       const unapproved = { request, group: proposeTo, approvals: [], start: start?.proof ?? null, newGroup: null };
       return { ...checked, order: writeOrder(this.network, unapproved) };
@@ -231,7 +291,9 @@ export class Client extends Reader {
     await save(order);
     this.rivals.expect(account, state.next, await this.network.hashOf(request));
     const how = { isEarly, isExclusive: plan.isExclusive, soleSigner: soleSigner && !tag && !this.tag };
-    return { ...checked, ...(await this.#complete(orderOf(order), key, how)) };
+    const finished = await this.#complete(orderOf(order), key, how);
+    if (!wanted.LockInto) this.#references.note(finished.request);
+    return { ...checked, ...finished };
   }
 
   /** A request for an epoch that is over may never get votes, and is never signed again for another one. */
@@ -274,9 +336,16 @@ export class Client extends Reader {
     const tried = [];
     /** @type {{ request: any, proof: any, lock: any }[]} abandoned orders */
     const completed = [];
-    for (let waits = 0, abandonedAt = -1n; tried.length < othersMax; ) {
+    for (let waits = 0, abandonedAt = -1n, examinedAt = -1n; tried.length < othersMax; ) {
       if (!state.begun) return { state, completed };
+      if (state.pending === null && examinedAt !== state.next) {
+        const next = (examinedAt = state.next);
+        const voters = state.states.flatMap((it, validator) => (it?.next === next && it.pending ? [validator] : []));
+        this.inventedVotes.forget(account);
+        if (await this.inventedVotes.examine(state, voters, key)) return { state, completed };
+      }
       await this.meet(true);
+      const completedBefore = completed.length;
       if (state.pending !== null) {
         if (tried.filter((it) => it === state.pending).length === this.tries)
           throw new Unavailable(`operation ${state.next} of account ${account} was started elsewhere and has no quorum yet`);
@@ -291,7 +360,9 @@ export class Client extends Reader {
         if (done) completed.push(done);
         else if (this.network.epoch > 0n) await this.move(account); // votes of an earlier epoch may lapse (E5)
       }
-      state = this.#owned(account, await this.latest(account), key);
+      // The votes for a new number are examined before a slow validator is waited for.
+      const agreement = state.pending !== null || completed.length > completedBefore ? "balance" : "votes";
+      state = this.#owned(account, await this.readFresh(account, "operations", agreement), key);
     }
     throw new Unavailable(`other copies of the key keep signing for account ${account}; retry later`);
   }
@@ -326,25 +397,26 @@ export class Client extends Reader {
    * Completes a saved order. Idempotent. Throws NotPossible if the order was not executed and never will be.
    * @param {string} text the order that `save` received
    * @param {import("./keys.js").Key} [key] of the account or of a member, to finish what a copy of the key began at this number
+   * @param {import("./keys.js").Key} [asker] such a key that only checks whether rival votes are real (invented_votes.js)
    * @returns {Promise<{ request: any, proof: any, lock: any }>}
    */
-  async finish(text, key) {
+  async finish(text, key, asker = key) {
     const order = orderOf(text);
     this.#quotes.drop(order.request.account);
     await this.meet(order.request.epoch > this.network.epoch);
-    const finished = await this.#complete(order, key);
+    const finished = await this.#complete(order, key, { asker });
     refuseUnfunded(order);
     return finished;
   }
 
   /**
    * @param {any} order @param {import("./keys.js").Key} [key]
-   * @param {{ isEarly?: boolean, isExclusive?: boolean, soleSigner?: boolean }} [how]
+   * @param {{ isEarly?: boolean, isExclusive?: boolean, soleSigner?: boolean, asker?: import("./keys.js").Key }} [how]
    * @returns {Promise<{ request: any, proof: any, lock: any, executed?: Promise<void> }>}
    */
-  async #complete(order, key, { isEarly, isExclusive, soleSigner } = {}) {
+  async #complete(order, key, { isEarly, isExclusive, soleSigner, asker } = {}) {
     const { request } = order;
-    const certificate = await this.#certify(order, key, soleSigner).catch(async (error) => {
+    const certificate = await this.#certify(order, { key, asker, soleSigner }).catch(async (error) => {
       if (error instanceof Refused && error.refusal.PreviousRequestPending)
         error.message = whyStuck(this, order, await this.latest(request.account).catch(() => null)) || error.message;
       // An earlier release calls a group order malformed, and may vote for it after an upgrade.
@@ -376,9 +448,9 @@ export class Client extends Reader {
 
   /**
    * The certificate of an order; null: validators have executed something at its number, and vote no more.
-   * @param {any} order @param {import("./keys.js").Key} [key] @param {boolean} [soleSigner] @returns {Promise<any>}
+   * @param {any} order @param {Parameters<typeof claim>[2]} keys @returns {Promise<any>}
    */
-  async #certify(order, key, soleSigner) {
+  async #certify(order, keys) {
     const { account, epoch, operation, sequence_number } = order.request;
     if (epoch < this.network.epoch && operation.LockInto) {
       // A lock locks in its own epoch only (E9). Its committee is asked before the account moves and ends that.
@@ -390,9 +462,10 @@ export class Client extends Reader {
       if (((await this.latest(account))?.next ?? 0n) > sequence_number) return null;
       await this.move(account);
     }
-    let voting = await claim(this, order, key, soleSigner);
+    let voting = await claim(this, order, keys);
     return this.again(async (attempt) => {
-      if (voting && voting.epoch < this.network.epoch) voting = await claim(this, order, key); // a claim holds in one epoch
+      // A claim holds in one epoch.
+      if (voting && voting.epoch < this.network.epoch) voting = await claim(this, order, { ...keys, soleSigner: false });
       if (voting === null) return null;
       return voting.certificate(attempt).catch(async (error) => {
         const state = await this.latest(account);
@@ -430,37 +503,23 @@ export class Client extends Reader {
 
   /** @param {any} proof a verified one */
   async #execute(proof) {
-    const requests = requestsIn(proof);
-    const next = BigInt(requests[requests.length - 1].sequence_number) + 1n;
-    const head = await this.network.hashOf(requests[requests.length - 1]);
     const submit = async (/** @type {number} */ validator) => {
-      const answer = await this.askWithPast(validator, { SubmitProof: { proof } }, requests[0]);
-      const said = answer.SignedAccountState;
-      const done =
-        said?.validator === validator &&
-        said.state.account === proof.account &&
-        (said.state.next > next || (said.state.next === next && said.state.head === head)) &&
-        (await this.network.stated(said));
-      return done || answer;
+      const answer = await this.askWithPast(validator, { SubmitProof: { proof } });
+      return (await acknowledges(this.network, validator, proof, answer)) || answer;
     };
     await this.again((attempt) => this.agree(submit, attempt)).finally(() => this.#quotes.drop(proof.account));
   }
 
   /**
    * Submits an order or a proof; a validator that lacks what came before this request is shown it.
-   * @param {number} validator @param {any} query @param {any} request @param {number} [timeout] for an order
+   * @param {number} validator @param {any} query @param {any} [_request] unused @param {number} [timeout] for an order
    */
-  async askWithPast(validator, query, request, timeout) {
+  async askWithPast(validator, query, _request, timeout) {
     if (query.SubmitOrder) return new Voting(this, query.SubmitOrder.order).ask(validator, timeout);
     const { proof } = query.SubmitProof;
-    const answer = await submitProof(this, validator, proof);
-    const why = answer.Refused?.why ?? {};
-    if (why.MissingOperations || why.InactiveAccount || why.NotFound)
-      await bring(this, validator, request.account, BigInt(request.sequence_number));
-    else if (why.InsufficientFunds) await bringCredits(this, request.account, validator);
-    else if (why.InvalidCertificate && epochOf(proof.certificate.value) < this.network.epoch)
-      await this.move(request.account); // a narrower bound may admit it (E7)
-    else return answer;
+    const answer = await submitWithPast(this, validator, proof);
+    if (!answer.Refused?.why.InvalidCertificate || epochOf(proof.certificate.value) >= this.network.epoch) return answer;
+    await this.move(proof.account); // a narrower bound may admit it (E7)
     return submitProof(this, validator, proof);
   }
 

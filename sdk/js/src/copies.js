@@ -60,9 +60,9 @@ export async function finishOther(client, state, key, group) {
   if (mayBeClaim) await yieldToSigner(client, order.request);
   if (epoch < client.network.epoch && !operation.LockInto) {
     await client.move(account); // the standings may show that it was never certified
-    if ((await client.account(account))?.pending !== state.pending) return;
+    if ((await client.readFresh(account))?.pending !== state.pending) return;
   }
-  if ((await completeOrder(client, order).catch(ignoreNotPossible))?.lock)
+  if ((await completeOrder(client, order, undefined, key).catch(ignoreNotPossible))?.lock)
     throw new NotPossible(
       `account ${account} is locked into ${operation.LockInto.instance}; confirm or abort that proposal first`,
     );
@@ -93,7 +93,7 @@ export async function completeAbandoned(client, state, key) {
   for (const insist of [false, true])
     for (const order of viable)
       if ((await tryClaim(new Voting(client, { ...order, proof: null }), insist ? 4000 : 1000, insist)).claimed)
-        return completeOrder(client, order).catch(ignoreNotPossible);
+        return completeOrder(client, order, undefined, key).catch(ignoreNotPossible);
   const votable = orders.find((it) => it.request.epoch === network.epoch);
   const now = votable && (await client.latest(state.account));
   if (now?.next === state.next && now.pending === null)
@@ -107,7 +107,7 @@ export async function completeAbandoned(client, state, key) {
 /** Whether executing the request would burn a payment. @param {Client} client @param {any} request */
 async function paysClosedAccount(client, { operation }) {
   for (const { recipient } of operation.Transfer?.payments ?? [])
-    if (recipient.Account && (await client.account(recipient.Account.uid))?.closed) return true;
+    if (recipient.Account && (await client.recipient(recipient.Account.uid))?.closed) return true;
   return false;
 }
 
@@ -122,7 +122,7 @@ export async function pendingOrders(client, state, key, group) {
   const { account, next, pending, states } = state;
   const query = await askPending(network, group, key, { account, sequence_number: next });
   const ask = async (/** @type {number} */ validator) => {
-    if (pending === null && !states[validator]?.pending) return "";
+    if (pending === null && (!states[validator]?.pending || client.inventedVotes.at(account, next).includes(validator))) return "";
     const order = (await client.askNewer(validator, query)).PendingOrder?.order;
     if (!order || !(await isNextOrder(network, order, state))) return "";
     const hash = await network.hashOf(order.request);
@@ -179,14 +179,14 @@ async function namedInStanding(client, validator, account) {
 /**
  * Completes an order that was started elsewhere. A lock stands until its swap or settlement is decided. All get to know of
  * it, so that its delegate can see to that, also if the copy that signed it is gone for ever.
- * @param {Client} client @param {any} order @param {Key} [key] as for Client.finish
+ * @param {Client} client @param {any} order @param {Key} [key] @param {Key} [asker] both as for Client.finish
  * @returns {Promise<{ request: any, proof: any, lock: any }>} with a `lock` only while the account stays locked
  */
-export async function completeOrder(client, order, key) {
+export async function completeOrder(client, order, key, asker = key) {
   const { account, operation } = order.request;
-  if (!operation.LockInto) return client.finish(textOf({ ...order, proof: null }), key);
+  if (!operation.LockInto) return client.finish(textOf({ ...order, proof: null }), key, asker);
   const instance = await Instance.find(client, operation.LockInto.instance).catch(ignoreNotPossible);
-  const finished = await client.finish(textOf({ ...order, proof: instance?.proof ?? null }), key);
+  const finished = await client.finish(textOf({ ...order, proof: instance?.proof ?? null }), key, asker);
   // Without a lock, its number is used: by what was decided, or skipped in a later epoch (E9).
   if (!finished.lock || !instance) return finished;
   await instance.showLock(finished.lock);
@@ -217,16 +217,23 @@ export function whyStuck(client, { request: { account, sequence_number }, approv
 
 /**
  * Claims an order's number (claim.js), and between attempts finishes the requests that are in its way.
- * @param {Client} client @param {any} order @param {Key} [key] @param {boolean} [soleSigner] for the first attempt
+ * @param {Client} client @param {any} order
+ * @param {{ key?: Key, asker?: Key, soleSigner?: boolean }} keys as for Client.finish. `soleSigner`: for the first attempt
  * @returns {Promise<Voting | null>} of the committee in which the claim holds; null: the number is used
  */
-export async function claim(client, order, key, soleSigner = false) {
-  const { account, sequence_number } = order.request;
+export async function claim(client, order, { key, asker = key, soleSigner = false }) {
+  const { account, sequence_number, previous } = order.request;
+  const position = { account, owner: order.owner, next: sequence_number, head: previous };
+  const mayAsk = asker && (order.approved?.group.keys ?? [order.owner]).includes(asker.publicKey);
   for (let i = 1; ; ++i) {
     const voting = new Voting(client, order);
     const isSole = soleSigner && i === 1 && order.request.epoch === voting.epoch && !client.rivals.has(account);
-    const { claimed, refusal } = await tryClaim(voting, 500 * 2 ** Math.min(i, client.tries), i >= client.tries, isSole);
+    const { claimed, refusal, rivals } = await tryClaim(voting, 500 * 2 ** Math.min(i, client.tries), i >= client.tries, isSole);
     if (claimed) return voting;
+    if (mayAsk && rivals.length > 0 && (await client.inventedVotes.examine(position, rivals, asker, order))) {
+      --i; // bounded, because each such attempt ignores another validator
+      continue;
+    }
     await client.meet(true);
     const state = await client.latest(account);
     if (state && state.next > sequence_number) return null;

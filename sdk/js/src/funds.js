@@ -33,6 +33,7 @@ export async function awaitFunds(client, state, needed) {
     await Promise.all(states.map((it, i) => client.isAsked(i) && lags(it) && bringBriefly(client, i, account, next)));
     if (reads % 4 === 3) await within(client.timeout, bringCredits(client, account));
     await sleep(reads < unprovenReadsMax ? 100 : 500);
-    state = (await client.latest(account)) ?? state;
+    // The first of these reads precedes any report of insufficient funds.
+    state = (await client.readFresh(account, reads === 0 ? "credits" : "operations")) ?? state;
   }
 }

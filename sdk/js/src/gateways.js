@@ -54,7 +54,7 @@ async function bytesOf(response) {
 
 /**
  * `timeout`: milliseconds to wait for a response. `tries`: attempts to reach a quorum. `retired`: by validator index, the
- * gateways of replaced validators that still run; they are asked about their own epochs.
+ * gateways of replaced validators that still run; they are asked about their own epochs, and for hints (sources.js).
  * @typedef {{ timeout?: number, tries?: number, retired?: Record<number, string> }} Options
  */
 
@@ -202,15 +202,17 @@ export class Gateways {
    * The first answer that is any good; null: there is none. Validators are asked one after the other, and a slow one holds up
    * nobody. Each call starts with another one, so that a faulty validator cannot slow down all of them.
    * Late validators are asked last.
-   * @template T @param {(validator: number) => Promise<T | null>} question @returns {Promise<T | null>}
+   * @template T @param {(validator: number) => Promise<T | null>} question
+   * @param {(validator: number) => number} [costOf] cheaper validators are asked earlier @returns {Promise<T | null>}
    */
-  async first(question) {
+  async first(question, costOf = () => 0) {
     /** @type {Promise<T>[]} */
     const asked = [];
     const good = () => Promise.any(asked).catch(() => null);
     const start = this.#turn++;
     const rank = (/** @type {number} */ validator) => Number(this.late.has(this.gateways[validator]));
-    const order = this.gateways.map((_, i) => (start + i) % this.gateways.length).sort((a, b) => rank(a) - rank(b));
+    const order = this.gateways.map((_, i) => (start + i) % this.gateways.length);
+    order.sort((a, b) => rank(a) - rank(b) || costOf(a) - costOf(b));
     const [ended, end] = signal();
     try {
       for (const validator of order) {

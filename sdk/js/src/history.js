@@ -4,8 +4,10 @@
 import { readAddress } from "./address.js";
 import { listCredits } from "./catch_up.js";
 import { Unavailable } from "./errors.js";
+import { establish, fetchProof } from "./hints.js";
 import { areLinked, proofsIn, proves, requestsIn } from "./proofs.js";
 import { creditsTo, sum } from "./rules.js";
+import { hintWaitMs } from "./sources.js";
 
 /** @typedef {import("./client.js").Client} Client */
 
@@ -17,27 +19,41 @@ import { creditsTo, sum } from "./rules.js";
 export async function operations(client, account, from, to) {
   account = await readAddress(client.network, account);
   const all = [];
-  await client.meet();
-  for (let next = from; next < to;) {
-    const { epoch } = client.network;
-    const page = await pageOf(client, account, next, to);
-    if (page === null) await client.meet(true); // its certificates may be of a new epoch
-    if (page === null && client.network.epoch > epoch) continue;
-    if (!page?.length) break;
-    all.push(...page);
-    next = page[page.length - 1].sequence_number + 1n;
-  }
+  for await (const page of pagesOf(client, account, from, to)) all.push(...page);
   return all;
 }
 
 /**
- * Empty: a quorum has no more. null: nobody shows a valid page.
- * @param {Client} client @param {string} account @param {bigint} from @param {bigint} to @returns {Promise<any[] | null>}
+ * The same requests, a page at a time. Each page comes from the validator that has been fastest per request, so one that
+ * serves short or slow pages is asked once.
+ * @param {Client} client @param {string} account @param {bigint} from @param {bigint} to @returns {AsyncGenerator<any[]>}
  */
-async function pageOf(client, account, from, to) {
+export async function* pagesOf(client, account, from, to) {
+  /** @type {Map<number, number>} */
+  const msPerRequest = new Map();
+  await client.meet();
+  for (let next = from; next < to;) {
+    const { epoch } = client.network;
+    const page = await pageOf(client, account, next, to, msPerRequest);
+    if (page === null) await client.meet(true); // its certificates may be of a new epoch
+    if (page === null && client.network.epoch > epoch) continue;
+    if (!page?.length) return;
+    yield page;
+    next = page[page.length - 1].sequence_number + 1n;
+  }
+}
+
+/**
+ * Empty: a quorum has no more. null: nobody shows a valid page.
+ * @param {Client} client @param {string} account @param {bigint} from @param {bigint} to
+ * @param {Map<number, number>} msPerRequest of each validator's last page @returns {Promise<any[] | null>}
+ */
+async function pageOf(client, account, from, to, msPerRequest) {
   const limit = to - from < 64n ? Number(to - from) : 64;
   let empty = 0n;
-  return client.first(async (validator) => {
+  const ask = async (/** @type {number} */ validator) => {
+    const started = performance.now();
+    msPerRequest.set(validator, Number.MAX_VALUE); // until it has shown a valid page
     const proofs = proofsIn(await client.ask(validator, { QueryExecuted: { account, from, limit } }))?.slice(0, limit);
     if (proofs?.length === 0) empty += client.network.validators[validator]?.weight ?? 0n;
     if (!proofs?.length) return empty >= client.network.quorum ? [] : null;
@@ -50,13 +66,17 @@ async function pageOf(client, account, from, to) {
       (await proves(client.network, proofs.at(-1))) &&
       (await areLinked(client.network, requests)) &&
       (await client.holdsToday(proofs.at(-1)));
-    return good ? requests.filter((/** @type {any} */ it) => it.sequence_number < to) : null;
-  });
+    if (!good) return null;
+    msPerRequest.set(validator, (1 + performance.now() - started) / requests.length);
+    return requests.filter((/** @type {any} */ it) => it.sequence_number < to);
+  };
+  return client.first(ask, (validator) => msPerRequest.get(validator) ?? 0);
 }
 
 /**
  * The newest credits of an account, newest first. Validators' lists only say where to look: each amount is that of the sender's
- * certificate. What one validator leaves out, another one lists; what one invents is left out here.
+ * certificate. What one validator leaves out, another one lists; what one invents is left out here. A credit
+ * that at most f of the weight lists is reported only once a quorum has executed it.
  * @param {Client} client @param {string} account @param {number} limit
  * @returns {Promise<{ sender: string, number: bigint, amount: bigint, payments: { amount: bigint, memo: string }[] }[]>}
  */
@@ -67,12 +87,26 @@ export async function credits(client, account, limit) {
     if (client.weigh(answered, (it) => it) >= client.network.quorum) return hints;
     throw new Unavailable(`too few validators listed the credits of account ${account}`);
   });
-  const certify = async (/** @type {import("./catch_up.js").Hint} */ { sender, number, backed }) => {
-    const found = await client.executed(sender, number).catch((error) => (backed ? Promise.reject(error) : null));
+  const certify = async (/** @type {import("./catch_up.js").Hint} */ hint) => {
+    const { sender, number } = hint;
+    const found = await (hint.backed ? client.executed(sender, number) : executeListed(client, account, hint));
     const payments = found ? creditsTo(found.request, account) : [];
     return payments.length > 0 ? [{ sender, number, amount: sum(payments.map((it) => it.amount)), payments }] : [];
   };
   const backed = hints.filter((it) => it.backed);
   const all = await Promise.all((backed.length >= limit ? backed.slice(0, limit) : hints).map(certify));
   return all.flat().slice(0, limit);
+}
+
+/**
+ * The request behind a credit that few validators list, once a quorum has executed it; otherwise null.
+ * @param {Client} client @param {string} account @param {import("./catch_up.js").Hint} hint
+ */
+async function executeListed(client, account, { sender, number, listedBy }) {
+  const from = async (/** @type {number} */ source) => {
+    const found = await fetchProof({ sources: client, hintMs: hintWaitMs }, source, sender, number);
+    const pays = found && creditsTo(found.request, account).length > 0;
+    return pays && (await establish(client, client, found.proof).catch(() => false)) ? found : null;
+  };
+  return (await Promise.all([...listedBy].map(from))).find(Boolean) ?? null;
 }

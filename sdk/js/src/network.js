@@ -184,9 +184,9 @@ export class Network {
   signedBy(publicKey, domain, value, signature) {
     return this.#byKey(domain, value, publicKey, { signature, index: 0, size: 1, path: [] });
   }
-  /** Whether this validator signed this state. @param {any} answer a SignedAccountState */
-  async stated({ state, validator, signature }) {
-    const who = this.validators[validator];
+  /** Whether this member of a committee signed this state. @param {any} answer a SignedAccountState */
+  async stated({ state, validator, signature }, committee = this.newest) {
+    const who = committee.validators[validator];
     return who !== undefined && this.#byKey("AccountState", encode(AccountState, state), who.public_key, signature);
   }
 

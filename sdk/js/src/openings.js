@@ -5,6 +5,7 @@
 import { readAddress } from "./address.js";
 import { toHex, trimKey, utf8 } from "./bytes.js";
 import { NotPossible } from "./errors.js";
+import { signingOf } from "./options.js";
 import { feeOf, paymentTo } from "./rules.js";
 import { withTag } from "./tags.js";
 
@@ -18,7 +19,9 @@ const unfundedLeaf = toHex(utf8("a transfer follows".padEnd(32)));
  * @param {import("./client.js").Signing & { from: string, owner: string, funding?: bigint | number }} options
  * @returns {Promise<Done & { account: string, payment?: Done }>}
  */
-export async function openAccount(client, { from, owner, funding = 0, ...signing }) {
+export async function openAccount(client, options) {
+  const { from, owner, funding = 0 } = options;
+  const signing = signingOf(options);
   const parent = await readAddress(client.network, from);
   const amount = BigInt(funding);
   const isPayable = amount > 0n && amount >= BigInt(client.network.newest.fees.min_credit);
@@ -29,7 +32,7 @@ export async function openAccount(client, { from, owner, funding = 0, ...signing
   const sequel = (/** @type {any} */ { OpenAccount }) =>
     withTag({ Transfer: { payments: [paymentTo(OpenAccount.new_id, amount)] } });
   const plan = isSplit ? { sequel, secondLeaf: unfundedLeaf } : {};
-  const opened = await client.run({ account: from, operation, ...signing }, plan);
+  const opened = await client.run({ ...signing, account: from, operation }, plan);
   const account = opened.request.operation.OpenAccount.new_id;
   if (!isSplit || signing.dryRun) return { ...opened, account };
 

@@ -4,7 +4,8 @@
 
 /**
  * `types`: what a value meant for the option looks like. `like`: other names for it, in lower case without separators.
- * @type {Record<string, { types: string[], like?: RegExp }>}
+ * `unlike`: words that differ by one slip and mean something else.
+ * @type {Record<string, { types: string[], like?: RegExp, unlike?: RegExp }>}
  */
 const guarded = (() => {
   const [flag, number] = [["boolean"], ["bigint", "number", "string"]];
@@ -17,6 +18,9 @@ const guarded = (() => {
     soleSigner: { types: flag, like: /^(is)?(sole|(sole|single|only)signer)$/ },
     memo: { types: ["string"] },
     memoText: { types: ["string"] },
+    reference: { types: number, like: /^(ref|paymentref(erence)?)$/, unlike: /^preference$/ },
+    idempotencyKey: { types: [...number, "object"], like: /^idempoten(t|ce|cy)(key|id|token)?$/ },
+    burn: { types: flag },
     funding: { types: number, like: /^(funds?|initial(balance|funds|funding))$/ },
     newAccount: { types: flag },
     proposeTo: { types: ["object"], like: /^propose(for)?$/ },
@@ -29,10 +33,21 @@ const guarded = (() => {
     limit: { types: number },
   };
 })();
-const flags = ["dryRun", "tag", "newAccount", "instead", "soleSigner"];
+const flags = ["dryRun", "tag", "newAccount", "instead", "soleSigner", "burn"];
 
 /** The guarded options of every call that signs. */
 export const signingOptions = ["feeMax", "dryRun", "retries", "tag", "proposeTo", "soleSigner"];
+
+/** Options that promise to pay once. A call that could pay twice refuses those that it cannot honour. */
+export const onceOptions = ["reference", "idempotencyKey"];
+
+/**
+ * Only the signing options, so that no field of a caller's record replaces a parameter of the operation.
+ * @param {import("./client.js").Signing} options @returns {import("./client.js").Signing}
+ */
+export function signingOf({ key, save, feeMax, dryRun, retries, tag, proposeTo, soleSigner }) {
+  return { key, save, feeMax, dryRun, retries, tag, proposeTo, soleSigner };
+}
 
 /**
  * Throws TypeError if an option is absent while a similar name is present, or if a value would turn a safeguard off.
@@ -54,7 +69,10 @@ export function checkOptions(given, names, unsupported = []) {
   }
   for (const name of unsupported) {
     const found = meantAs(name);
-    if (found && given[found] !== false) throw new TypeError(`option '${found}' has no effect here; remove it`);
+    const advice = onceOptions.includes(name)
+      ? "only the option 'reference' of pay prevents a second payment"
+      : "remove it";
+    if (found && given[found] !== false) throw new TypeError(`option '${found}' has no effect here; ${advice}`);
   }
 }
 
@@ -62,6 +80,7 @@ export function checkOptions(given, names, unsupported = []) {
 function resembles(given, name) {
   const [a, b] = [given.toLowerCase().replace(/[-_ ]/g, ""), name.toLowerCase()];
   if (a === b || guarded[name].like?.test(a)) return true;
+  if (guarded[name].unlike?.test(a)) return false;
   let at = 0;
   while (a[at] === b[at]) ++at;
   if (at === 0 && b.length <= 5) return false; // another word, as "demo" is to "memo"

@@ -4,15 +4,18 @@
 
 import { readAddress } from "./address.js";
 import { encode } from "./bcs.js";
-import { randomHex } from "./bytes.js";
-import { bring, bringBriefly, submitProof } from "./catch_up.js";
+import { bring, submitProof } from "./catch_up.js";
+import { followCredits } from "./credit_hints.js";
 import { learnEpochs } from "./epochs.js";
 import { Refused, Unavailable } from "./errors.js";
 import { disputeGrace, Gateways } from "./gateways.js";
+import { followOperations } from "./hints.js";
+import { InventedVotes } from "./invented_votes.js";
 import { checkOptions } from "./options.js";
 import { handled } from "./overlap.js";
 import { findOwned } from "./owned.js";
 import { proofsIn, proves, requestsIn } from "./proofs.js";
+import { formerWaitMs, hintWaitMs, surveyAccount } from "./sources.js";
 import { testimonies } from "./testimony.js";
 import { Query, Uid } from "./types.js";
 
@@ -26,6 +29,13 @@ import { Query, Uid } from "./types.js";
  * `available`: an honest validator has at least this balance, so the others will have it. `blocked`: more than f of the weight
  * has voted at `next`, for one request or several.
  * @typedef {Account & { available: bigint, blocked: boolean, states: (any | null)[] }} Latest
+ *
+ * The hints that a read follows (hints.js); each level includes those before it. "owner": a closure or a change of owner.
+ * "operations": any operation, and the account's opening. "credits": payments to the account.
+ * @typedef {"owner" | "operations" | "credits"} Level
+ *
+ * What a quorum must agree on before a read stops waiting for a slow validator; each includes those before it.
+ * @typedef {"open" | "balance" | "votes"} Agreement
  */
 
 const lookGap = 60_000; // ms between questions for another committee
@@ -37,6 +47,11 @@ export class Reader extends Gateways {
   readMs = Infinity;
   /** @type {{ observe: (state: Latest) => void }[]} they receive the result of every account read */
   observers = [];
+  /** @type {Map<string, number>} members of the previous committee that missed a wait (sources.js) */
+  absent = new Map();
+  /** @type {Set<string>} credits that a quorum is known to have (credit_hints.js) */
+  heldCredits = new Set();
+  inventedVotes = new InventedVotes(this);
 
   /** Goes on with the newest committee; whether a quorum has answered. @param {boolean} [now] else it asks once a minute */
   meet(now = false) {
@@ -72,30 +87,28 @@ export class Reader extends Gateways {
    */
   async states(account) {
     const uid = await readAddress(this.network, account);
-    return (await this.#answers(uid)).map((answer) => (answer === "unknown" ? null : answer));
+    return (await this.#survey(uid, formerWaitMs, "votes", 1)).answers.map((it) => (it === "unknown" ? null : it));
   }
 
-  /** @param {string} account @returns {Promise<(any | "unknown" | null)[]>} */
-  async #answers(account, attempt = 1, isRecipient = false) {
+  /** @param {string} account @param {number} waitMs @param {Agreement} agreement @param {number} attempt */
+  async #survey(account, waitMs, agreement, attempt) {
     // A quorum that disagrees may be two honest validators and a faulty one: then the slow one is worth waiting for.
     const settled = (/** @type {any[]} */ answers) => {
-      if (isRecipient && this.#isOpen(answers)) return true;
-      const said = answers.map((it) => it && [it.next, it.head, it.owner, it.closed, it.balance, it.pending].join());
+      if (agreement === "open" && this.#isOpen(answers)) return true;
+      const votesCount = agreement === "votes" && !this.#hasFewRealVotes(account, answers);
+      const said = answers.map((it) => it && [it.next, it.head, it.owner, it.closed, it.balance, votesCount && it.pending].join());
       return said.some((it) => it && this.weigh(said, (other) => other === it) >= this.network.quorum);
     };
-    const ask = async (/** @type {number} */ validator) => {
-      const nonce = randomHex(16); // so that the answer is no old one
-      const answer = await this.ask(validator, { QueryAccount: { account, nonce } });
-      const why = answer.Refused?.why;
-      if (why && ("NotFound" in why || "InactiveAccount" in why)) return "unknown";
-      const said = answer.SignedAccountState;
-      const good = said?.validator === validator && said.state.account === account && said.state.nonce === nonce;
-      return good && (await this.network.stated(said)) ? said.state : null;
-    };
     const started = performance.now();
-    const answers = await this.survey(ask, { settled, grace: disputeGrace(attempt) });
+    const survey = await surveyAccount(this, account, waitMs, { settled, grace: disputeGrace(attempt) });
     this.readMs = performance.now() - started;
-    return answers;
+    return survey;
+  }
+
+  /** Whether some votes are known to be invented, and the others weigh at most f. @param {string} account @param {any[]} answers */
+  #hasFewRealVotes(account, answers) {
+    const votes = answers.map((it, i) => it?.pending && (this.inventedVotes.at(account, it.next).includes(i) ? "invented" : "real"));
+    return votes.includes("invented") && this.weigh(votes, (it) => it === "real") <= this.network.faulty;
   }
 
   /** Whether a quorum has the account open, and more than f of it at one position. @param {any[]} answers */
@@ -106,11 +119,11 @@ export class Reader extends Gateways {
   }
 
   /**
-   * As `account`, but without waiting for agreement on the balance, which a busy shop's rarely has.
+   * An account's owner. It does not wait for agreement on the balance, which a busy shop's rarely has.
    * @param {string} account @returns {Promise<Pick<Account, "owner" | "closed"> | null>}
    */
   async recipient(account) {
-    return this.#read(await readAddress(this.network, account), true);
+    return this.readFresh(await readAddress(this.network, account), "owner", "open");
   }
 
   /**
@@ -126,11 +139,11 @@ export class Reader extends Gateways {
 
   /**
    * The state of an account on which more than f of the weight agrees, and thus at least one honest validator. null if
-   * the account does not exist.
+   * the account does not exist. The balance includes every credit that a responding validator can prove.
    * @param {string} account @returns {Promise<Account | null>}
    */
   async account(account) {
-    const found = await this.#read(await readAddress(this.network, account));
+    const found = await this.readFresh(await readAddress(this.network, account), "credits");
     if (found === null) return null;
     const { available, blocked, states, ...state } = found;
     return state;
@@ -150,58 +163,60 @@ export class Reader extends Gateways {
   }
 
   /**
-   * An account, for a caller that is about to act on it. If some validator is ahead, the others are first given its
-   * certificates: a number that it has executed gets no quorum of votes without a faulty validator.
+   * An account, for a caller that is about to act on it: a number that some validator has executed gets no quorum of votes.
    * @param {string} account @returns {Promise<Latest | null>}
    */
-  async latest(account) {
-    const found = await this.#read(account);
-    if (!found?.states.some((it) => it?.next > found.next)) return found;
-    await this.#level(account, found.states);
-    return this.#read(account);
+  latest(account) {
+    return this.readFresh(account, "operations");
   }
 
-  /** Brings validators as far as the farthest one claims to be. @param {string} account @param {any[]} answers */
-  async #level(account, answers) {
-    const highest = answers.reduce((most, it) => (it?.next > most ? it.next : most), 0n);
-    const lags = (/** @type {any} */ it) => it === "unknown" || it?.next < highest;
-    await Promise.all(answers.map((it, validator) => lags(it) && bringBriefly(this, validator, account, highest)));
-  }
-
-  /** @param {string} account @returns {Promise<Latest | null>} */
-  async #read(account, isRecipient = false) {
+  /**
+   * The one read of an account: the states of a quorum, after it has executed every provable hint of this level.
+   * @param {string} account @param {Level} [level] @param {Agreement} [agreement] @returns {Promise<Latest | null>}
+   */
+  async readFresh(account, level = "owner", agreement = "votes") {
     encode(Uid, account); // throws if it is none
     const look = this.meet();
+    const waitMs = level === "credits" ? hintWaitMs : formerWaitMs;
     return this.again(async (attempt) => {
-      const answers = await this.during(look, () => this.#answers(account, attempt, isRecipient));
-      const states = answers.map((it) => (it === "unknown" ? null : it));
-      const backed = (/** @type {(it: any) => any} */ part) =>
-        states.filter(
-          (state) =>
-            state !== null && this.weigh(states, (it) => it !== null && part(it) === part(state)) > this.network.faulty,
-        );
-      const places = backed((it) => [it.next, it.head, it.owner, it.closed].join());
-      if (places.length === 0 && this.weigh(answers, (it) => it === "unknown") > this.network.faulty) return null;
-      if (places.length === 0) {
-        await this.#level(account, answers);
+      const surveyOnce = () => this.during(look, () => this.#survey(account, waitMs, agreement, attempt));
+      const survey = await surveyOnce();
+      let state = this.#stateOf(survey);
+      const nexts = survey.answers.map((it) => it && (it.next ?? 0n));
+      const known = state ?? { next: this.highest(nexts, this.network.quorum) ?? 0n, owner: null, closed: false };
+      const reached = await followOperations(this, survey, known, level === "owner" && state !== undefined);
+      const isClosed = reached === null ? known.closed : (state = this.#stateOf(await surveyOnce()))?.closed;
+      if (level === "credits" && !isClosed && (await followCredits(this, survey))) state = this.#stateOf(await surveyOnce());
+      if (state === undefined || (state?.next ?? 0n) < (reached ?? 0n))
         throw new Unavailable(`too few validators agree on the state of account ${account}`);
-      }
-      // A validator that lags may have credits for an account, and not its opening.
-      const isLater = (/** @type {any} */ a, /** @type {any} */ b) => b.next > a.next || (b.next === a.next && b.owner);
-      const { next, head, owner, closed } = places.reduce((a, b) => (isLater(a, b) ? b : a));
-      const ofQuorum = this.#most(answers, 0n, this.network.quorum);
-      const available = this.#most(answers, next, this.network.faulty + 1n);
-      if (ofQuorum === null || available === null)
-        throw new Unavailable(`too few validators responded about account ${account}`);
-      const balance = ofQuorum < available ? ofQuorum : available;
-      const pending =
-        backed((it) => it.next === next && it.pending).find((it) => it.next === next && it.pending)?.pending ?? null;
-      const hasVoted = (/** @type {any} */ it) => it?.next === next && it.pending !== null;
-      const [begun, blocked] = [states.some(hasVoted), this.weigh(states, hasVoted) > this.network.faulty];
-      const state = { account, owner, balance, next, head, closed, pending, begun, available, blocked, states };
-      for (const observer of this.observers) observer.observe(state);
+      if (state !== null) for (const observer of this.observers) observer.observe(state);
       return state;
     });
+  }
+
+  /**
+   * null: the account does not exist. undefined: no state has more than f of the weight.
+   * @param {import("./sources.js").Survey} survey @returns {Latest | null | undefined}
+   */
+  #stateOf({ account, answers }) {
+    const ofQuorum = this.#most(answers, 0n, this.network.quorum);
+    if (ofQuorum === null) throw new Unavailable(`too few validators responded about account ${account}`);
+    const states = answers.map((it) => (it === "unknown" ? null : it));
+    const backed = (/** @type {(it: any) => any} */ part) =>
+      states.filter(
+        (state) => state !== null && this.weigh(states, (it) => it !== null && part(it) === part(state)) > this.network.faulty,
+      );
+    const places = backed((it) => [it.next, it.head, it.owner, it.closed].join());
+    if (places.length === 0) return this.weigh(answers, (it) => it === "unknown") > this.network.faulty ? null : undefined;
+    // A validator that lags may have credits for an account, and not its opening.
+    const isLater = (/** @type {any} */ a, /** @type {any} */ b) => b.next > a.next || (b.next === a.next && b.owner);
+    const { next, head, owner, closed } = places.reduce((a, b) => (isLater(a, b) ? b : a));
+    const available = this.#most(answers, next, this.network.faulty + 1n) ?? 0n;
+    const balance = ofQuorum < available ? ofQuorum : available;
+    const pending = backed((it) => it.next === next && it.pending).find((it) => it.next === next && it.pending)?.pending ?? null;
+    const hasVoted = (/** @type {any} */ it) => it?.next === next && it.pending !== null;
+    const [begun, blocked] = [states.some(hasVoted), this.weigh(states, hasVoted) > this.network.faulty];
+    return { account, owner, balance, next, head, closed, pending, begun, available, blocked, states };
   }
 
   /**

@@ -84,7 +84,7 @@ async function verifiedState(client, { request, group }) {
   const { account, epoch, sequence_number, previous } = request;
   if (epoch > client.network.epoch)
     throw new InvalidOrder(`it names epoch ${epoch}, but the newest epoch is ${client.network.epoch}`);
-  const state = await client.latest(account);
+  const state = await client.readFresh(account, "credits"); // members see the balance, and closing destroys it
   if (state !== null && state.next > sequence_number) return state;
   if (!state?.owner) throw new InvalidOrder(`account ${account} is ${state?.closed ? "closed" : "not open"}`);
   if (state.owner !== (await groupKey(group))) throw new InvalidOrder(`its group does not own account ${account}`);
@@ -122,7 +122,7 @@ export async function recipientsOf(client, request, settlement) {
   const legs = settlement?.legs ?? request.operation.StartInstance?.functionality.AtomicPayments?.legs ?? [];
   const own = legs.filter((it) => it.from === request.account).map((it) => it.recipient);
   const uids = [...new Set([...own, ...payments.flatMap((it) => it.recipient.Account?.uid ?? [])])];
-  const states = await mapConcurrently(uids, (it) => client.account(it));
+  const states = await mapConcurrently(uids, (it) => client.recipient(it));
   return {
     closed: uids.filter((_, i) => states[i]?.closed),
     unopened: uids.filter((_, i) => !states[i]?.closed && !states[i]?.owner),

@@ -7,7 +7,7 @@ import { completeOrder, pendingOrders } from "./copies.js";
 import { describeGroup, findDescription } from "./descriptions.js";
 import { AlreadyApproved, FeeTooHigh, InvalidOrder, isTransient, NotPossible, Unavailable } from "./errors.js";
 import { groupKey, groupOrder, groupProbe, makeGroup, signApproval } from "./group.js";
-import { checkOptions, signingOptions } from "./options.js";
+import { checkOptions, onceOptions, signingOf, signingOptions } from "./options.js";
 import { isSameOrder, merged, missingOf, readOrder, writeOrder } from "./order_file.js";
 import { recipientsOf, reviewOrder, whyBurns } from "./review.js";
 import { creatorOf } from "./rules.js";
@@ -43,9 +43,9 @@ export class SharedAccounts {
     const uid = await readAddress(client.network, account);
     const group = await makeGroup({ members, threshold });
     const owner = await groupKey(group);
-    if ((await client.account(uid))?.owner === owner)
+    if ((await client.recipient(uid))?.owner === owner)
       throw new NotPossible(`account ${uid} already belongs to this group`);
-    return this.#give(uid, group, signing, (how) => client.changeOwner({ ...how, account: uid, owner }));
+    return this.#give(uid, group, signingOf(signing), (how) => client.changeOwner({ ...how, account: uid, owner }));
   }
 
   /**
@@ -53,13 +53,13 @@ export class SharedAccounts {
    * @param {Signing & Members & { from: string, funding?: bigint | number }} wish
    */
   async open(wish) {
-    checkOptions(wish, [...signingOptions, "funding"]);
-    const { from, members, threshold, funding, ...signing } = wish;
+    checkOptions(wish, [...signingOptions, "funding"], onceOptions);
+    const { from, members, threshold, funding } = wish;
     const { client } = this;
     const uid = await readAddress(client.network, from);
     const group = await makeGroup({ members, threshold });
     const owner = await groupKey(group);
-    const done = await this.#give(uid, group, signing, (how) =>
+    const done = await this.#give(uid, group, signingOf(wish), (how) =>
       client.open({ ...how, from: uid, owner, funding, tag: false }),
     );
     return { ...done, account: `${uid}/${done.request.sequence_number + (done.isDescription ? 1n : 0n)}` };
@@ -88,7 +88,7 @@ export class SharedAccounts {
     const description = { account, operation: () => ({ Transfer: { payments: describeGroup(group) } }), tag: false };
     const describing = await client.run({ ...signing, ...description, dryRun: true });
     const [fee, cost] = [describing.fee + giving.fee, describing.cost + giving.cost];
-    const available = (await client.latest(account))?.available ?? 0n;
+    const available = (await client.readFresh(account, "credits"))?.available ?? 0n;
     if (available < cost)
       throw new NotPossible(`insufficient funds: account ${account} has ${available} and needs ${cost}`);
     if (signing.proposeTo) return { ...describing, group, isDescription: true };
@@ -198,7 +198,7 @@ export class SharedAccounts {
       const { LockInto } = request.operation;
       const settlement = LockInto ? await new Swaps(client).inspect(LockInto.instance) : null;
       const [state, recipients] = await Promise.all([
-        client.latest(request.account),
+        client.readFresh(request.account, request.operation.CloseAccount ? "credits" : "operations"),
         recipientsOf(client, request, settlement),
       ]);
       // An order that has votes must be finished, whatever it costs.

@@ -14,16 +14,17 @@ const epochLeadMaxMs = 1000;
  * @param {import("./client.js").Client} client @param {string} account
  * @param {() => Promise<unknown>} checkOthers reads and checks other accounts, such as recipients
  * @param {(state: Latest | null) => Promise<Latest>} checkOwn returns the state if the caller may sign for it
+ * @param {import("./reader.js").Agreement} agreement
  * @returns {Promise<Latest>}
  */
-export async function readForSigning(client, account, checkOthers, checkOwn) {
+export async function readForSigning(client, account, checkOthers, checkOwn, agreement) {
   const creator = creatorOf(account);
   /** @template T @param {Promise<T>} step */
   const stamped = (step) =>
     handled(step.then((value) => ({ value, epoch: client.network.epoch, at: performance.now() })));
   for (;;) {
     const epochs = stamped(client.confirmEpoch());
-    const [checking, reading] = [stamped(checkOthers()), stamped(client.latest(account))];
+    const [checking, reading] = [stamped(checkOthers()), stamped(client.readFresh(account, "operations", agreement))];
     const mayBeNew = creator && !client.rivals.numberOf(account);
     const opening = mayBeNew && client.executed(creator.account, creator.number).catch(() => null);
     const [others, own] = [await checking, await reading];

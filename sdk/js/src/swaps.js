@@ -6,7 +6,7 @@ import { addressOf, readAddress } from "./address.js";
 import { orderOf } from "./copies.js";
 import { NotPossible, Unavailable } from "./errors.js";
 import { Instance } from "./instance.js";
-import { checkOptions, signingOptions } from "./options.js";
+import { checkOptions, onceOptions, signingOf, signingOptions } from "./options.js";
 import { handled, mapConcurrently } from "./overlap.js";
 import { lead } from "./rounds.js";
 import { creatorOf, feeOfLock, receivedPlace, sampleRequest, sum } from "./rules.js";
@@ -58,8 +58,8 @@ export class Swaps {
    *                     newAccount?: boolean }} proposal `from` pays for the proposal
    */
   async propose(proposal) {
-    checkOptions(proposal, [...signingOptions, "newAccount"]);
-    const { from: creator, legs: givenLegs, accounts: givenAccounts, newAccount = false, ...signing } = proposal;
+    checkOptions(proposal, [...signingOptions, "newAccount"], onceOptions);
+    const { from: creator, legs: givenLegs, accounts: givenAccounts, newAccount = false } = proposal;
     const uidOf = (/** @type {string} */ address) => readAddress(this.client.network, address);
     const from = await uidOf(creator);
     const legs =
@@ -69,7 +69,7 @@ export class Swaps {
       ));
     const accounts = givenAccounts ? await Promise.all(givenAccounts.map(uidOf)) : [...new Set(legs?.map((it) => it.from))];
     const participantOf = async (/** @type {string} */ account) => {
-      const state = await this.client.account(account);
+      const state = await this.client.latest(account);
       if (!state?.owner) throw new NotPossible(`account ${account} is ${state?.closed ? "closed" : "not open"}`);
       return { account, sequence_number: state.next };
     };
@@ -90,7 +90,7 @@ export class Swaps {
         accounts: participants.map((it) => (it.account === from ? { account: from, sequence_number: number + 1n } : it)),
       },
     });
-    const done = await this.client.run({ account: from, operation, ...signing }, { check });
+    const done = await this.client.run({ ...signingOf(proposal), account: from, operation }, { check });
     return { ...done, instance: /** @type {string} */ (done.request.operation.StartInstance.new_id) };
   }
 
@@ -172,7 +172,7 @@ export class Swaps {
    */
   async accept(acceptance) {
     checkOptions(acceptance, [...signingOptions, "atLeast"]);
-    const { instance: uid, account: address, delegate, atLeast = 0n, save, ...signing } = acceptance;
+    const { instance: uid, account: address, delegate, atLeast = 0n, save, ...others } = acceptance;
     const account = await readAddress(this.client.network, address);
     const instance = await this.#look(uid);
     const report = await this.#report(instance);
@@ -185,13 +185,8 @@ export class Swaps {
     };
     const paid = new Set(report.legs.filter((it) => it.from === account).map((it) => it.recipient));
     const check = () => mapConcurrently(paid, (it) => this.client.checkRecipient(it, true)); // one may have closed since
-    const done = await this.client.run({
-      account,
-      operation,
-      start: instance,
-      ...signing,
-      save: save && ((order) => save(order, delegate)),
-    }, { check });
+    const signing = { ...signingOf(others), save: save && ((/** @type {string} */ order) => save(order, delegate)) };
+    const done = await this.client.run({ ...signing, account, operation }, { check, start: instance });
     if (done.lock) await instance.tell("ShowLocks", { locks: [done.lock] });
     return done;
   }

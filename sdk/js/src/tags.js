@@ -6,15 +6,14 @@ import { randomHex } from "./bytes.js";
 import { feeOf } from "./rules.js";
 import { paymentsMax } from "./validity.js";
 
-const tagBytes = 8;
+export const tagBytes = 8;
 
-/** A transfer with a new tag; any other operation unchanged. @param {any} operation */
-export function withTag(operation) {
+/** A transfer with a tag, by default a random one; any other operation unchanged. @param {any} operation */
+export function withTag(operation, memo = randomHex(tagBytes)) {
   const payments = operation.Transfer?.payments;
   if (!payments) return operation;
   if (payments.length < 1 || payments.length >= paymentsMax)
     throw new RangeError(`a tagged transfer must have 1 to ${paymentsMax - 1} payments, not ${payments.length}`);
-  const memo = randomHex(tagBytes);
   return { Transfer: { payments: [...payments, { recipient: { Burn: {} }, amount: 1n, memo }] } };
 }
 
@@ -33,6 +32,21 @@ const isBatch = (payments) =>
 export function withoutTag(payments) {
   if (isBatch(payments)) return payments.filter((_, i) => i % 2 === 0);
   return payments.length > 1 && isTag(payments.at(-1)) ? payments.slice(0, -1) : payments;
+}
+
+/**
+ * The memo of each tag in an operation, with the payments that it identifies.
+ * @param {any} operation @returns {{ tag: string, payments: any[] }[]}
+ */
+export function taggedParts(operation) {
+  /** @type {any[]} */
+  const payments = operation.Transfer?.payments ?? [];
+  if (isBatch(payments))
+    return withoutTag(payments).map((it, i) => ({ tag: payments[2 * i + 1].memo, payments: [it] }));
+  const last = payments.at(-1);
+  // An owner's burn has the memo of the other payments.
+  const isTagged = payments.length > 1 && isTag(last) && last.memo !== payments[0].memo;
+  return isTagged ? [{ tag: last.memo, payments: payments.slice(0, -1) }] : [];
 }
 
 /** The fee as people count it: with the units that tags burn. @param {import("./network.js").Network} network @param {any} request */

@@ -2,8 +2,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { addressOf, Client, credits, findAccounts, InvalidAddress, operations, Swaps } from "../src/index.js";
+import { addressOf, Chequebook, Cheques, Client, credits, findAccounts } from "../src/index.js";
+import { InvalidAddress, operations, Swaps } from "../src/index.js";
 import { alice, Committee, payment, transfer } from "./committee.js";
+import { LockStep } from "./lock_step.js";
 import { treasury } from "./shared.js";
 
 const signing = { key: alice, save: () => assert.fail("it was signed") };
@@ -92,6 +94,32 @@ test("a caller's own fields are still ignored", async () => {
   };
   await client.pay({ ...invoice, ...basic, save() {} });
   await client.pay({ ...basic, maxFee: 10n ** 5n, feeMax: 10n ** 5n, dryRun: "1" });
+});
+
+test("no field of a caller's record replaces a parameter", async (t) => {
+  const world = await LockStep.start(t);
+  const client = await world.client();
+  const [swaps, cheques, owner] = [new Swaps(client), new Cheques(client), alice.publicKey];
+  const record = { account: "2", operation: "refund", start: "2027-01-01", key: alice, save() {} };
+  const results = [];
+  for (const [call, account, kind] of [
+    [() => client.pay({ ...record, from: "0", to: "1", amount: 5n }), "0", "Transfer"],
+    [() => client.open({ ...record, from: "0", owner }), "0", "OpenAccount"],
+    [() => client.changeOwner({ ...record, account: "0", owner }), "0", "ChangeOwner"],
+    [() => client.run({ ...record, account: "0", operation: () => ({ Skip: {} }) }), "0", "Skip"],
+    [
+      () => cheques.write({ ...record, from: "0", amount: 5n, chequebook: new Chequebook(new Uint8Array(64)) }),
+      "0",
+      "OpenAccount",
+    ],
+    [() => cheques.claim({ ...record, link: results.at(-1).link, owner }), "0/4", "ChangeOwner"],
+    [() => swaps.propose({ ...record, from: "0", accounts: ["0", "1"] }), "0", "StartInstance"],
+    [() => swaps.accept({ ...record, instance: "0/5", account: "1", delegate: alice }), "1", "LockInto"],
+  ]) {
+    const { result } = await world.run(call());
+    results.push(result);
+    assert.deepEqual([result.request.account, ...Object.keys(result.request.operation)], [account, kind]);
+  }
 });
 
 test("checked addresses are verified wherever an account is taken", async () => {

@@ -1,0 +1,113 @@
+// @ts-check
+// References: a payment with one happens once, whichever client or copy of the key requests it. Its transfer ends with a
+// tag that derives from the reference, exactly as in `zef wallet` (src/clients/wallet/wallet_transfer.cpp):
+//
+//   tag = the first 8 bytes of SHA-256("zefchain-reference-1", network ID, BCS of the account, reference)
+//
+// `zef wallet` inverts the last bit for a transfer of the whole balance. Both forms count.
+//
+// Invariant: sequence number n is signed only after all requests below n were searched for the tag. At most one request
+// is certified per number, so at most one certified request has the tag.
+
+import { encode } from "./bcs.js";
+import { fromHex, join, toHex, utf8 } from "./bytes.js";
+import { NotPossible, Unavailable } from "./errors.js";
+import { pagesOf } from "./history.js";
+import { sha256 } from "./network.js";
+import { tagBytes, taggedParts } from "./tags.js";
+import { Uid } from "./types.js";
+
+/** @typedef {{ next: bigint, numbers: Map<string, bigint> }} Index the tags of the requests below `next` */
+
+const accountsMax = 256; // the least recently used index is dropped, and built again when it is needed
+
+/** The `reference` option of a payment; undefined if it has none. @param {unknown} reference */
+export function referenceOf(reference) {
+  if (reference === undefined || reference === null) return undefined;
+  if (typeof reference !== "string" || reference === "")
+    throw new TypeError("option 'reference' must be a non-empty string");
+  if (/\p{Surrogate}/u.test(reference)) throw new TypeError("option 'reference' is cut in the middle of a character");
+  return reference;
+}
+
+/**
+ * The memo of a reference's tag.
+ * @param {import("./network.js").Network} network @param {string} account @param {string} reference
+ */
+export async function referenceTag(network, account, reference) {
+  const hash = await sha256(join(utf8("zefchain-reference-1"), network.idBytes, encode(Uid, account), utf8(reference)));
+  return toHex(hash.subarray(0, tagBytes));
+}
+
+/** What both forms of a tag have in common. @param {string} memo */
+const keyOf = (memo) => toHex(fromHex(memo).map((byte, i) => (i === tagBytes - 1 ? byte & 0xfe : byte)));
+
+/** The tags in the histories of the accounts that have paid with a reference. */
+export class References {
+  /** @type {Map<string, Index>} by account, least recently used first */
+  #indexes = new Map();
+
+  /** @param {import("./client.js").Client} client */
+  constructor(client) {
+    this.client = client;
+  }
+
+  /**
+   * The certified request that has made this payment, or null if none below `next` has its reference. Throws NotPossible
+   * if the reference belongs to another payment, and Unavailable if the history has a gap.
+   * @param {{ account: string, next: bigint }} state @param {string} reference @param {any} payment to an account
+   * @returns {Promise<{ request: any, proof: any } | null>}
+   */
+  async find({ account, next }, reference, payment) {
+    const { client } = this;
+    const key = keyOf(await referenceTag(client.network, account, reference));
+    const index = this.#indexOf(account);
+    await client.again(async () => {
+      if (index.numbers.has(key) || index.next >= next) return;
+      for await (const page of pagesOf(client, account, index.next, next)) {
+        for (const request of page) add(index, request);
+        if (index.numbers.has(key)) return;
+      }
+      if (index.next < next)
+        throw new Unavailable(`no validator returned operation ${index.next} of account ${account}`);
+    });
+    const number = index.numbers.get(key);
+    if (number === undefined) return null;
+    const found = await client.certified(account, number);
+    const [paid, ...others] = taggedParts(found.request.operation).find((it) => keyOf(it.tag) === key)?.payments ?? [];
+    const isEqual =
+      others.length === 0 &&
+      paid?.recipient.Account?.uid === payment.recipient.Account.uid &&
+      paid.amount === payment.amount &&
+      paid.memo === payment.memo.toLowerCase();
+    if (isEqual) return found;
+    throw new NotPossible(
+      `the reference '${reference}' belongs to another payment, operation ${number} of account ${account}; ` +
+        "use a new reference for a new payment",
+    );
+  }
+
+  /** Records a request that this client has certified, which saves fetching it. @param {any} request */
+  note(request) {
+    const index = this.#indexes.get(request.account);
+    if (index) add(index, request);
+  }
+
+  /** @param {string} account */
+  #indexOf(account) {
+    const index = this.#indexes.get(account) ?? { next: 0n, numbers: new Map() };
+    this.#indexes.delete(account);
+    this.#indexes.set(account, index);
+    const [oldest] = this.#indexes.keys();
+    if (this.#indexes.size > accountsMax) this.#indexes.delete(oldest);
+    return index;
+  }
+}
+
+/** Extends an index by its next request, and ignores any other. @param {Index} index @param {any} request */
+function add(index, { sequence_number, operation }) {
+  if (sequence_number !== index.next) return;
+  for (const { tag } of taggedParts(operation))
+    if (!index.numbers.has(keyOf(tag))) index.numbers.set(keyOf(tag), sequence_number);
+  ++index.next;
+}

@@ -1,0 +1,181 @@
+// No provable hint is ignored before a decision that can destroy money, and an unprovable one costs little.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+
+import { bringCredits } from "../src/catch_up.js";
+import { credits } from "../src/index.js";
+import { alice, payment, refuse, transfer } from "./committee.js";
+import { initialBalance, startLedgers } from "./ledgers.js";
+
+const basic = { from: "0", key: alice, to: "1", amount: 50n, save() {} };
+const unsigned = { save: () => assert.fail("it was signed") };
+const close = { CloseAccount: {} };
+const closing = { account: "1", key: alice, operation: () => close, save() {} };
+const gift = (amount) => transfer(payment("1", amount));
+const refusing = (account) => (query) =>
+  query.SubmitProof?.proof.account === account && refuse({ InvalidCertificate: { why: "" } });
+
+/** `executed`: the first committee's members that have the request. `silent` and `delays` are by ledger. */
+const changes = {
+  "three replaced members": { seats: [1, 2, 3], executed: [1, 2, 3] },
+  "one replaced member, one that missed it and one that is silent": { seats: [3], executed: [0, 1, 3], silent: [0] },
+  "a replaced member as the only witness": { seats: [3], executed: [0, 3], silent: [0], delays: { 7: 200 } },
+  "a staying member that is late": { seats: [1, 2, 3], executed: [0, 1, 2], silent: [5, 6], delays: { 0: 300 } },
+};
+for (const [name, { seats, executed, silent = [], delays }] of Object.entries(changes)) {
+  const start = async (t, account, operation) => {
+    const parts = await startLedgers(t);
+    await parts.record(account, operation, executed);
+    await parts.replace(seats);
+    parts.world.drops = (ledger) => silent.includes(ledger);
+    return { ...parts, client: await parts.newClient({ delays }) };
+  };
+  test(`before the sweep, a closed account is not paid: ${name}`, async (t) => {
+    const { client, result } = await start(t, "1", close);
+    await assert.rejects(result(client.pay({ ...basic, ...unsigned })), /account 1 is closed/);
+  });
+  test(`before the sweep, a balance has a recent credit: ${name}`, async (t) => {
+    const { client, ledgers, result } = await start(t, "2", gift(500n));
+    for (const ledger of ledgers) if (ledger) ledger.effectMs = 700;
+    assert.equal((await result(client.account("1"))).balance, initialBalance + 500n);
+  });
+}
+
+test("closing refuses to destroy a credit that it discovers, and reports what it destroys", async (t) => {
+  const { record, replace, newClient, result } = await startLedgers(t);
+  await record("2", gift(500n), [1, 2, 3]);
+  await replace([1, 2, 3]);
+  const client = await newClient();
+  await assert.rejects(result(client.run({ ...closing, ...unsigned })), /would destroy/);
+  await assert.rejects(result(client.run({ ...closing, ...unsigned, burn: false })), /would destroy/);
+  const { burned, fee } = await result(client.run(closing));
+  assert.equal(burned, initialBalance + 500n - fee);
+});
+
+test("funds that only replaced members know are not reported as insufficient", async (t) => {
+  const { record, replace, newClient, result } = await startLedgers(t);
+  await record("2", gift(5000n), [1, 2, 3]);
+  await replace([1, 2, 3]);
+  const client = await newClient();
+  assert.ok((await result(client.pay({ ...basic, from: "1", to: "0", amount: initialBalance }))).proof);
+});
+
+test("an account and a history that only replaced members know are brought to the new committee", async (t) => {
+  const { record, replace, newClient, result } = await startLedgers(t);
+  await record("0", { OpenAccount: { new_id: "0/0", new_owner: alice.publicKey, funding: 900n } }, [1, 2, 3]);
+  for (let i = 0; i < 3; ++i) await record("2", { Skip: {} }, [1, 2, 3]);
+  await replace([1, 2, 3]);
+  const client = await newClient();
+  assert.equal((await result(client.recipient("2"))).next, 0n);
+  assert.equal((await result(client.latest("2"))).next, 3n);
+  assert.equal((await result(client.latest("0/0"))).balance, 900n);
+});
+
+test("equal counts of credits are not taken for equal sets", async (t) => {
+  const { record, replace, newClient, result } = await startLedgers(t);
+  await record("2", gift(500n), [1, 2, 3]);
+  await replace([1, 2, 3], [await record("0", gift(500n), [0])]);
+  assert.equal((await result((await newClient()).account("1"))).balance, initialBalance + 1000n);
+});
+
+test("a payment in a swept epoch takes four round trips, though the retired address is silent", async (t) => {
+  const { world, replace, newClient } = await startLedgers(t);
+  await replace([3]);
+  world.drops = (ledger) => ledger === 7;
+  const { trips, waited } = await world.run((await newClient()).pay(basic));
+  assert.deepEqual([trips, waited], [4, 0]);
+});
+
+test("silent replaced members are waited for once per level, and again once they have responded", async (t) => {
+  const { world, replace, newClient } = await startLedgers(t);
+  await replace([1, 2, 3]);
+  const client = await newClient();
+  const waitOf = async (work) => (await world.run(work)).waited;
+  const waits = async () => [await waitOf(client.recipient("1")), await waitOf(client.account("1"))];
+  world.drops = (ledger) => ledger > 3;
+  assert.deepEqual([...(await waits()), ...(await waits())], [250, 1000, 0, 0]);
+  world.drops = () => false;
+  await waits();
+  await world.run(new Promise((resolve) => setTimeout(resolve, 1)));
+  world.drops = (ledger) => ledger > 3;
+  assert.deepEqual(await waits(), [250, 1000]);
+});
+
+test("a false closure costs a payment nothing if a quorum denies it, and otherwise one second", async (t) => {
+  const { world, ledgers, authority, newClient } = await startLedgers(t);
+  ledgers[3].fault = ({ QueryAccount: it }) =>
+    it?.account === "1" && ledgers[3].state("1", it.nonce, { next: 1n, closed: true, owner: null });
+  world.drops = (ledger, query) => ledger === 3 && query.QueryExecuted;
+  const client = await newClient();
+  const { trips, waited } = await world.run(client.pay(basic));
+  assert.deepEqual([trips, waited], [4, 0]);
+  ledgers[0].orders["1"] = (await authority.prove("1", close)).certificate.value.kind.Confirm;
+  assert.equal((await world.run(client.pay(basic))).waited, 1000);
+});
+
+test("a proven closure that no quorum executes is not taken for an open account", async (t) => {
+  const { world, record, replace, newClient, result } = await startLedgers(t);
+  await record("1", close, [1, 2, 3]);
+  await replace([1, 2, 3]);
+  world.drops = (ledger, query) => ledger < 2 && query.SubmitProof;
+  const paying = (await newClient({ tries: 1 })).pay({ ...basic, ...unsigned, newAccount: true });
+  await assert.rejects(result(paying), { name: "Unavailable" });
+});
+
+/** Validator 0 lists a credit that the others refuse for good, between two credits that they only lack. */
+async function withStuckCredit(t) {
+  const parts = await startLedgers(t);
+  for (const [sender, amount] of Object.entries({ 2: 20n, 3: 7n, 4: 500n })) {
+    const { certificate } = await parts.record(sender, gift(amount), [0]);
+    for (const ledger of parts.ledgers.slice(1)) ledger.orders[sender] = certificate.value.kind.Confirm;
+  }
+  for (const ledger of parts.ledgers.slice(1)) ledger.fault = refusing("3");
+  return { ...parts, client: await parts.newClient() };
+}
+
+test("a credit that the quorum refuses hides no other from a balance", async (t) => {
+  const { client, result } = await withStuckCredit(t);
+  assert.equal((await result(client.account("1"))).balance, initialBalance + 520n);
+});
+
+test("a credit that the quorum refuses keeps no other from a validator that lags", async (t) => {
+  const { client, ledgers, result } = await withStuckCredit(t);
+  await result(bringCredits(client, "1", 1));
+  assert.deepEqual(ledgers[1].credits["1"].map((it) => it.sender).sort(), ["2", "4"]);
+});
+
+test("a credit that one validator lists is reported only once a quorum has executed it", async (t) => {
+  const { client, ledgers, result } = await withStuckCredit(t);
+  const found = await result(credits(client, "1", 10));
+  assert.deepEqual(
+    found.map((it) => it.amount),
+    [500n, 20n],
+  );
+  assert.ok(ledgers.filter((it) => it.proofs["4"]).length >= 3);
+});
+
+test("long lists are read from their ends, and further back only for a credit that those do not explain", async (t) => {
+  const { world, ledgers, asked, record, newClient } = await startLedgers(t);
+  const { certificate } = await record("2", gift(500n), [0]);
+  for (const ledger of ledgers.slice(1)) ledger.orders["2"] = certificate.value.kind.Confirm;
+  for (let i = 0n; i < 200n; ++i)
+    for (const it of ledgers) (it.credits["1"] ??= []).push({ sender: "9", sequence_number: i, amount: 1n });
+  const client = await newClient();
+  assert.equal((await world.run(client.account("1"))).result.balance, initialBalance + 700n);
+
+  await record("2", gift(9n), [0, 1, 2]);
+  asked.length = 0;
+  const { result, trips } = await world.run(client.account("1"));
+  assert.deepEqual([result.balance, trips], [initialBalance + 709n, 2]);
+  assert.ok(asked.every((it) => !(it.QueryReceived?.from < 100n)));
+});
+
+test("invented credits change no balance, and are not waited for", async (t) => {
+  const { world, ledgers, record, newClient } = await startLedgers(t);
+  await record("2", transfer(payment("0", 5n))); // real, but to another account
+  const invented = (_, i) => ({ sender: "2", sequence_number: BigInt(2999 - i), amount: 5n });
+  ledgers[3].credits["1"] = Array.from({ length: 3000 }, invented);
+  const { result, trips, waited } = await world.run((await newClient()).account("1"));
+  assert.deepEqual([result.balance, waited], [initialBalance, 0]);
+  assert.ok(trips <= 4, `${trips} round trips`);
+});

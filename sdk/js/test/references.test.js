@@ -1,0 +1,179 @@
+// A payment with a reference happens once. tests/e2e/both_clients/references.mjs compares the tags with `zef wallet`.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+
+import { orderOf } from "../src/copies.js";
+import { sleep } from "../src/gateways.js";
+import { Chequebook, Cheques, operations, Swaps } from "../src/index.js";
+import { referenceTag } from "../src/references.js";
+import { withTag } from "../src/tags.js";
+import { alice, Committee, payment, seeded, transfer } from "./committee.js";
+import { startLedgers } from "./ledgers.js";
+import { approvedBlindly, treasury } from "./shared.js";
+
+const plain = { from: "0", key: alice, to: "1", amount: 50n, save() {} };
+const basic = { ...plain, reference: "invoice 7" };
+const unsigned = { save: () => assert.fail("it was signed") };
+const outcome = ({ request, repeated }) => [request.sequence_number, repeated];
+
+async function start(t) {
+  const parts = await startLedgers(t);
+  /** Pays with a client that has just started. */
+  const pay = async (options, clientOptions) => parts.result((await parts.newClient(clientOptions)).pay(options));
+  const tagged = withTag(transfer(payment("1", 50n)), await referenceTag(parts.authority.network, "0", "invoice 7"));
+  return { ...parts, pay, tagged };
+}
+
+test("a reference pays once, in four round trips, and belongs to one payment of one account", async (t) => {
+  const { world, newClient, pay } = await start(t);
+  const client = await newClient({ tag: true });
+  for (const reference of ["invoice 6", "invoice 7"]) {
+    const { result, trips } = await world.run(client.pay({ ...basic, reference, memo: "AB" }));
+    assert.deepEqual([result.repeated, result.request.operation.Transfer.payments.length, trips], [false, 2, 4]);
+  }
+  const again = { ...basic, ...unsigned, memo: "AB" };
+  assert.deepEqual(outcome(await pay(again)), [1n, true]);
+  assert.deepEqual(outcome(await pay({ ...again, dryRun: true })), [1n, true]);
+  assert.match((await pay({ ...again, wait: "certificate" })).receipt, /"sequence_number": 1,/);
+  for (const change of [{ amount: 51n }, { to: "2" }, { memo: "" }])
+    await assert.rejects(pay({ ...again, ...change }), {
+      name: "NotPossible",
+      message: /another payment, operation 1/,
+    });
+  assert.deepEqual(outcome(await pay({ ...basic, from: "2" })), [0n, false]);
+});
+
+test("a repeated reference is answered though the funds are gone, the recipient has closed or the key has changed", async (t) => {
+  const { record, pay } = await start(t);
+  const large = { ...basic, amount: 900_000n };
+  const { request } = await pay(large);
+  assert.deepEqual((await pay({ ...large, ...unsigned })).request, request);
+  await record("1", { CloseAccount: {} });
+  assert.deepEqual((await pay({ ...large, ...unsigned })).request, request);
+  await assert.rejects(pay({ ...large, ...unsigned, reference: "new" }), /account 1 is closed/);
+  assert.deepEqual((await pay({ ...large, ...unsigned, key: await seeded(8) })).request, request);
+});
+
+test("after a lost race, the winner is searched for the reference", async (t) => {
+  for (const retries of [16, 0])
+    await t.test(`${retries} retries`, async (t) => {
+      const { record, pay, tagged } = await start(t);
+      const save = async () => {
+        await record("0", { Skip: {} });
+        await record("0", tagged);
+      };
+      assert.deepEqual(outcome(await pay({ ...basic, retries, save })), [1n, true]);
+    });
+});
+
+test("a quote does not skip the search, and is not used for another reference", async (t) => {
+  const { world, record, newClient, result, tagged } = await start(t);
+  const client = await newClient();
+  const early = { ...basic, wait: "certificate" };
+  const quote = await result(client.pay({ ...basic, dryRun: true }));
+  await record("0", { Skip: {} });
+  await record("0", tagged);
+  assert.deepEqual(outcome(await result(client.pay({ ...early, quote }))), [1n, true]);
+  const tripsOf = async (quoted, reference) => {
+    const quote = await result(client.pay({ ...basic, reference: quoted, dryRun: true }));
+    const run = await world.run(client.pay({ ...early, reference, quote }));
+    await world.run(run.result.executed);
+    return run.trips;
+  };
+  assert.deepEqual([await tripsOf("a", "a"), await tripsOf("b", "c")], [2, 3]);
+});
+
+for (const voters of [[], [0], [0, 1, 2]])
+  test(`after a restart, an order with ${voters.length} votes pays its reference once`, async (t) => {
+    const { ledgers, newClient, result, pay } = await start(t);
+    const saved = await pay({ ...basic, save: (order) => Promise.reject(order) }).catch((order) => order);
+    for (const voter of voters) ledgers[voter].orders["0"] = orderOf(saved);
+    assert.deepEqual(outcome(await pay(basic)), [0n, voters.length > 0]);
+    await result((await newClient()).finish(saved));
+    assert.equal(ledgers[0].proofs["0"].length, 1);
+  });
+
+test("a certified payment is completed, though its recipient has closed since", async (t) => {
+  const { world, record, pay } = await start(t);
+  world.drops = (_, query) => query.SubmitProof;
+  await pay({ ...basic, wait: "certificate" }, { tries: 1 });
+  await world.run(sleep(100_000));
+  world.drops = () => false;
+  await record("1", { CloseAccount: {} });
+  assert.deepEqual(outcome(await pay({ ...basic, ...unsigned })), [0n, true]);
+});
+
+for (const [first, second] of [
+  [basic, plain],
+  [plain, basic],
+])
+  test(`an abandoned order is not taken over by an equal payment with reference ${second.reference}`, async (t) => {
+    const { ledgers, pay } = await start(t);
+    const saved = await pay({ ...first, save: (order) => Promise.reject(order) }).catch((order) => order);
+    ledgers[0].orders["0"] = orderOf(saved);
+    assert.equal((await pay(second)).request.sequence_number, 1n);
+  });
+
+test("concurrent copies pay each reference once", async (t) => {
+  const { ledgers, newClient, result } = await start(t);
+  const payAll = async (references) => {
+    const client = await newClient({ tag: true });
+    for (const reference of references) await client.pay({ ...basic, reference });
+  };
+  await result(Promise.all([payAll(["a", "b", "c"]), payAll(["c", "b", "a"])]));
+  assert.equal(Math.max(...ledgers.map((it) => it.proofs["0"].length)), 3);
+});
+
+test("a reference that only replaced members know is found", async (t) => {
+  const { record, replace, pay, tagged } = await start(t);
+  await record("0", tagged, [1, 2, 3]);
+  await replace([1, 2, 3]);
+  assert.deepEqual(outcome(await pay({ ...basic, ...unsigned })), [0n, true]);
+});
+
+test("nothing is signed while the history has a gap", async (t) => {
+  const { ledgers, record, pay } = await start(t);
+  await record("0", { Skip: {} });
+  for (const ledger of ledgers) ledger.fault = (query) => query.QueryExecuted && { ExecutedPage: { proofs: [] } };
+  await assert.rejects(pay({ ...basic, ...unsigned }), { name: "Unavailable" });
+});
+
+test("a validator that serves short, slow pages is asked once", async () => {
+  const client = await Committee.make();
+  for (let i = 0; i < 520; ++i) await client.record("0", { Skip: {} });
+  let pages = 0;
+  client.faults[1] = async ({ QueryExecuted: it }) =>
+    it && ++pages && (await sleep(100), { ExecutedPage: { proofs: [client.proofs["0"][it.from]] } });
+  assert.equal((await operations(client, "0", 0n, 520n)).length, 520);
+  assert.equal(pages, 1);
+});
+
+test("a shared account proposes a reference until it has paid", async () => {
+  const { client, network, shared, group, ann, ben } = await treasury();
+  const proposal = { from: "0", to: "1", amount: 50n, reference: "invoice 7", proposeTo: group };
+  const { order } = await client.pay(proposal);
+  assert.equal((await client.pay(proposal)).order, order);
+  await shared.submit(await approvedBlindly(network, order, ann, ben));
+  const again = await client.pay(proposal);
+  assert.deepEqual([again.repeated, again.order], [true, undefined]);
+});
+
+test("an option that promises to pay once is honoured or refused", async () => {
+  const { client, shared, members } = await treasury();
+  const own = { ...plain, ...unsigned, from: "2" };
+  for (const mistake of [{ reference: "" }, { reference: 7 }, { reference: "\ud83d" }, { idempotencyKey: "a" }])
+    await assert.rejects(client.pay({ ...own, ...mistake }), TypeError);
+  for (const name of ["refrence", "Reference", "ref"])
+    await assert.rejects(client.pay({ ...own, [name]: "a" }), /did you mean 'reference'/);
+  const { repeated } = await client.pay({ ...own, reference: null, preference: "post", dryRun: true });
+  assert.equal(repeated, undefined);
+  for (const call of [
+    (it) => client.open({ ...it, owner: alice.publicKey }),
+    (it) => client.run({ ...it, account: "2", operation: () => transfer(payment("1", 5n)) }),
+    (it) => shared.open({ ...it, members, threshold: 2 }),
+    (it) => new Cheques(client).write({ ...it, chequebook: new Chequebook(new Uint8Array(64)) }),
+    (it) => new Swaps(client).propose({ ...it, accounts: ["1", "2"] }),
+  ])
+    for (const name of ["reference", "idempotencyKey"])
+      await assert.rejects(call({ ...own, [name]: "a" }), { name: "TypeError", message: /no effect here/ });
+});
