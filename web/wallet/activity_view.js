@@ -131,7 +131,7 @@ export async function drawOrders(box, wallet) {
   const failed = [];
   for (const { order, why } of undone) {
     const entry = wallet.history.entryOf(requestOf(order));
-    const next = (await wallet.client.account(entry.account))?.next ?? 0n;
+    const next = (await wallet.client.latest(entry.account))?.next ?? 0n;
     const repeat = repeatOf(entry, await wallet.history.operations(entry.account, next, repeatsSearched));
     if (!repeat) failed.push({ order, why });
     else if (repeat.number > entry.number)

@@ -155,7 +155,7 @@ function cancelSection(wallet, url) {
   const { cheques } = wallet.written;
   const review = async () => {
     const { cheque, writer } = await cheques.inspect(url);
-    const refund = wallet.keyring.has((await wallet.client.account(writer))?.owner);
+    const refund = wallet.keyring.has((await wallet.client.recipient(writer))?.owner);
     const options = { link: url, owner: wallet.publicKey, refund };
     const { request, fee } = await cheques.cancel({ ...options, dryRun: true });
     const [payment] = request.operation.Transfer?.payments ?? [];

@@ -22,7 +22,7 @@ export async function showContacts({ wallet, client }, params) {
   const add = form(fields, "Save contact", async (values) => {
     const contact = { name: cleanText(values.name), account: await accountOf(client.network, values.account) };
     withContact(contacts, contact); // reports a bad name without a query
-    if (!(await client.account(contact.account))?.owner)
+    if (!(await client.recipient(contact.account))?.owner)
       throw new RangeError(`account ${contact.account} is not open; check the address`);
     await wallet.store.change("contacts", (all = []) => withContact(all, contact));
     return location.hash === "#contacts" ? "" : "contacts";

@@ -56,7 +56,7 @@ async function jsonOf(asked) {
 
 /** Validators open a new account shortly after its parent's operation. @param {import("./wallet.js").Wallet} wallet @param {string} account */
 async function addOnceOpen(wallet, account) {
-  for (let i = 0; i < 50 && !(await wallet.client.account(account))?.owner; ++i) await sleep(200);
+  for (let i = 0; i < 50 && !(await wallet.client.recipient(account))?.owner; ++i) await sleep(200);
   await wallet.add(account);
 }
 

@@ -140,7 +140,7 @@ export class History {
     const state = await this.wallet.state();
     const pending = Object.values(state.orders).map((it) => this.entryOf(requestOf(it)));
     const executed = await inBatches(state.accounts, async (account) => {
-      const next = account === signed?.account ? signed.sequence_number : (await this.client.account(account))?.next;
+      const next = account === signed?.account ? signed.sequence_number : (await this.client.latest(account))?.next;
       return this.operations(account, next ?? 0n, searchedMax);
     });
     const final = paymentsTo(executed.flat(), to, memo);

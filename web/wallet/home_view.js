@@ -178,7 +178,7 @@ function openAnother(wallet, accounts) {
 function addById(wallet) {
   const added = form([addressField("Address or ID", { name: "account" })], "Add", async ({ account }) => {
     const uid = await accountOf(wallet.client.network, account);
-    await (wallet.keyring.has((await wallet.client.account(uid))?.owner) ? wallet.add(uid) : wallet.groups.add(uid));
+    await (wallet.keyring.has((await wallet.client.recipient(uid))?.owner) ? wallet.add(uid) : wallet.groups.add(uid));
     return "";
   });
   return more(

@@ -68,7 +68,7 @@ export async function reviewPayment(wallet, draft, onPaid) {
     return all.filter((it) => origin.isInvoice || it.amount === amount);
   };
   const [recipient, earlier, { publicKey }] = await Promise.all([
-    client.account(to),
+    client.recipient(to),
     findEarlier(),
     wallet.keyOf(from),
   ]);
@@ -139,6 +139,6 @@ export async function reviewPayment(wallet, draft, onPaid) {
 async function recipientText(wallet, to, name) {
   if (name) return make("span", {}, "Your contact ", make("bdi", {}, name));
   const { accounts } = await wallet.state();
-  const isOwn = accounts.includes(to) && wallet.keyring.has((await wallet.client.account(to))?.owner);
+  const isOwn = accounts.includes(to) && wallet.keyring.has((await wallet.client.recipient(to))?.owner);
   return isOwn ? "Your own account" : "Not in your contacts";
 }

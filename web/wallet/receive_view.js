@@ -48,7 +48,7 @@ export async function showReceive(app, params, stay) {
   const warnings = own.includes(account)
     ? []
     : [note("bad", `Account ${account} is not in this wallet. You will not receive payments made to it.`)];
-  if (wallet?.keyring.isMoving && wallet.keyring.oldPublicKeys.includes((await client.account(account))?.owner))
+  if (wallet?.keyring.isMoving && wallet.keyring.oldPublicKeys.includes((await client.recipient(account))?.owner))
     warnings.push(note("bad", "The old phrase still controls this account. ", link("move", "Continue the move")));
 
   const code = stack();

@@ -179,7 +179,7 @@ export class Wallet {
 
   /** @param {string} account */
   async keyOf(account) {
-    const owner = (await this.client.account(account))?.owner;
+    const owner = (await this.client.recipient(account))?.owner;
     if (!owner || !this.keyring.has(owner)) throw new NotPossible(`account ${account} is not owned by this wallet`);
     return this.keyring.get(owner);
   }
@@ -328,7 +328,7 @@ export class Wallet {
     const state = await this.state();
     const order = state.orders[account];
     if (!order) return;
-    key ??= this.keyring.find((await this.client.account(account))?.owner);
+    key ??= this.keyring.find((await this.client.recipient(account))?.owner);
     const proof = proofOf(state, account);
     const finish = () => this.client.finish(order, key);
     // The order is the fallback for a proof whose signers have retired.
