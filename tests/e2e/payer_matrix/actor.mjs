@@ -1,0 +1,181 @@
+// Runs the commands of js_payer.py with the SDK's public API: one line of JSON in, one out. Each command has a new client,
+// so only the file `saved` survives it. With `killAt`, the process dies in place of sending an order or its certificate.
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
+import { createInterface } from "node:readline";
+
+import * as zef from "../../../sdk/js/src/index.js";
+
+class Actor {
+  ordersSent = 0;
+  claims = [];
+
+  static async for(command) {
+    const network = await zef.Network.fromGenesis(readFileSync(command.genesis, "utf8"));
+    const keys = await Promise.all(command.phrases.map((phrase) => zef.Key.fromPhrase(phrase, 0)));
+    const group = command.members && (await zef.makeGroup({ members: command.members, threshold: 2 }));
+    return new Actor(command, new zef.Client(network, command.gateways, command.options), keys, group);
+  }
+
+  constructor(command, client, keys, group) {
+    Object.assign(this, { command, client, keys, group });
+    this.save = (order) => writeFileSync(command.saved, order);
+    this.authority = group ? { proposeTo: group } : { key: keys[0], save: this.save };
+    this.signing = { ...this.authority, dryRun: command.dryRun };
+    const ask = client.ask.bind(client);
+    client.ask = (validator, query, ...more) => {
+      this.watch(query);
+      return ask(validator, query, ...more);
+    };
+  }
+
+  watch({ SubmitOrder, SubmitProof }) {
+    const { from, killAt } = this.command;
+    if (SubmitOrder?.order.request.account === from) ++this.ordersSent;
+    const isDue = killAt === "votes" || (killAt === "certificate" && SubmitProof?.proof.account === from);
+    if (isDue && this.ordersSent > 0) process.kill(process.pid, "SIGKILL");
+  }
+
+  /** Records what a call has reported. The SDK's `fee` omits the units that tags burn. */
+  async record({ request, fee, repeated }) {
+    const payments = request.operation.Transfer?.payments ?? [];
+    const tags = BigInt(payments.length - zef.withoutTag(payments).length);
+    const total = fee === undefined ? undefined : fee + tags;
+    if (this.command.dryRun) return { fee_text: total, repeated };
+    this.claims.push({ number: request.sequence_number, fee: total, hash: await this.client.network.hashOf(request) });
+    return { repeated, new_account: request.operation.OpenAccount?.new_id };
+  }
+
+  /** Completes a call. With `hold`, the last proposal of a command is only saved. */
+  async complete(done, isLast = true) {
+    if (!done.order || this.command.dryRun) return { repeated: false, ...defined(await this.record(done)) };
+    this.save(done.order);
+    return this.command.hold && isLast ? {} : this.submit(done.fee);
+  }
+
+  async submit(fee) {
+    const shared = new zef.SharedAccounts(this.client);
+    const { burn, saved } = this.command;
+    let order = readFileSync(saved, "utf8");
+    if ((await zef.readOrder(this.client.network, order)).approvals.length < 2)
+      for (const key of this.keys) ({ order } = await shared.approve({ order, key, burn, load() {}, save: this.save }));
+    const finished = await shared.submit(order, this.keys[1], { burn });
+    this.finished = finished.request;
+    return this.record({ ...finished, fee });
+  }
+
+  /** The payment that leaves `reserve` in the account. */
+  async rest(reserve) {
+    const { from, to } = this.command;
+    const { balance } = await this.client.account(from);
+    if (balance <= reserve) return { from, to, amount: 0n };
+    const { cost } = await this.client.pay({ from, to, amount: 1n, ...this.authority, dryRun: true });
+    return { from, to, amount: balance - reserve - (cost - 1n) };
+  }
+
+  async transfer(more = {}) {
+    const { from, to, amount } = this.command;
+    return this.complete(await this.client.pay({ from, to, amount, ...more, ...this.signing }));
+  }
+
+  reference() {
+    return this.transfer({ reference: this.command.reference });
+  }
+
+  async everything() {
+    return this.complete(await this.client.pay({ ...(await this.rest(0n)), ...this.signing }));
+  }
+
+  async open() {
+    const { from, owner, amount } = this.command;
+    return this.complete(await this.client.open({ from, owner, funding: amount, ...this.signing }));
+  }
+
+  async close() {
+    const closing = { account: this.command.from, operation: () => ({ CloseAccount: {} }) };
+    const { fee } = await this.client.run({ ...closing, ...this.authority, dryRun: true, burn: true });
+    const payment = await this.rest(fee);
+    if (payment.amount > 0n) await this.complete(await this.client.pay({ ...payment, ...this.signing }), false);
+    return this.complete(await this.client.run({ ...closing, ...this.signing }));
+  }
+
+  chequebook() {
+    return zef.Chequebook.fromPhrase(this.command.phrases[0]);
+  }
+
+  async cheque() {
+    const { from, amount } = this.command;
+    const chequebook = await this.chequebook();
+    const done = await new zef.Cheques(this.client).write({ from, amount, chequebook, ...this.signing });
+    return { ...(await this.complete(done)), link: done.link };
+  }
+
+  async propose() {
+    const { from, to } = this.command;
+    const { instance } = await new zef.Swaps(this.client).propose({ from, accounts: [from, to], ...this.signing });
+    return { instance };
+  }
+
+  delegate() {
+    return zef.Key.fromPhrase(this.command.phrases[0], 1);
+  }
+
+  async swap() {
+    const { instance, from } = this.command;
+    const acceptance = { instance, account: from, delegate: await this.delegate(), ...this.signing };
+    await new zef.Swaps(this.client).accept(acceptance);
+    return this.decide();
+  }
+
+  async decide() {
+    const locks = [{ order: readFileSync(this.command.saved, "utf8"), delegate: await this.delegate() }];
+    const { decided, received } = await new zef.Swaps(this.client).decide({ instance: this.command.instance, locks });
+    return { state: decided.toLowerCase(), received };
+  }
+
+  /** A proposal has no key with which to finish another member's order, so it asks the caller to do that. */
+  async run() {
+    const { operation, from, dryRun } = this.command;
+    try {
+      return await this[operation]();
+    } catch (error) {
+      if (dryRun || !/a member must finish it first/.test(error.message)) throw error;
+      await new zef.SharedAccounts(this.client).finish({ account: from, key: this.keys[0], group: this.group });
+      return this[operation]();
+    }
+  }
+
+  /** Finishes the saved order, and then the rest of the operation. */
+  async resume() {
+    const { operation, saved } = this.command;
+    if (operation === "swap") return this.decide();
+    let report;
+    if (this.group) {
+      report = await this.submit();
+    } else {
+      const finished = await this.client.finish(readFileSync(saved, "utf8"), this.keys[0]);
+      this.finished = finished.request;
+      report = await this.record(finished);
+    }
+    if (operation === "close" && !this.finished.operation.CloseAccount) return this.close();
+    if (operation !== "cheque") return report;
+    return { ...report, link: await new zef.Cheques(this.client).linkOf(await this.chequebook(), report.new_account) };
+  }
+}
+
+const defined = (object) => Object.fromEntries(Object.entries(object).filter(([, value]) => value !== undefined));
+
+for await (const line of createInterface({ input: process.stdin })) {
+  const command = JSON.parse(line);
+  const actor = await Actor.for(command);
+  let report;
+  try {
+    report = { status: 0, ...(await actor[command.step]()) };
+    if (!command.hold && !command.dryRun) rmSync(command.saved, { force: true });
+  } catch (error) {
+    const isFinal = error instanceof zef.NotPossible;
+    report = { status: isFinal ? 1 : 3, message: isFinal ? error.message : error.stack };
+  }
+  actor.client.close();
+  const { claims, ordersSent } = actor;
+  console.log(JSON.stringify({ ...report, claims, ordersSent }, (_, it) => (typeof it === "bigint" ? Number(it) : it)));
+}

@@ -1,0 +1,124 @@
+"""One row's accounts, wallets and client. No other row touches them, so rows can run concurrently."""
+import dataclasses
+import glob
+import os
+import shutil
+import tempfile
+
+from shared_accounts import People, members
+from shop import private_file
+
+from .cli_payer import CliPayer
+from .js_payer import JsPayer
+from .ledger import QUORUM
+from .oracle import Oracle
+from .payer import Action
+from .shop_payer import ShopPayer
+
+FUNDING, MISSED_CREDIT = 1_000_000, 500_000_000
+PAYERS = {"cli": CliPayer, "shop": ShopPayer, "js": JsPayer}
+
+
+class Wallets(People):
+    """Copies of a stage's wallets. They have their own network files, so each row must learn the epoch itself."""
+
+    def __init__(self, stage):
+        self.stage = stage
+        self.directory = self.network = tempfile.mkdtemp(prefix="row-", dir=stage.directory)
+        self.passphrase = stage.people.passphrase
+        for name in ("genesis.json", "network.json"):
+            shutil.copy(stage.file(name), self.directory)
+        for name in ("bank", "empty", "bob"):
+            self.take(name, name)
+
+    def take(self, name, template):
+        shutil.copy(self.stage.people.path(template), self.path(name))
+
+    def discard(self, name):
+        for path in [self.path(name), *glob.glob(self.path(f"{name}-*"))]:
+            os.remove(path)
+
+
+def accounts_needed(row):
+    return 5 if row.scenario == "closed-recipient" else 3
+
+
+class Case:
+    def __init__(self, stage, row):
+        self.stage, self.row = stage, row
+        self.roots = [next(stage.unused) for _ in range(accounts_needed(row))]
+        self.parent, self.recipient, self.partner, *self.spares = self.roots
+        self.payers = []
+        self.missed = []  # (account, field): what the new quorum must not know when the row starts
+        self.action = Action(row.operation, self.partner if row.operation == "swap" else self.recipient)
+        if row.operation in ("reference", "payouts", "invoice"):
+            self.action = dataclasses.replace(self.action, reference="salary 1")
+
+    def set_up(self):
+        """Opens the paying account, and gives it to the wallet "payer"."""
+        stage, row = self.stage, self.row
+        self.people = people = Wallets(stage)
+        signer = "cold" if row.account == "cold" else "payer"
+        key = stage.keys["alice"]
+        # A search by key must not find the accounts of other rows.
+        if row.client == "shop" or (row.client == "cli" and row.scenario == "restore"):
+            key = people.member(signer)
+        elif row.client == "cli":
+            people.take(signer, "alice")
+            if row.account == "plain":
+                people.do(signer, "mark", "original")
+        group = members([key, stage.keys["bob"], stage.keys["carol"]], 2)
+        owner = group if row.account == "shared" else ("--owner", key)
+        self.account = self.bank("open", self.parent, "--funding", FUNDING, *owner)["new_account"]
+        if row.account == "cold":
+            self.watch("payer")
+        elif row.client != "js":
+            people.do("payer", "adopt", self.account)
+        self.payer = PAYERS[row.client](self, "payer")
+        self.oracle = Oracle(self)
+
+    def stop(self):
+        for payer in self.payers:
+            payer.stop()
+
+    def bank(self, *words):
+        return self.people.do("bank", *words)
+
+    def watch(self, name):
+        self.people.take(name, "empty")
+        self.people.do(name, "adopt", self.account, "--watch-only")
+
+    def restore_wallet(self, name):
+        people = self.people
+        is_cold = self.row.account == "cold"
+        signer = "cold" if is_cold else name
+        phrase = private_file(people.path("phrase"), people.do(signer, "phrase")["phrase"])
+        people.discard(signer)
+        shared = ("--account", self.account) if self.row.account == "shared" else ()
+        people.do(signer, "restore", "--phrase-file", phrase, "--gap", 20, "--empty", *shared, *people.passphrase)
+        people.do(signer, "passphrase", "--remove", *people.passphrase)
+        if is_cold and not self.stage.ledger.newest_state(self.account)["closed"]:
+            people.discard(name)
+            self.watch(name)
+
+    def join_swap(self, action, instance=None):
+        """The partner locks its account into a swap, which it proposes itself if the payer has not."""
+        instance = instance or self.bank("swap", "propose", action.to, self.account)["instance"]
+        self.bank("swap", "accept", instance, "--account", action.to, "--yes", "--no-wait")
+        return dataclasses.replace(action, instance=instance)
+
+    def miss_credit(self):
+        self.bank("transfer", self.partner, self.account, MISSED_CREDIT)
+        self.missed.append((self.account, "received"))
+
+    def miss_closing(self, account):
+        self.bank("close", account, "--to", self.parent)
+        self.missed.append((account, "closed"))
+
+    def check_missed(self):
+        """Fails the row if it would not test what it claims to."""
+        ledger = self.stage.ledger
+        for account, field in self.missed:
+            known = max(it[field] for it in ledger.states(account, ledger.retired.values()))
+            stale = [it[field] < known for it in ledger.states(account, self.stage.online_members())]
+            assert stale == [True] * QUORUM, f"the new quorum does not lack '{field}' of account {account}: {stale}"

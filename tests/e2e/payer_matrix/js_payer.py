@@ -1,0 +1,104 @@
+"""The JavaScript SDK as a payer, through actor.mjs."""
+import contextlib
+import dataclasses
+import json
+import os
+import queue
+import select
+import signal
+import subprocess
+
+from support import patience
+
+from .payer import Claim, Payer, Result
+
+ACTOR = os.path.join(os.path.dirname(__file__), "actor.mjs")
+
+
+def end(actor):
+    actor.kill()
+    with contextlib.suppress(OSError, ValueError):
+        actor.communicate()
+
+
+def take_actor(stage):
+    """Node starts slowly, so an actor serves one command after another until it is killed."""
+    with contextlib.suppress(queue.Empty):
+        return stage.idle_actors.get_nowait()
+    actor = subprocess.Popen(["node", ACTOR], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
+    stage.callback(end, actor)
+    return actor
+
+
+class JsPayer(Payer):
+    def __init__(self, case, name):
+        super().__init__(case, name)
+        self.saved = case.people.path(f"saved-{name}")
+        self.orders_sent = 0  # by the last command
+
+    def command(self, step, action, **options):
+        case, stage = self.case, self.case.stage
+        gateways, retired = stage.gateways()
+        command = {
+            **dataclasses.asdict(action),
+            "step": step,
+            "genesis": stage.file("genesis.json"),
+            "gateways": gateways,
+            "options": {"retired": retired, "tag": self.name == "copy"},
+            "from": case.account,
+            "phrases": [stage.phrases["alice"], stage.phrases["bob"]],
+            "members": list(stage.keys.values()) if case.row.account == "shared" else None,
+            "owner": stage.keys["carol"],
+            "saved": self.saved,
+            **options,
+        }
+        actor = take_actor(stage)
+        print(json.dumps(command), file=actor.stdin, flush=True)
+        assert select.select([actor.stdout], [], [], patience)[0], f"the SDK did not return in {patience} s"
+        line = actor.stdout.readline()
+        if options.get("killAt"):
+            assert (
+                not line and actor.wait() == -signal.SIGKILL
+            ), f"the SDK did not reach its {options['killAt']}: {line}"
+            return None
+        assert line, f"Node exited with status {actor.wait()}"
+        stage.idle_actors.put(actor)
+        report = json.loads(line)
+        self.orders_sent = report.pop("ordersSent")
+        claims = [Claim(**it) for it in report.pop("claims", [])]
+        return Result(report.pop("status"), report.pop("message", ""), claims, report.pop("repeated", None), report)
+
+    def begin(self, action):
+        if action.operation != "swap":
+            return action
+        proposed = self.command("run", dataclasses.replace(action, operation="propose"))
+        return proposed if proposed.status else self.case.join_swap(action, proposed.fields["instance"])
+
+    def run(self, action, kill_at=None):
+        return self.command("run", action, killAt=kill_at)
+
+    def resume(self, action):
+        return self.command("resume", action)
+
+    def dry_run(self, action):
+        return None if action.operation in ("close", "swap") else self.command("run", action, dryRun=True)
+
+    def propose(self, action):
+        return self.command("run", action, hold=True)
+
+    def submit(self):
+        return self.command("submit", self.case.action)
+
+    def submit_burning(self):
+        return self.command("submit", self.case.action, burn=True)
+
+    def copy(self):
+        return JsPayer(self.case, "copy")
+
+    def restore(self):
+        """The actor derives its keys from the phrase for each command, so only a saved order can be lost."""
+        with contextlib.suppress(FileNotFoundError):
+            os.remove(self.saved)
+
+    def has_order(self, action):
+        return os.path.exists(self.saved) or self.orders_sent > 0

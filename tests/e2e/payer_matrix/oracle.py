@@ -1,0 +1,159 @@
+"""Judges the results of one row against the ledger. A scenario states what must have happened, and never how."""
+import collections
+import time
+from unittest.mock import ANY
+
+from .ledger import QUORUM, operation_of, payments_of, tags_of
+from .shop_payer import INVOICE
+
+DELIVERY_SECONDS = 10  # for a credit to reach its account within a validator
+
+
+def effects_of(request):
+    kind, fields = operation_of(request)
+    if kind == "Transfer":
+        tags = tags_of(request)
+        return [("pay", *it) for it in payments_of(request) if it[0] or it[2] not in tags]
+    return [("open", int(fields["funding"])) if kind == "OpenAccount" else (kind,)]
+
+
+def intended_by(action):
+    """The check of the balance covers the amounts that are ANY, and the claim that of a cheque."""
+    return {
+        "transfer": [("pay", action.to, action.amount, b"")],
+        "reference": [("pay", action.to, action.amount, b"")],
+        "payouts": [("pay", to, amount, b"") for to, amount, _ in action.payouts],
+        "everything": [("pay", action.to, ANY, b"")],
+        "open": [("open", action.amount)],
+        "close": [("pay", action.to, ANY, b""), ("CloseAccount",)],
+        "cheque": [("open", ANY)],
+        "swap": [("StartInstance",), ("ChangeOwner",)],
+        "invoice": [("pay", action.to, action.amount, f"Refund: {INVOICE}".encode())],
+    }[action.operation]
+
+
+def eventually(read, holds):
+    """Returns the first value that holds, or the last."""
+    end = time.monotonic() + DELIVERY_SECONDS
+    while not holds(value := read()) and time.monotonic() < end:
+        time.sleep(0.05)
+    return value
+
+
+class Oracle:
+    def __init__(self, case):
+        self.case, self.ledger = case, case.stage.ledger
+        self.allowed_loss = 0  # that the scenario has told the client to destroy
+        self.burnt = None  # by tags, descriptions of groups and closed accounts, as of the last check
+        self.claimed = set()  # links
+
+    def requests(self):
+        return self.ledger.requests(self.case.account)
+
+    def cost_of(self, request):
+        return self.ledger.fee_of(request) + len(tags_of(request))
+
+    def has_executed(self, *actions):
+        """The account has made these actions, in this order, and nothing else."""
+        requests = self.requests()
+        found = [effect for request in requests for effect in effects_of(request)]
+        intended = [effect for action in actions for effect in intended_by(action)]
+        assert found == intended, f"the ledger has {found}, not {intended}"
+        tags = collections.Counter(tag for request in requests for tag in tags_of(request))
+        assert max(tags.values(), default=1) == 1, "a tag was paid twice"
+        if actions and actions[-1].operation == "everything":
+            left = self.ledger.replay(self.case.roots)[0][self.case.account]
+            assert left == 0, f"sending everything left {left}"
+
+    def succeeds(self, action, attempt, repeated=None):
+        """Calls `attempt`, and checks all that its result reports. `repeated`: whether it must be a repetition."""
+        before = len(self.requests())
+        result = attempt(action)
+        assert result.status == 0, f"{action.operation} failed with status {result.status}: {result.message}"
+        self.check_report(action, result, before, repeated)
+        return result
+
+    def is_harmless(self, action, attempt):
+        """The action cannot happen twice. A repetition may report the first one, or fail, but must be decided."""
+        before = len(self.requests())
+        result = attempt(action)
+        assert result.status in (0, 1, 2), f"the repetition ended with status {result.status}: {result.message}"
+        if result.status == 0:
+            self.check_report(action, result, before, None)
+
+    def check_report(self, action, result, before, repeated):
+        requests = self.requests()
+        executed = [it["next"] for it in self.ledger.states(self.case.account)]
+        for claim in result.claims:
+            assert sum(it > claim.number for it in executed) >= QUORUM, f"no quorum has executed {claim}: {executed}"
+            request = requests[claim.number]
+            effects = effects_of(request)
+            assert all(it in intended_by(action) for it in effects), f"{claim} names {effects}, which is not {action}"
+            assert claim.hash in (None, request["hash"]), f"{claim} has the hash {request['hash']}"
+            assert claim.fee in (None, self.cost_of(request)), f"{claim} has cost {self.cost_of(request)}"
+            moved = sum(it[2] if it[0] == "pay" else it[1] for it in effects if len(it) > 1)
+            assert claim.amount in (None, moved), f"{claim} has moved {moved}"
+            assert not action.reference or tags_of(request), f"{claim} has a reference, but no tag"
+        if repeated is not None:
+            assert (len(requests) == before) == repeated, f"{len(requests) - before} new requests; repeated: {repeated}"
+            is_reported = action.reference and action.operation != "payouts" and result.repeated is not None
+            assert not is_reported or result.repeated == repeated, f"the client reports repeated: {result.repeated}"
+        check = getattr(self, f"check_{action.operation}", None)
+        assert check or result.claims, f"the result names no request: {result}"
+        if check:
+            check(action, result.fields, requests, requests[before:] if repeated is not None else None)
+
+    def check_payouts(self, action, report, requests, new):
+        assert report["paid"] + report["paid_earlier"] == report["rows"] == len(action.payouts), f"the rows: {report}"
+        if new is not None:
+            amounts = [effect[2] for request in new for effect in effects_of(request)]
+            found = (len(amounts), sum(amounts), sum(map(self.cost_of, new)))
+            assert (report["paid"], int(report["amount_text"]), int(report["fee_text"])) == found, f"{report}: {found}"
+
+    def check_open(self, action, report, requests, new):
+        opened = [it["OpenAccount"] for it in (request["operation"] for request in requests) if "OpenAccount" in it]
+        intended = {
+            "new_id": report["new_account"],
+            "new_owner": self.case.stage.keys["carol"],
+            "funding": action.amount,
+        }
+        assert intended in opened, f"{intended} is not among {opened}"
+
+    def check_cheque(self, action, report, requests, new):
+        assert report["link"] not in self.claimed, "two commands report the same cheque"
+        self.claimed.add(report["link"])
+        cheque = self.case.bank("cheque", "claim", report["link"])["account"]
+        balance = self.ledger.replay(self.case.roots)[0][cheque]
+        writing, claim = requests[int(cheque.rpartition("/")[2])], self.ledger.requests(cheque)[0]
+        prepaid = self.ledger.fee_of({**claim, "epoch": writing["epoch"]})  # the recipient bears a later rise
+        assert balance == action.amount + prepaid - self.cost_of(claim), f"the claimed cheque holds {balance}"
+        if "fee" in report:
+            cost = self.cost_of(writing)
+            assert report["fee"] == cost, f"the cheque has cost {cost}, not {report['fee']}"
+
+    def check_swap(self, action, report, requests, new):
+        assert (report["state"], report["received"]) == ("confirmed", [action.to]), f"the swap ended as {report}"
+        for account in (self.case.account, action.to):
+            assert operation_of(self.ledger.requests(account)[-1])[0] == "ChangeOwner", f"{account} was not swapped"
+
+    def agrees(self, dry_run, result):
+        """A dry run and the action that followed it."""
+        assert dry_run.status == 0, f"only the dry run failed, with status {dry_run.status}: {dry_run.message}"
+        fee = result.fields.get("fee_text") or sum(claim.fee for claim in result.claims)
+        assert int(dry_run.fields["fee_text"]) == int(fee), f"the fee was {fee}, but the dry run gave {dry_run.fields}"
+
+    def destroys_nothing(self):
+        """Returns the balances."""
+        balances, swallowed, burnt = self.ledger.replay(self.case.roots)
+        self.burnt = burnt + sum(swallowed.values())
+        assert sum(swallowed.values()) == self.allowed_loss, f"closed accounts have destroyed {swallowed}"
+        return balances
+
+    def matches_the_validators(self):
+        """Proves this oracle's arithmetic, and that nothing arrived late."""
+        for account, balance in self.destroys_nothing().items():
+            found = eventually(
+                lambda: [int(it["balance"]) for it in self.ledger.states(account)],
+                lambda balances: balances.count(balance) >= QUORUM,
+            )
+            assert found.count(balance) >= QUORUM, f"account {account} must hold {balance}, not {found}"

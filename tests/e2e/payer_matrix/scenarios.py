@@ -1,0 +1,308 @@
+"""What a row does, and what the manual promises for it.
+
+A scenario is a generator with three parts: before the epoch changes, while the new quorum misses everything (only in
+the state "replaced"), and afterwards. All rows of a network finish one part before any starts the next.
+"""
+import dataclasses
+import re
+
+from .case import MISSED_CREDIT
+from .cells import CELLS, Refused
+from .cli_payer import DRY_RUNS, CliPayer
+from .payer import Action, Result
+
+ONCE_ONLY = ("everything", "close", "swap")  # nothing is left for a second one
+CLOSED = r"account \S+ is closed|has closed|was closed"
+
+
+def ordinary(body):
+    """A scenario that starts after the change of epoch, and after a credit that the new quorum may have missed."""
+
+    def scenario(case):
+        yield
+        if case.row.epoch == "replaced":
+            case.miss_credit()
+        yield
+        declared = CELLS[case.row.cell]
+        begun = case.payer.begin(case.action)
+        if isinstance(declared, Refused):
+            return unsupported(case, begun, declared.obstacle)
+        assert isinstance(begun, Action), f"the first step was refused: {begun.message}"
+        return body(case, case.payer, case.oracle, begun)
+
+    return scenario
+
+
+def is_refused(case, action, attempt, obstacle, payer=None):
+    """Nothing is saved or sent, and the message names the obstacle."""
+    relays, before = case.stage.relays, case.oracle.requests()
+    sent = relays.orders[case.account]
+    result = attempt(action)
+    assert result.status in (1, 2) or 400 <= result.status < 500, f"not refused: {result}"
+    assert re.search(obstacle, result.message), f"the refusal does not match '{obstacle}': {result.message}"
+    assert case.oracle.requests() == before, f"an operation was executed despite the refusal: {result.message}"
+    assert relays.orders[case.account] == sent, f"an order was sent despite the refusal: {result.message}"
+    assert not (payer or case.payer).has_order(action), f"an order was saved despite the refusal: {result.message}"
+    return result
+
+
+def dry_run_refuses(dry_run, refusal, obstacle):
+    if dry_run:
+        assert dry_run.status == refusal.status, f"the dry run has status {dry_run.status}, unlike: {refusal.message}"
+        assert re.search(obstacle, dry_run.message), f"the dry run does not match '{obstacle}': {dry_run.message}"
+
+
+def advice_works(case, action, refusal):
+    for flag, result in case.payer.follow_advice(action, refusal):
+        assert result.status == 0, f"'{refusal.message}' advises {flag}, which fails: {result.message}"
+
+
+def unsupported(case, begun, obstacle):
+    payer = case.payer
+    if isinstance(begun, Result):
+        is_refused(case, case.action, lambda _: begun, obstacle)
+        return
+    refusal = is_refused(case, begun, payer.run, obstacle)
+    advice_works(case, begun, refusal)
+    dry_run_refuses(payer.dry_run(begun), refusal, obstacle)
+    assert begun.operation != "payouts" or refusal.status == 2, f"the status is {refusal.status}"
+
+
+@ordinary
+def uninterrupted(case, payer, oracle, action):
+    if isinstance(payer, CliPayer) and payer.by_order and case.row.epoch == "genesis":
+        refusal = is_refused(case, action, payer.without_out, "--out")  # the rest of the row follows that advice
+        dry_run_refuses(action.operation in DRY_RUNS and payer.without_out(action, "--dry-run"), refusal, "--out")
+    # A dry run could bring the validators up to date, and so hide a stale read of the action itself.
+    dry_run = None if case.missed else payer.dry_run(action)
+    result = oracle.succeeds(action, payer.run, repeated=False)
+    if dry_run:
+        oracle.agrees(dry_run, result)
+    if action.reference:
+        oracle.succeeds(action, payer.run, repeated=True)
+    if action.operation == "reference":
+        other = dataclasses.replace(action, amount=action.amount + 1)
+        conflict = payer.run(other)
+        assert conflict.status in (1, 2, 422), f"a used reference was accepted for another payment: {conflict}"
+        dry_run_refuses(payer.dry_run(other), conflict, "reference")
+    oracle.has_executed(action)
+
+
+def killed(moment):
+    """The client dies before any validator has its order ("votes"), or before any has its "certificate"."""
+
+    @ordinary
+    def scenario(case, payer, oracle, action):
+        before = oracle.requests()
+        payer.run(action, kill_at=moment)
+        assert oracle.requests() == before, "the client was killed too late"
+        oracle.succeeds(action, payer.resume)
+        if action.reference:
+            oracle.succeeds(action, payer.run, repeated=True)
+        oracle.has_executed(action)
+
+    return scenario
+
+
+@ordinary
+def restored(case, payer, oracle, action):
+    """A wallet from the phrase repeats a completed action. Only a reference stops it from happening again."""
+    oracle.succeeds(action, payer.run, repeated=False)
+    payer.restore()
+    if action.operation in ONCE_ONLY:
+        oracle.is_harmless(action, payer.run)
+        oracle.has_executed(action)
+    else:
+        oracle.succeeds(action, payer.run, repeated=bool(action.reference))
+        oracle.has_executed(*[action] * (1 if action.reference else 2))
+
+
+@ordinary
+def second_copy(case, payer, oracle, action):
+    """The client dies with a certificate. An older copy goes on, and then the client resumes."""
+    copy = payer.copy()
+    payer.run(action, kill_at="certificate")
+    if case.row.account == "cold":  # a watch-only wallet must submit each order before it writes the next
+        copy.files = list(payer.files)
+        oracle.succeeds(action, copy.resume)
+    others = []
+    if action.reference:
+        oracle.succeeds(action, copy.run)
+    elif action.operation in ONCE_ONLY:
+        oracle.is_harmless(action, copy.run)
+    else:
+        others = [Action("transfer", case.parent, 77)]
+        oracle.succeeds(others[0], copy.run)
+    if action.operation == "close":  # the copy may have closed the account
+        oracle.is_harmless(action, payer.resume)
+    else:
+        oracle.succeeds(action, payer.resume)
+    oracle.has_executed(action, *others)
+
+
+def closed_recipient(case):
+    """The new quorum has missed that a recipient closed. The dry run has its own, because a read can reveal it."""
+    payer = case.payer
+    action, rehearsal = (dataclasses.replace(case.action, to=it) for it in case.spares)
+    payer.begin(action)
+    payer.stop()
+    yield
+    for account in case.spares:
+        case.miss_closing(account)
+    yield
+    # A refund is also refused because the customer no longer owns the account.
+    obstacle = CLOSED + ("|owner" if action.operation == "invoice" else "")
+    refusal = is_refused(case, action, payer.run, obstacle)
+    dry_run_refuses(payer.dry_run(rehearsal), refusal, obstacle)
+    advice_works(case, action, refusal)
+    case.oracle.has_executed()
+
+
+def missed_reference(case):
+    """The new quorum has missed the payment of a reference, which an older copy repeats."""
+    copy = case.payer.copy()
+    yield
+    case.oracle.succeeds(case.action, case.payer.run, repeated=False)
+    case.payer.stop()
+    case.missed.append((case.account, "next"))
+    yield
+    case.oracle.succeeds(case.action, copy.run, repeated=True)
+    case.oracle.has_executed(case.action)
+
+
+def killed_in_old_epoch(moment):
+    """The client dies before the epoch changes, and resumes afterwards."""
+
+    def scenario(case):
+        payer, oracle = case.payer, case.oracle
+        action = payer.begin(case.action)
+        payer.run(action, kill_at=moment)
+        yield
+        case.miss_credit()
+        yield
+        oracle.succeeds(action, payer.resume)
+        if action.reference:
+            oracle.succeeds(action, payer.run, repeated=True)
+        oracle.has_executed(action)
+
+    return scenario
+
+
+def late_approval(case):
+    """While an order waits, the new quorum misses that its recipient closes, or that its closing account is paid."""
+    payer, action, oracle = case.payer, case.action, case.oracle
+    proposed = payer.propose(action)
+    assert proposed.status == 0, f"the proposal failed: {proposed.message}"
+    yield
+    if action.operation == "close":
+        case.miss_credit()
+    else:
+        case.miss_closing(action.to)
+    yield
+    refusal = payer.submit()
+    oracle.destroys_nothing()
+    assert refusal.status in (1, 2) and re.search("burn|destroy", refusal.message), f"not refused: {refusal}"
+    oracle.allowed_loss = MISSED_CREDIT if action.operation == "close" else action.amount
+    oracle.succeeds(action, lambda _: payer.submit_burning())
+    oracle.has_executed(action)
+
+
+def order_file(case, action):
+    """Returns an order that a watch-only wallet has written."""
+    file = case.people.path("foreign.json")
+    case.watch("watcher")
+    case.people.do("watcher", *case.payer.words(action), "--out", file)
+    return file
+
+
+@ordinary
+def after_order_file(case, payer, oracle, action):
+    """The wallet has approved another wallet's order with a reference, and then pays that reference itself."""
+    case.people.do(payer.name, "approve", order_file(case, dataclasses.replace(action, operation="reference")), "--yes")
+    oracle.succeeds(action, payer.run, repeated=action.operation == "reference")
+    oracle.has_executed(action)
+
+
+@ordinary
+def during_order_file(case, payer, oracle, action):
+    """The wallet dies while it submits another wallet's order. Its own equal transfer is a second payment."""
+    payer.command(payer.name, "approve", order_file(case, action), "--yes", kill_at="certificate")
+    result = oracle.succeeds(action, payer.run)
+    oracle.has_executed(action, action)
+    assert result.claims[-1].number == 1, "the command reports the other wallet's payment as its own"
+
+
+@ordinary
+def during_transfer(case, payer, oracle, action):
+    """A payment with a reference meets an equal, unfinished one without. They are two payments."""
+    plain = Action("transfer", action.to)
+    copy = payer.copy()
+    first = CliPayer(case, payer.name) if case.row.client == "shop" else payer
+    first.run(plain, kill_at="certificate" if case.row.client == "js" else "votes")  # the SDK's caller keeps its orders
+    if case.row.client == "cli":
+        refusal = payer.run(action)
+        assert refusal.status == 1 and "sync" in refusal.message, f"the command does not advise sync: {refusal}"
+        dry_run_refuses(payer.dry_run(action), refusal, "sync")
+        oracle.has_executed()
+        check_sync(payer.sync(), finished=1, lost=0)
+    oracle.succeeds(action, payer.run, repeated=False)
+    oracle.succeeds(action, copy.run, repeated=True)
+    oracle.has_executed(plain, action)
+
+
+@ordinary
+def during_reference(case, payer, oracle, action):
+    """A payment without a reference meets an equal, unfinished one with a reference. They are two payments."""
+    referenced = Action("reference", action.to, reference="salary 1")
+    payer.run(referenced, kill_at="certificate")
+    oracle.succeeds(action, payer.run)
+    oracle.has_executed(referenced, action)
+    oracle.succeeds(referenced, payer.run, repeated=True)
+
+
+def check_sync(result, finished, lost):
+    assert result.status == 0, f"sync failed: {result.message}"
+    found = (result.fields["finished"], len(result.fields.get("lost", [])), result.fields.get("open"))
+    assert found == (finished, lost, []), f"sync reports (finished, lost, open) = {found}"
+
+
+@ordinary
+def lost_order(case, payer, oracle, action):
+    """A copy uses the number of an order that no validator has. That order is lost, and can be made again."""
+    copy, other = payer.copy(), Action("transfer", case.parent, 77)
+    payer.run(action, kill_at="votes")
+    oracle.succeeds(other, copy.run, repeated=False)
+    check_sync(payer.sync(), finished=0, lost=1)
+    oracle.has_executed(other)
+    oracle.succeeds(action, payer.run, repeated=False)
+    oracle.has_executed(other, action)
+
+
+@ordinary
+def new_owner(case, payer, oracle, action):
+    """The customer gives its account away before the refund, which then needs an explicit recipient."""
+    case.bank("give", action.to, case.stage.keys["bob"])
+    refusal = is_refused(case, action, payer.run, "owner")
+    assert refusal.status == 409, f"the status is {refusal.status}"
+    oracle.succeeds(action, lambda it: payer.run(it, to=it.to), repeated=False)
+    oracle.has_executed(action)
+
+
+SCENARIOS = {
+    "none": uninterrupted,
+    "votes": killed("votes"),
+    "certificate": killed("certificate"),
+    "restore": restored,
+    "copy": second_copy,
+    "closed-recipient": closed_recipient,
+    "missed-reference": missed_reference,
+    "old-votes": killed_in_old_epoch("votes"),
+    "old-certificate": killed_in_old_epoch("certificate"),
+    "late-approval": late_approval,
+    "after-order-file": after_order_file,
+    "during-order-file": during_order_file,
+    "during-transfer": during_transfer,
+    "during-reference": during_reference,
+    "lost-order": lost_order,
+    "new-owner": new_owner,
+}

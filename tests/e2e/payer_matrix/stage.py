@@ -1,0 +1,112 @@
+"""A network of four validators, which moves into one epoch state after its rows have made their accounts.
+
+genesis   No epoch has changed.
+unswept   An epoch has raised the fees, and no account has migrated.
+swept     As unswept, after the sweep.
+replaced  An unswept epoch has replaced seats 2 and 3. Validator 1 and the newcomers, a quorum, have missed the rows'
+          last events of the old epoch. Validator 0 has executed them, and has been offline since the adoption. Only the
+          retired validators can therefore tell a client. With one replaced seat, every quorum would have a witness.
+"""
+import contextlib
+import itertools
+import os
+import queue
+
+from shared_accounts import People, read, write
+from support import Network, Server, done, remove, temporary_folder
+
+from .ledger import BALANCE, Ledger
+from .relay import Relays
+
+OFFLINE, FORGETFUL, REPLACED = 0, 1, (2, 3)
+FAST = ("--flush-delay-ms", 2)
+
+
+class Stage(contextlib.ExitStack):
+    def __init__(self, epoch, accounts):
+        super().__init__()
+        self.epoch, self.accounts = epoch, accounts
+        self.unused = map(str, itertools.count())
+        self.idle_actors = queue.SimpleQueue()
+        self.is_changed = False
+
+    def start(self):
+        self.directory = temporary_folder()
+        self.callback(remove, self.directory)
+        flags = ("--workers", 1, "--accounts", self.accounts, "--balance", BALANCE, "--gateway", *FAST)
+        self.net = Network(self.directory, *flags)
+        self.callback(self.net.stop)
+        self.relays = Relays()
+        self.callback(self.relays.close)
+        validators = self.net.line["validators"]
+        self.ledger = Ledger([it["gateway"] for it in validators], read(self.file("genesis.json"))["fees"])
+        self.seats = [self.relays.before(it["address"]) for it in validators]
+        addresses = read(self.file("network.json"))
+        for validator, relay in zip(addresses["validators"], self.seats):
+            validator["address"] = relay.address
+        write(self.file("network.json"), addresses)
+
+        # The rows copy these wallets.
+        self.people = People(self.directory, self.net.dir)
+        self.keys = {name: self.people.member(name) for name in ("alice", "bob")}
+        self.keys["carol"] = self.people.do("bank", "key")["public_key"]
+        self.phrases = {name: self.people.do(name, "phrase")["phrase"] for name in ("alice", "bob")}
+
+    def file(self, name):
+        return os.path.join(self.net.dir, name)
+
+    def gateways(self):
+        """Returns the SDK's `gateways` and `retired`."""
+        urls = [url if it.is_online else f"http://{it.address}" for url, it in zip(self.ledger.members, self.seats)]
+        return (urls, self.ledger.retired) if self.is_changed else (urls, {})
+
+    def start_newcomer(self, seat):
+        """Returns its flag for the draft, its relay and its gateway."""
+        path = os.path.join(self.directory, f"newcomer-{seat}")
+        os.mkdir(path)
+        secret = ("--passphrase-file", self.file("passphrase"))
+        place = ("--genesis", self.file("genesis.json"), "--store", f"file://{path}/store", "--newcomer")
+        done("keys", "create", f"{path}/key", *secret)
+        done("store", "init", *place, "--validator", seat, "--workers", 1, "--network", self.file("network.json"))
+        server = Server(
+            "validator", *place, "--key", f"{path}/key", *secret, "--rest-after-s", 0, *FAST, err=f"{path}/log"
+        )
+        self.callback(server.kill)
+        line = server.ready()
+        relay = self.relays.before(line["client"])
+        return f"--replace=validator-{seat}={path}/key@{relay.address}", relay, line["gateway"]
+
+    def operate(self, *words):
+        return done(*words, "--dir", self.net.dir)
+
+    def change_epoch(self, miss):
+        """`miss` makes the events that the new quorum lacks in the state "replaced"."""
+        if self.epoch == "genesis":
+            return
+        newcomers = {seat: self.start_newcomer(seat) for seat in REPLACED if self.epoch == "replaced"}
+        proposal = os.path.join(self.directory, "next.json")
+        self.operate("epoch", "draft", "--out", proposal, "--fees-by", 10, *(it[0] for it in newcomers.values()))
+        self.operate("epoch", "approve", proposal, "--yes")
+        if newcomers:
+            self.operate("validator", "catch-up", proposal)
+            self.seats[FORGETFUL].is_online = False
+            miss()
+            self.seats[FORGETFUL].is_online = True
+        self.operate("epoch", "adopt", proposal)
+        self.is_changed = True
+        self.ledger.fees.append(read(proposal)["next"]["fees"])
+        for seat, (_, relay, gateway) in newcomers.items():
+            self.ledger.retired[seat] = self.ledger.members[seat]
+            self.ledger.members[seat], self.seats[seat] = gateway, relay
+        self.seats[OFFLINE].is_online = not newcomers
+        if self.epoch == "swept":
+            self.operate("epoch", "sweep")
+
+    def online_members(self):
+        return [url for url, relay in zip(self.ledger.members, self.seats) if relay.is_online]
+
+    def settle(self):
+        """Gives the newest committee everything, so that its balances can be compared."""
+        if self.epoch == "replaced":
+            self.seats[OFFLINE].is_online = True
+            self.operate("epoch", "sweep")
