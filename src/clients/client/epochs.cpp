@@ -181,8 +181,11 @@ Task<CatchUpResult> QuorumDriver::Impl::move_account(ValidatorConnection& valida
   co_await query->wait_for_weight(needed, deadline, options.standing_time, [&] {
     return query->weight() >= needed && !query->may_be_bound() && !may_be_refuted(committee, *query);
   });
-  if (query->closed && query->weight() < needed)
-    co_return co_await catch_up_account(validator, std::move(account), *query->closed, deadline);
+  if (query->closed && query->weight() < needed) {  // a faulty member may have invented it, or its number
+    (void)co_await catch_up_account(validator, account, *query->closed, deadline);
+    const auto state = co_await validator.account(account, {}, query_timeout(deadline));
+    if (state && state->closed) co_return CatchUpResult::done;
+  }
   if (query->weight() < needed) co_return query->holds.empty() ? CatchUpResult::unreached : CatchUpResult::impossible;
   if (!query->insists && co_await previous->is_undecided(query)) co_return CatchUpResult::impossible;
   CatchUpResult caught_up =

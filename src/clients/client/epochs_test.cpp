@@ -295,6 +295,36 @@ TEST_F(ClientSweeps, end_swaps_that_nobody_decides_and_free_their_accounts) {
   }
 }
 
+// Of an open, a locked, a bound and a closed account.
+struct ClientFalseClosings : ClientSweeps,
+                             ::testing::WithParamInterface<std::tuple<std::uint64_t, std::vector<std::size_t>>> {};
+
+TEST_P(ClientFalseClosings, fail_no_sweep) {
+  const auto& [claimed, replaced] = GetParam();
+  propose();
+  ASSERT_TRUE(lock(*alice));
+  const Request begun = protocol::testing::Chain(net.network, 2).next(protocol::testing::pay(net.network.uid(1), 9));
+  for (const std::size_t i : {0, 1}) (void)net[i].answer(SubmitOrder{net.network.order(begun, net.key(2))});
+  const auto leaving = net.account(*driver, 4);
+  pay(*leaving);
+  ASSERT_TRUE(net.run(leaving->close(true)));
+  net[3].intercept([&](const Query& query) -> std::optional<Answer> {
+    if (!std::holds_alternative<AskStanding>(query)) return std::nullopt;
+    return Refused{AccountClosed{SequenceNumber(claimed), {}}};
+  });
+  announce(net.change(replaced), 0);
+  EXPECT_EQ(net.run(driver->migrate_to_newest(leaving->uid())), 4U);
+  EXPECT_FALSE(net.run(driver->migrate_to_newest(alice->uid()))) << "it is locked";
+  const SweepReport report = sweep(&net.network.validator_key(0));
+  EXPECT_TRUE(report.left.empty()) << report.left[0].account.text() << ": " << report.left[0].why;
+  EXPECT_TRUE(report.unfinished.empty() && report.lagging.empty() && report.stuck.empty());
+}
+
+INSTANTIATE_TEST_SUITE_P(ClientSweeps, ClientFalseClosings,
+                         ::testing::Combine(::testing::Values(0, 1, 1000),
+                                            ::testing::Values(std::vector<std::size_t>{}, std::vector<std::size_t>{3},
+                                                              std::vector<std::size_t>{1, 2})));
+
 TEST_F(ClientSweeps, a_wallet_pays_again_after_another_copy_has_ended_its_lock) {
   propose();
   alice->share();

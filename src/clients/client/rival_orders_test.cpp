@@ -134,6 +134,35 @@ TEST_F(RivalOrders, a_wallet_adds_no_vote_to_an_order_that_cannot_win) {
   EXPECT_TRUE(at(0).voted().empty());
 }
 
+TEST_F(RivalOrders, invented_votes_do_not_delay_a_payment) {
+  using namespace std::chrono_literals;
+  const Request invented = transfer(99).request;
+  vote(1, transfer(100));  // abandoned
+  at(3).set_delays([] { return Duration(3s); });
+  for (const bool has_true_vote : {true, false}) {
+    const std::size_t liar = has_true_vote ? 0 : 2;  // the first that the claim asks
+    at(liar).intercept([&, liar](const Query& query) -> std::optional<Answer> {
+      if (std::holds_alternative<SubmitOrder>(query) && !has_true_vote)
+        return Refused{PreviousRequestPending{invented}};
+      const auto* read = std::get_if<QueryAccount>(&query);
+      if (read == nullptr) return std::nullopt;
+      AccountState state = at(liar).account(read->account).value();
+      state.nonce = read->nonce;
+      state.pending = hash_of(driver->network().id, invented);
+      const ValidatorIndex index(static_cast<std::uint16_t>(index_at(liar)));
+      return SignedAccountState{state, index, net.network.sign(state, net.network.validator_key(index.value()))};
+    });
+    const MonotonicTime began = net.executor.now();
+    EXPECT_TRUE(net.run(driver->query_account(payer)));
+    if (!has_true_vote) EXPECT_TRUE(pay(5));
+    EXPECT_LT(net.executor.now() - began, 500ms);
+    at(liar).intercept(nullptr);
+    at(3).set_delays(nullptr);
+    if (has_true_vote) ASSERT_TRUE(pay(5));
+  }
+  EXPECT_EQ(received(), 110);
+}
+
 TEST_F(RivalOrders, a_wallet_that_sees_split_votes_waits_for_a_slow_validator) {
   for (const std::size_t position : {1, 2, 3}) vote(position, transfer(100 * position));
   at(3).set_delays([] { return Duration(std::chrono::milliseconds(900)); });

@@ -51,6 +51,15 @@ struct SharedWallets : ::testing::Test {
   Group group = make_group(keys, 2).value();
 };
 
+TEST_F(SharedWallets, never_take_an_order_with_a_reference_for_an_equal_one_without) {
+  SharedAccounts accounts(alice.wallet());
+  DraftOrder order = net.run(accounts.propose(shared, pay(5), {.reference = "rent"})).value().front();
+  EXPECT_TRUE(accounts.unfinished(shared).value()->may_have_reference);
+  EXPECT_EQ(propose(alice, pay(5)).error().kind, FailureKind::other_pending);
+  ASSERT_TRUE(net.run(SharedAccounts(bob.wallet()).approve(order, false)));
+  EXPECT_EQ(propose(bob, pay(5)).error().kind, FailureKind::other_pending) << "the file does not show its reference";
+}
+
 TEST_F(SharedWallets, remember_an_approval_after_a_crash) {
   const DraftOrder order = propose(alice, pay(5)).value().front();
   alice.restart();

@@ -262,7 +262,9 @@ TEST_F(Wallets, the_cursor_does_not_move_past_a_credit_that_is_not_certified) {
   create("v", 1, 1);
   const auto wallet = open("v", quorum.get());
   const auto alice = net.account(*quorum, 0);
-  net[0].set_fault(Fault::inventing);  // its list begins with a lie
+  net[0].forge_pages([](const QueryReceived&, ReceivedPage& page) {  // of a request that it denies itself
+    page.credits.insert(page.credits.begin(), {Uid::genesis(5), SequenceNumber(3), Amount(99)});
+  });
   ASSERT_TRUE(net.run(alice->transfer(to(b, 10))));
   const auto report = net.run(wallet->sync(b));
   ASSERT_TRUE(report) << report.error().message;
@@ -271,8 +273,19 @@ TEST_F(Wallets, the_cursor_does_not_move_past_a_credit_that_is_not_certified) {
   EXPECT_EQ(report->balance, 1'000'010);
   // Until the lie turns out true it is looked at again each time.
   EXPECT_EQ(net.run(wallet->sync(b))->unverified, 1U);
-  net[0].set_fault(Fault::none);
+  net[0].forge_pages(nullptr);
   EXPECT_EQ(net.run(wallet->sync(b))->unverified, 0U);
+}
+
+TEST_F(Wallets, the_cursor_passes_a_credit_that_all_other_validators_deny) {
+  create("v", 1, 1);
+  const auto wallet = open("v", quorum.get());
+  net[0].set_fault(Fault::inventing);  // it also claims to have executed the sender's request
+  ASSERT_TRUE(net.run(net.account(*quorum, 0)->transfer(to(b, 10))));
+  const SyncReport report = net.run(wallet->sync(b)).value();
+  EXPECT_EQ(report.received, 1U);
+  EXPECT_EQ(report.unverified, 0U);
+  EXPECT_EQ(report.balance, 1'000'010);
 }
 
 TEST_F(Wallets, synchronising_shows_what_a_copy_of_the_wallet_did) {

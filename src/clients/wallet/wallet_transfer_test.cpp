@@ -1,6 +1,8 @@
 // Payments that may be asked for again, and names for accounts.
+#include <fmt/core.h>
 #include <gtest/gtest.h>
 
+#include "wallet/database.h"
 #include "wallet/testing/wallets.h"
 
 namespace zef::wallet {
@@ -48,6 +50,43 @@ TEST_F(References, the_same_one_pays_once) {
   EXPECT_EQ(paid(), 300U + tag);
   ASSERT_TRUE(pay("invoice 8", 300));
   EXPECT_EQ(paid(), 600U + 2 * tag);
+}
+
+TEST_F(References, never_adopt_an_equal_order_that_has_none) {
+  alice.leave_pending(a, to(b, 300));
+  const auto refused = pay("invoice 7", 300);
+  ASSERT_FALSE(refused);
+  EXPECT_EQ(refused.error().kind, FailureKind::other_pending);
+  EXPECT_FALSE(alice->find_reference(a, "invoice 7").value());
+  ASSERT_TRUE(net.run(alice->finish_pending()));
+  ASSERT_TRUE(pay("invoice 7", 300));
+  EXPECT_EQ(paid(), 600U + tag);
+}
+
+TEST_F(References, are_not_taken_over_by_an_equal_payment_without_one) {
+  abandon_after_one_vote("invoice 7", 300);
+  const auto plain = net.run(alice->transfer(a, to(b, 300)));
+  ASSERT_TRUE(plain) << plain.error().message;
+  EXPECT_NE(pay("invoice 7", 300).value().request, plain->request);
+  EXPECT_EQ(paid(), 600U + tag);
+}
+
+// Earlier releases did not index the tags of an account's own orders, and an order file has no row of its reference.
+TEST_F(References, are_found_by_their_tags_in_a_file_that_never_indexed_them) {
+  for (const int count : {1, 70}) {  // with and without a new watermark
+    const std::string reference = fmt::format("invoice {}", count);
+    const Request first = pay(reference, 300).value().request;
+    for (int i = 0; i < count; ++i) ASSERT_TRUE(net.run(alice->transfer(a, to(b, 1))));
+    alice.crash();
+    ASSERT_TRUE(Database::open(alice.file())
+                    .value()
+                    ->run("DELETE FROM payment_references; DELETE FROM transfer_tags; INSERT OR REPLACE INTO settings "
+                          "VALUES ('tags_indexed 0', '999')"));
+    alice.start();
+    EXPECT_EQ(pay(reference, 300).value().request, first);
+    alice.restart();
+    EXPECT_EQ(pay(reference, 300).value().request, first);
+  }
 }
 
 TEST_F(References, of_another_payment_is_refused) {
@@ -111,13 +150,6 @@ TEST_F(References, pay_with_the_next_number_if_a_copy_won_that) {
   ASSERT_TRUE(done) << done.error().message;
   EXPECT_EQ(done->request.sequence_number, SequenceNumber(1));
   EXPECT_EQ(paid(), 300U + tag);
-}
-
-TEST_F(References, take_over_the_same_payment_that_was_signed_without_one) {
-  alice.leave_pending(a, to(b, 100));
-  ASSERT_TRUE(pay("invoice 7", 100));
-  ASSERT_TRUE(pay("invoice 7", 100));
-  EXPECT_EQ(paid(), 100U);
 }
 
 TEST_F(References, pay_once_from_an_older_backup) {

@@ -243,6 +243,34 @@ TEST_F(Handlers, a_refund_to_one_of_several_payers_needs_a_recipient) {
   EXPECT_EQ(refund("a", R"({"to": "5", "amount": 10})").json()["to"], "5");
 }
 
+TEST_F(Handlers, a_refund_to_an_account_with_a_new_owner_needs_a_recipient) {
+  create_invoice();
+  customer_pays(4, 50, "r");
+  const auto customer = services_.net.account(*customers_, 4);
+  customer->share();
+  ASSERT_TRUE(services_.net.run(customer->run(protocol::Skip{})));
+  EXPECT_EQ(refund("a", R"({"amount": 10})").json()["to"], "4");
+  ASSERT_TRUE(services_.net.run(customer->run(protocol::ChangeOwner{services_.net.key(6).public_key()})));
+  EXPECT_EQ(refund("a", R"({"amount": 10})").json()["to"], "4") << "a repetition";
+  EXPECT_EQ(refund("b").json()["title"], "OwnerChanged");
+  EXPECT_EQ(refund("b", R"({"to": "5"})").json()["amount"], "40");
+}
+
+TEST_F(Handlers, an_invoice_is_repeated_only_by_the_same_request) {
+  const codec::Json order{{"reference", "r"},      {"account", "0"},    {"amount", 50},
+                          {"description", "loaf"}, {"expires_in", 900}, {"return_url", "https://shop.example/a"}};
+  const codec::Json invoice = ask_shop(post("/v1/invoices", order.dump())).json();
+  EXPECT_EQ(ask_shop(post("/v1/invoices", order.dump())).json(), invoice);
+  const codec::Json others{{"description", "tart"}, {"expires_in", 600}, {"return_url", "https://shop.example/b"}};
+  for (const auto& [field, value] : others.items()) {
+    codec::Json changed = order;
+    changed[field] = value;
+    EXPECT_EQ(ask_shop(post("/v1/invoices", changed.dump())).status(), 409U) << field;
+    changed.erase(field);
+    EXPECT_EQ(ask_shop(post("/v1/invoices", changed.dump())).status(), 409U) << field;
+  }
+}
+
 TEST_F(Handlers, after_a_restore_events_keep_their_keys_and_order_and_a_stale_cursor_is_refused) {
   create_invoice();
   back_up();

@@ -53,5 +53,13 @@ TEST(Invoice, a_refund_memo_fits_and_tells_long_references_apart) {
   EXPECT_NE(refund_memo(stem + "1"), refund_memo(stem + "2"));
 }
 
+TEST(RepeatedInvoices, count_a_lifetime_from_each_request_and_a_deadline_from_none) {
+  const Invoice stored{.created_at = 1000, .expires_at = 1900};
+  EXPECT_EQ(first_difference(stored, {.created_at = 1300, .expires_at = 2200}), "");
+  EXPECT_EQ(first_difference(stored, {.created_at = 1300, .expires_at = 1900}), "deadline");
+  EXPECT_EQ(first_difference(stored, {.expires_at = 1900}), "");
+  EXPECT_EQ(first_difference(stored, {.expires_at = 2200}), "deadline");
+}
+
 }  // namespace
 }  // namespace zef::shop
