@@ -23,6 +23,9 @@ Exit propose_instance(WalletSession& session, const InstanceFlags& flags, const 
            std::ranges::equal(start->accounts, accounts, {}, &protocol::Participant::account);
   };
   ZEF_TRY(session.wallet->account(payer));
+  for (const Uid& account : accounts)  // before any advice to write an order
+    if (const auto view = session.wallet->account(account); flags.swap && view && view->group)
+      return wallet::no_swaps(account);
   Uid instance;
   if (const Resumed resumed = resume_repeated(session, payer, repeats)) {
     ZEF_TRY_ASSIGN(const auto& completed, *resumed);
@@ -252,6 +255,10 @@ Exit accept_instance(const InstanceFlags& flags) {
   if (about.decided)
     return invalid_request(fmt::format("{} {} is already {} and can no longer be joined", name_of_kind(flags.swap),
                                        flags.instance, in_words(about.decided)));
+  for (const Uid& account : accounts)
+    if (const auto view = session.wallet->account(account); view && view->watched)
+      return reject({client::FailureKind::not_owner,
+                     fmt::format("account {} is watch-only, and a lock needs a key that is online", account.text())});
   ZEF_TRY(check_participants(about, accounts));
   ZEF_TRY_ASSIGN(const auto& ended, lock(session, flags, about, accounts, locked, at_least));
   if (ended) return *ended;

@@ -285,6 +285,9 @@ Task<Payer::Paid> Payer::repeat(const std::string& key, const Lookup& earlier, c
 
 Task<Payer::Paid> Payer::pay_new(const PaymentOrder& order, const std::string& reference, const Token& token,
                                  wallet::Wallet::HistoryCheck check) {
+  if (session_.wallet->account(order.from).value_or(wallet::AccountView{}).watched)
+    co_return problem(422, "Invalid",
+                      fmt::format("account {} is watch-only, and the shop cannot sign for it", order.from.text()));
   const auto day = std::chrono::floor<std::chrono::days>(session_.loop.wall_now()).time_since_epoch().count();
   ZEF_CO_TRY_ASSIGN(const bool allowed,
                     or_problem(file_.reserve(reference, token.name, day, order.payment.amount, token.a_day)));
