@@ -105,13 +105,14 @@ sim: setup-test ## test the simulation, then simulate SEEDS=100 networks with fa
 	@scripts/cached build/mutants/zef_sim --seeds $$(($(SEEDS) / 5 + 1)) --first $(FIRST) --scenario rounds
 	@scripts/cached build/mutants/zef_sim --seeds $$(($(SEEDS) / 5 + 1)) --first $(FIRST) --scenario single
 	@scripts/cached build/mutants/zef_sim --seeds $(SEEDS) --first $(FIRST) --scenario storage
+	@scripts/cached build/mutants/zef_sim --seeds $$((2 * $(SEEDS))) --first $(FIRST) --scenario handover
 	@scripts/cached build/mutants/zef_sim --seeds $$(($(SEEDS) / 5 + 1)) --first $(FIRST) --scenario cooling
 	@scripts/cached build/mutants/zef_sim --seeds $(SEEDS) --first $(FIRST)
 
-soak: setup-build ## the same for MINUTES=60, with new seeds, in eight scenarios
+soak: setup-build ## the same for MINUTES=60, with new seeds, in nine scenarios
 	@scripts/build mutants zef_simulate
-	@status=0; for scenario in '' epochs copies groups rounds flood storage cooling; do \
-	  build/mutants/zef_sim --minutes $$((($(MINUTES) + 7) / 8)) --first $$(date +%s) $${scenario:+--scenario $$scenario} || status=1; \
+	@status=0; for scenario in '' epochs copies groups rounds flood storage cooling handover; do \
+	  build/mutants/zef_sim --minutes $$((($(MINUTES) + 8) / 9)) --first $$(date +%s) $${scenario:+--scenario $$scenario} || status=1; \
 	done; exit $$status
 
 mutants: setup-test ## break each rule in turn: its pinned seed or unit test must detect the fault; THOROUGH=1: and pass otherwise
@@ -153,9 +154,10 @@ arm64: setup-arm64 ## cross-compile for arm64, and run the crypto, protocol and 
 graph: build ## regenerate the module graph in docs/internals/architecture.md
 	@scripts/graph build/release/modules.mmd
 
-reference: setup-test ## regenerate the references for commands, metrics and exit statuses in docs/reference
+reference: setup-test ## regenerate the references for commands, metrics and exit statuses in docs/reference, and the table of supported combinations
 	@scripts/build release zef_reference
 	@build/release/tests/e2e/zef_reference write docs/reference
+	@python3 -B tests/e2e/payer_matrix.py --table write
 
 thorough: ## the checks of .ci/run and those that do not fit its time: some hours; resumes, or runs only STAGES='a b'
 	@.ci/run thorough $(STAGES)

@@ -60,6 +60,13 @@ constexpr Mutant mutant_table[] = {
     {"merge_prefers_base", "T4: a merge keeps the older version of a row", {"cooling", 1, "tables", "never cools"}},
     {"merge_drops_tombstone", "T4: a merge drops closed accounts", {"cooling", 1, "tables", "never cools"}},
     {"listed_not_sent", "an account cools without an owner entry", {"cooling", 1, "tables", "no owner search"}},
+    // handover
+    {"read_ignores_hints",
+     "a read takes the word of the new committee before the sweep",
+     {"handover", 1, "burned", "not told to burn"}},
+    {"entry_blocks_list",
+     "a credit that a quorum denies ends the reading of its list",
+     {"handover", 2, "reports", "never reports"}},
     // floods
     {"page_ignores_books",
      "proofs from books do not count towards a page's size",
