@@ -45,6 +45,7 @@ class HandoverWorld {
     use_new_committee();
     sweep(trouble_ == Trouble::none);
     if (trouble_ == Trouble::outage) away_.clear();
+    await_shop();
     if (trouble_ == Trouble::withheld) show_withheld();
     Command(*this).pay(payer, Uid::genesis(till), 777);
     await_shop();

@@ -63,7 +63,7 @@ constexpr Mutant mutant_table[] = {
     // handover
     {"read_ignores_hints",
      "a read takes the word of the new committee before the sweep",
-     {"handover", 1, "burned", "not told to burn"}},
+     {"handover", 4, "burned", "not told to burn"}},
     {"entry_blocks_list",
      "a credit that a quorum denies ends the reading of its list",
      {"handover", 2, "reports", "never reports"}},
