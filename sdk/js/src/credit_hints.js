@@ -17,7 +17,7 @@ import { sequenceNumberMax } from "./validity.js";
  * @typedef {"delivered" | "held" | "refused" | "denied" | "unproven"} Outcome `held`: a quorum had it already
  */
 
-const depths = [32n, 256n, 2048n]; // newest entries of each list
+const depths = [32n, 256n, 2048n, 16_384n]; // newest entries of each list
 const pageSize = 256n;
 const queriesPerPage = 4; // honest pages are short where account IDs are long
 const batchSize = 16;
@@ -142,7 +142,24 @@ class CreditSearch {
     }
     if (state.received <= depth || list.end < state.received) return false;
     const balance = this.#ofQuorum((it) => (it.next === state.next ? it.balance : null)) ?? state.balance;
-    return state.received - this.received > extra.length || state.balance - balance > sum(extra.map((it) => it.amount));
+    // Later credits that only the quorum has could make up for an older one that it lacks.
+    const surplus = this.#surplusOver(list, depth);
+    const total = (/** @type {Entry[]} */ entries) => sum(entries.map((it) => it.amount));
+    return (
+      surplus.length >= depth ||
+      state.received - this.received > extra.length - surplus.length ||
+      state.balance - balance > total(extra) - total(surplus)
+    );
+  }
+
+  /** The newest credits that a quorum's states count, and that of `list` does not. @param {CreditList} list @param {bigint} depth */
+  #surplusOver(list, depth) {
+    /** @type {Map<string, Entry>} */
+    const surplus = new Map();
+    for (const other of this.#lists)
+      for (const entry of other.entries.values())
+        if (entry.position >= other.received - depth && !list.counts(entry.id)) surplus.set(entry.id, entry);
+    return [...surplus.values()].filter(({ id }) => this.#isQuorum((it) => it.counts(id)));
   }
 
   /** @param {number} source @param {Entry} entry @returns {Promise<Outcome>} */

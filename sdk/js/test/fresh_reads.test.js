@@ -154,6 +154,17 @@ test("a credit that one validator lists is reported only once a quorum has execu
   assert.ok(ledgers.filter((it) => it.proofs["4"]).length >= 3);
 });
 
+test("a later credit does not make up for an older one that the quorum lacks", async (t) => {
+  const { ledgers, record, replace, newClient, result } = await startLedgers(t);
+  await record("2", gift(500n), [1, 2, 3]);
+  await replace([1, 2, 3]);
+  const members = ledgers.filter(Boolean);
+  for (let i = 0n; i < 100n; ++i)
+    for (const it of members) (it.credits["1"] ??= []).push({ sender: "9", sequence_number: i, amount: 1n });
+  for (const it of ledgers.slice(0, 4)) it.credits["1"].push({ sender: "9", sequence_number: 100n, amount: 900n });
+  assert.equal((await result((await newClient()).account("1"))).balance, initialBalance + 1500n);
+});
+
 test("long lists are read from their ends, and further back only for a credit that those do not explain", async (t) => {
   const { world, ledgers, asked, record, newClient } = await startLedgers(t);
   const { certificate } = await record("2", gift(500n), [0]);
@@ -163,10 +174,13 @@ test("long lists are read from their ends, and further back only for a credit th
   const client = await newClient();
   assert.equal((await world.run(client.account("1"))).result.balance, initialBalance + 700n);
 
+  // While that credit is among the newest of some lists only, it could stand for an older one.
+  for (let i = 200n; i < 240n; ++i)
+    for (const it of ledgers) it.credits["1"].push({ sender: "9", sequence_number: i, amount: 1n });
   await record("2", gift(9n), [0, 1, 2]);
   asked.length = 0;
   const { result, trips } = await world.run(client.account("1"));
-  assert.deepEqual([result.balance, trips], [initialBalance + 709n, 2]);
+  assert.deepEqual([result.balance, trips], [initialBalance + 749n, 2]);
   assert.ok(asked.every((it) => !(it.QueryReceived?.from < 100n)));
 });
 

@@ -37,6 +37,45 @@ struct StatesQuery : Broadcast {
   }
 };
 
+// The members that do not list the account among those of earlier epochs. Its tasks count if they have such a response.
+struct MigrationQuery : Broadcast {
+  using Broadcast::Broadcast;
+  std::set<ValidatorIndex> not_behind;
+
+  Task<bool> ask(QuorumDriver::Impl& driver, ValidatorConnection& validator, Uid account) {
+    const auto query = std::make_shared<const Bytes>(
+        codec::encode(Query(QueryBehind{shard_of(account), driver.network.epoch, std::nullopt})));
+    const auto answer = co_await validator.ask_encoded(query, driver.options.query_time_max);
+    const auto* page = answer ? std::get_if<protocol::Behind>(&*answer) : nullptr;
+    co_return page != nullptr && !page->more && std::ranges::count(page->accounts, account) == 0 &&
+        not_behind.insert(validator.index()).second;
+  }
+
+  // An honest member then has all that the previous committee executed for the account (E4), though not all its credits.
+  [[nodiscard]] bool shows_migration(const Committee& committee, const ReportedStates& reported) const {
+    Weight migrated = 0;
+    for (const auto& [index, state] : reported.states)
+      if (state.owner && not_behind.contains(index)) migrated += committee.find(index)->weight;
+    return migrated > committee.faulty_max();
+  }
+};
+
+// A command makes only a few reads, so it would wait for retired addresses every time, also long after the sweep. Listings
+// are costly before the sweep, so other processes wait once instead.
+std::shared_ptr<MigrationQuery> ask_for_migration(QuorumDriver::Impl& driver, const Uid& account, Fresh fresh) {
+  constexpr std::size_t queries_max = 4;
+  if (fresh == Fresh::credits || driver.migration_queries == queries_max) return nullptr;
+  const Committee& before = driver.previous->network.committee;
+  Weight gone = 0;
+  for (const ValidatorConnection* validator : driver.replaced()) gone += validator->weight();
+  if (before.total_weight() - gone >= before.quorum()) return nullptr;
+  ++driver.migration_queries;
+  auto query = std::make_shared<MigrationQuery>(driver.executor);
+  driver.broadcast(*query, QuorumDriver::Impl::Whom::voters,
+                   [&](auto& validator) { return query->ask(driver, validator, account); });
+  return query;
+}
+
 // Until the sweep, only a quorum of the previous committee is sure to include an honest validator that has executed a
 // request of that epoch. Afterwards its replaced members may be gone, so each wait happens once.
 Task<void> await_previous_quorum(QuorumDriver::Impl& driver, StatesQuery& members, StatesQuery& replaced, Fresh fresh,
@@ -157,6 +196,7 @@ Task<ReportedStates> QuorumDriver::Impl::collect_states(Uid account, Stragglers 
   const auto earlier = fresh && previous != nullptr ? std::make_shared<StatesQuery>(executor, false) : nullptr;
   if (earlier)
     for (ValidatorConnection* it : replaced()) earlier->start(scope, *it, earlier->ask(*this, *it, account));
+  const auto migration = earlier ? ask_for_migration(*this, account, *fresh) : nullptr;
   co_await query->wait_for_weight(network.committee.quorum(), executor.now() + quorum_read_time_max());
   const MonotonicTime answered = executor.now();
   read_time = answered - began;
@@ -171,7 +211,9 @@ Task<ReportedStates> QuorumDriver::Impl::collect_states(Uid account, Stragglers 
   // Which request can still win depends on every vote. A payment does not wait, because one of them may be invented.
   if (fresh.value_or(Fresh::credits) == Fresh::credits && shows_split_votes(network, query->reported))
     co_await query->wait(executor.now() + options.query_time_max / 2);
-  if (earlier && query->weight() >= network.committee.quorum())
+  const auto has_migrated = [&] { return migration && migration->shows_migration(network.committee, query->reported); };
+  if (migration) co_await migration->wait(answered + options.agreed_time, has_migrated);
+  if (earlier && query->weight() >= network.committee.quorum() && !has_migrated())
     co_await await_previous_quorum(*this, *query, *earlier, *fresh, answered);
   query->abandon();
   ReportedStates reported = query->reported;  // a copy, which later responses do not change

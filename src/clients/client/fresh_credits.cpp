@@ -2,6 +2,9 @@
 //
 // Lists differ in their order, and equal lengths do not imply equal contents, so their entries are compared. The newest
 // entries come first: at a busy account, they nearly always show that the difference was only in flight.
+//
+// Of a very long list, only the end is read. An entry that seems to be missing may then precede it, so it is delivered
+// without waiting for it to appear.
 #include "base/parallel.h"
 #include "client/credit_reader.h"
 #include "client/hints.h"
@@ -11,8 +14,10 @@
 namespace zef::client {
 namespace {
 
-constexpr std::uint64_t newest_examined = 64;  // twice as many are read, since their order differs
-constexpr std::size_t proofs_at_once = 16;     // per list
+constexpr std::uint64_t newest_entries = 128;
+constexpr std::size_t cuts_max = 64;
+constexpr std::size_t proofs_at_once = 16;             // per list
+constexpr std::size_t doubtful_deliveries_max = 1024;  // per list, if only the ends were read
 
 std::uint64_t received_in(const StateReport& report) { return report.state ? report.state->received : 0; }
 
@@ -20,8 +25,15 @@ struct ListedCredits {
   StateReport report;
   std::uint64_t from = 0;
   std::uint64_t end = 0;
-  std::vector<CreditId> reported{};  // from `from` on, without those that arrived after the report
-  std::set<CreditId> all{};
+  std::vector<CreditId> reported{};       // from `from` on, without those that arrived after the report
+  std::vector<Balance> sums{0};           // of the first i of those
+  std::map<CreditId, std::size_t> all{};  // with their offsets from `from`
+
+  // The reported balance without the entries from this offset on.
+  [[nodiscard]] Balance balance_before(std::size_t offset) const {
+    constexpr Balance bound = Balance{1} << 100;  // a faulty validator may report any number
+    return std::clamp(report.state->balance, -bound, bound) - (sums.back() - sums[offset]);
+  }
 };
 
 struct ListsQuery : Broadcast {
@@ -33,21 +45,27 @@ struct ListsQuery : Broadcast {
     if (!credits) co_return false;
     list.end = list.from;
     for (const ReceivedCredit& credit : *credits) {
-      list.all.emplace(credit.sender, credit.sequence_number);
-      if (list.end++ < received_in(list.report)) list.reported.emplace_back(credit.sender, credit.sequence_number);
+      const CreditId id(credit.sender, credit.sequence_number);
+      list.all.emplace(id, list.end - list.from);
+      if (list.end++ >= received_in(list.report)) continue;
+      list.reported.push_back(id);
+      list.sums.push_back(list.sums.back() + credit.amount.value());
     }
     lists.push_back(std::move(list));
     co_return true;
   }
 };
 
-// Each list from `newest` entries before its reported end. A quorum of members comes first: those with most of the
+// A quorum of members comes first: those with most of the
 // credits that an honest validator lists, so that a faulty one cannot have all of them delivered again by listing none.
 struct Lists {
   std::vector<ListedCredits> all;
   std::size_t of_quorum = 0;  // 0: no quorum responded
 
   [[nodiscard]] std::span<const ListedCredits> quorum() const { return std::span(all).first(of_quorum); }
+  [[nodiscard]] bool are_whole() const {
+    return std::ranges::all_of(all, [](const ListedCredits& it) { return it.from == 0; });
+  }
   [[nodiscard]] bool lacks(const CreditId& id) const {
     return std::ranges::any_of(quorum(), [&](const ListedCredits& it) { return !it.all.contains(id); });
   }
@@ -56,10 +74,11 @@ struct Lists {
 Lists ranked(const Committee& committee, std::vector<ListedCredits> lists) {
   std::map<CreditId, Weight> weights;
   for (const ListedCredits& list : lists)
-    for (const CreditId& id : list.all) weights[id] += list.report.is_member ? list.report.validator->weight() : 0;
+    for (const auto& [id, offset] : list.all)
+      weights[id] += list.report.is_member ? list.report.validator->weight() : 0;
   std::multimap<std::ptrdiff_t, ListedCredits, std::greater<>> by_rank;
   for (ListedCredits& list : lists) {
-    const auto is_backed = [&](const CreditId& id) { return weights[id] > committee.faulty_max(); };
+    const auto is_backed = [&](const auto& entry) { return weights[entry.first] > committee.faulty_max(); };
     const std::ptrdiff_t rank = list.report.is_member ? std::ranges::count_if(list.all, is_backed) : -1;
     by_rank.emplace(rank, std::move(list));
   }
@@ -73,12 +92,12 @@ Lists ranked(const Committee& committee, std::vector<ListedCredits> lists) {
   return result;
 }
 
-Task<Lists> read_lists(HintsQuery& hints, std::vector<StateReport> reports, std::uint64_t newest) {
+Task<Lists> read_lists(HintsQuery& hints, std::vector<StateReport> reports, std::uint64_t first) {
   QuorumDriver::Impl& driver = hints.driver;
   const auto query = std::make_shared<ListsQuery>(driver.executor);
-  std::erase_if(reports, [](const StateReport& it) { return it.validator->weight() == 0; });
   for (const StateReport& report : reports) {
-    const std::uint64_t from = received_in(report) - std::min(received_in(report), newest);
+    const std::uint64_t entries_max = driver.options.catch_up_credits_max / 2;
+    const std::uint64_t from = std::max(first, received_in(report) - std::min(received_in(report), entries_max));
     query->start(driver.scope, report.is_member ? report.validator->weight() : 0,
                  query->ask(driver, hints.account, {report, from}, hints.deadline));
   }
@@ -86,11 +105,36 @@ Task<Lists> read_lists(HintsQuery& hints, std::vector<StateReport> reports, std:
   co_return ranked(driver.network.committee, query->lists);
 }
 
-// Whether a quorum has the list's newest entries, and at least as many in all.
-bool looks_shared(const Lists& lists, const ListedCredits& list) {
-  const auto newest = std::span(list.reported).last(std::min<std::size_t>(list.reported.size(), newest_examined));
-  return std::ranges::none_of(newest, [&](const CreditId& id) { return lists.lacks(id); }) &&
-         std::ranges::all_of(lists.quorum(), [&](const auto& it) { return it.end >= received_in(list.report); });
+// Whether `member` has all the money that `other` reported: at some position their balances were equal, and it has every
+// later entry. Neighbouring entries may be swapped, so several positions are tried.
+bool has_all_of(const ListedCredits& member, const ListedCredits& other) {
+  const auto is_read = [](const ListedCredits& it) { return it.report.state && it.end >= it.report.state->received; };
+  if (!is_read(member) || !is_read(other) || member.from != other.from ||
+      member.report.state->next != other.report.state->next)
+    return false;
+  for (std::size_t cut = 0; cut <= std::min({cuts_max, member.reported.size(), other.reported.size()}); ++cut) {
+    const auto follows = [&](const CreditId& id) { return member.all.contains(id) && member.all.at(id) >= cut; };
+    if (member.balance_before(cut) == other.balance_before(cut) &&
+        std::ranges::all_of(std::span(other.reported).subspan(cut), follows))
+      return true;
+  }
+  return false;
+}
+
+bool quorum_has_all(const Lists& lists) {
+  return std::ranges::all_of(lists.quorum(), [&](const ListedCredits& member) {
+    return std::ranges::all_of(lists.all, [&](const ListedCredits& other) { return has_all_of(member, other); });
+  });
+}
+
+// The newest of each sender, which brings its earlier ones.
+std::vector<CreditId> missing_of(const Lists& lists, const ListedCredits& list) {
+  const bool are_whole = lists.are_whole();
+  const std::size_t oldest = list.from > 0 ? list.reported.size() / 2 : 0;  // others may have those before their `from`
+  std::map<Uid, SequenceNumber> newest;
+  for (std::size_t i = list.reported.size(); i > oldest && (are_whole || newest.size() < doubtful_deliveries_max); --i)
+    if (lists.lacks(list.reported[i - 1])) newest.insert(list.reported[i - 1]);
+  return {newest.begin(), newest.end()};
 }
 
 struct CreditHints : HintsQuery {
@@ -139,14 +183,15 @@ struct AppliedQuery : Broadcast {
 Task<Outcome<void>> await_applied(CreditHints& hints, Lists lists) {
   QuorumDriver::Impl& driver = hints.driver;
   const auto query = std::make_shared<AppliedQuery>(driver.executor);
-  query->deadline = driver.executor.now() + driver.options.effect_time_max;
+  const bool are_whole = lists.are_whole();
+  query->deadline = driver.executor.now() + (are_whole ? driver.options.effect_time_max : driver.hint_time());
   for (ListedCredits& list : lists.all)
     if (ValidatorConnection& validator = *list.report.validator; list.report.is_member)
       query->start(driver.scope, validator, query->await(driver, hints.account, std::move(list), hints.delivered));
   const Weight quorum = driver.network.committee.quorum();
   co_await query->wait_for_weight(quorum, query->deadline, driver.options.straggler_time);
   query->deadline = driver.executor.now();
-  if (query->weight() >= quorum) co_return Outcome<void>{};
+  if (query->weight() >= quorum || !are_whole) co_return Outcome<void>{};
   // A closed account burns its credits, and lists none of them.
   if (const auto now = co_await driver.query_account(hints.account); now && now->closed) co_return Outcome<void>{};
   co_return hints.lagging();
@@ -165,20 +210,17 @@ bool hints_at_credits(std::span<const StateReport> reports) {
 
 Task<Outcome<void>> spread_credits(QuorumDriver::Impl& driver, Uid account, std::vector<StateReport> reports) {
   const auto hints = std::make_shared<CreditHints>(driver, std::move(account));
-  Lists lists = co_await read_lists(*hints, reports, 2 * newest_examined);
-  if (lists.of_quorum == 0) co_return hints->lagging();
-  if (std::ranges::all_of(lists.all, [&](const auto& it) { return looks_shared(lists, it); }))
-    co_return Outcome<void>{};
-  if (std::ranges::any_of(lists.all, [](const auto& it) { return it.from > 0; }))
-    lists = co_await read_lists(*hints, std::move(reports), driver.options.catch_up_credits_max / 2);
-  if (lists.of_quorum == 0) co_return hints->lagging();
-  for (const ListedCredits& list : lists.all) {
-    std::map<Uid, SequenceNumber> newest;  // a sender's newest credit brings its earlier ones
-    const std::size_t skipped = list.from > 0 ? list.reported.size() / 2 : 0;  // may precede the others' `from`
-    for (const CreditId& id : std::span(list.reported).subspan(skipped))
-      if (lists.lacks(id)) newest[id.first] = id.second;
-    hints->start(driver.scope, hints->follow(*list.report.validator, {newest.begin(), newest.end()}));
+  std::erase_if(reports, [](const StateReport& it) { return it.validator->weight() == 0; });
+  const std::uint64_t shortest = received_in(std::ranges::min(reports, {}, received_in));
+  const std::uint64_t first = shortest - std::min(shortest, newest_entries);
+  Lists lists = co_await read_lists(*hints, reports, first);
+  if (lists.of_quorum > 0 && first > 0) {
+    if (quorum_has_all(lists)) co_return Outcome<void>{};
+    lists = co_await read_lists(*hints, std::move(reports), 0);
   }
+  if (lists.of_quorum == 0) co_return hints->lagging();
+  for (const ListedCredits& list : lists.all)
+    hints->start(driver.scope, hints->follow(*list.report.validator, missing_of(lists, list)));
   ZEF_CO_TRY(co_await hints->finish());
   co_return co_await await_applied(*hints, std::move(lists));
 }

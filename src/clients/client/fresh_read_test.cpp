@@ -3,6 +3,7 @@
 
 #include "client/arrivals.h"
 #include "client/closed_recipients.h"
+#include "client/sweeper.h"
 #include "client/testing/local_network.h"
 
 namespace zef::client::testing {
@@ -96,6 +97,49 @@ TEST_F(FreshReads, find_a_missing_credit_behind_many_later_ones) {
   EXPECT_EQ(read(saver, Fresh::credits).value().balance, 1'000'800);
 }
 
+TEST_F(FreshReads, find_a_missing_credit_although_a_later_one_makes_up_the_count_and_the_balance) {
+  const auto driver = net.driver();
+  const auto regular = net.account(*driver, 5);
+  for (int i = 0; i < 10; ++i) ASSERT_TRUE(net.run(regular->transfer(to(saver, 1))));
+  pay_saver(1, 500);
+  for (int i = 0; i < 200; ++i) ASSERT_TRUE(net.run(regular->transfer(to(saver, 1))));
+  adopt({0, 1, 2, 3});
+  net.run(driver->learn_epochs());
+  ASSERT_TRUE(net.run(regular->transfer(to(saver, 900))));
+  EXPECT_EQ(read(saver, Fresh::credits).value().balance, 1'001'610);
+}
+
+TEST_F(FreshReads, read_only_the_ends_of_long_lists_if_the_difference_was_in_flight) {
+  const auto driver = net.driver();
+  const auto regular = net.account(*driver, 5);
+  for (int i = 0; i < 200; ++i) ASSERT_TRUE(net.run(regular->transfer(to(saver, 1))));
+  for (const std::size_t slow : {0, 1}) net[slow].hold_effects(true);
+  ASSERT_TRUE(net.run(regular->transfer(to(saver, 7))));
+  std::uint64_t lowest = 200;
+  for (const std::size_t slow : {0, 1})
+    net[slow].intercept([&, slow](const Query& query) -> std::optional<Answer> {
+      if (const auto* page = std::get_if<QueryReceived>(&query)) {
+        lowest = std::min(lowest, page->from);
+        net[slow].hold_effects(false);
+      }
+      return std::nullopt;
+    });
+  EXPECT_EQ(read(saver, Fresh::credits).value().balance, 1'000'207);
+  EXPECT_GT(lowest, 0U);
+}
+
+TEST_F(FreshReads, are_not_blocked_by_a_true_credit_before_the_end_that_they_read) {
+  pay_saver(1, 500);
+  const auto driver = net.driver({.catch_up_credits_max = 20});
+  const auto regular = net.account(*driver, 5);
+  for (int i = 0; i < 30; ++i) ASSERT_TRUE(net.run(regular->transfer(to(saver, 1))));
+  net[0].set_fault(Fault::generous);
+  net[0].forge_pages([](const QueryReceived&, ReceivedPage& page) {
+    for (ReceivedCredit& credit : page.credits) credit = {Uid::genesis(1), SequenceNumber(0), Amount(500)};
+  });
+  EXPECT_EQ(net.run(driver->read_account(saver, Fresh::credits)).value().balance, 1'000'530);
+}
+
 TEST_F(FreshReads, find_an_account_that_the_new_committee_has_never_seen) {
   const auto driver = net.driver();
   ASSERT_TRUE(net.run(net.account(*driver, 1)->open(net.key(1).public_key(), Amount(70))));
@@ -150,6 +194,16 @@ TEST_F(FreshReads, wait_for_a_retired_address_once_and_only_if_it_is_needed) {
     EXPECT_EQ(time_of(query), replaced.size() == 1 ? Duration::zero() : DriverOptions().straggler_time);
     EXPECT_EQ(time_of(query), Duration::zero());
   }
+}
+
+TEST_F(FreshReads, wait_for_no_retired_address_once_the_account_has_migrated) {
+  adopt({1, 2});
+  const auto operators = net.driver();
+  ASSERT_TRUE(net.run(Sweeper(*operators, {}).run()).left.empty());
+  for (const std::size_t retired : {1, 2}) net[retired].set_fault(Fault::silent);
+  const auto driver = net.driver();
+  ASSERT_TRUE(net.run(driver->learn_epochs(1s)));
+  EXPECT_EQ(time_of([&] { EXPECT_TRUE(net.run(driver->query_account(saver))); }), Duration::zero());
 }
 
 TEST_F(FreshReads, fetch_nothing_for_a_claim_that_a_quorum_refutes) {

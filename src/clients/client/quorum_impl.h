@@ -238,6 +238,7 @@ struct QuorumDriver::Impl {
 
   net::Transport& transport;
   Impl* previous = nullptr;           // of the epoch before
+  std::size_t migration_queries = 0;  // made beside reads
   bool previous_is_silent = false;    // a read has waited long for its quorum, and none has had one since
   std::shared_ptr<Event> first_look;  // set when the first query for epochs has ended
   std::map<Uid, std::weak_ptr<StandingsQuery>> standings;

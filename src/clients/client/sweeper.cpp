@@ -205,17 +205,23 @@ Task<void> Sweeper::settle_stray(ValidatorConnection& validator, Uid account, St
   if (known && known->closed && co_await quorum_.catch_up_validator(validator, account, known->next)) ++strays.settled;
   const auto parent = account.parent();
   const bool is_unopened = known ? !known->owner && !known->closed : known.error().kind == FailureKind::not_found;
-  if (!is_unopened || !parent) co_return;
-  (void)co_await quorum_.catch_up(*parent);
-  const SequenceNumber opening(account.parts().back());
-  if (const auto deniers = co_await quorum_.find_deniers(*parent, opening); deniers.empty()) {
-    if (const auto now = co_await quorum_.read_account(account, Fresh::operations); now && now->owner) ++strays.settled;
-    co_return;
+  if (!is_unopened) co_return;
+  bool is_proven = false;
+  if (parent) {
+    (void)co_await quorum_.catch_up(*parent);
+    const SequenceNumber opening(account.parts().back());
+    if ((co_await quorum_.find_deniers(*parent, opening)).empty()) {
+      const auto now = co_await quorum_.read_account(account, Fresh::operations);
+      if (now && now->owner) ++strays.settled;
+      co_return;
+    }
+    is_proven = (co_await quorum_.demand_proof(validator, *parent, opening)).has_value();
   }
   ++strays.denied;
-  if (co_await quorum_.demand_proof(validator, *parent, opening)) ++strays.proven;
-  std::string why =
-      fmt::format("only {} has it, and a quorum cannot execute the request that opens it", validator.info().name);
+  if (is_proven) ++strays.proven;
+  std::string why = fmt::format("only {} lists it, and {}", validator.info().name,
+                                is_proven ? "a quorum cannot execute the request that opens it"
+                                          : "shows no certificate that opens it; that validator may be faulty");
   if (std::ranges::count(report_.stuck, account, &SweepReport::Left::account) == 0)
     report_.stuck.push_back({std::move(account), std::move(why)});
 }
