@@ -44,7 +44,7 @@ import { Voting } from "./votes.js";
  * @typedef {{ key?: import("./keys.js").Key, save?: (order: string) => unknown, dryRun?: boolean, tag?: boolean,
  *             feeMax?: bigint | number, retries?: number, proposeTo?: import("./group.js").Group,
  *             soleSigner?: boolean }} Signing
- * @typedef {Signing & { account: string, operation: (number: bigint) => any, burn?: boolean }} Run
+ * @typedef {Signing & { account: string, operation: (number: bigint) => any, start?: any, burn?: boolean }} Run
  *
  * `check` reads other accounts during the read before signing, and throws to stop the operation. `isEarly`: return at the
  * certificate. `terms` identify a payment, for its `quote`. `sequel`: the operation that will follow, which counts towards
@@ -215,7 +215,8 @@ export class Client extends Reader {
   async #runOnce({ account, key, operation, burn, save, dryRun = false, feeMax, proposeTo, ...more }, plan, hasLost = false) {
     const { tag = this.tag || !!proposeTo } = more; // two members' equal payments must stay two
     const { soleSigner = this.soleSigner } = more;
-    const { check = async () => {}, isEarly = false, terms, start = null, recall } = plan;
+    const { check = async () => {}, isEarly = false, terms, recall } = plan;
+    const start = plan.start ?? (more.start?.proof ? more.start : null); // a record may have a `start` of its own
     if (!key && !proposeTo) {
       await check();
       throw new TypeError("the key option is required, or proposeTo for a shared account");

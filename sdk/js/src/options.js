@@ -18,7 +18,7 @@ const guarded = (() => {
     soleSigner: { types: flag, like: /^(is)?(sole|(sole|single|only)signer)$/ },
     memo: { types: ["string"] },
     memoText: { types: ["string"] },
-    reference: { types: number, like: /^(ref|paymentref(erence)?)$/, unlike: /^preference$/ },
+    reference: { types: number, like: /^paymentref(erence)?$/, unlike: /^(preference|references)$/ },
     idempotencyKey: { types: [...number, "object"], like: /^idempoten(t|ce|cy)(key|id|token)?$/ },
     burn: { types: flag },
     funding: { types: number, like: /^(funds?|initial(balance|funds|funding))$/ },

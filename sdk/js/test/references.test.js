@@ -163,9 +163,16 @@ test("an option that promises to pay once is honoured or refused", async () => {
   const own = { ...plain, ...unsigned, from: "2" };
   for (const mistake of [{ reference: "" }, { reference: 7 }, { reference: "\ud83d" }, { idempotencyKey: "a" }])
     await assert.rejects(client.pay({ ...own, ...mistake }), TypeError);
-  for (const name of ["refrence", "Reference", "ref"])
+  for (const name of ["refrence", "Reference", "paymentRef"])
     await assert.rejects(client.pay({ ...own, [name]: "a" }), /did you mean 'reference'/);
-  const { repeated } = await client.pay({ ...own, reference: null, preference: "post", dryRun: true });
+  const { repeated } = await client.pay({
+    ...own,
+    reference: null,
+    preference: "post",
+    ref: "main",
+    references: "none",
+    dryRun: true,
+  });
   assert.equal(repeated, undefined);
   for (const call of [
     (it) => client.open({ ...it, owner: alice.publicKey }),

@@ -112,7 +112,7 @@ ExitCode Signing::print_quote(const std::string& what, const wallet::Spending::Q
   std::string objection;
   if (quote.total > quote.balance) objection = " (insufficient funds)";
   if (max_fee && quote.fee > max_fee->value()) objection = " (the fee exceeds --max-fee)";
-  if (const auto view = session->wallet->account(uid); view && !view->held() && (!by_order || view->chain.closed))
+  if (const auto view = session->wallet->account(uid); view && !view->held() && (!view->watched || view->chain.closed))
     objection = view->chain.closed ? " (the account is closed)" : " (the account belongs to another key)";
   const bool enough = objection.empty();
   const std::string text = fmt::format("account {} {}; fee {}, total {}; balance {}{}", uid.text(), what,

@@ -112,13 +112,25 @@ Outcome<std::optional<Request>> KeyPayments::find_referenced(const KeyPayment& p
   return failed(FailureKind::invalid, reference_conflict(payment.reference, before->request));
 }
 
+// The payment without its reference may be a funded opening.
+Outcome<void> KeyPayments::refuse_twin(KeyPayment payment) {
+  ZEF_TRY_ASSIGN(const auto& known, or_storage(wallet_.find_reference(payment.from, payment.reference)));
+  ZEF_TRY_ASSIGN(const auto& pending, or_storage(impl_.file->unfinished(payment.from)));
+  if (known || !pending) return {};
+  payment.reference.clear();
+  ZEF_TRY_ASSIGN(const bool same, is_same(payment, pending->request));
+  return same ? refuse_unreferenced_twin(wallet_, payment.from, pending->request.operation) : Outcome<void>{};
+}
+
 Task<Outcome<std::optional<Request>>> KeyPayments::peek(KeyPayment payment) {
-  if (auto known = find_referenced(payment); !known || *known || payment.reference.empty()) co_return known;
-  ZEF_CO_TRY_ASSIGN(const auto& pending, or_storage(impl_.file->unfinished(payment.from)));
-  ZEF_CO_TRY_ASSIGN(const bool is_twin, pending ? is_same(payment, pending->request) : false);
-  if (is_twin) ZEF_CO_TRY(refuse_unreferenced_twin(wallet_, payment.from, without_tag(pending->request.operation)));
+  if (payment.reference.empty()) co_return std::nullopt;
+  ZEF_CO_TRY(refuse_twin(payment));
   ZEF_CO_TRY_ASSIGN(auto& found, co_await wallet_.peek_reference(payment.from, payment.reference));
-  if (!found) co_return std::nullopt;
+  if (!found) {
+    ZEF_CO_TRY_ASSIGN(auto& known, find_referenced(payment));
+    ZEF_CO_TRY_ASSIGN(const auto& view, or_storage(wallet_.account(payment.from)));
+    co_return known && known->sequence_number < view.chain.next ? std::move(known) : std::nullopt;
+  }
   const Operation operation = without_tag(found->request.operation);
   if (const Uid* child = funded_child(payment, operation)) {
     const SequenceNumber at(child->parts().back());
@@ -132,9 +144,10 @@ Task<Outcome<std::optional<Request>>> KeyPayments::peek(KeyPayment payment) {
 // The request that an earlier call signed for this payment, and that must be finished in place of a new one.
 Task<Outcome<std::optional<Request>>> KeyPayments::find_signed(KeyPayment payment) {
   if (!payment.reference.empty()) {
-    ZEF_CO_TRY_ASSIGN(const auto& opening, or_storage(impl_.file->unfinished(payment.from)));
-    if (opening && std::holds_alternative<OpenAccount>(opening->request.operation))
-      ZEF_CO_TRY(co_await finish_pending_of(impl_, payment.from));
+    ZEF_CO_TRY(refuse_twin(payment));
+    ZEF_CO_TRY_ASSIGN(const auto& view, or_storage(wallet_.account(payment.from)));
+    if (view.pending && !view.locked_into)
+      ZEF_CO_TRY(co_await finish_pending_of(impl_, payment.from));  // it may be lost
     ZEF_CO_TRY(co_await wallet_.recall_reference(payment.from, payment.reference));
     if (auto referenced = find_referenced(payment); !referenced || *referenced) co_return referenced;
   }

@@ -48,6 +48,7 @@ class KeyPayments {
   [[nodiscard]] Task<Outcome<KeyPaid>> pay(KeyPayment payment);
 
  private:
+  Outcome<void> refuse_twin(KeyPayment payment);
   [[nodiscard]] bool needs_transfer(const KeyPayment& payment) const;
   [[nodiscard]] Outcome<bool> is_same(const KeyPayment& payment, const Request& request);
   [[nodiscard]] Task<Outcome<std::optional<Request>>> find_signed(KeyPayment payment);

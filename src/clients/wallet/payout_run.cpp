@@ -45,7 +45,21 @@ std::optional<Refusal> PayoutRun::broken_rule(const Payment& payment) const {
   return checked ? std::nullopt : std::optional(checked.error());
 }
 
+Outcome<void> PayoutRun::refuse_twin(std::span<const Payout> payouts) {
+  ZEF_TRY_ASSIGN(const auto& view, or_storage(wallet_.account(from_)));
+  if (!view.pending) return {};
+  Outcome<void> alone;
+  for (const Payout& payout : payouts) {
+    if (!is_signed_for(view.pending->operation, Transfer{{payout.payment}})) continue;
+    ZEF_TRY_ASSIGN(const auto& known, or_storage(wallet_.find_reference(from_, payout.reference)));
+    if (known && known->request == *view.pending) return {};
+    if (!known) alone = refuse_unreferenced_twin(wallet_, from_, Transfer{{payout.payment}});
+  }
+  return alone;
+}
+
 Task<Outcome<PayoutPlan>> PayoutRun::plan(std::vector<Payout> payouts) {
+  ZEF_CO_TRY(refuse_twin(payouts));
   if (!options_.dry_run) {
     ZEF_CO_TRY(co_await payouts_.finish_pending());
     ZEF_CO_TRY(co_await wallet_.catch_up(from_));
@@ -59,11 +73,13 @@ Task<Outcome<PayoutPlan>> PayoutRun::plan(std::vector<Payout> payouts) {
   std::vector<std::size_t> positions;  // of `unpaid`
   for (std::size_t i = 0; i < payouts.size(); ++i) {
     ZEF_CO_TRY_ASSIGN(auto& earlier, or_storage(wallet_.find_reference(from_, payouts[i].reference)));
-    if (!earlier) earlier = std::move(on_ledger[i]);
-    if (earlier && earlier->request.account == from_ &&
-        is_signed_for(earlier->request.operation, Transfer{{payouts[i].payment}})) {
+    if (on_ledger[i] && !(earlier && earlier->done && earlier->request.account == from_))
+      earlier = std::move(on_ledger[i]);
+    const bool is_same = earlier && earlier->request.account == from_ &&
+                         is_signed_for(earlier->request.operation, Transfer{{payouts[i].payment}});
+    if (is_same && is_final(wallet_, *earlier)) {
       ++plan.paid;
-    } else if (earlier) {
+    } else if (earlier && !is_same) {
       plan.problems[i] = reference_conflict(payouts[i].reference, earlier->request);
     } else if (const auto refusal = broken_rule(payouts[i].payment)) {
       plan.problems[i] =

@@ -31,6 +31,7 @@ class PayoutRun {
                                         std::function<void(std::size_t, Amount)> on_paid);
 
  private:
+  Outcome<void> refuse_twin(std::span<const Payout> payouts);
   // The recipients that must not be paid, with the reasons.
   Task<Outcome<std::map<Uid, Failure>>> refused_recipients(std::span<const Payout> payouts);
   [[nodiscard]] std::optional<Refusal> broken_rule(const Payment& payment) const;

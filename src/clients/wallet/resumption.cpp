@@ -36,6 +36,7 @@ Outcome<std::optional<Unfinished>> SharedAccounts::unfinished(const Uid& account
   // The order of a lock keeps its operation when the instance's decision takes its place.
   if (std::holds_alternative<LockInto>((stored ? stored->order->request : request).operation)) return std::nullopt;
   if (stored) found.group = stored->order->approved ? std::optional(stored->order->approved->group) : std::nullopt;
+  ZEF_TRY_SET(found.has_reference, or_storage(impl_.file->has_reference(request)));
   ZEF_TRY_SET(found.may_have_reference, or_storage(impl_.file->may_have_reference(request)));
   const bool debited = view.chain.next > request.sequence_number;
   found.empties = view.chain.balance <= (debited ? 0 : cost_of(impl_.network, request));

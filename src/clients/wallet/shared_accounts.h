@@ -50,6 +50,7 @@ struct Unfinished {
   bool empties = false;          // it spends the whole balance that the wallet knows of
   // The group that it records or gives the account to, if that only replaces this wallet's keys by others of its phrase.
   std::optional<Group> rotated{};
+  bool has_reference = false;       // that the wallet knows
   bool may_have_reference = false;  // then no command repeats it by its content
 };
 

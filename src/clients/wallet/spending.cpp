@@ -65,6 +65,12 @@ Task<Outcome<std::vector<Request>>> fetch_operations(QuorumDriver& quorum, Uid a
   co_return requests;
 }
 
+bool is_final(Wallet& wallet, const ReferencedPayment& payment) {
+  if (payment.done) return true;
+  const auto view = wallet.account(payment.request.account);
+  return view && view->chain.next > payment.request.sequence_number;
+}
+
 // The fee depends on the size of the request, not on amounts or sequence numbers.
 Balance Spending::fee_for(Operation operation) const {
   const auto view = wallet_.account(account_);
@@ -112,10 +118,18 @@ Task<Outcome<Spending::Quote>> Spending::quote(Transfer transfer) {
 Task<Outcome<std::optional<Spending::Earlier>>> Spending::earlier(std::string reference, std::vector<Payment> payments,
                                                                   bool everything) {
   ZEF_CO_TRY_ASSIGN(auto& found, or_storage(wallet_.find_reference(account_, reference)));
-  if (!found) {
+  const auto is_own = [&] { return found && found->request.account == account_; };
+  if (is_own() && !is_final(wallet_, *found) && !options_.dry_run) {
+    ZEF_CO_TRY(co_await wallet_.finish_own(account_));
+    ZEF_CO_TRY_SET(found, or_storage(wallet_.find_reference(account_, reference)));
+  }
+  bool is_open = is_own() && !is_final(wallet_, *found);
+  if (!is_own() || is_open) {
     auto search =
         options_.dry_run ? wallet_.peek_reference(account_, reference) : wallet_.recall_reference(account_, reference);
-    ZEF_CO_TRY_SET(found, co_await std::move(search));
+    ZEF_CO_TRY_ASSIGN(auto& on_ledger, co_await std::move(search));
+    is_open &= !on_ledger;
+    if (on_ledger) found = std::move(on_ledger);
   }
   if (!found) co_return std::nullopt;
   const Request& request = found->request;
@@ -123,6 +137,7 @@ Task<Outcome<std::optional<Spending::Earlier>>> Spending::earlier(std::string re
   const auto* paid = std::get_if<Transfer>(&operation);
   if (everything && paid != nullptr && !paid->payments.empty()) payments.front().amount = paid->payments.front().amount;
   bool same = request.account == account_ && paid != nullptr && std::ranges::equal(paid->payments, payments);
+  if (same && is_open) co_return std::nullopt;
   if (same && everything && !is_tagged_as_everything(quorum_.network().id, request, reference)) {
     // A payment with a stated amount was everything if the account has been empty since.
     ZEF_CO_TRY_ASSIGN(const auto& state, co_await quorum_.read_account(account_, Fresh::credits));

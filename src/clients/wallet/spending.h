@@ -30,6 +30,9 @@ namespace zef::wallet {
 // that payment or a second one.
 [[nodiscard]] Outcome<void> refuse_unreferenced_twin(Wallet& wallet, const Uid& from, const Operation& wanted);
 
+// Whether the payment has a certificate. Otherwise another request may still take its sequence number.
+[[nodiscard]] bool is_final(Wallet& wallet, const ReferencedPayment& payment);
+
 // Whether Wallet::transfer_all_once() signed the request for this reference.
 [[nodiscard]] bool is_tagged_as_everything(const NetworkId& network, const Request& request,
                                            const std::string& reference);
@@ -57,7 +60,8 @@ class Spending {
     ReferencedPayment payment;
     std::vector<Payment> repeated;  // its payments if they are the requested ones; empty: it is another payment
   };
-  // The payment that has the reference, also if only the ledger knows it. `everything`: the one requested payment has
+  // The payment that has the reference, also if only the ledger knows it. An order without a certificate is completed
+  // first, or else does not count, so that a payment in its place passes every check again. `everything`: the one requested payment has
   // no amount, and repeats only a payment of the whole balance.
   [[nodiscard]] Task<Outcome<std::optional<Earlier>>> earlier(std::string reference, std::vector<Payment> payments,
                                                               bool everything);

@@ -264,6 +264,8 @@ TEST_F(Wallets, the_cursor_does_not_move_past_a_credit_that_is_not_certified) {
   const auto alice = net.account(*quorum, 0);
   net[0].forge_pages([](const QueryReceived&, ReceivedPage& page) {  // of a request that it denies itself
     page.credits.insert(page.credits.begin(), {Uid::genesis(5), SequenceNumber(3), Amount(99)});
+    ++page.next;
+    ++page.total;
   });
   ASSERT_TRUE(net.run(alice->transfer(to(b, 10))));
   const auto report = net.run(wallet->sync(b));

@@ -100,9 +100,9 @@ Outcome<void> refuse_unreferenced_twin(Wallet& wallet, const Uid& from, const Op
   ZEF_TRY_ASSIGN(const auto& view, or_storage(wallet.account(from)));
   if (!view.pending || !is_signed_for(view.pending->operation, wanted)) return {};
   ZEF_TRY_ASSIGN(const auto& twin, SharedAccounts(wallet).unfinished(from));
-  if (!twin || twin->may_have_reference) return {};
+  if (!twin || twin->has_reference) return {};
   return failed(FailureKind::other_pending,
-                fmt::format("operation {} of account {} is the same payment without a reference, and is unfinished; "
+                fmt::format("operation {} of account {} is the same payment without this reference, and is unfinished; "
                             "nothing new was signed. 'zef wallet sync' completes it, and repeating this command then "
                             "makes a second payment",
                             twin->request.sequence_number.value(), from.text()));
@@ -151,6 +151,8 @@ struct ReferencedTransfer {
   // The payment that the file has under the reference, completed if necessary.
   Task<Outcome<std::optional<Completed>>> finish_earlier() {
     ZEF_CO_TRY_ASSIGN(auto& before, or_storage(wallet.find_reference(from, reference)));
+    if (before && before->request.account != from)  // a copy may have used it for this account too
+      ZEF_CO_TRY_SET(before, co_await wallet.recall_reference(from, reference));
     if (before && (before->request.account != from || !is_signed_for(before->request.operation, wanted)))
       co_return failed(FailureKind::invalid, reference_conflict(reference, before->request));
     if (before && !before->done) {
@@ -255,8 +257,13 @@ Result<std::optional<ReferencedPayment>> Wallet::find_reference(const std::strin
 Result<std::optional<ReferencedPayment>> Wallet::find_reference(const Uid& from, const std::string& reference) {
   WalletFile& file = *impl_->file;
   ZEF_TRY_ASSIGN(auto& recorded, find_reference(reference));
+  if (recorded && recorded->done && recorded->request.account == from) return std::move(recorded);  // it may lack a tag
   ZEF_TRY_ASSIGN(const auto& number, find_either_tag(file, from, reference_tag(impl_->network.id, from, reference)));
-  if (!number) return std::move(recorded);
+  if (!number) {
+    ZEF_TRY_ASSIGN(auto& pending, file.unfinished(from));  // that of an order file has no row
+    if (!pending || !is_tagged_for(impl_->network.id, pending->request, reference)) return std::move(recorded);
+    return referenced_part(impl_->network.id, std::move(pending->request), reference, false);
+  }
   ZEF_TRY_ASSIGN(auto& stored, file.request(from, *number));
   if (!stored) return fail(ErrorKind::corrupt, "the wallet is missing a tagged request; restore it from a backup");
   if (!recorded && file.is_writable())
@@ -266,7 +273,8 @@ Result<std::optional<ReferencedPayment>> Wallet::find_reference(const Uid& from,
 }
 
 Task<Outcome<std::optional<ReferencedPayment>>> Wallet::recall_reference(Uid from, std::string reference) {
-  if (auto known = or_storage(find_reference(from, reference)); !known || *known) co_return known;
+  if (auto known = or_storage(find_reference(from, reference)); !known || (*known && (*known)->request.account == from))
+    co_return known;
   ZEF_CO_TRY(co_await catch_up(from));
   co_return or_storage(find_reference(from, reference));
 }

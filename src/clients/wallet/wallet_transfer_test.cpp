@@ -3,6 +3,9 @@
 #include <gtest/gtest.h>
 
 #include "wallet/database.h"
+#include "wallet/key_payments.h"
+#include "wallet/payout_run.h"
+#include "wallet/spending.h"
 #include "wallet/testing/wallets.h"
 
 namespace zef::wallet {
@@ -87,6 +90,50 @@ TEST_F(References, are_found_by_their_tags_in_a_file_that_never_indexed_them) {
     alice.restart();
     EXPECT_EQ(pay(reference, 300).value().request, first);
   }
+}
+
+TEST_F(References, that_a_copy_has_paid_are_found_although_another_account_uses_them_here) {
+  Person copy(alice, directory / "copy");
+  ASSERT_TRUE(pay("may", 300));
+  const Request paid_by_copy = net.run(copy->transfer_once(b, to(c, 9), "may")).value().request;
+  EXPECT_EQ(net.run(alice->transfer_once(b, to(c, 9), "may")).value().request, paid_by_copy);
+}
+
+TEST_F(References, of_a_lost_order_are_unused_for_a_command_and_its_dry_run) {
+  Person copy(alice, directory / "copy");
+  for (std::size_t i = 0; i < 4; ++i)
+    net[i].intercept([](const Query& query) -> std::optional<Answer> {
+      if (!std::holds_alternative<SubmitOrder>(query)) return std::nullopt;
+      return Refused{Unavailable{"down"}};
+    });
+  ASSERT_EQ(pay("may", 300).error().kind, FailureKind::unavailable);
+  for (std::size_t i = 0; i < 4; ++i) net[i].intercept(nullptr);
+  ASSERT_TRUE(net.run(copy->transfer(a, to(c, 1))));
+  for (const bool dry_run : {true, false}) {
+    Spending spending(alice.wallet(), alice.quorum(), a, {.referenced = true, .dry_run = dry_run});
+    EXPECT_FALSE(net.run(spending.earlier("may", to(b, 300), false)).value());
+    PayoutRun run(alice.wallet(), alice.quorum(), a, {.dry_run = dry_run});
+    EXPECT_EQ(net.run(run.plan({{to(b, 300).front(), "may"}})).value().unpaid.size(), 1U);
+  }
+}
+
+TEST_F(References, of_a_file_or_of_a_payment_to_a_key_are_refused_beside_an_equal_order_that_has_none) {
+  alice.leave_pending(a, to(b, 300));
+  PayoutRun run(alice.wallet(), alice.quorum(), a, {});
+  EXPECT_EQ(net.run(run.plan({{to(b, 300).front(), "may"}})).error().kind, FailureKind::other_pending);
+  KeyPayment payment{.from = b, .key = net.key(5).public_key(), .amount = Amount(40)};
+  {
+    for (const auto& validator : net.validators) validator->set_delays([] { return std::chrono::milliseconds(1); });
+    KeyPayments payments(alice.wallet());
+    TaskScope scope;
+    const Running running(scope, payments.pay(payment));
+    while (!alice->account(b)->pending) net.executor.advance(std::chrono::microseconds(100));
+  }
+  alice.restart();
+  payment.reference = "may";
+  KeyPayments payments(alice.wallet());
+  EXPECT_EQ(net.run(payments.peek(payment)).error().kind, FailureKind::other_pending);
+  EXPECT_EQ(net.run(payments.pay(payment)).error().kind, FailureKind::other_pending);
 }
 
 TEST_F(References, of_another_payment_is_refused) {

@@ -173,6 +173,14 @@ Task<std::expected<Payer::Lookup, Problem>> Payer::look_up(const std::string& ke
                                                            std::vector<Uid> accounts, const PaymentMatcher& matches) {
   ZEF_CO_TRY_ASSIGN(auto& uses, uses_in_wallet(key));
   const KeyUse* use = use_to_repeat(uses, rights_, token, matches);
+  // If the order has lost its sequence number, a payment in its place must pass every check again.
+  if (use != nullptr && matches(use->payment.request) && !wallet::is_final(*session_.wallet, use->payment)) {
+    const auto finished = co_await session_.wallet->finish_own(use->payment.request.account);
+    ZEF_CO_TRY_SET(uses, uses_in_wallet(key));
+    use = use_to_repeat(uses, rights_, token, matches);
+    if (!finished && use != nullptr && !wallet::is_final(*session_.wallet, use->payment))
+      co_return problem_of(client::Failure{client::FailureKind::unavailable, finished.error().message, std::nullopt});
+  }
   if (use == nullptr || !matches(use->payment.request)) {  // the wallet may be a restored backup
     ZEF_CO_TRY_SET(uses, co_await uses_on_ledger(key, token, std::move(accounts)));
     use = use_to_repeat(uses, rights_, token, matches);

@@ -139,7 +139,7 @@ class Shop final : public Service {
   }
 
   Task<> describe(const wallet::AccountView& view, Json& out) {
-    const auto summary = co_await session_.quorum->read_account(view.uid, client::Fresh::credits);
+    const auto summary = co_await session_.quorum->query_account(view.uid);
     // The balance of a new owner is not the shop's, so it must not be shown before the next periodic check.
     if (summary && (summary->closed || summary->owner != view.chain.owner)) co_await accounts_.check(view.uid);
     const Custody custody = accounts_.custody(view.uid).value();

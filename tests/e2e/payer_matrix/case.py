@@ -40,7 +40,7 @@ class Wallets(People):
 
 
 def accounts_needed(row):
-    return 5 if row.scenario == "closed-recipient" else 3
+    return {"closed-recipient": 5, "lost-then-closed": 4}.get(row.scenario, 3)
 
 
 class Case:

@@ -279,6 +279,20 @@ def lost_order(case, payer, oracle, action):
 
 
 @ordinary
+def lost_then_closed(case, payer, oracle, action):
+    """The recipient of a lost order closes. A payment in the order's place must be refused like any other."""
+    action = dataclasses.replace(action, to=case.spares[0])
+    copy, other = payer.copy(), Action("transfer", case.parent, 77, reference="other")
+    payer.run(action, kill_at="votes")
+    payer.stop()
+    oracle.succeeds(other, copy.run, repeated=False)
+    case.bank("close", action.to, "--to", case.parent)
+    result = payer.run(action)
+    assert result.status != 0 and re.search(CLOSED, result.message), f"not refused: {result}"
+    oracle.has_executed(other)
+
+
+@ordinary
 def new_owner(case, payer, oracle, action):
     """The customer gives its account away before the refund, which then needs an explicit recipient."""
     case.bank("give", action.to, case.stage.keys["bob"])
@@ -295,6 +309,7 @@ SCENARIOS = {
     "restore": restored,
     "copy": second_copy,
     "closed-recipient": closed_recipient,
+    "lost-then-closed": lost_then_closed,
     "missed-reference": missed_reference,
     "old-votes": killed_in_old_epoch("votes"),
     "old-certificate": killed_in_old_epoch("certificate"),
