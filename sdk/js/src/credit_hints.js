@@ -127,7 +127,7 @@ class CreditSearch {
    * Follows the newest entries of one list. Returns whether older entries must explain the state.
    * @param {Claim} claim @param {bigint} depth
    */
-  async #follow({ source, state }, depth) {
+  async #follow({ source, state, isReplaced }, depth) {
     const list = this.#lists[source];
     const extra = [...list.entries.values()].filter(
       ({ id, position }) =>
@@ -141,7 +141,9 @@ class CreditSearch {
       if (hasFailed && ++failed === failedBatchesMax) return false;
     }
     if (state.received <= depth || list.end < state.received) return false;
-    const balance = this.#ofQuorum((it) => (it.next === state.next ? it.balance : null)) ?? state.balance;
+    const balance = this.#ofQuorum((it) => (it.next === state.next ? it.balance : null));
+    // Each committee has credits that the other lacks, and their sums may be equal.
+    if (isReplaced || balance === null) return true;
     // Later credits that only the quorum has could make up for an older one that it lacks.
     const surplus = this.#surplusOver(list, depth);
     const total = (/** @type {Entry[]} */ entries) => sum(entries.map((it) => it.amount));

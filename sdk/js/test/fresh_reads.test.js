@@ -165,6 +165,15 @@ test("a later credit does not make up for an older one that the quorum lacks", a
   assert.equal((await result((await newClient()).account("1"))).balance, initialBalance + 1500n);
 });
 
+test("a credit of the new committee does not stand for an equal one of the previous committee", async (t) => {
+  const { ledgers, record, replace, newClient, result } = await startLedgers(t);
+  await record("2", gift(500n), [1, 2, 3]);
+  await replace([1, 2, 3], [await record("0", gift(500n), [0])]);
+  for (let i = 0n; i < 100n; ++i)
+    for (const it of ledgers.filter(Boolean)) it.credits["1"].push({ sender: "9", sequence_number: i, amount: 1n });
+  assert.equal((await result((await newClient()).account("1"))).balance, initialBalance + 1100n);
+});
+
 test("long lists are read from their ends, and further back only for a credit that those do not explain", async (t) => {
   const { world, ledgers, asked, record, newClient } = await startLedgers(t);
   const { certificate } = await record("2", gift(500n), [0]);

@@ -120,13 +120,8 @@ Result<bool> needs_order(WalletSession& session, const protocol::Uid& account, c
                          bool dry_run) {
   ZEF_TRY_ASSIGN(const auto& stored, session.wallet->account(account));
   if (!stored.group && !stored.watched && options.out.empty()) return false;
-  if (dry_run) {  // it may not change the wallet, so it cannot judge a new owner
-    const auto found = session.run("querying the account", session.quorum->query_account(account));
-    if (found && found->owner && found->owner != stored.chain.owner) return !options.out.empty();
-    return decide_on_order(stored, options);
-  }
   wallet::SharedAccounts shared(*session.wallet);
-  const auto view = session.run("querying the account", shared.refresh(account));
+  const auto view = session.run("querying the account", dry_run ? shared.peek(account) : shared.refresh(account));
   if (!view) return std::unexpected(client::as_error(view.error()));
   return decide_on_order(*view, options);
 }

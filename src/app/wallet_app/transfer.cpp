@@ -18,11 +18,12 @@ using protocol::Uid;
 constexpr std::string_view key_prefix = "key:";
 
 // For a reference that is in use. `same`: `before` is the payment that was asked for.
-Exit print_earlier(const WalletFlags& flags, const protocol::Request& before, bool same) {
+Exit print_earlier(const WalletFlags& flags, const protocol::Request& before, bool same, bool is_final = true) {
+  const char* effect = is_final ? "nothing more would be paid" : "its unfinished order would be completed";
   const std::string text =
       fmt::format("the reference belongs to {}: operation {} of account {}, which {}",
-                  same ? "this payment, so nothing more would be paid" : "another payment",
-                  before.sequence_number.value(), before.account.text(), in_words(before.operation));
+                  same ? fmt::format("this payment, so {}", effect) : "another payment", before.sequence_number.value(),
+                  before.account.text(), in_words(before.operation));
   if (!same) return reject({client::FailureKind::invalid, text + "; use a new reference for a new payment"});
   return flags.print(
       json_with({{"ok", true}, {"dry_run", true}, {"repeated", true}, {"message", text}}, request_json(before)),
@@ -168,7 +169,8 @@ Exit make_transfer(const OperationFlags& flags) {
     ZEF_TRY(found);
     if (const auto& before = *found) {  // signed already, so there is nothing left to check
       if (flags.dry_run || before->repeated.empty())
-        return print_earlier(flags, before->payment.request, !before->repeated.empty());
+        return print_earlier(flags, before->payment.request, !before->repeated.empty(),
+                             wallet::is_final(*session.wallet, before->payment));
       payments = before->repeated;
       return pay();
     }

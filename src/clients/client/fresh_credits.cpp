@@ -61,11 +61,9 @@ struct ListsQuery : Broadcast {
 struct Lists {
   std::vector<ListedCredits> all;
   std::size_t of_quorum = 0;  // 0: no quorum responded
+  bool are_whole = true;      // false: only the end of an honest member's list was read
 
   [[nodiscard]] std::span<const ListedCredits> quorum() const { return std::span(all).first(of_quorum); }
-  [[nodiscard]] bool are_whole() const {
-    return std::ranges::all_of(all, [](const ListedCredits& it) { return it.from == 0; });
-  }
   [[nodiscard]] bool lacks(const CreditId& id) const {
     return std::ranges::any_of(quorum(), [&](const ListedCredits& it) { return !it.all.contains(id); });
   }
@@ -84,11 +82,14 @@ Lists ranked(const Committee& committee, std::vector<ListedCredits> lists) {
   }
   Lists result;
   Weight weight = 0;
+  Weight truncated = 0;
   for (auto& [rank, list] : by_rank) {
+    if (rank >= 0 && list.from > 0) truncated += list.report.validator->weight();
     if (rank >= 0) weight += list.report.validator->weight();
     result.all.push_back(std::move(list));
     if (result.of_quorum == 0 && weight >= committee.quorum()) result.of_quorum = result.all.size();
   }
+  result.are_whole = truncated <= committee.faulty_max();
   return result;
 }
 
@@ -129,7 +130,7 @@ bool quorum_has_all(const Lists& lists) {
 
 // The newest of each sender, which brings its earlier ones.
 std::vector<CreditId> missing_of(const Lists& lists, const ListedCredits& list) {
-  const bool are_whole = lists.are_whole();
+  const bool are_whole = lists.are_whole;
   const std::size_t oldest = list.from > 0 ? list.reported.size() / 2 : 0;  // others may have those before their `from`
   std::map<Uid, SequenceNumber> newest;
   for (std::size_t i = list.reported.size(); i > oldest && (are_whole || newest.size() < doubtful_deliveries_max); --i)
@@ -183,7 +184,7 @@ struct AppliedQuery : Broadcast {
 Task<Outcome<void>> await_applied(CreditHints& hints, Lists lists) {
   QuorumDriver::Impl& driver = hints.driver;
   const auto query = std::make_shared<AppliedQuery>(driver.executor);
-  const bool are_whole = lists.are_whole();
+  const bool are_whole = lists.are_whole;
   query->deadline = driver.executor.now() + (are_whole ? driver.options.effect_time_max : driver.hint_time());
   for (ListedCredits& list : lists.all)
     if (ValidatorConnection& validator = *list.report.validator; list.report.is_member)
@@ -212,7 +213,9 @@ Task<Outcome<void>> spread_credits(QuorumDriver::Impl& driver, Uid account, std:
   const auto hints = std::make_shared<CreditHints>(driver, std::move(account));
   std::erase_if(reports, [](const StateReport& it) { return it.validator->weight() == 0; });
   const std::uint64_t shortest = received_in(std::ranges::min(reports, {}, received_in));
-  const std::uint64_t first = shortest - std::min(shortest, newest_entries);
+  // Each committee has credits that the other lacks, and their sums may be equal.
+  const bool has_replaced = !std::ranges::all_of(reports, &StateReport::is_member);
+  const std::uint64_t first = has_replaced ? 0 : shortest - std::min(shortest, newest_entries);
   Lists lists = co_await read_lists(*hints, reports, first);
   if (lists.of_quorum > 0 && first > 0) {
     if (quorum_has_all(lists)) co_return Outcome<void>{};

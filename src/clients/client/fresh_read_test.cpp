@@ -109,6 +109,19 @@ TEST_F(FreshReads, find_a_missing_credit_although_a_later_one_makes_up_the_count
   EXPECT_EQ(read(saver, Fresh::credits).value().balance, 1'001'610);
 }
 
+TEST_F(FreshReads, tell_equal_credits_apart_behind_many_that_both_committees_have) {
+  pay_saver(1, 500);
+  adopt({0, 1, 2, 3});
+  pay_saver(6, 500);
+  const auto driver = net.driver();
+  const auto regular = net.account(*driver, 5);
+  for (int i = 0; i < 200; ++i) {
+    const Proof proof = net.run(regular->transfer(to(saver, 1))).value().proof;
+    for (std::size_t replaced = 0; replaced < 4; ++replaced) (void)net[replaced].answer(SubmitProof{proof});
+  }
+  EXPECT_EQ(read(saver, Fresh::credits).value().balance, 1'001'200);
+}
+
 TEST_F(FreshReads, read_only_the_ends_of_long_lists_if_the_difference_was_in_flight) {
   const auto driver = net.driver();
   const auto regular = net.account(*driver, 5);

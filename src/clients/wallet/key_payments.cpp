@@ -116,7 +116,7 @@ Outcome<std::optional<Request>> KeyPayments::find_referenced(const KeyPayment& p
 Outcome<void> KeyPayments::refuse_twin(KeyPayment payment) {
   ZEF_TRY_ASSIGN(const auto& known, or_storage(wallet_.find_reference(payment.from, payment.reference)));
   ZEF_TRY_ASSIGN(const auto& pending, or_storage(impl_.file->unfinished(payment.from)));
-  if (known || !pending) return {};
+  if (known || !pending || !payment.amount) return {};
   payment.reference.clear();
   ZEF_TRY_ASSIGN(const bool same, is_same(payment, pending->request));
   return same ? refuse_unreferenced_twin(wallet_, payment.from, pending->request.operation) : Outcome<void>{};
@@ -146,6 +146,9 @@ Task<Outcome<std::optional<Request>>> KeyPayments::find_signed(KeyPayment paymen
   if (!payment.reference.empty()) {
     ZEF_CO_TRY(refuse_twin(payment));
     ZEF_CO_TRY_ASSIGN(const auto& view, or_storage(wallet_.account(payment.from)));
+    ZEF_CO_TRY_ASSIGN(const auto& known, or_storage(wallet_.find_reference(payment.from, payment.reference)));
+    if (known && known->request.account == payment.from)
+      ZEF_CO_TRY(find_referenced(payment));  // a conflict sends nothing
     if (view.pending && !view.locked_into)
       ZEF_CO_TRY(co_await finish_pending_of(impl_, payment.from));  // it may be lost
     ZEF_CO_TRY(co_await wallet_.recall_reference(payment.from, payment.reference));

@@ -17,6 +17,22 @@ Task<Outcome<AccountView>> SharedAccounts::refresh(Uid account) {
   co_return or_storage(wallet_.account(account));
 }
 
+Task<Outcome<AccountView>> SharedAccounts::peek(Uid account) {
+  ZEF_CO_TRY_ASSIGN(auto& view, or_storage(wallet_.account(account)));
+  ZEF_CO_TRY_ASSIGN(const auto& found, co_await impl_.quorum->query_account(account));
+  if (!found.owner || *found.owner == view.chain.owner || found.next <= view.chain.next) co_return std::move(view);
+  view.watched = false;
+  view.members.clear();
+  ZEF_CO_TRY_SET(view.owned, or_storage(wallet_.has_key(*found.owner)));
+  ZEF_CO_TRY_SET(view.group, co_await find_owning_group(*impl_.quorum, account, found.next, *found.owner));
+  for (std::size_t member = 0; view.group && member < view.group->keys.size(); ++member) {
+    ZEF_CO_TRY_ASSIGN(const bool is_own, or_storage(wallet_.has_key(view.group->keys[member])));
+    if (is_own) view.members.push_back(static_cast<std::uint8_t>(member));
+  }
+  if (view.members.empty()) view.group.reset();
+  co_return std::move(view);
+}
+
 Task<Outcome<AccountView>> SharedAccounts::adopt(Uid account, Group group, std::string label) {
   ZEF_CO_TRY_ASSIGN(const auto& found, co_await read_open_account(*impl_.quorum, account));
   if (found.owner != group_key(group))

@@ -63,6 +63,8 @@ class SharedAccounts {
 
   // The account with its current owner, which other members may have changed.
   [[nodiscard]] Task<Outcome<AccountView>> refresh(Uid account);
+  // The same for a dry run: it changes nothing, and needs no unlock().
+  [[nodiscard]] Task<Outcome<AccountView>> peek(Uid account);
   // As Wallet::adopt(), for a group whose description is not on the ledger, such as the owner of a genesis account.
   [[nodiscard]] Task<Outcome<AccountView>> adopt(Uid account, Group group, std::string label);
 

@@ -60,6 +60,16 @@ TEST_F(SharedWallets, never_take_an_order_with_a_reference_for_an_equal_one_with
   EXPECT_EQ(propose(bob, pay(5)).error().kind, FailureKind::other_pending) << "the file does not show its reference";
 }
 
+TEST_F(SharedWallets, show_a_dry_run_the_group_that_other_members_have_set) {
+  ASSERT_TRUE(net.run(carol->adopt(shared)));
+  SharedAccounts accounts(alice.wallet());
+  const std::vector<Step> steps = net.run(accounts.plan_sharing(shared, make_group(keys, 1).value())).value();
+  for (const DraftOrder& order : std::vector(propose(alice, steps).value())) complete(bob, order);
+  const AccountView view = net.run(SharedAccounts(carol.wallet()).peek(shared)).value();
+  EXPECT_TRUE(view.held() && !view.needs_approvals());
+  EXPECT_TRUE(carol->account(shared)->needs_approvals()) << "the file is unchanged";
+}
+
 TEST_F(SharedWallets, remember_an_approval_after_a_crash) {
   const DraftOrder order = propose(alice, pay(5)).value().front();
   alice.restart();

@@ -115,35 +115,50 @@ Task<Outcome<Spending::Quote>> Spending::quote(Transfer transfer) {
   co_return Quote{summary.balance, fee, total};
 }
 
-Task<Outcome<std::optional<Spending::Earlier>>> Spending::earlier(std::string reference, std::vector<Payment> payments,
-                                                                  bool everything) {
-  ZEF_CO_TRY_ASSIGN(auto& found, or_storage(wallet_.find_reference(account_, reference)));
-  const auto is_own = [&] { return found && found->request.account == account_; };
-  if (is_own() && !is_final(wallet_, *found) && !options_.dry_run) {
-    ZEF_CO_TRY(co_await wallet_.finish_own(account_));
-    ZEF_CO_TRY_SET(found, or_storage(wallet_.find_reference(account_, reference)));
-  }
-  bool is_open = is_own() && !is_final(wallet_, *found);
-  if (!is_own() || is_open) {
-    auto search =
-        options_.dry_run ? wallet_.peek_reference(account_, reference) : wallet_.recall_reference(account_, reference);
-    ZEF_CO_TRY_ASSIGN(auto& on_ledger, co_await std::move(search));
-    is_open &= !on_ledger;
-    if (on_ledger) found = std::move(on_ledger);
-  }
-  if (!found) co_return std::nullopt;
-  const Request& request = found->request;
+// The request's payments if they are the requested ones; otherwise none.
+Task<Outcome<std::vector<Payment>>> Spending::repeated_by(Request request, std::string reference,
+                                                          std::vector<Payment> payments, bool everything) {
   const Operation operation = without_tag(request.operation);
   const auto* paid = std::get_if<Transfer>(&operation);
   if (everything && paid != nullptr && !paid->payments.empty()) payments.front().amount = paid->payments.front().amount;
   bool same = request.account == account_ && paid != nullptr && std::ranges::equal(paid->payments, payments);
-  if (same && is_open) co_return std::nullopt;
   if (same && everything && !is_tagged_as_everything(quorum_.network().id, request, reference)) {
     // A payment with a stated amount was everything if the account has been empty since.
     ZEF_CO_TRY_ASSIGN(const auto& state, co_await quorum_.read_account(account_, Fresh::credits));
     same = state.next.value() == request.sequence_number.value() + 1 && state.proven_balance == 0;
   }
-  co_return Earlier{std::move(*found), same ? std::move(payments) : std::vector<Payment>()};
+  co_return same ? std::move(payments) : std::vector<Payment>();
+}
+
+// Whether the order of a reference has lost its sequence number. Except in a dry run, it is executed otherwise.
+Task<Outcome<bool>> Spending::is_lost(Request order, std::string reference) {
+  if (!options_.dry_run) {
+    ZEF_CO_TRY(co_await wallet_.finish_own(account_));
+    ZEF_CO_TRY_ASSIGN(const auto& now, or_storage(wallet_.find_reference(account_, reference)));
+    co_return !now || now->request != order;
+  }
+  ZEF_CO_TRY_ASSIGN(const auto& state, co_await quorum_.read_account(account_, Fresh::operations));
+  co_return state.next > order.sequence_number;  // or it was executed, which the search then shows
+}
+
+Task<Outcome<std::optional<Spending::Earlier>>> Spending::earlier(std::string reference, std::vector<Payment> payments,
+                                                                  bool everything) {
+  ZEF_CO_TRY_ASSIGN(auto& found, or_storage(wallet_.find_reference(account_, reference)));
+  if (found && found->request.account == account_) {
+    ZEF_CO_TRY_ASSIGN(auto& repeated, co_await repeated_by(found->request, reference, payments, everything));
+    bool lost = false;
+    if (!repeated.empty() && !is_final(wallet_, *found))
+      ZEF_CO_TRY_SET(lost, co_await is_lost(found->request, reference));
+    if (!lost) co_return Earlier{std::move(*found), std::move(repeated)};
+    found.reset();
+  }
+  auto search =
+      options_.dry_run ? wallet_.peek_reference(account_, reference) : wallet_.recall_reference(account_, reference);
+  ZEF_CO_TRY_ASSIGN(auto& on_ledger, co_await std::move(search));
+  if (on_ledger) found = std::move(on_ledger);
+  if (!found) co_return std::nullopt;
+  ZEF_CO_TRY_ASSIGN(auto& repeated, co_await repeated_by(found->request, reference, std::move(payments), everything));
+  co_return Earlier{std::move(*found), std::move(repeated)};
 }
 
 Task<Outcome<Spending::Remainder>> Spending::everything(Payment payment) {

@@ -60,8 +60,8 @@ class Spending {
     ReferencedPayment payment;
     std::vector<Payment> repeated;  // its payments if they are the requested ones; empty: it is another payment
   };
-  // The payment that has the reference, also if only the ledger knows it. An order without a certificate is completed
-  // first, or else does not count, so that a payment in its place passes every check again. `everything`: the one requested payment has
+  // The payment that has the reference, also if only the ledger knows it. An order that has lost its sequence
+  // number does not count, so that a payment in its place passes every check again. `everything`: the one requested payment has
   // no amount, and repeats only a payment of the whole balance.
   [[nodiscard]] Task<Outcome<std::optional<Earlier>>> earlier(std::string reference, std::vector<Payment> payments,
                                                               bool everything);
@@ -79,6 +79,9 @@ class Spending {
   [[nodiscard]] Task<Outcome<Remainder>> before_closing(std::optional<Uid> recipient);
 
  private:
+  Task<Outcome<std::vector<Payment>>> repeated_by(Request request, std::string reference, std::vector<Payment> payments,
+                                                  bool everything);
+  Task<Outcome<bool>> is_lost(Request order, std::string reference);
   Task<Outcome<Balance>> settled_balance();
   [[nodiscard]] Balance fee_for(Operation operation) const;
   [[nodiscard]] std::optional<Payment> largest(Payment payment, Balance available) const;

@@ -108,6 +108,9 @@ TEST_F(References, of_a_lost_order_are_unused_for_a_command_and_its_dry_run) {
     });
   ASSERT_EQ(pay("may", 300).error().kind, FailureKind::unavailable);
   for (std::size_t i = 0; i < 4; ++i) net[i].intercept(nullptr);
+  Spending other_terms(alice.wallet(), alice.quorum(), a, {.referenced = true});
+  EXPECT_TRUE(net.run(other_terms.earlier("may", to(b, 30), false)).value()->repeated.empty());
+  EXPECT_EQ(paid(), 0U) << "a conflict sends nothing";
   ASSERT_TRUE(net.run(copy->transfer(a, to(c, 1))));
   for (const bool dry_run : {true, false}) {
     Spending spending(alice.wallet(), alice.quorum(), a, {.referenced = true, .dry_run = dry_run});
