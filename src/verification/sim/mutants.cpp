@@ -133,7 +133,7 @@ constexpr Mutant mutant_table[] = {
      {"", 2, "one owner", "two workers log records"}},
     {"pass_foreign_seal",
      "a rescuer continues past the SEAL of another one",
-     {"single", 95, "rollback", "lost a write"}},
+     {"single", 68, "rollback", "unexpected SEAL inside the WAL"}},
     {"rescue_without_seal",
      "shards of a worker are given away before it is sealed",
      {"", 2, "I4", "applies effects of"}},
