@@ -29,7 +29,7 @@ import { referenceOf, References, referenceTag } from "./references.js";
 import { Rivals } from "./rivals.js";
 import { costOf, costOfLock, feeOf, feeOfLock, paymentTo } from "./rules.js";
 import { readForSigning } from "./signing_read.js";
-import { withTag } from "./tags.js";
+import { unreferencedTag, withTag } from "./tags.js";
 import { whyNever, whyNoLock, whyNotShared } from "./validity.js";
 import { Voting } from "./votes.js";
 
@@ -264,7 +264,7 @@ export class Client extends Reader {
       account,
       sequence_number: state.next,
       previous: state.head,
-      operation: tag && !recall ? withTag(wanted) : wanted,
+      operation: tag && !recall ? withTag(wanted, proposeTo ? unreferencedTag() : undefined) : wanted,
     };
     const never =
       whyNever(this.network, request) ||

@@ -8,6 +8,9 @@ import { paymentsMax } from "./validity.js";
 
 export const tagBytes = 8;
 
+/** A random tag for an order file. Its three zero bytes tell the other members that it is not that of a reference. */
+export const unreferencedTag = () => `000000${randomHex(tagBytes - 3)}`;
+
 /** A transfer with a tag, by default a random one; any other operation unchanged. @param {any} operation */
 export function withTag(operation, memo = randomHex(tagBytes)) {
   const payments = operation.Transfer?.payments;

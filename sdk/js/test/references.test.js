@@ -158,6 +158,12 @@ test("a shared account proposes a reference until it has paid", async () => {
   assert.deepEqual([again.repeated, again.order], [true, undefined]);
 });
 
+test("the tag of an order file shows that it is not that of a reference", async () => {
+  const { client, group } = await treasury();
+  const { request } = await client.pay({ from: "0", to: "1", amount: 50n, proposeTo: group });
+  assert.match(request.operation.Transfer.payments.at(-1).memo, /^000000[0-9a-f]{10}$/);
+});
+
 test("an option that promises to pay once is honoured or refused", async () => {
   const { client, shared, members } = await treasury();
   const own = { ...plain, ...unsigned, from: "2" };

@@ -56,9 +56,7 @@ Task<Outcome<std::vector<DraftOrder>>> SharedAccounts::propose_unsigned(Uid acco
   if (const auto parent = account.parent(); parent && found.next == SequenceNumber(0))  // E8: its epoch must be known
     ZEF_CO_TRY(co_await quorum.fetch_proof(*parent, SequenceNumber(account.parts().back())));
   ZEF_CO_TRY_ASSIGN(const auto& signers, co_await watched_signers(found));
-  Operation& first = steps.front().operation;
-  add_reference(first, impl_.network.id, account, options);
-  if (options.reference.empty() && !described_by(first)) ZEF_CO_TRY(add_tag(first, quorum.rng()));
+  ZEF_CO_TRY(tag_order(steps.front().operation, quorum, account, options));
 
   ChainState chain = unsynced_chain(account, found);
   std::vector<DraftOrder> orders;

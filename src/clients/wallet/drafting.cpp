@@ -24,14 +24,21 @@ Outcome<Request> as_approved_before(WalletFile& file, Request request, bool any_
     ZEF_TRY_ASSIGN(const bool referenced, or_storage(file.may_have_reference(earlier)));
     if (!referenced) return std::move(earlier);
   }
-  if (any_tag) ZEF_TRY(or_storage(file.put_random_tag(request)));
   return request;
 }
 
-void add_reference(Operation& operation, const NetworkId& network, const Uid& account, const ProposalOptions& options) {
-  if (options.reference.empty()) return;
-  const Payment tag = reference_tag(network, account, options.reference);
-  std::get<Transfer>(operation).payments.push_back(options.everything ? tag_of_everything(tag) : tag);
+Outcome<void> tag_order(Operation& operation, QuorumDriver& quorum, const Uid& account,
+                        const ProposalOptions& options) {
+  auto* transfer = std::get_if<Transfer>(&operation);
+  if (!options.reference.empty()) {
+    ZEF_CHECK(transfer != nullptr);
+    const Payment tag = reference_tag(quorum.network().id, account, options.reference);
+    transfer->payments.push_back(options.everything ? tag_of_everything(tag) : tag);
+  } else if (transfer != nullptr && tag_of(operation) == nullptr && !described_by(operation)) {
+    ZEF_TRY(add_tag(operation, quorum.rng()));
+    if (tag_of(operation) != nullptr) std::ranges::copy(unreferenced_prefix, transfer->payments.back().memo.begin());
+  }
+  return {};
 }
 
 }  // namespace zef::wallet

@@ -13,7 +13,8 @@ namespace zef::wallet {
 // `any_tag`: the command has no reference, so it repeats only a request that has none either.
 [[nodiscard]] Outcome<Request> as_approved_before(WalletFile& file, Request request, bool any_tag);
 
-// A reference becomes the transfer's tag, under the invariant of wallet_transfer.cpp.
-void add_reference(Operation& operation, const NetworkId& network, const Uid& account, const ProposalOptions& options);
+// Tags a transfer: with its reference, under the invariant of wallet_transfer.cpp, or else at random.
+[[nodiscard]] Outcome<void> tag_order(Operation& operation, QuorumDriver& quorum, const Uid& account,
+                                      const ProposalOptions& options);
 
 }  // namespace zef::wallet

@@ -142,7 +142,7 @@ Task<Outcome<std::optional<Proof>>> SharedAccounts::start_for(Operation operatio
 
 Task<Outcome<Request>> SharedAccounts::draft(Uid account, Operation operation, std::optional<Proof> start,
                                              ProposalOptions options) {
-  add_reference(operation, impl_.network.id, account, options);
+  ZEF_CO_TRY(tag_order(operation, *impl_.quorum, account, options));
   ZEF_CO_TRY_ASSIGN(const auto& driver, impl_.signer_of(account));
   ZEF_CO_TRY_ASSIGN(auto& request, co_await driver->draft(std::move(operation), std::move(start)));
   ZEF_CO_TRY(co_await check_reference(request, options.reference));

@@ -60,6 +60,13 @@ TEST_F(SharedWallets, never_take_an_order_with_a_reference_for_an_equal_one_with
   EXPECT_EQ(propose(bob, pay(5)).error().kind, FailureKind::other_pending) << "the file does not show its reference";
 }
 
+TEST_F(SharedWallets, repeat_an_order_without_a_reference_that_another_member_proposed) {
+  DraftOrder order = propose(alice, pay(5)).value().front();
+  ASSERT_TRUE(net.run(SharedAccounts(bob.wallet()).approve(order, false)));
+  EXPECT_FALSE(SharedAccounts(bob.wallet()).unfinished(shared).value()->may_have_reference);
+  EXPECT_EQ(propose(bob, pay(5)).value().front().request, order.request);
+}
+
 TEST_F(SharedWallets, show_a_dry_run_the_group_that_other_members_have_set) {
   ASSERT_TRUE(net.run(carol->adopt(shared)));
   SharedAccounts accounts(alice.wallet());

@@ -132,8 +132,6 @@ inline std::string reported(const Uid& account) { return "reported " + account.t
 inline std::string all_tags_indexed(const Uid& account) { return "all_tags_indexed " + account.text(); }
 // Released: the same for fetched batches only, which earlier releases still write.
 inline std::string tags_indexed(const Uid& account) { return "tags_indexed " + account.text(); }
-// A sequence number, then the random tags of the order files that this wallet wrote for it, in hexadecimal.
-inline std::string random_tags(const Uid& account) { return "random_tags " + account.text(); }
 // Present for a watch-only account: its last known owner, a key or a group, as hexadecimal BCS.
 inline std::string watched(const Uid& account) { return "watched " + account.text(); }
 }  // namespace setting
@@ -212,10 +210,8 @@ class WalletFile final : public AccountStorage, public ApprovalStorage, public P
   [[nodiscard]] Result<void> put_contact(const std::string& name, const std::optional<Uid>& account);
   [[nodiscard]] Result<void> put_reference(const std::string& reference, const Request& request);
   [[nodiscard]] Result<bool> has_reference(const Request& request);
-  // Of an order that is signed or approved here. False only if this wallet made it without a reference.
+  // Of an order that is signed or approved here. True also for an order file whose tag lacks `unreferenced_prefix`.
   [[nodiscard]] Result<bool> may_have_reference(const Request& request);
-  // Records that a command without a reference wrote this request to an order file.
-  [[nodiscard]] Result<void> put_random_tag(const Request& draft);
   // Runs before an order is saved. An error keeps the order from being saved, and therefore from being sent.
   using OrderCheck = std::function<Result<void>(const Request&)>;
   struct Reference {
@@ -327,5 +323,8 @@ class WalletFile final : public AccountStorage, public ApprovalStorage, public P
   std::map<Uid, std::uint64_t> whole_below_;                       // first_missing() found no gap below this number
   std::shared_ptr<WalletFile*> self_;  // empty once this is gone: for callbacks of the executor
 };
+
+// The random tag of an order file begins with these bytes, so that every member can tell it from that of a reference.
+inline constexpr std::array<std::uint8_t, 3> unreferenced_prefix{};
 
 }  // namespace zef::wallet

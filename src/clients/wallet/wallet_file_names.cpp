@@ -36,23 +36,13 @@ Result<bool> WalletFile::has_reference(const Request& request) {
                  request.sequence_number.value());
 }
 
-// The tag in an order file does not show whether it is random or that of a reference.
 Result<bool> WalletFile::may_have_reference(const Request& request) {
   ZEF_TRY_ASSIGN(const bool recorded, has_reference(request));
   const Payment* tag = tag_of(request.operation);
-  if (recorded || tag == nullptr) return recorded;
+  if (recorded || tag == nullptr || described_by(request.operation)) return recorded;
+  if (std::ranges::equal(std::span(tag->memo).first(unreferenced_prefix.size()), unreferenced_prefix)) return false;
   ZEF_TRY_ASSIGN(const auto& of_files, approved(request.account, request.sequence_number));
-  ZEF_TRY_ASSIGN(const auto& random, read_setting(setting::random_tags(request.account)));
-  return std::ranges::count(of_files, request) > 0 && !random.value_or("").contains(" " + to_hex(tag->memo));
-}
-
-Result<void> WalletFile::put_random_tag(const Request& draft) {
-  const Payment* tag = tag_of(draft.operation);
-  if (tag == nullptr) return {};
-  const std::string name = setting::random_tags(draft.account);
-  const std::string number = std::to_string(draft.sequence_number.value());
-  ZEF_TRY_ASSIGN(const auto& before, read_setting(name));
-  return put_setting(name, (before && before->starts_with(number + " ") ? *before : number) + " " + to_hex(tag->memo));
+  return std::ranges::count(of_files, request) > 0;
 }
 
 Result<bool> WalletFile::has_fetched(const Uid& account, const Operation& operation) {
