@@ -129,6 +129,21 @@ class Shared(Interrupting):
             self.assertEqual(self.next_of(1), proposed["sequence_number"] + 1)
             self.do("bob", "sync", 1)  # or its next command begins by submitting this proof
 
+    def test_an_unfinished_order_neither_gains_a_reference_nor_is_sent_by_a_conflict(self):
+        self.share(5)
+        self.do("alice", "transfer", 5, 0, 70, "--out", self.order)
+        self.interrupt("bob", "approve", self.order, "--yes")
+        twin = self.people.attempt("alice", "transfer", 5, 0, 70, "--reference", "b", "--out", self.second)
+        self.assertEqual(twin.status, 1, twin.err)
+        self.assertIn("the same payment without this reference", twin.err)
+        self.do("bob", "sync", 5)
+
+        before = self.next_of(5)
+        self.do("alice", "transfer", 5, 0, 5000, "--reference", "a", "--out", self.order)
+        self.interrupt("bob", "approve", self.order, "--yes")
+        conflict = self.people.attempt("bob", "transfer", 5, 0, 500, "--reference", "a", "--out", self.second)
+        self.assertEqual((conflict.status, self.next_of(5)), (2, before), conflict.err)
+
     def test_a_group_changes_once(self):
         self.share(2, threshold=1)
         for after in (0, 1):

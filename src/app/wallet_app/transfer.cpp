@@ -157,7 +157,15 @@ Exit make_transfer(const OperationFlags& flags) {
               wallet::refuse_unreferenced_twin(*session.wallet, signing.uid, wallet::transfer_of(payments).value());
           !alone)
         return reject(alone.error());
-    if (signing.by_order && !flags.dry_run) {  // an order that this wallet was submitting may carry the reference
+    bool resumes = signing.by_order && !flags.dry_run;
+    if (resumes && known && *known) {  // a conflict sends nothing
+      ZEF_TRY_ASSIGN(
+          const auto& repeated,
+          session.query("checking the reference",
+                        signing.spending().repeated_by((*known)->request, flags.reference, payments, everything)));
+      resumes = !repeated.empty();
+    }
+    if (resumes) {  // an order that this wallet was submitting may carry the reference
       wallet::SharedAccounts shared(*session.wallet);
       if (const auto before = shared.unfinished(signing.uid); before && *before) {
         ZEF_TRY(session.run("completing the unfinished operation", shared.resume((*before)->request)));

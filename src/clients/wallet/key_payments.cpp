@@ -6,6 +6,7 @@
 #include "codec/json.h"
 #include "crypto/verify.h"
 #include "wallet/openings.h"
+#include "wallet/shared_accounts.h"
 #include "wallet/spending.h"
 
 namespace zef::wallet {
@@ -115,7 +116,7 @@ Outcome<std::optional<Request>> KeyPayments::find_referenced(const KeyPayment& p
 // The payment without its reference may be a funded opening.
 Outcome<void> KeyPayments::refuse_twin(KeyPayment payment) {
   ZEF_TRY_ASSIGN(const auto& known, or_storage(wallet_.find_reference(payment.from, payment.reference)));
-  ZEF_TRY_ASSIGN(const auto& pending, or_storage(impl_.file->unfinished(payment.from)));
+  ZEF_TRY_ASSIGN(const auto& pending, SharedAccounts(wallet_).unfinished(payment.from));
   if (known || !pending || !payment.amount) return {};
   payment.reference.clear();
   ZEF_TRY_ASSIGN(const bool same, is_same(payment, pending->request));

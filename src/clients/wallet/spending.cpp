@@ -115,7 +115,6 @@ Task<Outcome<Spending::Quote>> Spending::quote(Transfer transfer) {
   co_return Quote{summary.balance, fee, total};
 }
 
-// The request's payments if they are the requested ones; otherwise none.
 Task<Outcome<std::vector<Payment>>> Spending::repeated_by(Request request, std::string reference,
                                                           std::vector<Payment> payments, bool everything) {
   const Operation operation = without_tag(request.operation);

@@ -26,7 +26,7 @@ namespace zef::wallet {
 // The message for a reference that `other`, a different payment, has used.
 [[nodiscard]] std::string reference_conflict(const std::string& reference, const Request& other);
 
-// other_pending: this wallet has signed the same payment without a reference, and has not finished it. Its user may mean
+// other_pending: this wallet has signed or approved the same payment without a reference, and has not finished it. Its user may mean
 // that payment or a second one.
 [[nodiscard]] Outcome<void> refuse_unreferenced_twin(Wallet& wallet, const Uid& from, const Operation& wanted);
 
@@ -77,10 +77,11 @@ class Spending {
   // The payment that leaves exactly `fee`, the fee for closing. If `balance` exceeds `fee` and there is no payment,
   // closing would destroy money. A pending operation is completed first.
   [[nodiscard]] Task<Outcome<Remainder>> before_closing(std::optional<Uid> recipient);
+  // The payments of the reference's request if they are the requested ones; otherwise none.
+  [[nodiscard]] Task<Outcome<std::vector<Payment>>> repeated_by(Request request, std::string reference,
+                                                                std::vector<Payment> payments, bool everything);
 
  private:
-  Task<Outcome<std::vector<Payment>>> repeated_by(Request request, std::string reference, std::vector<Payment> payments,
-                                                  bool everything);
   Task<Outcome<bool>> is_lost(Request order, std::string reference);
   Task<Outcome<Balance>> settled_balance();
   [[nodiscard]] Balance fee_for(Operation operation) const;

@@ -98,14 +98,16 @@ Task<Outcome<Completed>> sign_referenced(Wallet::Impl& impl, Uid from, Transfer 
 
 Outcome<void> refuse_unreferenced_twin(Wallet& wallet, const Uid& from, const Operation& wanted) {
   ZEF_TRY_ASSIGN(const auto& view, or_storage(wallet.account(from)));
-  if (!view.pending || !is_signed_for(view.pending->operation, wanted)) return {};
+  const std::optional<Request>& open = view.pending ? view.pending : view.approved;
+  if (!open || !is_signed_for(open->operation, wanted)) return {};
   ZEF_TRY_ASSIGN(const auto& twin, SharedAccounts(wallet).unfinished(from));
-  if (!twin || twin->has_reference) return {};
-  return failed(FailureKind::other_pending,
-                fmt::format("operation {} of account {} is the same payment without this reference, and is unfinished; "
-                            "nothing new was signed. 'zef wallet sync' completes it, and repeating this command then "
-                            "makes a second payment",
-                            twin->request.sequence_number.value(), from.text()));
+  if (!twin || twin->has_reference || (!view.pending && twin->may_have_reference)) return {};
+  return failed(
+      FailureKind::other_pending,
+      fmt::format("operation {} of account {} is the same payment without this reference, and is unfinished; "
+                  "nothing new was signed. 'zef wallet {}' completes it, and repeating this command then "
+                  "makes a second payment",
+                  twin->request.sequence_number.value(), from.text(), view.pending ? "sync" : "approve FILE"));
 }
 
 namespace {
