@@ -40,7 +40,11 @@ Result<bool> WalletFile::may_have_reference(const Request& request) {
   ZEF_TRY_ASSIGN(const bool recorded, has_reference(request));
   const Payment* tag = tag_of(request.operation);
   if (recorded || tag == nullptr || described_by(request.operation)) return recorded;
-  if (std::ranges::equal(std::span(tag->memo).first(unreferenced_prefix.size()), unreferenced_prefix)) return false;
+  // A wallet with the owner's key writes no order files, so none of its commands repeats one.
+  ZEF_TRY_ASSIGN(const auto& stored, account(request.account));
+  const bool writes_orders = stored && !stored->has_key;
+  const auto prefix = std::span(tag->memo).first(unreferenced_prefix.size());
+  if (writes_orders && std::ranges::equal(prefix, unreferenced_prefix)) return false;
   ZEF_TRY_ASSIGN(const auto& of_files, approved(request.account, request.sequence_number));
   return std::ranges::count(of_files, request) > 0;
 }
