@@ -83,7 +83,7 @@ Result<std::uint64_t> select_number(Database& database, std::string_view sql, co
 }
 
 [[nodiscard]] Result<void> insert_tag(Database& database, const std::string& uid, ByteView tag, SequenceNumber number);
-// Every certified request that enters the file passes through here, whoever signed it.
+// Every certified request that enters the file passes through here, from any signer.
 [[nodiscard]] Result<void> index_tags(Database& database, const Request& certified);
 
 // Released (docs/reference/compatibility.md). New code calls to_unix_ms(), whose header is not installed.

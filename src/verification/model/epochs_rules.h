@@ -9,7 +9,7 @@ namespace zef::model::epochs {
 
 enum class Rule {
   as_written,
-  leaving_binds_not,            // E3: who has left goes on voting
+  leaving_binds_not,            // E3: a validator votes after leaving
   pending_unsaid,               // E3: a standing does not tell the request that was voted for
   bound_unsaid,                 // E3: nor the one that the account is bound to
   left_unentered,               // E3: an epoch is left in which the account never stood here

@@ -119,7 +119,7 @@ def restored(case, payer, oracle, action):
 
 @ordinary
 def second_copy(case, payer, oracle, action):
-    """The client dies with a certificate. An older copy goes on, and then the client resumes."""
+    """The client dies with a certificate. An older copy continues, and then the client resumes."""
     copy = payer.copy()
     payer.run(action, kill_at="certificate")
     if case.row.account == "cold":  # a watch-only wallet must submit each order before it writes the next
