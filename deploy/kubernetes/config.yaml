@@ -11,7 +11,9 @@ data:
   store: s3://example-bucket/validator-0?endpoint=https://s3.example.org
   # The id printed by `zef store init` or `zef store id`. Servers refuse any other store. Empty: no check.
   store-id: ""
-  # URL of the external anchor in which the store is enrolled (docs/operate/rollback-protection.md). Empty: none.
+  # Set this for every new validator: the URL that `zef validator init` or `zef store init` got as --anchor, such as
+  # s3://example-anchor/validator-0?endpoint=https://s3.example.org. Never back up or restore that bucket.
+  # Empty: a restored store goes undetected, and workers warn (docs/operate/kubernetes.md#add-an-anchor).
   anchor: ""
   # "true" for a key that is not in the genesis: the validator joins later, or has replaced its key.
   newcomer: "false"

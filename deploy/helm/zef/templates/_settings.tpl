@@ -29,6 +29,19 @@
 {{- end -}}
 {{- end }}
 
+{{/* Why a restored store would go undetected. Empty if it would be detected, or if the operator accepts the risk. */}}
+{{- define "zef.rollbackRisk" -}}
+{{- $settings := .Values.settings | default dict -}}
+{{- $anchor := .Values.store.anchor | default "" -}}
+{{- $prefix := "(://[^/?]+)[^?]*" -}}
+{{- if dig "worker" "accept-rollback-risk" (get $settings "accept-rollback-risk") $settings -}}
+{{- else if not $anchor -}}
+store.anchor is empty
+{{- else if eq (regexReplaceAll $prefix $anchor "${1}") (regexReplaceAll $prefix .Values.store.url "${1}") -}}
+store.anchor is in the store's bucket
+{{- end -}}
+{{- end }}
+
 {{/* Of the process that holds the key, as YAML. */}}
 {{- define "zef.keySettings" -}}
 key: {{ .Values.key.uri | default "/secrets/key/validator.key" | toJson }}
