@@ -4,6 +4,10 @@
 namespace zef::model::anchor {
 
 void Steps::begin_failover(Small index, Small victim) const {
+  // With `starts`, a rescuer is part of another worker.
+  const auto can_seal = [&](const Worker& worker) { return worker.runs() && &worker != &now_.workers[victim]; };
+  if (bounds_.starts && (now_.workers[victim].phase == Worker::absent || std::ranges::none_of(now_.workers, can_seal)))
+    return;
   State next = now_;
   Head& head = next.store.heads[victim];
   if (head.status == Head::sealed) {
@@ -14,9 +18,39 @@ void Steps::begin_failover(Small index, Small victim) const {
   if (head.status == Head::lost && now_.anchor.watermarks[victim] == Watermark{} &&
       !broken(Rule::head_without_watermark))
     return;
+  if (bounds_.read_only && can_seal(now_.workers[1]) && head.status == Head::active && now_.workers[victim].runs())
+    next.history.false_alarm = History::needless_seal;
   head.status = Head::sealing;
   next.rescuers[index] = {.phase = NewOwner::read_watermark, .victim = victim, .head = head};
   step(next, "rescuer {} marks or finds {} Sealing", index, letter(victim));
+}
+
+// A reverted worker could still fill a missing slot, and the new owner would replay that. So a missing slot passes only
+// if the entry did not need it before it was read.
+void Steps::compare_hash(Small index) const {
+  State next = now_;
+  NewOwner& new_owner = next.rescuers[index];
+  const Small victim = new_owner.victim;
+  const int slot = new_owner.watermark.hashed - 1;
+  if (new_owner.phase == NewOwner::compare) {
+    const Slot stored = now_.store.slots[victim][static_cast<Small>(slot)];
+    const bool needed = std::exchange(new_owner.needed, false) && !broken(Rule::seal_accepts_missing_slot);
+    if (stored == Slot::free ? !needed : stored == new_owner.watermark.hash) {
+      new_owner.phase = NewOwner::list;
+      return step(next, "rescuer {} {} {}'s slot {}", index, stored == Slot::free ? "does not need" : "verifies",
+                  letter(victim), slot);
+    }
+    if (stored == Slot::free && !broken(Rule::seal_without_second_read)) {
+      new_owner.phase = NewOwner::read_again;
+      return step(next, "rescuer {} misses {}'s slot {}", index, letter(victim), slot);
+    }
+  } else if (!needs_slot(now_.store, victim, slot)) {
+    new_owner = {};
+    return step(next, "rescuer {} finds that the slot was garbage, and starts again", index);
+  }
+  new_owner = {};
+  raise_alarm(next, History::sealer);
+  step(next, "rescuer {} finds {}'s WAL stale", index, letter(victim));
 }
 
 void Steps::seal(Small index) const {
@@ -31,28 +65,37 @@ void Steps::seal(Small index) const {
       new_owner.watermark = watermark;
       new_owner.slot = std::max(new_owner.head.trim, broken(Rule::seal_ignores_watermark) ? Small{0} : watermark.slots);
       new_owner.phase = NewOwner::list;
-      return step(next, "rescuer {} reads {}'s watermark: {}", index, letter(victim), watermark.slots);
+      if (watermark.hashed > 0 && !broken(Rule::seal_ignores_hash)) {
+        new_owner.phase = NewOwner::compare;
+        new_owner.needed = needs_slot(now_.store, victim, watermark.hashed - 1);
+      }
+      return step(next, "rescuer {} reads the map and {}'s watermark: {}", index, letter(victim), watermark.slots);
+    case NewOwner::compare:
+    case NewOwner::read_again: return compare_hash(index);
     case NewOwner::list:
       for (Small later = slot; later <= slots_max && !broken(Rule::confirmed_count_ignored); ++later)
         if (slots[later] != Slot::free) new_owner.slot = later;
       new_owner.phase = NewOwner::put_seal;
       return step(next, "rescuer {} lists {}'s WAL and starts at slot {}", index, letter(victim), new_owner.slot);
     case NewOwner::put_seal:
-      if (slots[slot] == Slot::segment) {
+      if (is_segment(slots[slot])) {
         ++new_owner.slot;
         new_owner.phase = NewOwner::list;
         return step(next, "rescuer {} passes {}'s slot {}", index, letter(victim), slot);
       }
       slots[slot] = Slot::seal;
       new_owner.phase = NewOwner::close;
-      if (new_owner.watermark.closed || broken(Rule::watermark_left_open)) {
+      if (new_owner.watermark.closed || (new_owner.head.format_4 && new_owner.watermark == Watermark{}) ||
+          broken(Rule::watermark_left_open)) {
         new_owner.phase = NewOwner::mark_sealed;
         new_owner.watermark = {};
       }
       return step(next, "rescuer {} puts or finds a SEAL in {}'s slot {}", index, letter(victim), slot);
     case NewOwner::close:
       if (watermark != new_owner.watermark && !broken(Rule::close_without_cas)) break;
-      watermark = {slot, true};
+      watermark = broken(Rule::close_drops_hash) ? Watermark{} : new_owner.watermark;
+      watermark.slots = slot;
+      watermark.closed = true;
       new_owner.watermark = {};
       new_owner.phase = NewOwner::mark_sealed;
       return step(next, "rescuer {} closes {}'s watermark at {}", index, letter(victim), slot);
@@ -91,7 +134,9 @@ void Steps::reassign(Small index) const {
   new_owner.phase = NewOwner::give;
   for (new_owner.recipient = 0; new_owner.recipient < bounds_.workers; ++new_owner.recipient) {
     const Head& head = now_.store.heads[new_owner.recipient];
-    if (new_owner.recipient == before.victim || head.status != Head::active) continue;
+    if (new_owner.recipient == before.victim || head.status != Head::active ||
+        now_.workers[new_owner.recipient].phase == Worker::absent)
+      continue;
     new_owner.from = head.trim;
     step(next, "rescuer {} reads the head of heir {}: trim {}", index, letter(new_owner.recipient), head.trim);
   }
@@ -105,6 +150,13 @@ void Steps::fail_over(Small index) const {
     seal(index);
   } else {
     reassign(index);
+  }
+  // Giving up at mark_sealed is a failed request that has closed the watermark.
+  if (bounds_.outages &&
+      (phase == NewOwner::read_watermark || phase == NewOwner::close || phase == NewOwner::mark_sealed)) {
+    State next = now_;
+    next.rescuers[index] = {};
+    step(next, "rescuer {} gets no response from the anchor, and gives up", index);
   }
 }
 

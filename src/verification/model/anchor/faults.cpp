@@ -10,7 +10,7 @@ namespace {
 void swap_with_backup(State& state, Fault fault) {
   Backup& backup = state.backup;
   const Small worker = backup.worker;
-  if (fault == Fault::rollback) std::swap(state.store, backup.store);
+  if (fault == Fault::rollback || fault == Fault::process || fault == Fault::copy) std::swap(state.store, backup.store);
   if (fault == Fault::group) std::swap(state.store.group, backup.store.group);
   if (fault == Fault::head) std::swap(state.store.heads[worker], backup.store.heads[worker]);
   if (fault == Fault::owners) std::swap(state.anchor.owners, backup.anchor.owners);
@@ -37,6 +37,49 @@ void Steps::revert() const {
   step(next, "FAULT: the backup is restored");
 }
 
+// No other process continues a takeover across the revert: rescuers go back too, and a replay or move is dropped.
+void Steps::revert_process() const {
+  State next = after_fault();
+  const Backup& backup = now_.backup;
+  next.store = backup.store;
+  next.upkeep = backup.upkeep;
+  next.rescuers = backup.rescuers;
+  for (Worker& worker : next.workers)
+    if (worker.phase >= Worker::load && worker.phase <= Worker::take)
+      worker = {.process = worker.process, .epoch = worker.epoch};
+  next.workers[backup.worker] = backup.memory;
+  next.workers[backup.worker].process.reverted = true;
+  next.backup = {};
+  step(next, "FAULT: the store and {}'s memory are reverted", letter(backup.worker));
+}
+
+// The definition of an outdated copy, for the property. The start-up check reads less.
+bool Steps::lacks_anchored(const Store& store) const {
+  for (Small worker = 0; worker < bounds_.workers; ++worker)
+    for (Small slot = store.heads[worker].trim; slot < now_.anchor.watermarks[worker].slots; ++slot)
+      if (!is_segment(store.slots[worker][slot])) return true;
+  return !follows(now_.anchor.owners, store.group) || (now_.anchor.neighbour_slot && !store.neighbour_slot);
+}
+
+// A current copy is as good as the right store, which its use outdates.
+void Steps::change_store() const {
+  State next = after_fault();
+  swap_with_backup(next, Fault::copy);
+  for (Worker& worker : next.workers)
+    if (worker.runs()) worker = {.phase = Worker::stopped};
+  next.rescuers = {};
+  next.upkeep = {};
+  if (now_.history.faults == 0) {
+    next.history.copy_was_current = !lacks_anchored(next.store);
+    next.history.damaged = !next.history.copy_was_current;
+    return step(next, "FAULT: all processes stop, and the backup replaces the store");
+  }
+  next.history.damaged = now_.history.copy_was_current;
+  next.backup = {};
+  if (lacks_anchored(next.store)) raise_alarm(next, History::outdated);
+  step(next, "all processes stop, and the right store returns");
+}
+
 void Steps::lose(Small worker) const {
   const auto lose_if = [&](bool applies, std::string_view object, const auto& remove) {
     if (!applies) return;
@@ -61,20 +104,32 @@ void Steps::lose(Small worker) const {
 void Steps::inject_fault() const {
   const Fault fault = bounds_.fault;
   if (fault == Fault::none || now_.history.faults == bounds_.faults) return;
-  if (now_.backup.taken) return revert();
+  if (fault == Fault::copy && now_.history.faults == 0 && !now_.anchor.neighbour_slot) {
+    State next = now_;
+    next.store.neighbour_slot = next.anchor.neighbour_slot = true;
+    step(next, "the owner of another shard anchors a slot");
+  }
+  if (now_.backup.taken && fault == Fault::process) return revert_process();
+  if (now_.backup.taken) return fault == Fault::copy ? change_store() : revert();
   for (Small worker = 0; worker < bounds_.workers; ++worker) lose(worker);
   if (fault == Fault::slot || fault == Fault::seal || fault == Fault::checkpoint) return;  // they have one version
-  const bool per_worker = fault == Fault::head || fault == Fault::watermark;
+  const bool per_worker = fault == Fault::head || fault == Fault::watermark || fault == Fault::process;
   for (Small worker = 0; worker < (per_worker ? bounds_.workers : Small{1}); ++worker) {
     State next = now_;
     next.backup = {.taken = true, .worker = worker};
     swap_with_backup(next, fault);
     next.store = now_.store;
     next.anchor = now_.anchor;
-    if (per_worker)
+    if (fault == Fault::process) {
+      next.backup.memory = now_.workers[worker];
+      next.backup.rescuers = now_.rescuers;
+      next.backup.upkeep = now_.upkeep;
+      if (now_.workers[worker].runs()) step(next, "a snapshot of the store and {}'s memory is taken", letter(worker));
+    } else if (per_worker) {
       step(next, "a backup of {}'s object is taken", letter(worker));
-    else
+    } else {
       step(next, "a backup is taken");
+    }
   }
 }
 

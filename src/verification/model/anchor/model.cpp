@@ -60,12 +60,22 @@ class Model {
  public:
   Model(const Bounds& bounds, Rule rule) : bounds_(bounds), rule_(rule) {}
 
-  // Worker A serves the shard at epoch 1, which is anchored.
+  // Worker A serves the shard at epoch 1, which is anchored unless the store has format 4.
   [[nodiscard]] State first() const {
     State state;
-    state.store.group = {.ranges = {Range{.epoch = 1, .revision = 1}}, .size = 1, .revision = 1};
-    state.anchor.owners.epoch = 1;
-    state.workers[0] = {.phase = Worker::serve, .epoch = 1, .entry = bounds_.repair ? state.store.group : Group{}};
+    Group& group = state.store.group;
+    Worker& owner = state.workers[0];
+    group = {.ranges = {Range{.epoch = 1, .revision = 1}}, .size = 1, .revision = 1};
+    for (Worker& worker : state.workers) worker.phase = bounds_.starts ? Worker::absent : Worker::idle;
+    owner = {.phase = Worker::serve, .epoch = 1};
+    if (bounds_.upgrade) {
+      state.store.format_4 = state.store.heads[0].format_4 = group.format_4 = true;
+      owner.process.format_4 = owner.process.started_on_format_4 = true;
+    } else {
+      group.ranges[0].id = 1;
+      state.anchor.owners = {.epoch = 1, .id = 1};
+    }
+    if (bounds_.repair || bounds_.upgrade) owner.entry = group;
     return state;
   }
   static std::size_t width() { return Packer::width; }
@@ -75,29 +85,39 @@ class Model {
   void for_each_step(const State& state, const Steps::Found& found, bool describe) const {
     const Steps steps(bounds_, rule_, state, found, describe);
     for (Small worker = 0; worker < bounds_.workers; ++worker) {
+      if (!state.workers[worker].runs()) continue;
       steps.write_wal(worker);
+      steps.write_watermark(worker);
       steps.own_shard(worker);
       steps.checkpoint(worker);
+      if (!bounds_.upgrade) continue;
+      steps.upgrade(worker);
+      steps.start_watermark(worker);
     }
     for (Small new_owner = 0; new_owner < bounds_.rescuers; ++new_owner) steps.fail_over(new_owner);
-    if (bounds_.collector) steps.collect();
+    if (bounds_.starts) steps.start();
+    if (bounds_.upgrade) steps.upgrade(upgrade_command);
+    if (bounds_.collector && std::ranges::any_of(state.workers, &Worker::runs)) steps.collect();
     if (bounds_.repair) steps.repair();
     steps.inject_fault();
   }
 
   // Two votes may be rivals if neither was cast with knowledge of the other. A worker's next vote counts too, even
-  // beyond the bound on slots, if nothing prevents its release.
+  // beyond the bound on slots, if nothing prevents its release. After a fault, unprotected workers and their votes
+  // do not count.
   [[nodiscard]] std::optional<std::string> conflict(const State& state) const {
-    const Votes released = state.history.released;
+    const History& history = state.history;
+    const auto released = static_cast<Votes>(history.released & ~(history.faults > 0 ? history.unprotected : 0));
     std::array<Segment, slots_max> earlier{};
     std::size_t count = 0;
     for (Small self = 0; self < bounds_.workers; ++self) {
       const Worker& worker = state.workers[self];
-      const bool fenced = state.store.slots[self][worker.confirmed] != Slot::free ||
-                          (waits_for_anchor(bounds_.fault, rule_) && state.anchor.watermarks[self].closed);
-      if (worker.phase == Worker::serve && !fenced && (released & ~worker.votes) != 0)
+      if (history.faults > 0 && worker.is_unprotected()) continue;
+      if (worker.phase == Worker::serve && can_release(state, self) && (released & ~worker.votes) != 0)
         return fmt::format("double vote: {} can release a rival of a released vote", letter(self));
-      for (const Segment& one : state.history.segments[self]) {
+    }
+    for (const auto& wal : history.segments) {
+      for (const Segment& one : wal) {
         if ((one.vote & released) == 0) continue;
         for (const Segment& other : std::span(earlier).first(count))
           if ((one.known & other.vote) == 0 && (other.known & one.vote) == 0)
@@ -113,12 +133,26 @@ class Model {
       case History::blocked: return "false alarm: the shard is blocked";
       case History::collector: return "false alarm: the collector reports a stale map";
       case History::repair: return "false alarm: a repair replaces an intact entry";
+      case History::fenced: return "false alarm: a worker is fenced by a watermark that it has written";
+      case History::sealer: return "false alarm: a sealer reports a stale WAL";
+      case History::start: return "false alarm: a starting process refuses the store";
+      case History::outdated: return "false alarm: a start on an old copy has outdated the right store";
+      case History::needless_seal: return "false alarm: a process that cannot write the anchor seals a healthy worker";
       case History::none: break;
     }
     return std::nullopt;
   }
 
  private:
+  // Whether the worker's next vote is sure to be released. With a foreign watermark, only its steps decide that.
+  [[nodiscard]] bool can_release(const State& state, Small self) const {
+    const Process& process = state.workers[self].process;
+    const Watermark& watermark = state.anchor.watermarks[self];
+    if (state.store.slots[self][process.confirmed] != Slot::free) return false;
+    if (!waits_for_anchor(bounds_.fault, rule_) || process.format_4) return true;
+    return !watermark.closed && (!process.reverted || watermark.slots <= process.anchored);
+  }
+
   Bounds bounds_;
   Rule rule_;
   mutable Packer packer_;

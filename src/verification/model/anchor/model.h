@@ -47,10 +47,38 @@ enum class Rule : std::uint8_t {
   repair_ignores_watermark,  // a repair checks only the head
   repair_without_cas,        // a repair overwrites a changed group
   repair_without_clock,      // a repair increments the group's revision instead of raising it to the clock
+  // Reverted processes
+  foreign_watermark_accepted,  // a worker accepts a watermark beyond its own last write
+  watermark_without_hash,      // a watermark holds only the number of slots
+  seal_ignores_hash,           // a sealer does not compare the stored slot with the watermark
+  close_drops_hash,            // a closed watermark has no hash
+  seal_accepts_missing_slot,   // a sealer continues if the hashed slot is missing, although the entry needs it
+  seal_without_second_read,    // a sealer reports a missing slot without reading the head and the map again
+  hand_over_not_anchored,      // a receiver learns of a hand-over before the giver has anchored it
+  // Start-up and outages of the anchor
+  one_stale_object_tolerated,  // a process starts if only one object is stale, and its own shards are current
+  start_without_test_write,    // a starting process does not test a write to the anchor
+  pending_write_refused,       // a worker does not recognise its ambiguous write in the watermark
+  // Interrupted upgrades
+  upgrade_stays_unfinished,    // workers do not finish the upgrade
+  upgrade_alarms_adoption,     // a new owner does not read its entry again for the ids that an upgrade has added
+  any_later_lineage_suffices,  // a lineage passes that starts later only because format 4 drops empty ranges
 };
 
 // What the store may lose, or revert to an earlier version. A rollback reverts everything but the anchor.
-enum class Fault : std::uint8_t { none, rollback, group, head, slot, seal, checkpoint, owners, watermark };
+enum class Fault : std::uint8_t {
+  none,
+  rollback,
+  group,
+  head,
+  slot,
+  seal,
+  checkpoint,
+  owners,
+  watermark,
+  process,  // a rollback that also reverts one worker's memory
+  copy,     // all processes stop and start on a backup; later they stop again, and the right store returns
+};
 
 // The words of `--anchor`: a fault, then NAME=N for a number and NAME for a switch. state.h has the maxima. The first
 // worker serves the shard initially. Each worker's next vote is checked too, beyond `slots`.
@@ -68,6 +96,10 @@ struct Bounds {
   bool repair = false;
   bool other_shards = false;  // workers also write slots while they do not serve the shard
   bool duplicates = false;    // a slot's PUT may arrive again at any time
+  bool starts = false;        // workers but the first must pass start-up before they work or seal; `copy` implies it
+  bool outages = false;       // any request to the anchor may fail, and a failed write may have taken effect
+  bool read_only = false;     // the second worker can never write the anchor; implies `starts`
+  bool upgrade = false;       // the store has format 4 at first; implies `starts`, excludes `collector` and `repair`
 };
 
 // A `conflict` is a double vote, and a `refusal` is a false alarm. The search stops at the first of either.

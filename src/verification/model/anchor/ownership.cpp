@@ -5,7 +5,7 @@ namespace zef::model::anchor {
 namespace {
 
 void drop_shard(Worker& worker, Worker::Phase phase = Worker::idle) {
-  worker = {.phase = phase, .confirmed = worker.confirmed, .epoch = worker.epoch};
+  worker = {.phase = phase, .process = worker.process, .epoch = worker.epoch};
 }
 
 // A receiver just declines the move.
@@ -27,7 +27,11 @@ void seek_range(Worker& worker, int index) {
 bool Steps::follows(const Owners& owners, const Group& entry) const {
   if (owners.epoch == 0) return true;
   if (broken(Rule::later_epoch_suffices) && entry.open().epoch >= owners.epoch) return true;
-  if (entry.ranges[0].epoch > owners.epoch) return !broken(Rule::later_start_refused);
+  if (const Range& first = entry.ranges[0]; first.epoch > owners.epoch) {
+    // Only a checkpoint shortens a lineage, except in format 4.
+    const bool cut = !bounds_.upgrade || (first.id != 0 && first.revision == 0);
+    return (cut || broken(Rule::any_later_lineage_suffices)) && !broken(Rule::later_start_refused);
+  }
   return std::ranges::any_of(entry.lineage(), [&](const Range& range) {
     return range.epoch == owners.epoch && range.worker == owners.worker &&
            (range.id == owners.id || broken(Rule::same_owner_suffices));
@@ -40,8 +44,9 @@ bool Steps::change_owner(State& next, Range closed, Small recipient, Small from)
   if (next.history.changes == bounds_.changes || !group.names(closed.worker, closed.epoch)) return false;
   Range& last = group.ranges[group.size - 1U];
   last.to = std::max(last.from, closed.to);
-  if (last.to == last.from && broken(Rule::empty_range_dropped)) --group.size;
-  group.ranges[group.size++] = {recipient, ++closed.epoch, ++next.history.changes, ++group.revision, from};
+  if (last.to == last.from && (group.format_4 || broken(Rule::empty_range_dropped))) --group.size;
+  const auto id = static_cast<Small>(++next.history.changes + 1);
+  group.ranges[group.size++] = {recipient, ++closed.epoch, group.format_4 ? Small{0} : id, ++group.revision, from};
   return true;
 }
 
@@ -102,9 +107,14 @@ void Steps::replay_slot(Small self) const {
   const Range range = worker.entry.ranges[worker.range];
   const bool closed = worker.range + 1 < worker.entry.size;
   const Small slot = worker.slot++;
-  const bool exists = now_.store.slots[range.worker][slot] == Slot::segment;
-  const Segment segment = exists ? now_.history.segments[range.worker][slot] : Segment{};
+  const Slot version = now_.store.slots[range.worker][slot];
+  const bool exists = is_segment(version);
+  const Segment segment = exists ? now_.history.segments[wal_of(range.worker, version)][slot] : Segment{};
   const bool handed_over = segment.epoch == range.epoch && segment.vote == 0;
+  // The giver announces its hand-over once that is anchored. Only a reverted process needs this rule.
+  if (handed_over && !closed && bounds_.fault == Fault::process && anchored_slots(range.worker) <= slot &&
+      !broken(Rule::hand_over_not_anchored))
+    return;
   if (segment.epoch == range.epoch) worker.votes |= segment.vote;
   if (!exists && !(closed && broken(Rule::replay_skips_holes))) {
     fail_adoption(worker);
@@ -112,7 +122,7 @@ void Steps::replay_slot(Small self) const {
     seek_range(worker, worker.range + 1);
   } else if (handed_over) {
     worker.phase = Worker::take;
-    worker.from = worker.confirmed;
+    worker.from = worker.process.confirmed;
   } else if (closed && worker.slot == range.to) {
     worker.phase = Worker::read_seal;
   }
@@ -138,19 +148,44 @@ void Steps::take(Small self) const {
 }
 
 void Steps::claim(Small self) const {
+  if (awaits_upgrade(self)) return;
   State next = now_;
   Worker& worker = next.workers[self];
   const Range open = worker.entry.open();
   if (!follows(now_.anchor.owners, worker.entry) && !broken(Rule::follows_unchecked)) {
-    fail_adoption(worker);
+    if (open.id == 0 && !broken(Rule::upgrade_alarms_adoption))
+      worker.phase = Worker::read_ids;
+    else
+      fail_adoption(worker);
     return step(next, "{} finds that its entry does not follow the anchor", letter(self));
   }
   const Rule omission = worker.receiving  ? Rule::move_not_anchored
                         : worker.slot > 0 ? Rule::cancel_not_anchored
                                           : Rule::adoption_not_anchored;
-  if (open.epoch > now_.anchor.owners.epoch && !broken(omission)) next.anchor.owners = {self, open.epoch, open.id};
-  worker = {Worker::serve, worker.confirmed, open.epoch, worker.votes, bounds_.repair ? worker.entry : Group{}};
+  if (open.id != 0 && open.epoch > now_.anchor.owners.epoch && !broken(omission)) {
+    next.anchor.owners = {self, open.epoch, open.id};
+    if (bounds_.outages) step(next, "{} claims epoch {}, but gets no response", letter(self), open.epoch);
+  }
+  const bool keeps_entry = bounds_.repair || open.id == 0;
+  worker = {Worker::serve, worker.process, open.epoch, worker.votes, keeps_entry ? worker.entry : Group{}};
   step(next, "{} claims epoch {} and serves", letter(self), open.epoch);
+}
+
+// An upgrade may have given the ranges ids, and anchored them, since the worker read its entry.
+void Steps::read_ids(Small self) const {
+  State next = now_;
+  Worker& worker = next.workers[self];
+  const Group& group = now_.store.group;
+  const auto without_id = [](Range range) {
+    range.id = range.revision = 0;
+    return range;
+  };
+  const bool upgraded =
+      !group.format_4 && std::ranges::equal(group.lineage(), worker.entry.lineage(), {}, without_id, without_id);
+  worker.entry.ranges = group.ranges;
+  worker.phase = Worker::claim;
+  if (!upgraded) fail_adoption(worker);
+  step(next, "{} reads the map again and finds {}", letter(self), upgraded ? "its entry with ids" : "another entry");
 }
 
 void Steps::own_shard(Small self) const {
@@ -163,7 +198,10 @@ void Steps::own_shard(Small self) const {
     case Worker::take:
     case Worker::leave: return take(self);
     case Worker::claim: return claim(self);
-    case Worker::serve: return;
+    case Worker::read_ids: return read_ids(self);
+    case Worker::serve:
+    case Worker::absent:
+    case Worker::stopped: return;
     case Worker::check: break;
   }
   State next = now_;

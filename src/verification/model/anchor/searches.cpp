@@ -49,6 +49,19 @@ constexpr NamedRule named_rules[] = {
     {Rule::repair_ignores_watermark, "repair_ignores_watermark", "head,slots=0,repair"},
     {Rule::repair_without_cas, "repair_without_cas", "group,faults=2,workers=3,victims=2,changes=2,slots=0,repair"},
     {Rule::repair_without_clock, "repair_without_clock", ""},
+    {Rule::foreign_watermark_accepted, "foreign_watermark_accepted", "process,rescuers=0,slots=2"},
+    {Rule::watermark_without_hash, "watermark_without_hash", "process,rescuers=0,slots=2"},
+    {Rule::seal_ignores_hash, "seal_ignores_hash", "process,slots=2"},
+    {Rule::close_drops_hash, "close_drops_hash", "process,slots=2"},
+    {Rule::seal_accepts_missing_slot, "seal_accepts_missing_slot", "process,slots=2"},
+    {Rule::seal_without_second_read, "seal_without_second_read", "none,rescuers=2,checkpoints=1,collector"},
+    {Rule::hand_over_not_anchored, "hand_over_not_anchored", "process,rescuers=0,slots=2,moves"},
+    {Rule::one_stale_object_tolerated, "one_stale_object_tolerated", "copy,slots=0"},
+    {Rule::start_without_test_write, "start_without_test_write", "none,read_only"},
+    {Rule::pending_write_refused, "pending_write_refused", "none,outages"},
+    {Rule::upgrade_stays_unfinished, "upgrade_stays_unfinished", "group,workers=3,changes=2,upgrade"},
+    {Rule::upgrade_alarms_adoption, "upgrade_alarms_adoption", "none,upgrade"},
+    {Rule::any_later_lineage_suffices, "any_later_lineage_suffices", "group,workers=3,changes=2,upgrade"},
 };
 
 constexpr std::string_view default_searches[] = {
@@ -74,6 +87,26 @@ constexpr std::string_view default_searches[] = {
     "watermark,slots=2,moves,checkpoints=1,collector,repair",
     "seal,rescuers=2,slots=3",
     "owners,workers=3,victims=2,changes=2,checkpoints=1,collector,repair",
+    "process,slots=2,checkpoints=1,collector",
+    "process,workers=3,victims=2,changes=2,slots=2",
+    "process,rescuers=0,changes=2,slots=4,moves",
+    "process,slots=2,moves",
+    "process,slots=3,repair,starts,outages",
+    "copy,workers=3,victims=2,changes=2,slots=2",
+    "copy,changes=2,checkpoints=1,collector",
+    "copy,rescuers=0,workers=3,changes=2,slots=2,moves",
+    "none,slots=2,moves,checkpoints=1,collector,starts,outages",
+    "none,workers=3,victims=3,changes=2,slots=2,outages,read_only",
+    "rollback,rescuers=2,slots=2,outages",
+    "none,workers=3,victims=2,changes=2,checkpoints=1,upgrade",
+    "group,workers=3,changes=2,upgrade",
+    "group,rescuers=0,changes=2,slots=2,moves,upgrade",
+    "head,upgrade",
+    "slot,slots=2,upgrade",
+    "seal,slots=2,upgrade",
+    "checkpoint,checkpoints=1,upgrade",
+    "owners,upgrade",
+    "watermark,upgrade",
 };
 
 constexpr std::pair<Fault, std::string_view> fault_names[] = {
@@ -86,12 +119,16 @@ constexpr std::pair<Fault, std::string_view> fault_names[] = {
     {Fault::checkpoint, "checkpoint"},
     {Fault::owners, "owners"},
     {Fault::watermark, "watermark"},
+    {Fault::process, "process"},
+    {Fault::copy, "copy"},
 };
 
 constexpr std::pair<bool Bounds::*, std::string_view> feature_names[] = {
     {&Bounds::moves, "moves"},           {&Bounds::collector, "collector"},
     {&Bounds::repair, "repair"},         {&Bounds::other_shards, "other_shards"},
-    {&Bounds::duplicates, "duplicates"},
+    {&Bounds::duplicates, "duplicates"}, {&Bounds::starts, "starts"},
+    {&Bounds::outages, "outages"},       {&Bounds::read_only, "read_only"},
+    {&Bounds::upgrade, "upgrade"},
 };
 
 struct Limit {
@@ -149,6 +186,10 @@ std::optional<Bounds> parse_bounds(std::string_view text) {
   for (const auto word : std::views::split(text, ','))
     if (!set_bound(bounds, {word.begin(), word.end()})) return std::nullopt;
   if (text.empty() || bounds.victims > bounds.workers) return std::nullopt;
+  if (bounds.upgrade && (bounds.collector || bounds.repair)) return std::nullopt;
+  if ((bounds.fault == Fault::process || bounds.fault == Fault::copy) && bounds.faults > 1) return std::nullopt;
+  if (bounds.fault == Fault::copy) bounds.faults = 2;  // the return of the right store is the second
+  bounds.starts = bounds.starts || bounds.fault == Fault::copy || bounds.read_only || bounds.upgrade;
   return bounds;
 }
 

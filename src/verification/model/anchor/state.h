@@ -21,7 +21,7 @@ constexpr Small bit(int index) { return static_cast<Small>(1 << index); }
 struct Range {
   Small worker = 0;
   Small epoch = 0;
-  Small id = 0;
+  Small id = 0;  // 0: none, as in format 4
   Small revision = 0;
   Small from = 0;
   Small to = 0;  // unused in the open range
@@ -34,6 +34,7 @@ struct Group {
   Small size = 0;        // 0: the object is lost
   Small checkpoint = 0;  // 0: none
   Small revision = 0;
+  bool format_4 = false;  // new ranges get no id
   [[nodiscard]] bool lost() const { return size == 0; }
   [[nodiscard]] std::span<const Range> lineage() const { return std::span(ranges).first(size); }
   [[nodiscard]] const Range& open() const { return ranges[size - 1U]; }
@@ -48,16 +49,22 @@ struct Head {
   Small sealed_at = 0;
   Small trim = 0;
   Small trim_revision = 0;
+  bool format_4 = false;  // a sealer does not create a watermark
   bool operator==(const Head&) const = default;
 };
 
-enum class Slot : Small { free, segment, seal };
+// A reverted worker writes `rewritten` segments. Each segment holds the hash of the previous one, so this value and the
+// slot's number identify the whole WAL up to it.
+enum class Slot : Small { free, segment, rewritten, seal };
+constexpr bool is_segment(Slot slot) { return slot == Slot::segment || slot == Slot::rewritten; }
 
 struct Store {
   Group group;
   std::array<Head, workers_max> heads{};
   std::array<std::array<Slot, slots_max + 1>, workers_max> slots{};
   Small checkpoints = 0;  // the set of those that exist
+  bool format_4 = false;
+  bool neighbour_slot = false;  // of a worker that serves only other shards
   bool operator==(const Store&) const = default;
 };
 
@@ -72,21 +79,16 @@ struct Owners {
 struct Watermark {
   Small slots = 0;
   bool closed = false;
+  Small hashed = 0;  // the slots that `hash` covers
+  Slot hash = Slot::free;
   bool operator==(const Watermark&) const = default;
 };
 
 struct Anchor {
   Owners owners;
   std::array<Watermark, workers_max> watermarks{};
+  bool neighbour_slot = false;
   bool operator==(const Anchor&) const = default;
-};
-
-// The earlier version of the objects that a fault will bring back.
-struct Backup {
-  bool taken = false;
-  Small worker = 0;  // of a head or watermark
-  Store store;
-  Anchor anchor;
 };
 
 struct Segment {
@@ -100,26 +102,71 @@ struct Checkpoint {
   Votes votes = 0;
 };
 
+// A reverted worker's new segments have a row of their own in History::segments.
+constexpr Small wal_of(Small worker, Slot version) { return version == Slot::rewritten ? workers_max : worker; }
+
 // What has happened, including the contents of immutable objects. No fault reverts it.
 struct History {
-  std::array<std::array<Segment, slots_max>, workers_max> segments{};
+  std::array<std::array<Segment, slots_max>, workers_max + 1> segments{};  // by wal_of()
   std::array<Checkpoint, checkpoints_max + 1> saved{};
   Votes released = 0;
+  Votes unprotected = 0;  // see Worker::is_unprotected
   Small votes = 0;
   Small slots = 0;
   Small changes = 0;
   Small checkpoints = 0;
   Small repairs = 0;
+  Small upgrades = 0;  // of the group
   Small faults = 0;
-  bool damaged = false;  // alarms are justified
-  enum Alarm : Small { none, blocked, collector, repair } false_alarm = none;
+  bool damaged = false;           // alarms are justified
+  bool copy_was_current = false;  // it lacked no anchored range or slot
+  enum Alarm : Small {
+    none,
+    blocked,
+    collector,
+    repair,
+    fenced,
+    sealer,
+    start,
+    outdated,
+    needless_seal
+  } false_alarm = none;
+};
+
+// What a worker keeps when it gains or drops the shard.
+struct Process {
+  Small confirmed = 0;  // slots
+  Small anchored = 0;   // slots in its last successful write of the watermark; see Steps::anchored_slots
+  Small pending = 0;    // slots in a write of the watermark whose outcome is unknown
+  Small rewritten = 0;  // the set of slots written since the revert
+  bool reverted = false;
+  bool started_on_format_4 = false;
+  bool format_4 = false;  // it keeps no watermark yet
+  [[nodiscard]] Slot version_of(int slot) const {
+    return (rewritten & bit(slot)) != 0 ? Slot::rewritten : Slot::segment;
+  }
 };
 
 // The phase of each process names its next request.
 struct Worker {
-  enum Phase : Small { idle, load, read_head, read_slot, read_seal, take, claim, check, serve, leave } phase = idle;
-  Small confirmed = 0;  // slots
-  Small epoch = 0;      // the last that it has served
+  enum Phase : Small {
+    idle,
+    load,
+    read_head,
+    read_slot,
+    read_seal,
+    take,
+    claim,
+    read_ids,
+    check,
+    serve,
+    leave,
+    absent,  // has no head yet
+    stopped,
+  };
+  Phase phase = idle;
+  Process process;
+  Small epoch = 0;  // the last that it has served
   Votes votes = 0;
   Group entry;  // as adopted
   bool receiving = false;
@@ -127,14 +174,39 @@ struct Worker {
   Small slot = 0;        // being replayed, or the end of the hand-over
   Small from = 0;        // of a receiver's range
   bool vouched = false;  // the head names the SEAL that ends the range
+  [[nodiscard]] bool runs() const { return phase != absent && phase != stopped; }
+  // Of a serving worker: it started on format 4, and adopted an entry without ids.
+  [[nodiscard]] bool is_unprotected() const { return process.started_on_format_4 && !entry.lost(); }
+};
+
+// The start-up of the first absent worker.
+struct Start {
+  enum Phase : Small { read_anchor, read_slots, read_map, test_write, put_head } phase = read_anchor;
+  Small owner = 0;  // of the shard
+  Owners owners;
+  Watermark watermark;
+  bool slot_missing = false;
 };
 
 struct NewOwner {
-  enum Phase : Small { idle, read_watermark, list, put_seal, close, mark_sealed, read_map, read_recipient, give };
+  enum Phase : Small {
+    idle,
+    read_watermark,
+    compare,
+    read_again,
+    list,
+    put_seal,
+    close,
+    mark_sealed,
+    read_map,
+    read_recipient,
+    give,
+  };
   Phase phase = idle;
   Small victim = 0;
   Head head;
   Watermark watermark;
+  bool needed = false;  // the entry needs the slot that the watermark has hashed
   Small slot = 0;
   Small epoch = 0;
   Small recipient = 0;
@@ -167,10 +239,30 @@ struct Repair {
   Group adopted;
 };
 
+// The steps of `zef store upgrade`. A worker begins at the group.
+struct Upgrade {
+  enum Phase : Small { idle, write_group, write_owners, done } phase = idle;
+  Group group;
+};
+inline constexpr Small upgrade_command = workers_max;
+
 struct Upkeep {
   Collector collector;
   std::array<Publication, workers_max> publications{};
   Repair repair;
+  Start start;
+  std::array<Upgrade, workers_max + 1> upgrades{};  // by worker, and upgrade_command
+};
+
+// The earlier version of the objects that a fault will bring back.
+struct Backup {
+  bool taken = false;
+  Small worker = 0;  // of a head, a watermark or `memory`
+  Store store;
+  Anchor anchor;
+  Worker memory;
+  std::array<NewOwner, rescuers_max> rescuers{};
+  Upkeep upkeep;
 };
 
 struct State {

@@ -17,8 +17,15 @@ constexpr char letter(Small worker) { return static_cast<char>('A' + worker); }
 
 // Only the loss of slots needs --anchor-wait. Under other faults, a vote is released as soon as it is confirmed.
 constexpr bool waits_for_anchor(Fault fault, Rule rule) {
-  return rule != Rule::anchor_wait_ignored &&
-         (fault == Fault::rollback || fault == Fault::slot || fault == Fault::seal);
+  return rule != Rule::anchor_wait_ignored && (fault == Fault::rollback || fault == Fault::slot ||
+                                               fault == Fault::seal || fault == Fault::process || fault == Fault::copy);
+}
+
+// Whether replay would read this slot of the open range.
+constexpr bool needs_slot(const Store& store, Small worker, int slot) {
+  const Group& group = store.group;
+  return !group.lost() && group.open().worker == worker && slot >= group.open().from &&
+         slot >= store.heads[worker].trim;
 }
 
 class Steps {
@@ -29,11 +36,15 @@ class Steps {
       : bounds_(bounds), rule_(rule), now_(now), found_(found), describe_(describe) {}
 
   void write_wal(Small self) const;
+  void write_watermark(Small self) const;
   void own_shard(Small self) const;
   void fail_over(Small index) const;
   void checkpoint(Small self) const;
   void collect() const;
   void repair() const;
+  void start() const;
+  void upgrade(Small index) const;
+  void start_watermark(Small self) const;
   void inject_fault() const;
 
  private:
@@ -48,6 +59,11 @@ class Steps {
 
   // wal.cpp
   void append(Small self) const;
+  // watermark.cpp
+  [[nodiscard]] bool tracks_writes() const;
+  [[nodiscard]] Small anchored_slots(Small self) const;
+  [[nodiscard]] Watermark watermark_of(Small self, Small slots) const;
+  void raise_watermark(Small self, Small slots) const;
   // ownership.cpp
   [[nodiscard]] bool follows(const Owners& owners, const Group& entry) const;
   [[nodiscard]] bool change_owner(State& next, Range closed, Small recipient, Small from) const;
@@ -56,15 +72,24 @@ class Steps {
   void replay_slot(Small self) const;
   void take(Small self) const;
   void claim(Small self) const;
+  void read_ids(Small self) const;
   // failover.cpp
   void begin_failover(Small index, Small victim) const;
+  void compare_hash(Small index) const;
   void seal(Small index) const;
   void reassign(Small index) const;
   // upkeep.cpp
   void read_for_collection(Small worker) const;
   void plan_collection(State& next) const;
   void delete_garbage() const;
+  // start.cpp
+  void check_store(Small self) const;
+  // upgrade.cpp
+  [[nodiscard]] bool awaits_upgrade(Small self) const;
   // faults.cpp
+  void revert_process() const;
+  [[nodiscard]] bool lacks_anchored(const Store& store) const;
+  void change_store() const;
   void revert() const;
   void lose(Small worker) const;
   [[nodiscard]] State after_fault() const;

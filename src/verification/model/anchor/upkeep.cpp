@@ -12,8 +12,8 @@ void Steps::checkpoint(Small self) const {
     const Small number = ++next.history.checkpoints;
     next.history.saved[number] = {self, worker.votes};
     next.store.checkpoints |= bit(number);
-    next.upkeep.publications[self] = {number, worker.epoch, worker.confirmed};
-    return step(next, "{} saves checkpoint {} at slot {}", letter(self), number, worker.confirmed);
+    next.upkeep.publications[self] = {number, worker.epoch, worker.process.confirmed};
+    return step(next, "{} saves checkpoint {} at slot {}", letter(self), number, worker.process.confirmed);
   }
   State next = now_;
   next.upkeep.publications[self] = {};
@@ -22,7 +22,7 @@ void Steps::checkpoint(Small self) const {
   Range cut = group.open();
   cut.from = std::max(cut.from, pending.slot);
   if (!broken(Rule::cut_keeps_revision)) cut.revision = 0;
-  group = {{cut}, 1, pending.checkpoint, static_cast<Small>(group.revision + 1)};
+  group = {{cut}, 1, pending.checkpoint, static_cast<Small>(group.revision + 1), group.format_4};
   step(next, "{} publishes checkpoint {}", letter(self), pending.checkpoint);
 }
 
@@ -62,10 +62,10 @@ void Steps::read_for_collection(Small worker) const {
   if (read == wal_end) {
     const Head& head = now_.store.heads[worker];
     pass.sealed = head.status == Head::sealed;
-    if (!pass.sealed && head.status != Head::active) return;
+    if (!pass.sealed && (head.status != Head::active || !now_.workers[worker].runs())) return;
     pass.end = pass.sealed                           ? head.sealed_at
-               : broken(Rule::trim_beyond_watermark) ? now_.workers[worker].confirmed
-                                                     : now_.anchor.watermarks[worker].slots;
+               : broken(Rule::trim_beyond_watermark) ? now_.workers[worker].process.confirmed
+                                                     : anchored_slots(worker);
     if (pass.end == 0) return;
   }
   if (pass.reads == order.size()) plan_collection(next);
