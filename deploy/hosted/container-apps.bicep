@@ -1,5 +1,5 @@
-// One validator as an Azure container app that scales to zero, with its store and identity; see docs/operate/hosted.md.
-// It matches the types of Azure's API, but has not run on Container Apps.
+// One validator as an Azure container app that scales to zero, with its store, anchor and identity.
+// See docs/operate/hosted.md. It matches the types of Azure's API, but has not run on Container Apps.
 
 @description('Prefix of the resources\' names.')
 @minLength(2)
@@ -12,13 +12,13 @@ param location string = resourceGroup().location
 @maxLength(32)
 param storeId string = ''
 
-@description('URL of the external anchor, in another storage account to which the identity may write. Empty: none.')
+@description('URL of the store\'s anchor: the output `anchor`, or your own. Empty: a restored store goes undetected.')
 param anchor string = ''
 
 @description('The key is not in the genesis: the validator joins later, or has replaced its key.')
 param newcomer bool = false
 
-@description('Appended to the store\'s prefix. Each new key needs another one, such as -2.')
+@description('Appended to the prefixes of the store and of the output `anchor`. Each new key needs another one, such as -2.')
 @maxLength(16)
 param storeSuffix string = ''
 
@@ -40,6 +40,7 @@ param passphrase string = ''
 
 var storageBlobDataContributor = 'ba92f5b4-2d11-453d-a403-e96b0029c9fe'
 var store = 'azure://zef/validator${storeSuffix}?account=${account.name}'
+var createdAnchor = 'azure://anchor/validator${storeSuffix}?account=${anchorAccount.name}'
 
 resource identity 'Microsoft.ManagedIdentity/userAssignedIdentities@2023-01-31' = {
   name: name
@@ -85,6 +86,51 @@ resource access 'Microsoft.Authorization/roleAssignments@2022-04-01' = {
   }
 }
 
+// An account of its own, because Azure enables backups and point-in-time restores for whole accounts.
+// The app uses it only if the parameter `anchor` names it: an app with an anchor refuses a store that is not enrolled.
+resource anchorAccount 'Microsoft.Storage/storageAccounts@2023-05-01' = {
+  name: 'zefanchor${uniqueString(resourceGroup().id, name)}'
+  location: location
+  kind: 'StorageV2'
+  sku: { name: 'Standard_ZRS' }
+  properties: {
+    allowBlobPublicAccess: false
+    isHnsEnabled: false
+    minimumTlsVersion: 'TLS1_2'
+    supportsHttpsTrafficOnly: true
+  }
+
+  resource blobs 'blobServices' = {
+    name: 'default'
+    properties: {
+      isVersioningEnabled: false
+      deleteRetentionPolicy: { enabled: false }
+      restorePolicy: { enabled: false }
+    }
+
+    resource container 'containers' = {
+      name: 'anchor'
+      properties: { publicAccess: 'None' }
+    }
+  }
+}
+
+resource keepAnchor 'Microsoft.Authorization/locks@2020-05-01' = {
+  name: '${name}-anchor'
+  scope: anchorAccount
+  properties: { level: 'CanNotDelete', notes: 'The validator does not start without its anchor. Never back it up.' }
+}
+
+resource anchorAccess 'Microsoft.Authorization/roleAssignments@2022-04-01' = {
+  name: guid(anchorAccount.id, identity.id, storageBlobDataContributor)
+  scope: anchorAccount::blobs::container
+  properties: {
+    principalId: identity.properties.principalId
+    principalType: 'ServicePrincipal'
+    roleDefinitionId: subscriptionResourceId('Microsoft.Authorization/roleDefinitions', storageBlobDataContributor)
+  }
+}
+
 resource apps 'Microsoft.App/managedEnvironments@2024-03-01' = {
   name: name
   location: location
@@ -94,7 +140,7 @@ resource apps 'Microsoft.App/managedEnvironments@2024-03-01' = {
 resource app 'Microsoft.App/containerApps@2024-03-01' = if (!empty(storeId)) {
   name: name
   location: location
-  dependsOn: [access]
+  dependsOn: [access, anchorAccess]
   identity: {
     type: 'UserAssigned'
     userAssignedIdentities: { '${identity.id}': {} }
@@ -157,5 +203,6 @@ resource app 'Microsoft.App/containerApps@2024-03-01' = if (!empty(storeId)) {
 }
 
 output store string = store
+output anchor string = empty(anchor) ? createdAnchor : anchor
 output principal string = identity.properties.principalId
 output address string = 'https://${name}.${apps.properties.defaultDomain}'

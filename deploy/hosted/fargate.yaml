@@ -1,4 +1,4 @@
-# One validator as a pool of workers on ECS Fargate, with its store and roles; see docs/operate/hosted.md.
+# One validator as a pool of workers on ECS Fargate, with its store, anchor and roles; see docs/operate/hosted.md.
 # It matches CloudFormation's resource schemas, but has not run on AWS.
 AWSTemplateFormatVersion: "2010-09-09"
 Description: A Zefchain validator with a pool of workers
@@ -18,7 +18,9 @@ Parameters:
     Type: String
     Default: ""
     AllowedPattern: ^[a-z0-9.-]*$
-    Description: Name of a bucket in this region, under another account, for the external anchor. Leave it empty for none
+    Description: >-
+      Bucket of the anchor in which the store is enrolled. Use the output AnchorBucket, or your own bucket in this region.
+      If it is empty, a restored store goes undetected
   Newcomer:
     Type: String
     Default: "false"
@@ -41,6 +43,16 @@ Conditions:
 Resources:
   # A validator that loses its store needs a new key, so the bucket outlives the stack.
   Store:
+    Type: AWS::S3::Bucket
+    DeletionPolicy: Retain
+    UpdateReplacePolicy: Retain
+    Properties:
+      PublicAccessBlockConfiguration:
+        {BlockPublicAcls: true, BlockPublicPolicy: true, IgnorePublicAcls: true, RestrictPublicBuckets: true}
+
+  # Never back it up or enable versioning. The tasks use it only if AnchorBucket names it: a task with an anchor refuses a
+  # store that is not enrolled.
+  Anchor:
     Type: AWS::S3::Bucket
     DeletionPolicy: Retain
     UpdateReplacePolicy: Retain
@@ -412,8 +424,12 @@ Outputs:
   Store:
     Value: !Sub s3://${Store}/validator${StoreSuffix}?region=${AWS::Region}
   Anchor:
-    Condition: Anchored
-    Value: !Sub s3://${AnchorBucket}/anchor${StoreSuffix}?region=${AWS::Region}
+    Value: !If
+      - Anchored
+      - !Sub s3://${AnchorBucket}/anchor${StoreSuffix}?region=${AWS::Region}
+      - !Sub s3://${Anchor}/anchor${StoreSuffix}?region=${AWS::Region}
+  AnchorBucket:
+    Value: !If [Anchored, !Ref AnchorBucket, !Ref Anchor]
   TaskRole:
     Value: !GetAtt TaskRole.Arn
   Genesis:

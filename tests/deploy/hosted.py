@@ -1,14 +1,18 @@
 """The files of deploy/hosted match their providers' published schemas, and their commands start the program.
 
-Run by `make hosted`. Nothing here reaches a provider: the schemas come with the packages, and the store is a directory.
+Run by `make hosted`. Nothing here reaches a provider: the schemas come with the packages, and a bucket is a directory.
 """
+import fnmatch
 import json
 import os
 import pathlib
 import re
+import shutil
 import subprocess
 import sys
+import types
 import unittest
+import urllib.parse
 
 import cfnlint.api
 import cfnlint.decode
@@ -16,12 +20,14 @@ import googleapiclient
 import jsonschema
 import yaml
 from docs_shell import free_port
-from support import Server, done, remove, temporary_folder, wait_until, zef
+from support import Server, done, patience, remove, temporary_folder, wait_until, zef
 
 source = pathlib.Path(os.environ["ZEF_SOURCE"])
 cloud_run, container_apps, fargate = (
     (source / "deploy/hosted" / name).read_text() for name in ("cloud-run.yaml", "container-apps.bicep", "fargate.yaml")
 )
+guide = (source / "docs/operate/hosted.md").read_text()
+refused = 4
 
 
 def google_faults(text):
@@ -38,6 +44,78 @@ def google_faults(text):
     schemas = json.loads(document.read_text(), object_hook=adapted)["schemas"]
     checker = jsonschema.Draft7Validator({"definitions": schemas, "allOf": [{"$ref": "#/definitions/Service"}]})
     return [fault.message for fault in checker.iter_errors(yaml.safe_load(text))]
+
+
+def guide_commands(heading):
+    return re.search(rf"## {heading}\n.*?```sh\n(.*?)```", guide, re.S)[1]
+
+
+def last_parameters(heading, flag):
+    """The NAME=VALUE pairs of the last deployment in a section of the guide."""
+    return dict(re.findall(r"(\w+)='?([^\s']+)", guide_commands(heading).rpartition(f" {flag} ")[2]))
+
+
+def evaluate_cloudformation(template, parameters):
+    """Applies the functions, and drops what the conditions exclude. A resource is named by its logical id."""
+    values = {name: one.get("Default", name) for name, one in template["Parameters"].items()} | parameters
+    values |= {name: name.lower() for name in template["Resources"]}
+    values |= {"AWS::Region": "eu-west-1", "AWS::Partition": "aws", "AWS::NoValue": None}
+
+    def lookup(name):
+        return f"arn:aws:s3:::{values[name[:-4]]}" if name == "Store.Arn" else values.get(name, name)
+
+    def holds(condition):
+        return evaluate(template["Conditions"][condition])
+
+    def evaluate(node):
+        match node:
+            case {"Ref": name}:
+                return values[name]
+            case {"Fn::GetAtt": name}:
+                return lookup(name if isinstance(name, str) else ".".join(name))
+            case {"Fn::Sub": text}:
+                return re.sub(r"\$\{(.*?)\}", lambda found: lookup(found[1]), text)
+            case {"Fn::If": [condition, yes, no]}:
+                return evaluate(yes if holds(condition) else no)
+            case {"Fn::Not": [operand]}:
+                return not evaluate(operand)
+            case {"Fn::Equals": [left, right]}:
+                return evaluate(left) == evaluate(right)
+            case {"Condition": condition} if not holds(condition):
+                return None
+            case dict():
+                return {key: value for key, one in node.items() if (value := evaluate(one)) is not None}
+            case list():
+                return [value for one in node if (value := evaluate(one)) is not None]
+        return node
+
+    assert set(parameters) <= set(template["Parameters"]), parameters
+    return evaluate(template)
+
+
+def evaluate_arm(template, parameters, text):
+    """One string of an ARM template. Its expressions are also Python, apart from `if`."""
+    assert set(parameters) <= set(template["parameters"]), parameters
+    if not (isinstance(text, str) and text.startswith("[")):
+        return text
+    values = {name: one.get("defaultValue") for name, one in template["parameters"].items()} | parameters
+    functions = {
+        "parameters": lambda name: evaluate_arm(template, parameters, values[name]),
+        "variables": lambda name: evaluate_arm(template, parameters, template["variables"][name]),
+        "format": str.format,
+        "string": str,
+        "empty": lambda value: not value,
+        "if_": lambda condition, yes, no: yes if condition else no,
+        "uniqueString": lambda *_: "u" * 13,
+        "resourceGroup": lambda: types.SimpleNamespace(id="group"),
+    }
+    return eval(re.sub(r"\bif\(", "if_(", text[1:-1]), {"__builtins__": {}}, functions)
+
+
+def bucket_of(url):
+    """On Azure, the storage account, because backups cover all its containers."""
+    parts = urllib.parse.urlsplit(url)
+    return urllib.parse.parse_qs(parts.query).get("account", [parts.netloc])[0]
 
 
 class Files(unittest.TestCase):
@@ -73,94 +151,253 @@ class Schemas(Files):
         self.assertIn("StopTime", str(cfnlint.api.lint(fargate.replace("StopTimeout", "StopTime"))))
 
 
-class Commands(Files):
-    newcomer = "false"
+class CloudRun:
+    """A platform's file, deployed with the guide's steps. `deploy` returns each container's command and variables."""
+
+    def create(self):
+        """Returns the URLs of the store and the anchor."""
+        commands = guide_commands("Cloud Run")
+        urls = re.findall(r"gcs://\S+identity", commands)
+        granted = re.search(r"for bucket in (.*); do\n.*buckets create.*\n.*\n.*add-iam-policy-binding", commands)
+        self.assertEqual([f"gs://{bucket_of(url)}" for url in urls], granted[1].split())
+        return urls
+
+    def deploy(self, store_id, anchored=True, newcomer=False):
+        text = cloud_run.replace("STORE_ID_HEX", f'"{store_id}"')
+        text = text.replace("ANCHOR_URL", self.create()[1] if anchored else "")
+        if newcomer:
+            text = text.replace('ZEF_NEWCOMER, value: "false"', 'ZEF_NEWCOMER, value: "true"')
+        (container,) = yaml.safe_load(text)["spec"]["template"]["spec"]["containers"]
+        return [(container["command"] + container["args"], {one["name"]: one.get("value") for one in container["env"]})]
+
+
+class ContainerApps:
+    template = None
+
+    def resources(self, kind):
+        ContainerApps.template = self.template or self.compile_bicep(container_apps)[0]
+        return [one for one in self.template["resources"] if one["type"].endswith(kind)]
+
+    def create(self):
+        def each(kind, field):
+            return [evaluate_arm(self.template, {}, one[field]) for one in self.resources(kind)]
+
+        accounts, containers = each("/storageAccounts", "name"), each("/containers", "name")
+        urls = [evaluate_arm(self.template, {}, self.template["outputs"][one]["value"]) for one in ("store", "anchor")]
+        for url in urls:
+            account, container = bucket_of(url), urllib.parse.urlsplit(url).netloc
+            self.assertIn(account, accounts)
+            self.assertRegex(account, r"^[a-z0-9]{3,24}$")
+            self.assertIn(f"{account}/default/{container}", containers)
+            scope = f"Microsoft.Storage/storageAccounts/{account}/blobServices/default/containers/{container}"
+            self.assertIn(scope, each("/roleAssignments", "scope"))
+        return urls
+
+    def deploy(self, store_id, anchored=True, newcomer=False):
+        parameters = last_parameters("Azure Container Apps", "-p") | {"storeId": store_id, "newcomer": newcomer}
+        if anchored:
+            parameters = {
+                name: {"ANCHOR_URL": self.create()[1]}.get(value, value) for name, value in parameters.items()
+            }
+        else:
+            del parameters["anchor"]
+        (app,) = self.resources("/containerApps")
+        (container,) = app["properties"]["template"]["containers"]
+        variables = {
+            one["name"]: evaluate_arm(self.template, parameters, one["value"]) if one["name"][:4] == "ZEF_" else None
+            for one in container["env"]
+        }
+        return [(container["command"] + container["args"], variables)]
+
+
+class Fargate:
+    template = cfnlint.decode.decode_str(fargate)[0]
+
+    def create(self):
+        stack = evaluate_cloudformation(self.template, {})
+        urls = [stack["Outputs"][name]["Value"] for name in ("Store", "Anchor")]
+        buckets = {name.lower(): one for name, one in stack["Resources"].items() if one["Type"] == "AWS::S3::Bucket"}
+        for url in urls:
+            self.assertEqual(buckets[bucket_of(url)]["DeletionPolicy"], "Retain")
+            self.assertNotIn("VersioningConfiguration", buckets[bucket_of(url)]["Properties"])
+        return urls
+
+    def deploy(self, store_id, anchored=True, newcomer=False):
+        parameters = last_parameters("ECS Fargate", "--parameter-overrides")
+        parameters |= {"StoreId": store_id, "Newcomer": json.dumps(newcomer)}
+        if anchored:
+            bucket = evaluate_cloudformation(self.template, {})["Outputs"]["AnchorBucket"]["Value"]
+            parameters = {name: {"ANCHOR_BUCKET": bucket}.get(value, value) for name, value in parameters.items()}
+        else:
+            del parameters["AnchorBucket"]
+        resources = evaluate_cloudformation(self.template, parameters)["Resources"]
+        containers = []
+        for role in ("Worker", "Controller", "Balancer"):
+            (container,) = resources[f"{role}Task"]["Properties"]["ContainerDefinitions"]
+            variables = {
+                one["Name"]: one.get("Value") for one in container["Environment"] + container.get("Secrets", [])
+            }
+            for url in filter(None, map(variables.get, ("ZEF_STORE", "ZEF_ANCHOR"))):
+                self.assert_may_use(resources["TaskRole"], url)
+            containers.append(([*container["EntryPoint"], *container["Command"]], variables))
+        return containers
+
+    def assert_may_use(self, role, url):
+        parts = urllib.parse.urlsplit(url)
+        grants = [one for policy in role["Properties"]["Policies"] for one in policy["PolicyDocument"]["Statement"]]
+        needs = {f"s3:{verb}Object": f"{parts.path}/key" for verb in ("Get", "Put", "Delete")} | {"s3:ListBucket": ""}
+        for action, path in needs.items():
+            patterns = [one["Resource"] for one in grants if action in one["Action"]]
+            resource = f"arn:aws:s3:::{parts.netloc}{path}"
+            self.assertTrue(any(fnmatch.fnmatchcase(resource, one) for one in patterns), (action, resource))
+
+
+class Deployment:
+    """Tests of every platform."""
 
     def setUp(self):
         self.home = pathlib.Path(temporary_folder())
         self.addCleanup(remove, self.home)
-        store, self.anchor = f"file://{self.home}/store", f"file://{self.home}/anchor"
         os.close(os.open(self.home / "passphrase", os.O_CREAT, 0o600))
         (self.home / "passphrase").write_text("a secret\n")
-        secret = ("--passphrase-file", self.home / "passphrase")
-        genesis = self.home / "genesis.json"
-        done("keys", "create", self.home / "validator.key", *secret)
+        self.secret = ("--passphrase-file", self.home / "passphrase")
+        self.genesis, self.key = self.home / "genesis.json", self.home / "validator.key"
+        done("keys", "create", self.key, *self.secret)
         done("keys", "certificates", self.home / "tls")
-        key = self.home / "validator.key"
-        done("genesis", "create", "--out", genesis, "--validator", f"alpha:{key}", "--account", f"{key}:1000")
-        done("store", "init", "--genesis", genesis, "--validator", 0, "--store", store, "--anchor", self.anchor)
-        network = done("genesis", "check", genesis, "--json").json["network"]
-        validators = [{"index": 0, "name": "alpha", "address": "127.0.0.1:1"}]
+        wallet = ("--accounts", 2, "--balance", 1_000_000, "--wallet", self.home / "wallet.sqlite", *self.secret)
+        done("genesis", "create", "--out", self.genesis, "--validator", f"alpha:{self.key}", *wallet)
+        self.publish("127.0.0.1:1")
+        store, anchor = self.create()
+        self.assertNotEqual(bucket_of(store), bucket_of(anchor))
+        self.store, self.anchor = self.stand_in(store), self.stand_in(anchor)
+        self.bucket = self.home / "buckets" / bucket_of(store)
+
+    def stand_in(self, url):
+        return url and f"file://{self.home}/buckets/{bucket_of(url)}{urllib.parse.urlsplit(url).path}"
+
+    def publish(self, address):
+        network = done("genesis", "check", self.genesis, "--json").json["network"]
+        validators = [{"index": 0, "name": "alpha", "address": address}]
         (self.home / "network.json").write_text(json.dumps({"network": network, "validators": validators}))
-        self.pin(store)
 
-    def pin(self, store):
-        self.settings = {"ZEF_STORE": store, "ZEF_STORE_ID": done("store", "id", "--store", store).out.strip()}
+    def initialise(self, store, *flags):
+        """Returns the store's id."""
+        done("store", "init", "--genesis", self.genesis, "--validator", 0, "--store", store, *flags)
+        return done("store", "id", "--store", store).out.strip()
 
-    def assert_serves(self, command, variables):
-        """Runs a container's command with the variables that it names, loopback ports and a directory of its own."""
-        self.assertLessEqual(set(self.settings), set(variables))
+    def launch(self, command, variables):
+        """Runs a container's command with its variables, loopback ports and a directory of its own.
+
+        Returns once the process is ready or has exited.
+        """
         own = pathlib.Path(temporary_folder())
         self.addCleanup(remove, own)
-        environment = {"PATH": f"{source}/deploy/image:{os.path.dirname(zef)}", "PORT": "0", **self.settings}
-        if "ZEF_NEWCOMER" in variables:
-            environment["ZEF_NEWCOMER"] = self.newcomer
-        if "ZEF_ANCHOR" in variables:  # a role that needs it does not start without it
-            environment["ZEF_ANCHOR"] = self.anchor
+        environment = {"PATH": f"{source}/deploy/image:{os.path.dirname(zef)}", "PORT": "0"}
+        for name, value in variables.items():
+            if name.startswith("ZEF_"):
+                environment[name] = self.stand_in(value) if name in ("ZEF_STORE", "ZEF_ANCHOR") else str(value)
         for name, variable in re.findall(r"^/var/lib/zef/(\S+)=(\w+)$", "\n".join(command), re.M):
             self.assertIn(variable, variables)
             environment[variable] = next(self.home.rglob(name)).read_text()
         if "validator" in command:
             command = [*command, "--http-listen=127.0.0.1:0"]
         words = [re.sub(r"0\.0\.0\.0:\d+", "127.0.0.1:0", word).replace("/var/lib/zef", str(own)) for word in command]
+        # All workers stop together here, so none has a successor to wait for.
+        words = [word for word in words if not word.startswith("--successor-wait-s")]
         with open(own / "output", "w") as output:
             process = subprocess.Popen(words, env=environment, stdout=output, stderr=output)
         self.addCleanup(process.wait)
         self.addCleanup(process.kill)
-        wait_until(lambda: process.poll() is not None or '"ready":true' in (own / "output").read_text(), "it starts")
-        self.assertIsNone(process.poll(), (own / "output").read_text())
-        return json.loads(re.search(r'^.*"ready":true.*$', (own / "output").read_text(), re.M)[0])
+        process.output = (own / "output").read_text
+        wait_until(lambda: process.poll() is not None or '"ready":true' in process.output(), "it starts")
+        line = re.search(r'^.*"ready":true.*$', process.output(), re.M)
+        process.ready = line and json.loads(line[0])
+        return process
 
-    def test_cloud_run(self):
-        (container,) = yaml.safe_load(cloud_run)["spec"]["template"]["spec"]["containers"]
-        self.assert_serves(container["command"] + container["args"], [one["name"] for one in container["env"]])
+    def start(self, containers):
+        processes = [self.launch(*container) for container in containers]
+        for process in processes:
+            self.assertIsNone(process.poll(), process.output())
+        return processes
 
-    def test_container_apps(self):
-        resources = self.compile_bicep(container_apps)[0]["resources"]
-        (app,) = (one for one in resources if one["type"] == "Microsoft.App/containerApps")
-        (container,) = app["properties"]["template"]["containers"]
-        self.assert_serves(container["command"] + container["args"], [one["name"] for one in container["env"]])
+    def serve_a_payment(self, containers):
+        """Starts and stops the containers. Returns the number of payments so far, and the first container's output."""
+        processes = self.start(containers)
+        front = processes[-1].ready
+        self.publish(front.get("gateway") or front["client"])
+        done("wallet", "transfer", 0, 1, 1000, "--dir", self.home)
+        shown = done("wallet", "show", 1, "--dir", self.home, "--json").json
+        for process in reversed(processes):
+            process.terminate()
+            self.assertEqual(process.wait(patience), 0, process.output())
+        return (int(shown["accounts"][0]["balance"]) - 1_000_000) / 1000, processes[0].output()
 
-    def test_fargate(self):
-        resources = cfnlint.decode.decode_str(fargate)[0]["Resources"]
-        for role in ("Worker", "Controller", "Balancer"):
-            (container,) = resources[f"{role}Task"]["Properties"]["ContainerDefinitions"]
-            variables = [one["Name"] for one in container["Environment"] + container.get("Secrets", [])]
-            ready = self.assert_serves([*container["EntryPoint"], *container["Command"]], variables)
-            if role != "Balancer":  # which the load balancer probes
-                _, program, address, _ = container["HealthCheck"]["Command"]
-                self.assertIn(f"--metrics=0.0.0.0:{address.split(':')[1]}", container["Command"])
-                subprocess.run([source / "deploy/image" / program, ready["metrics"], self.home / role], check=True)
+    def test_a_restored_store_is_refused_and_the_right_one_serves_again(self):
+        containers = self.deploy(self.initialise(self.store, "--anchor", self.anchor))
+        self.assertEqual(self.serve_a_payment(containers)[0], 1)
+        backup = shutil.copytree(self.bucket, self.home / "backup")
+        self.assertEqual(self.serve_a_payment(containers)[0], 2)
+        right = self.bucket.rename(self.home / "right")
+        backup.rename(self.bucket)
+        for command, variables in containers:
+            if "balancer" not in command:  # which holds no key, and changes no state
+                process = self.launch(command, variables)
+                self.assertEqual((process.ready, process.poll()), (None, refused), process.output())
+                self.assertIn("the store is older than its anchor", process.output())
+        self.bucket.rename(backup)
+        right.rename(self.bucket)
+        self.assertEqual(self.serve_a_payment(containers)[0], 3)
 
+    def test_a_deployment_without_an_anchor_warns_and_can_add_one(self):
+        store_id = self.initialise(self.store)
+        unanchored = self.deploy(store_id, anchored=False)
+        paid, output = self.serve_a_payment(unanchored)
+        self.assertEqual(paid, 1)
+        self.assertEqual(list(self.bucket.parent.iterdir()), [self.bucket])
 
-class NewcomerCommands(Commands):
-    newcomer = "True"  # as Azure spells it
+        done("store", "anchor", self.anchor, "--store", self.store)
+        self.assertEqual(self.launch(*unanchored[0]).poll(), refused)
+        self.assertEqual(self.serve_a_payment(self.deploy(store_id))[0], 2)
+        self.assertRegex(output, r'"level":"warn.*anchor')
 
-    def setUp(self):
-        super().setUp()
-        genesis = ("--genesis", self.home / "genesis.json")
-        key, secret = self.home / "validator.key", ("--passphrase-file", self.home / "passphrase")
-        stores = ("--store", self.settings["ZEF_STORE"], "--anchor", self.anchor)
-        founder = Server("validator", *genesis, *stores, "--key", key, *secret)
+    def test_a_newcomer_starts(self):
+        self.initialise(first := f"file://{self.home}/founder")
+        founder = Server("validator", "--genesis", self.genesis, "--store", first, "--key", self.key, *self.secret)
         self.addCleanup(founder.kill)
-        network = self.home / "network.json"
-        network.write_text(network.read_text().replace("127.0.0.1:1", founder.ready()["client"]))
-        key.unlink()
-        done("keys", "create", key, *secret)
-        store, self.anchor = f"file://{self.home}/store-2", f"{self.anchor}-2"
-        stores = ("--store", store, "--anchor", self.anchor)
-        done("store", "init", *genesis, *stores, "--validator", 0, "--newcomer", "--network", network)
-        self.pin(store)
+        self.publish(founder.ready()["client"])
+        self.key.unlink()
+        done("keys", "create", self.key, *self.secret)
+        joins = ("--anchor", self.anchor, "--newcomer", "--network", self.home / "network.json")
+        processes = self.start(self.deploy(self.initialise(self.store, *joins), newcomer=True))
+        self.assertTrue(all(process.ready for process in processes))
+
+
+class OnCloudRun(CloudRun, Deployment, Files):
+    pass
+
+
+class OnContainerApps(ContainerApps, Deployment, Files):
+    pass
+
+
+class OnFargate(Fargate, Deployment, Files):
+    def test_the_health_checks_pass(self):
+        processes = self.start(self.deploy(self.initialise(self.store, "--anchor", self.anchor)))
+        for role, process in zip(("Worker", "Controller"), processes):  # the load balancer probes the balancers
+            (container,) = self.template["Resources"][f"{role}Task"]["Properties"]["ContainerDefinitions"]
+            _, program, address, _ = container["HealthCheck"]["Command"]
+            self.assertIn(f"--metrics=0.0.0.0:{address.split(':')[1]}", container["Command"])
+            subprocess.run([source / "deploy/image" / program, process.ready["metrics"], self.home / role], check=True)
+
+    def test_a_bucket_of_the_operator_replaces_the_stacks(self):
+        stack = evaluate_cloudformation(
+            self.template, {"StoreId": "0" * 32, "AnchorBucket": "own", "StoreSuffix": "-2"}
+        )
+        url = "s3://own/anchor-2?region=eu-west-1"
+        self.assertEqual(stack["Outputs"]["Anchor"]["Value"], url)
+        (container,) = stack["Resources"]["WorkerTask"]["Properties"]["ContainerDefinitions"]
+        self.assertIn({"Name": "ZEF_ANCHOR", "Value": url}, container["Environment"])
+        self.assert_may_use(stack["Resources"]["TaskRole"], url)
 
 
 class HealthCheck(Files):
