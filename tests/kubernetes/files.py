@@ -90,6 +90,31 @@ class Chart(unittest.TestCase):
         self.assertIn("--anchor=s3://other/$$(a)", container_of(objects["Job", "zef-init"])["args"])
         self.assertNotIn("anchor", rendered({})["ConfigMap", "zef-config"]["data"]["zef.toml"])
 
+    def test_the_notes_warn_of_a_missing_anchor_unless_the_operator_accepts_the_risk(self):
+        def warnings(values):
+            command = ("helm", "install", "zef", chart, "--dry-run=client", "--values", "-")
+            notes = call(*command, stdin=json.dumps(merged(least, values))).stdout.partition("\nNOTES:\n")[2]
+            self.assertIn("zef status", notes)
+            return re.findall(r"WARNING: ([^,]*)", notes)
+
+        accepted = {"settings": {"accept-rollback-risk": True}}
+        for values, expected in [
+            ({}, ["store.anchor is empty"]),
+            ({"settings": {"accept-rollback-risk": False}}, ["store.anchor is empty"]),
+            ({"store": {"anchor": "s3://bucket/anchor"}}, ["store.anchor is in the store's bucket"]),
+            ({"store": {"anchor": "s3://other"}}, []),
+            ({"store": {"url": "azure://zef/a?account=a", "anchor": "azure://zef/a?account=b"}}, []),
+            (accepted, []),
+            ({"settings": {"worker": accepted["settings"]}}, []),
+        ]:
+            with self.subTest(values):
+                self.assertEqual(warnings(values), expected)
+        path = os.path.join(self.folder, "accepted.toml")
+        with open(path, "w") as file:
+            file.write(text := rendered(accepted)["ConfigMap", "zef-config"]["data"]["zef.toml"])
+        self.assertIs(tomllib.loads(text)["accept-rollback-risk"], True)
+        done("config", "check", path, "--syntax-only")
+
     def test_wrong_values_are_named(self):
         for values, words in [
             ({"image": {"repository": ""}}, "set image.repository"),

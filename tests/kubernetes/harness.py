@@ -5,6 +5,7 @@ The validator is a whole network by itself, so no quorum of others hides its fau
 import itertools
 import json
 import os
+import re
 import subprocess
 import sys
 import threading
@@ -13,6 +14,7 @@ import unittest
 import urllib.error
 import urllib.request
 
+from buckets import Objects
 from support import Server, done, remove, temporary_folder
 
 source = os.environ["ZEF_SOURCE"]
@@ -22,6 +24,14 @@ payers = 4
 sink = str(payers)
 opening_balance = 1_000_000_000
 patience = 600
+refused = 4
+# What the chart needs on this cluster.
+local = {
+    "image": {"repository": "localhost/zef", "tag": "test", "pullPolicy": "Never"},
+    **{role: {"resources": {"requests": {"cpu": "10m", "memory": "32Mi"}}} for role in roles},
+}
+local["worker"]["max"] = 4
+local["balancer"]["service"] = {"type": "ClusterIP"}
 
 
 def call(*command, check=True, stdin=""):
@@ -44,6 +54,12 @@ def merged(base, changes):
         if isinstance(base[key], dict):
             both[key] = merged(base[key], changes[key])
     return both
+
+
+def guide_block(heading, language):
+    """The first code block of that language below a heading of docs/operate/kubernetes.md."""
+    with open(os.path.join(source, "docs/operate/kubernetes.md")) as page:
+        return re.search(rf"# {heading}\n.*?```{language}\n(.*?)```", page.read(), re.S)[1]
 
 
 def fetch(url, body=None, headers=None):
@@ -101,11 +117,18 @@ class Scenario(unittest.TestCase):
         self.began = time.monotonic()
         self.namespace = f"{type(self).__name__.lower()}-{os.urandom(2).hex()}"
         self.store = os.environ["ZEF_SEAWEEDFS_STORE"].replace("?", f"/{self.namespace}?")
+        self.anchor = self.store.replace("s3://private/", "s3://anchor/")
+        Objects(self.anchor).create_bucket()
         self.load = None
         self.folder = temporary_folder()
         self.addCleanup(remove, self.folder)
-        self.write("passphrase", "secret")
         self.passphrase = ("--passphrase-file", self.path("passphrase"))
+        self.addCleanup(self.delete_everything)
+        self.addCleanup(self.show_after_a_failure)
+        self.prepare()
+
+    def prepare(self):
+        self.write("passphrase", "secret")
         done("keys", "create", self.path("validator.key"), *self.passphrase)
         done("keys", "certificates", self.path("tls"), "--workers", 4)
         members = ("--validator", f"alpha:{self.path('validator.key')}", "--accounts", payers + 1)
@@ -115,8 +138,6 @@ class Scenario(unittest.TestCase):
         self.set_address("zef:7000")
 
         call("kubectl", "create", "namespace", self.namespace)
-        self.addCleanup(self.delete_everything)
-        self.addCleanup(self.show_after_a_failure)
         call("kubectl", "label", "namespace", self.namespace, "pod-security.kubernetes.io/enforce=restricted")
         self.kubectl("create", "configmap", "zef-genesis", *self.files("genesis.json", "network.json"))
         self.create_secret("zef-key", *self.files("validator.key", "passphrase"))
@@ -163,14 +184,11 @@ class Scenario(unittest.TestCase):
                     hosts.write(f"{address} {service['metadata']['name']}.{self.namespace}.svc.cluster.local\n")
 
     def helm(self, values, release="zef", check=True):
-        small = {"resources": {"requests": {"cpu": "10m", "memory": "32Mi"}}}
         base = {
-            "image": {"repository": "localhost/zef", "tag": "test", "pullPolicy": "Never"},
-            "store": {"url": self.store, "credentialsSecret": "zef-store-credentials"},
+            **local,
+            "store": {"url": self.store, "anchor": self.anchor, "credentialsSecret": "zef-store-credentials"},
             "init": {"enabled": True, "index": 0, "until": time.strftime("%F", time.gmtime(time.time() + 86400))},
-            **{role: small for role in roles},
         }
-        base = merged(base, {"worker": {"max": 4}, "balancer": {"service": {"type": "ClusterIP"}}})
         command = ("helm", "upgrade", "--install", release, chart, "--namespace", self.namespace, "--timeout", "10m")
         outcome = call(*command, "--values", "-", stdin=json.dumps(merged(base, values)), check=check)
         self.publish_names()
@@ -212,6 +230,53 @@ class Scenario(unittest.TestCase):
             return len(shards) == count and all(shards) and sum(shards) == 1024 and len(self.pods("worker")) == count
 
         self.until(serving, f"{count} workers serve all shards")
+
+    def shell(self, commands):
+        """Runs commands of the guide in the validator's directory and this namespace."""
+        commands = re.sub(r"(-n|namespace) zef\b", rf"\1 {self.namespace}", commands).replace("PATH/TO", source)
+        return call("env", "-C", self.folder, f"ANCHOR={self.anchor}", "bash", "-ec", commands)
+
+    def stop_workers(self):
+        """And the controllers, with the guide's command."""
+        self.shell(guide_block("Add an anchor", "sh").splitlines()[0])
+        self.assertEqual(self.pods("worker") + self.pods("controller"), [])
+
+    def pay(self):
+        """Returns the number of payments so far."""
+        self.set_address(f"{self.address_of('zef')}:7000")
+        done("wallet", "transfer", 0, sink, 1, "--dir", self.folder)
+        shown = done("wallet", "show", sink, "--dir", self.folder, "--json").json
+        return int(shown["accounts"][0]["balance"]) - opening_balance
+
+    def assert_backup_is_refused(self, backup, deploy):
+        """Restores the store, and then puts the right one back. `deploy` creates the workers and controllers again."""
+
+        def refuses(pod):
+            (container,) = pod["status"].get("containerStatuses", [{"lastState": {}}])
+            if end := container["lastState"].get("terminated"):
+                self.assertEqual(end["exitCode"], refused, end)
+                self.assertIn("the store is older than its anchor", end["message"])
+            self.assertFalse(container.get("ready"), f"{pod['metadata']['name']} serves a restored store")
+            return end
+
+        store, anchor, paid = Objects(self.store), Objects(self.anchor), self.pay()
+        self.stop_workers()
+        right, anchored = store.backup(), anchor.backup()
+        store.restore(backup)
+        logs = store.keys("workers/")
+        deploy()
+        for role in ("worker", "controller"):
+            eventually(lambda: (pods := self.pods(role)) and all(map(refuses, pods)), f"each {role} exits")
+        self.assertEqual(store.keys("workers/"), logs, "a vote needs a slot in a write-ahead log")
+        self.assertEqual(anchor.backup(), anchored)
+        self.step("workers and controllers refused the restored store")
+
+        self.stop_workers()
+        store.restore(right)
+        deploy()
+        self.settle()
+        self.assertEqual(self.pay(), paid + 1)
+        self.step("the right store serves again")
 
     def start_load(self, address, gateway=None, **variables):
         self.set_address(address)

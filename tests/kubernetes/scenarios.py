@@ -3,13 +3,97 @@ import json
 import os
 import shutil
 import ssl
+import tomllib
 import unittest
 
+import yaml
+from buckets import Objects
 from files import Chart, Image  # noqa: F401 (they are scenarios too)
-from harness import Scenario, call, eventually, merged, source
+from harness import Scenario, call, eventually, guide_block, local, merged, payers, source
 from support import done
 
 quick_controller = {"law-ms": 1000, "cool-down-ms": 1000, "down-window-ms": 3000, "down-every-ms": 1000}
+
+
+class Guide(Scenario):
+    """The commands and values of docs/operate/kubernetes.md, on a directory from docs/operate/first-validator.md."""
+
+    def prepare(self):
+        stores = ("--store", self.store, "--anchor", self.anchor)
+        done("validator", "init", self.folder, "--name", "alpha", "--address", "zef:7000", "--workers", 4, *stores)
+        public = os.path.join(self.folder, "public")
+        os.mkdir(public)
+        wallet = ("--accounts", payers + 1, "--wallet", self.path("wallet.sqlite"), *self.passphrase)
+        genesis = os.path.join(public, "genesis.json")
+        done("genesis", "create", self.path("descriptor.json"), "--out", genesis, *wallet)
+        done("validator", "join", self.folder, "--genesis", genesis)
+        self.network = done("genesis", "check", genesis, "--json").json["network"]
+        variables = (f"{name}={value}\n" for name, value in os.environ.items() if name.startswith("AWS_"))
+        self.write("store-credentials.env", "".join(variables))
+
+    def test_the_installed_validator_refuses_a_restored_store(self):
+        with open(self.path("zef.toml"), "rb") as file:
+            settings = tomllib.load(file)
+        values = yaml.safe_load(guide_block("Install", "yaml"))
+        for value, key in {"url": "store", "anchor": "anchor", "id": "store-id"}.items():
+            if value in values["store"]:
+                values["store"][value] = settings[key]
+        # This test stops all workers at once, so none has a successor.
+        values = merged(merged(values, local), {"settings": {"worker": {"successor-wait-s": 1}}})
+        self.write("values.yaml", json.dumps(values))
+        *install, check = guide_block("Install", "sh").splitlines()
+        self.assertNotIn("WARNING", self.shell("\n".join(install)).stdout)
+        self.publish_names()
+        self.settle()
+        self.await_workers(2)
+        self.shell(check)
+        self.assertEqual(self.pay(), 1)
+        self.step("installed as the guide says")
+
+        def deploy():
+            self.shell("helm upgrade zef PATH/TO/deploy/helm/zef -n zef -f values.yaml")
+
+        self.stop_workers()
+        backup = Objects(self.store).backup()
+        deploy()
+        self.settle()
+        self.assert_backup_is_refused(backup, deploy)
+
+
+class Unanchored(Scenario):
+    """An installation whose values have no anchor."""
+
+    def gauges(self):
+        pages = [f"http://{pod['status']['podIP']}:7009/metrics" for pod in self.pods("worker")]
+        lines = call("curl", "--noproxy", "*", *pages).stdout.splitlines()
+        return [line.split()[-1] for line in lines if line.startswith("zef_rollback_unprotected")]
+
+    def test_it_only_warns_until_the_operator_adds_an_anchor(self):
+        few = {"balancer": {"replicas": 1}, "controller": {"replicas": 1}}
+        for _ in ("install", "upgrade"):
+            notes = self.helm(merged(few, {"store": {"anchor": ""}})).stdout
+            self.assertIn("WARNING: store.anchor is empty", notes)
+        self.settle()
+        self.await_workers(2)
+        self.assertEqual(self.pay(), 1)
+        self.assertEqual(Objects(self.anchor).keys(), [])
+        unprotected = self.gauges()
+        self.step("served without an anchor")
+
+        self.shell(guide_block("Add an anchor", "sh"))
+        backup = Objects(self.store).backup()
+        self.assertNotIn("WARNING", self.helm(few).stdout)
+        self.settle()
+        self.await_workers(2)
+        self.assertEqual(self.pay(), 2)
+        self.assertNotIn("1", self.gauges())
+        self.step("added an anchor")
+
+        # The job runs before an upgrade, and would refuse the restored store before any server could.
+        recorded = self.get("configmap", "zef-store-id")["data"]["store-id"]
+        pinned = merged(few, {"store": {"id": recorded}, "init": {"enabled": False}})
+        self.assert_backup_is_refused(backup, lambda: self.helm(pinned))
+        self.assertEqual(unprotected, ["1", "1"])
 
 
 class Lifecycle(Scenario):
@@ -91,9 +175,9 @@ class Pool(Scenario):
 
 
 class Manifests(Scenario):
-    def test_pods_wait_for_the_store_and_the_only_worker_is_updated_without_an_outage(self):
+    def write_overlay(self, settings):
         shutil.copytree(os.path.join(source, "deploy/kubernetes"), self.path("base"))
-        settings = {"store": self.store, "workers-max": "2"}
+        settings = {"store": self.store, "workers-max": "2", **settings}
         small = {
             "op": "replace",
             "path": "/spec/template/spec/containers/0/resources/requests",
@@ -109,13 +193,32 @@ class Manifests(Scenario):
             ],
         }
         self.write("kustomization.yaml", json.dumps(overlay))
+
+    def apply(self):
         call("kubectl", "apply", "-k", self.folder)
         self.publish_names()
+
+    def initialise(self, *flags):
+        init = ("store", "init", "--genesis", self.path("genesis.json"), "--validator", 0, "--workers", 1)
+        done(*init, "--store", self.store, *flags)
+
+    def test_a_restored_store_is_refused(self):
+        self.initialise("--anchor", self.anchor)
+        backup = Objects(self.store).backup()
+        self.write_overlay({"anchor": self.anchor, "store-id": done("store", "id", "--store", self.store).out.strip()})
+        self.apply()
+        self.settle()
+        self.await_workers(1)
+        self.assert_backup_is_refused(backup, self.apply)
+
+    def test_pods_wait_for_the_store_and_the_only_worker_is_updated_without_an_outage(self):
+        """With an overlay that names no anchor."""
+        self.write_overlay({})
+        self.apply()
         for role in ("worker", "balancer", "controller"):
             logs = ("logs", "-l", f"app.kubernetes.io/name=zef-{role}", "--tail=-1")
             self.until(lambda: "waiting for the store" in self.kubectl(*logs, check=False).stdout, f"the {role} waits")
-        init = ("store", "init", "--genesis", self.path("genesis.json"), "--validator", 0, "--workers", 1)
-        done(*init, "--store", self.store)
+        self.initialise()
         self.settle()
         self.await_workers(1)
         self.start_load(f"{self.address_of('zef')}:7000")
@@ -153,7 +256,7 @@ class Initialisation(Scenario):
             "validator": {"newcomer": True},
             "init": {"index": 1},
             "key": {"secret": "new-key"},
-            "store": {"url": self.store.replace("?", "-newcomer?")},
+            "store": {"url": self.store.replace("?", "-newcomer?"), "anchor": self.anchor.replace("?", "-newcomer?")},
         }
         self.helm(merged(self.few, newcomer), release="new")
         self.settle()
