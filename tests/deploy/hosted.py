@@ -325,12 +325,18 @@ class Deployment:
         processes = self.start(containers)
         front = processes[-1].ready
         self.publish(front.get("gateway") or front["client"])
+
+        def balance():
+            return int(done("wallet", "show", 1, "--dir", self.home, "--json").json["accounts"][0]["balance"])
+
+        before = balance()
         done("wallet", "transfer", 0, 1, 1000, "--dir", self.home)
-        shown = done("wallet", "show", 1, "--dir", self.home, "--json").json
+        wait_until(lambda: balance() > before, "the credit reaches the recipient's shard")
+        paid = (balance() - 1_000_000) / 1000
         for process in reversed(processes):
             process.terminate()
             self.assertEqual(process.wait(patience), 0, process.output())
-        return (int(shown["accounts"][0]["balance"]) - 1_000_000) / 1000, processes[0].output()
+        return paid, processes[0].output()
 
     def test_a_restored_store_is_refused_and_the_right_one_serves_again(self):
         containers = self.deploy(self.initialise(self.store, "--anchor", self.anchor))

@@ -244,9 +244,15 @@ class Scenario(unittest.TestCase):
     def pay(self):
         """Returns the number of payments so far."""
         self.set_address(f"{self.address_of('zef')}:7000")
+
+        def received():
+            shown = done("wallet", "show", sink, "--dir", self.folder, "--json").json
+            return int(shown["accounts"][0]["balance"]) - opening_balance
+
+        before = received()
         done("wallet", "transfer", 0, sink, 1, "--dir", self.folder)
-        shown = done("wallet", "show", sink, "--dir", self.folder, "--json").json
-        return int(shown["accounts"][0]["balance"]) - opening_balance
+        eventually(lambda: received() > before, "the credit reaches the recipient's shard")
+        return received()
 
     def assert_backup_is_refused(self, backup, deploy):
         """Restores the store, and then puts the right one back. `deploy` creates the workers and controllers again."""
