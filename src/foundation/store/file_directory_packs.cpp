@@ -201,9 +201,10 @@ StoreResult<std::monostate> FileDirectory::unpack_to_replace(const std::string& 
   return object && object->tag == tag ? unpack(key, object->bytes) : std::monostate{};
 }
 
+// An unreadable pack lists nothing, so that its damage is reported only to calls that name one of its keys.
 StoreResult<std::vector<std::uint32_t>> FileDirectory::list_pack(const std::string& path) {
   ZEF_TRY_ASSIGN(auto& pack, open_pack(path, O_RDONLY));
-  if (!pack) return {};
+  if (!pack || pack->is_unreadable()) return {};
   ZEF_TRY_ASSIGN(auto& indexes, pack->indexes());
   if (indexes.empty()) remove_if_unused(*pack, path);  // its writer was still running at the last deletion
   return std::move(indexes);

@@ -2,6 +2,7 @@
 
 #include <fmt/core.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -49,11 +50,10 @@ struct PackRecordHeader {
 };
 
 std::unexpected<StoreError> damaged_pack(std::string_view part, std::string_view path) {
-  return store_fail(
-      StoreErrorKind::corrupt,
-      fmt::format("{} of the pack {} is damaged. Nothing was changed. Do not restore it from a copy, which may lack "
-                  "votes: the validator needs a new key (docs/operate/runbooks/lost-store.md)",
-                  part, path));
+  return store_fail(StoreErrorKind::corrupt,
+                    fmt::format("{} of the pack {} is damaged. Nothing was changed. Do not restore it from a "
+                                "copy, which may lack votes (docs/operate/runbooks/store-damaged.md)",
+                                part, path));
 }
 
 template <class Header>
@@ -76,6 +76,15 @@ StoreResult<std::optional<Header>> read_checked(const files::Descriptor& file, c
       !std::ranges::equal(check.view().first(pack_check_size), ByteView(bytes).last(pack_check_size)))
     return std::nullopt;
   return *codec::decode<Header>(fields);
+}
+
+// The first record repeats the header. No later one is trusted instead, as an object's bytes could pass for it.
+StoreResult<std::optional<PackHeader>> read_pack_header(const files::Descriptor& file, const std::string& path) {
+  ZEF_TRY_ASSIGN(const auto& header, read_checked<PackHeader>(file, path, 0));
+  if (header) return header;
+  ZEF_TRY_ASSIGN(const auto& record, read_checked<PackRecordHeader>(file, path, pack_records_offset));
+  if (!record || record->index != record->watermark) return std::nullopt;
+  return PackHeader{.first = record->index, .nonce = record->nonce};
 }
 
 StoreResult<std::optional<PackRecordHeader>> read_record_header(const files::Descriptor& file, const std::string& path,
@@ -159,13 +168,15 @@ void PackOffsets::keep(const PackNonce& pack, std::shared_ptr<const PackScan> sc
 // ---- reading
 
 StoreResult<PackReader> PackReader::open(files::Descriptor file, std::string path, PackOffsets& offsets) {
-  ZEF_TRY_ASSIGN(const auto& header, read_checked<PackHeader>(file, path, 0));
-  if (!header || header->magic != pack_magic || header->first >= pack_objects_max)
-    return damaged_pack("the header", path);
+  ZEF_TRY_ASSIGN(const auto& header, read_pack_header(file, path));
+  PackReader reader(std::move(file), std::move(path), offsets);
+  if (!header || header->magic != pack_magic || header->first >= pack_objects_max) {
+    reader.damaged_part_ = "the header";
+    return reader;
+  }
   if (header->version != pack_version)
     return store_fail(StoreErrorKind::corrupt,
-                      fmt::format("the pack {} has version {}: use a newer release", path, header->version));
-  PackReader reader(std::move(file), std::move(path), offsets);
+                      fmt::format("the pack {} has version {}: use a newer release", reader.path_, header->version));
   reader.nonce_ = header->nonce;
   reader.first_ = header->first;
   reader.mark_ = mark_of(header->nonce);
@@ -176,7 +187,7 @@ StoreResult<PackReader> PackReader::open(files::Descriptor file, std::string pat
 StoreResult<std::monostate> PackReader::read_marks() {
   const std::span bytes(reinterpret_cast<std::uint8_t*>(marks_.data()), sizeof marks_);
   ZEF_TRY_ASSIGN(const std::size_t got, read_at(file_, path_, pack_marks_offset, bytes));
-  if (got < bytes.size()) return damaged_pack("the block of marks", path_);
+  if (got < bytes.size()) damaged_part_ = "the block of marks";
   return std::monostate{};
 }
 
@@ -207,6 +218,7 @@ StoreResult<std::optional<PackedObject>> PackReader::read_record(std::uint32_t i
 }
 
 StoreResult<std::optional<PackedObject>> PackReader::read(std::uint32_t index) {
+  if (is_unreadable()) return damaged_pack(damaged_part_, path_);
   if (index < first_ || is_marked(index)) return std::nullopt;
   ZEF_TRY(locate(index));
   ZEF_TRY_ASSIGN(auto& object, read_record(index));
@@ -215,6 +227,7 @@ StoreResult<std::optional<PackedObject>> PackReader::read(std::uint32_t index) {
 }
 
 StoreResult<bool> PackReader::holds(std::uint32_t index) {
+  if (is_unreadable()) return damaged_pack(damaged_part_, path_);
   if (index < first_ || is_marked(index)) return false;
   if (is_marked(pack_full_mark)) return true;
   ZEF_TRY(locate(index));
@@ -249,11 +262,14 @@ Bytes PackWriter::empty_pack(const PackNonce& nonce, std::uint32_t first) {
 }
 
 PackWriter::PackWriter(files::Descriptor file, const PackNonce& nonce, std::uint32_t first)
-    : file_(std::move(file)), nonce_(nonce), next_(first), end_(pack_records_offset), allocated_(end_) {}
+    : file_(std::move(file)), nonce_(nonce), first_(first), next_(first), end_(pack_records_offset), allocated_(end_) {}
 
 std::optional<std::vector<crypto::Hash>> PackWriter::write(std::span<const Content> objects) {
   ZEF_CHECK(!objects.empty() && objects.size() <= pack_objects_max - next_);
-  if (!ends_as_committed()) return std::nullopt;
+  if (!ends_as_committed()) {
+    restore_frame();
+    return std::nullopt;
+  }
   std::uint64_t size = 0;
   for (const Content& object : objects) size += record_size_of(object->size());
   Bytes blocks(size);
@@ -297,6 +313,13 @@ bool PackWriter::ends_as_committed() const {
   Bytes found(end_marker_.size());
   return found.empty() ||
          (::pread(file_.get(), found.data(), found.size(), static_cast<off_t>(end_)) > 0 && found == end_marker_);
+}
+
+// Otherwise a wiped pack would make all its keys unusable, and the writer could not continue with files.
+void PackWriter::restore_frame() const {
+  if (write_at(file_, 0, encode_checked(PackHeader{.first = first_, .nonce = nonce_})) &&
+      write_at(file_, end_, end_marker_))
+    (void)::fdatasync(file_.get());
 }
 
 bool PackWriter::commit() {

@@ -72,6 +72,8 @@ class PackReader {
 
   [[nodiscard]] const files::Descriptor& file() const { return file_; }
   [[nodiscard]] const PackNonce& nonce() const { return nonce_; }
+  // Whether damage hides which objects it holds. All reads then report that.
+  [[nodiscard]] bool is_unreadable() const { return !damaged_part_.empty(); }
   [[nodiscard]] bool is_deleted(std::uint32_t index) const { return is_marked(index); }
   StoreResult<std::optional<PackedObject>> read(std::uint32_t index);
   // Whether read() would return an object or report its damage.
@@ -96,6 +98,7 @@ class PackReader {
   files::Descriptor file_;
   std::string path_;
   PackOffsets* offsets_;
+  std::string_view damaged_part_;
   PackNonce nonce_;
   std::uint32_t first_ = 0;
   std::uint64_t mark_ = 0;  // the value of a mark that is set
@@ -124,9 +127,11 @@ class PackWriter {
  private:
   [[nodiscard]] bool allocate_ahead(std::uint64_t bytes_per_object);
   [[nodiscard]] bool ends_as_committed() const;
+  void restore_frame() const;  // the header and the end marker
 
   files::Descriptor file_;
   PackNonce nonce_;
+  std::uint32_t first_;
   std::uint32_t next_;
   std::uint64_t end_;        // of the records
   std::uint64_t allocated_;  // the size of the file

@@ -33,7 +33,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   }
   PackOffsets offsets;
   auto reader = PackReader::open(std::move(file), "pack", offsets);
-  if (!reader) return 0;
+  if (!reader || reader->is_unreadable()) return 0;
   const auto listed = reader->indexes().value();
   for (std::uint32_t index = 0; index < pack_objects_max; ++index) {
     const auto object = reader->read(index);

@@ -303,11 +303,43 @@ TEST_F(FilePack, damage_to_a_committed_object_is_corrupt_and_spares_the_others) 
       ASSERT_EQ(client.create(key(damaged), "seal").error().kind, StoreErrorKind::corrupt);
       ASSERT_EQ(client.list("").size(), 3U);
     }
-  Client client(path);
-  set_pack_bytes("?" + intact.substr(1));
-  EXPECT_EQ(read(client, 0), "corrupt");
-  set_pack_bytes(intact.substr(0, block + 9));
-  EXPECT_EQ(read(client, 0), "corrupt");
+}
+
+TEST_F(FilePack, a_damaged_header_costs_nothing) {
+  append_texts(3);
+  const std::string intact = pack_bytes();
+  for (std::size_t offset = 0; offset < 48; ++offset) {
+    std::string bytes = intact;
+    bytes[offset] ^= 1;
+    set_pack_bytes(bytes);
+    Client client(path, without_sync());
+    for (std::uint64_t i = 0; i < 3; ++i) ASSERT_EQ(read(client, i), text(i)) << offset;
+    ASSERT_EQ(client.list("").size(), 3U);
+  }
+  Client client(path, without_sync());
+  EXPECT_TRUE(created(client.create(key(3), "seal")));
+}
+
+TEST_F(FilePack, an_unreadable_pack_is_corrupt_for_its_own_keys_only) {
+  append_texts(258);
+  const std::string intact = pack_bytes();
+  for (const std::string& bytes : {std::string(), intact.substr(0, block + 9), std::string(intact.size(), '\0')}) {
+    set_pack_bytes(bytes);
+    Client client(path, without_sync());
+    EXPECT_EQ(read(client, 0), "corrupt");
+    EXPECT_EQ(client.create(key(255), "seal").error().kind, StoreErrorKind::corrupt);
+    EXPECT_EQ(client.list(""), (std::vector{key(256), key(257)}));
+  }
+}
+
+TEST_F(FilePack, a_writer_continues_after_its_pack_was_wiped) {
+  Client writer(path, without_sync());
+  ASSERT_TRUE(append_text(writer, 0));
+  set_pack_bytes("");
+  ASSERT_TRUE(append_text(writer, 1));
+  Client reader(path);
+  EXPECT_EQ(read(reader, 0), "corrupt");
+  EXPECT_EQ(read(reader, 1), text(1));
 }
 
 TEST_F(FilePack, goes_with_its_last_object_but_not_under_its_writer) {
