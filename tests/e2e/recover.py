@@ -231,6 +231,31 @@ class Changes(Committee):
         self.start("alpha")
         self.assert_recovered(1)
 
+    def test_the_new_key_of_a_separate_signer_stays_out_of_the_workers_directory(self):
+        self.found_committee()
+        self.servers["alpha"].stop()
+        done("validator", "init", "alpha", "--signer", f"127.0.0.1:{free_port(self.ports)}")
+        os.mkdir("signer")
+        for name in ("validator.key", "passphrase"):
+            shutil.move(f"alpha/{name}", "signer")
+        config = Path("alpha/zef.toml")
+        config.write_text(re.sub("(?m)^(key|passphrase-file) = .*\n", "", config.read_text()))
+        remove("alpha/store")
+        new, key = ("--store", self.url("new")), ("--key", "signer/new.key", "--passphrase-file", "signer/passphrase")
+        self.refused(2, "zef keys create", "validator", "recover", "alpha", *new)
+        done("keys", "create", *key[1:])
+        run = self.recover(*new, *key).reach(WAITING)
+        adopt("alpha/recovery-1/proposal.json")
+        self.assertRegex(run.finish(), "(?s)keep the old key.*zef store publish.*give the signer the new key")
+        self.recover(*new).finish()
+        self.assertEqual((settings().keys() & {"key", "passphrase-file"}, list(Path("alpha").rglob("validator.key"))), (set(), []))
+        old_key = ("--key", "signer/validator.key", *key[2:])
+        self.refused(4, "belongs to the key", "signer", "--config", config, *old_key)
+        self.serve("signer", "--config", config, *key)
+        self.start("alpha")
+        self.servers["delta"].stop()
+        pay(1)
+
     def test_a_new_address_a_rival_proposal_a_lost_key_and_the_operators_own_servers(self):
         self.found_committee()
         self.servers["alpha"].stop()

@@ -188,7 +188,8 @@ std::string metrics_page() {
       "Worker, balancer and controller",
       "The two expiry times appear only if the process has a TLS certificate or temporary store credentials.",
       [](Exposition& metrics) {
-        daemon::describe_process(metrics, {.certificate_end = WallTime(), .credentials_end = WallTime()});
+        daemon::describe_process(
+            metrics, {.certificate_end = WallTime(), .credentials_end = WallTime(), .rollback_unprotected = false});
         describe(metrics, store::StoreMetrics(), store::HedgeMetrics(), false);
       });
   page += metrics_section("Worker", "The `zef_log` metrics describe the write-ahead log (WAL), not the service logs.",

@@ -312,6 +312,19 @@ class Restored(OneWorker):
             self.assert_serves(rival)
             validator.stop()
 
+    def test_a_store_that_moved_after_a_crash_has_a_way_out(self):
+        validator = self.validator
+        validator.start(["w0"])
+        rival = self.client.leave_pending(1)
+        validator.crash()
+        os.rename(self.store, validator.path("moved"))
+        validator.url = "file://" + validator.path("moved")
+        self.assert_refused("--confirm-same-objects")
+        self.assertIn("--confirm-same-objects", validator.run("store", "anchor", validator.anchor[1]).err)
+        validator.done("store", "anchor", validator.anchor[1], "--confirm-same-objects")
+        validator.start(["w0"])
+        self.assert_serves(rival)
+
     def test_a_missing_or_wrong_anchor_is_refused(self):
         validator, rival = self.validator, self.vote_and_stop(1)
         other = self.enterContext(Validator(workers=1, on_disk=True))

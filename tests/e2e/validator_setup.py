@@ -2,13 +2,16 @@
 
 import json
 import os
+import re
 import shutil
 import subprocess
+import tomllib
 import unittest
+import urllib.request
 from pathlib import Path
 
 from docs_shell import free_port
-from support import Server, done, remove, run, temporary_folder
+from support import Server, done, patience, remove, run, temporary_folder, zef
 
 
 class Case(unittest.TestCase):
@@ -110,6 +113,49 @@ class Setup(Case):
         for command in (worker, join, ("store", "init", "--validator", 0, "--config", "alpha/zef.toml")):
             self.refused(4, "zef store anchor", *command)
         self.assertEqual(contents("anchor"), {})
+
+    def test_at_a_terminal_it_asks_for_an_anchor(self):
+        def init_at_terminal(name, typed, *flags):
+            ours, theirs = os.openpty()
+            os.write(ours, typed.encode())
+            command = [zef, "validator", "init", name, "--name", name, "--address", "127.0.0.1:1", *flags]
+            subprocess.run(command, stdin=theirs, stderr=theirs, stdout=subprocess.DEVNULL, check=True, timeout=patience)
+            shown = os.read(ours, 65536).decode()
+            os.close(ours)
+            os.close(theirs)
+            return shown, tomllib.loads(Path(name, "zef.toml").read_text())
+
+        shown, written = init_at_terminal("alpha", f"no-url\n{self.root}/anchor\n")
+        self.assertRegex(shown, "(?s)URL of the anchor.*not a store URL.*URL of the anchor.*own device")
+        self.assertEqual(written["anchor"], f"file://{self.root}/anchor")
+        shown, written = init_at_terminal("beta", "\n")
+        self.assertIn("warning: there is no external anchor", shown)
+        self.assertEqual(written.keys() & {"anchor", "accept-rollback-risk"}, set())
+        shown, written = init_at_terminal("gamma", "", "--accept-rollback-risk")
+        self.assertNotIn("anchor", shown)
+        self.assertIs(written["accept-rollback-risk"], True)
+
+    def test_a_rollback_risk_is_reported_everywhere_until_it_is_accepted(self):
+        self.found()
+        config = ("--config", "alpha/zef.toml")
+
+        def reports(*flags):
+            """Of the log, the metric, the status and the doctor."""
+            Path("servers.err").write_text("")
+            server = self.serve("validator", *config, "--log-to", "stderr", *flags)
+            with urllib.request.urlopen(f"http://{server.line['metrics']}/metrics") as response:
+                gauge = re.search(r"(?m)^zef_rollback_unprotected\S* (\d)", response.read().decode())[1]
+            status = done("status", *config, "--once", "--json", *flags).out
+            checks = done("doctor", *config, "--json", *flags).json["checks"]
+            server.stop()
+            doctor = "".join(check["message"] for check in checks if check.get("cause") == "rollback_unprotected")
+            return gauge, [re.findall("no external anchor|own device", text) for text in (server.errors(), status, doctor)]
+
+        self.assertEqual(reports(), ("1", [["no external anchor"]] * 3))
+        self.assertEqual(reports("--accept-rollback-risk"), ("0", [[]] * 3))
+        anchor = f"file://{self.root}/anchor"
+        self.assertIn("own device", done("store", "anchor", anchor, *config).err)
+        self.assertEqual(reports("--anchor", anchor), ("1", [["own device"]] * 3))
 
     def test_descriptors_and_geneses_that_do_not_fit_are_refused(self):
         self.init("alpha")

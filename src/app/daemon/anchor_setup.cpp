@@ -3,6 +3,7 @@
 #include "base/log.h"
 #include "daemon/store_access.h"
 #include "daemon/store_location.h"
+#include "health/finding.h"
 #include "ledger/objects.h"
 #include "ledger/rollback.h"
 #include "store/conformance_probe.h"
@@ -22,6 +23,15 @@ void add_anchor_option(CLI::App& app, std::string& url) {
                  "URL of the external anchor in which the store is enrolled, which detects a restored backup (see 'zef "
                  "store anchor')")
       ->envname("ZEF_ANCHOR");
+}
+
+void add_rollback_risk_flag(CLI::App& app, bool& accepted) {
+  app.add_flag("--accept-rollback-risk", accepted,
+               "Do not warn that the external anchor is missing, or shares the store's device or bucket");
+}
+
+std::string with_remedy(const std::string& risk) {
+  return fmt::format("{}. {}", risk, health::fix_for(health::Cause::rollback_unprotected));
 }
 
 Result<void> check_anchor_url(const std::string& url, const std::string& store_url) {
@@ -50,12 +60,12 @@ Task<Result<void>> check_anchor(Executor& executor, store::ServerStore& server) 
 }
 
 // A copy of the store includes an internal anchor, so only an external one can expose it.
-Task<Result<void>> admit_anchored(Executor& executor, store::ServerStore& server, std::string worker, bool waits) {
+Task<Result<void>> admit_anchored(Executor& executor, store::ServerStore& server, bool waits) {
   for (;;) {
     std::optional<Result<void>> matches, current;
     co_await in_parallel(executor, server.companion() != nullptr ? 2 : 1, 2, [&](std::size_t i) {
       return i == 0 ? ledger::await_into(check_anchor(executor, server), matches)
-                    : ledger::await_into(ledger::check_not_rolled_back(executor, server.store(), worker), current);
+                    : ledger::await_into(ledger::check_not_rolled_back(executor, server.store()), current);
     });
     const Result<void>& admitted = *matches && current ? *current : *matches;
     if (admitted || !waits || !store::is_store_outage(admitted.error())) co_return admitted;

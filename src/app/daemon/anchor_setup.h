@@ -12,6 +12,9 @@
 namespace zef::daemon {
 
 void add_anchor_option(CLI::App& app, std::string& url);
+void add_rollback_risk_flag(CLI::App& app, bool& accepted);
+// A rollback_risk() with its remedy, for a log or a terminal.
+[[nodiscard]] std::string with_remedy(const std::string& risk);
 
 // What the two URLs alone show. An empty `url` means no anchor.
 [[nodiscard]] Result<void> check_anchor_url(const std::string& url, const std::string& store_url);
@@ -23,10 +26,8 @@ void add_anchor_option(CLI::App& app, std::string& url);
 // Checks that the attached anchor, or its absence, is what the store records. Errors: refused, and those of the stores.
 [[nodiscard]] Task<Result<void>> check_anchor(Executor& executor, store::ServerStore& server);
 
-// Before a server's first write: check_anchor, and that the store is no old copy. `worker`: the name of a worker.
-// `waits`: retry an outage without a limit.
-[[nodiscard]] Task<Result<void>> admit_anchored(Executor& executor, store::ServerStore& server, std::string worker = "",
-                                                bool waits = false);
+// Before a server's first write: check_anchor, and that the store is no old copy. `waits`: retry an outage without a limit.
+[[nodiscard]] Task<Result<void>> admit_anchored(Executor& executor, store::ServerStore& server, bool waits);
 
 // Upgrades the initialised store of a stopped validator to format 5, and enrols it (ledger::enrol). Idempotent.
 [[nodiscard]] Result<void> enrol_store(const std::string& store_url, const std::string& anchor_url,

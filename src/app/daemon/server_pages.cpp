@@ -134,6 +134,11 @@ void describe_process(metrics::Exposition& page, const ProcessState& state) {
     page.gauge("zef_store_credentials_end_seconds",
                "Unix time at which the store's temporary credentials expire; they are renewed five minutes earlier",
                metrics::seconds(state.credentials_end->time_since_epoch()));
+  if (state.rollback_unprotected)
+    page.gauge(
+        "zef_rollback_unprotected",
+        "1 if no external anchor would detect a restored store, unless --accept-rollback-risk is set; otherwise 0",
+        *state.rollback_unprotected);
 }
 
 void describe_faults(metrics::Exposition& page, const std::vector<ledger::peer::Fault>& faults) {
@@ -145,8 +150,10 @@ void describe_faults(metrics::Exposition& page, const std::vector<ledger::peer::
 }
 
 metrics::Exposition ServerPages::metrics() const {
-  ProcessState state{
-      .serving = state_.empty(), .ready = why_unready().empty(), .credentials_end = parts_.store.keys_end()};
+  ProcessState state{.serving = state_.empty(),
+                     .ready = why_unready().empty(),
+                     .credentials_end = parts_.store.keys_end(),
+                     .rollback_unprotected = rollback_unprotected_};
   for (const net::PublicTlsFiles& files : parts_.certificates) {
     if (files.certificate.empty()) continue;
     // A certificate without its key is not used, and the next start would fail.

@@ -45,8 +45,9 @@ struct MetricsFlags {
 struct ProcessState {
   bool serving = false;
   bool ready = false;
-  std::optional<WallTime> certificate_end;  // nothing: no certificate; WallTime(): its files are unusable
-  std::optional<WallTime> credentials_end;  // of the store; nothing: they do not expire
+  std::optional<WallTime> certificate_end;   // nothing: no certificate; WallTime(): its files are unusable
+  std::optional<WallTime> credentials_end;   // of the store; nothing: they do not expire
+  std::optional<bool> rollback_unprotected;  // nothing: the process does not vote
 };
 // Adds the metrics that worker, balancer and controller have in common.
 void describe_process(metrics::Exposition& page, const ProcessState& state);
@@ -85,6 +86,7 @@ class ServerPages {
   void identify(std::string header, std::string value) { identity_ = {{std::move(header), std::move(value)}}; }
   // At rest a process is ready, and is tested only if a fault is known.
   void resting(bool resting) { resting_ = resting; }
+  void rollback_unprotected(bool unprotected) { rollback_unprotected_ = unprotected; }
 
   [[nodiscard]] net::Page page(std::string_view path);
   // "127.0.0.1:40001"; empty: nowhere.
@@ -106,6 +108,7 @@ class ServerPages {
   std::function<std::string()> error_;
   std::vector<std::pair<std::string, std::string>> identity_;
   bool resting_ = false;
+  std::optional<bool> rollback_unprotected_;
   Duration check_every_{};                // zero: never
   std::optional<MonotonicTime> checked_;  // when the last test ended
   std::unique_ptr<net::HttpServer> server_;

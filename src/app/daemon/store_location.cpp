@@ -1,5 +1,7 @@
 #include "daemon/store_location.h"
 
+#include <sys/stat.h>
+
 #include <filesystem>
 
 #include "store/open_store.h"
@@ -26,6 +28,23 @@ Location location_of(const std::string& url) {
   return location;
 }
 
+// The file system or the bucket: what a snapshot or a restore usually covers.
+std::string volume_of(const std::string& url) {
+  if (const auto directory = store::directory_of_store(url)) {
+    struct stat info{};
+    std::filesystem::path path(*directory);
+    while (::stat(path.c_str(), &info) != 0 && path.has_relative_path()) path = path.parent_path();
+    return std::to_string(info.st_dev);
+  }
+  const Location location = location_of(url);
+  std::string volume = location.path.substr(0, location.path.find('/', location.path.find("//") + 2));
+  for (const char* name : {"endpoint=", "account="})
+    for (const std::string& setting :
+         terminal::split_value(location.settings.substr(location.settings.empty() ? 0 : 1), '&'))
+      if (setting.starts_with(name)) volume += "&" + setting;
+  return volume;
+}
+
 }  // namespace
 
 std::string canonical_url(const std::string& url) {
@@ -46,6 +65,14 @@ Result<void> check_anchor_is_apart(const std::string& anchor, const std::string&
   if (!stores_overlap(anchor, store)) return {};
   return terminal::invalid_usage(
       "--anchor overlaps the store, so a backup would roll back both: name another bucket or disk");
+}
+
+std::string rollback_risk(const std::string& anchor, const std::string& store) {
+  if (anchor.empty())
+    return "there is no external anchor, so the key could sign twice on a restored backup of the store";
+  if (volume_of(anchor) != volume_of(store)) return "";
+  return fmt::format("the anchor is {}, so the key could sign twice if both are restored together",
+                     store::is_remote_store(store) ? "in the store's own bucket" : "on the store's own device");
 }
 
 }  // namespace zef::daemon

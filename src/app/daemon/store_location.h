@@ -15,5 +15,7 @@ namespace zef::daemon {
 [[nodiscard]] bool stores_overlap(const std::string& one, const std::string& other);
 // Errors: invalid_input (a backup of the store would include the anchor).
 [[nodiscard]] Result<void> check_anchor_is_apart(const std::string& anchor, const std::string& store);
+// Why a restored backup could go unnoticed with this anchor, which may be empty; "" if it cannot.
+[[nodiscard]] std::string rollback_risk(const std::string& anchor, const std::string& store);
 
 }  // namespace zef::daemon

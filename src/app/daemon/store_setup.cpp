@@ -41,8 +41,8 @@ struct NewStore : StoreAccess {
   }
 
   Result<void> enrol_if_unused(const StoreSetup& setup) {
-    ZEF_TRY_ASSIGN(const auto& workers, run(ledger::list_objects(server->store(), "workers/", "", 1)));
-    if (workers.empty()) return enrol_store(setup.store.url, setup.anchor);
+    ZEF_TRY_ASSIGN(const bool used, run(ledger::has_had_workers(server->store())));
+    if (!used) return enrol_store(setup.store.url, setup.anchor);
     ZEF_TRY(attach_anchor(loop, rng, *server, setup.anchor));
     return run(check_anchor(loop, *server));
   }

@@ -16,7 +16,6 @@
 #include "metrics/roles.h"
 #include "net/asio_transport.h"
 #include "net/own_address.h"
-#include "store/conformance_probe.h"
 
 namespace zef::daemon {
 
@@ -110,9 +109,8 @@ class ProfileWindow {
 Task<Result<ExitCode>> serve_worker(Process& process, worker::Worker& worker, const WorkerFlags& flags,
                                     LogShipping& shipping) {
   if (flags.key.signer.empty()) flags.guard.warn_unless_pinned();
-  ZEF_CO_TRY(
-      attributed_to("the store does not meet a validator's requirements",
-                    co_await store::probe(process.store->store(), process.loop, process.rng, ledger::probe_prefix)));
+  ZEF_CO_TRY(co_await ledger::probe_store(process.loop, process.store->store(), process.rng,
+                                          process.store->companion() != nullptr));
   ZEF_CO_TRY(co_await worker.start());
   process.stop.serving();
   process.pages->serving(
@@ -172,8 +170,8 @@ Result<ExitCode> run_named_worker(WorkerFlags flags, const Startup& startup, con
   ZEF_TRY(process.open_metrics(flags.metrics, "worker", flags.tuning.options.name, /*needs_store=*/true));
   // Before the key is opened: a signer waits for the store too.
   ZEF_TRY(run_flow(process.loop, flags.guard.admit(process.loop, *process.store)));
-  ZEF_TRY(run_flow(process.loop, admit_anchored(process.loop, *process.store, flags.tuning.options.name,
-                                                flags.guard.wait_for_store)));
+  ZEF_TRY(run_flow(process.loop, admit_anchored(process.loop, *process.store, flags.guard.wait_for_store)));
+  flags.tuning.report_rollback_risk(process);
 
   worker::WorkerOptions options = flags.tuning.options_for(process, flags.store, flags.key.is_in_memory());
   options.predecessor_wait = predecessor_wait;

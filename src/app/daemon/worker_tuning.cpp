@@ -1,6 +1,8 @@
 #include "daemon/worker_tuning.h"
 
+#include "base/log.h"
 #include "daemon/process_usage.h"
+#include "daemon/store_location.h"
 #include "signer/watched_key.h"
 #include "store/open_store.h"
 
@@ -38,6 +40,7 @@ worker::WorkerOptions::Usage usage_of(const store::ServerStore& store) {
 
 void WorkerTuning::add_to(CLI::App& app) {
   add_anchor_option(app, anchor);
+  add_rollback_risk_flag(app, accept_rollback_risk);
   app.add_flag("--anchor-wait", options.watermark.wait,
                "Hold every response until the anchor has recorded its WAL slot. This adds one write to each, and "
                "protects the last seconds before a crash too. Needs store format 5");
@@ -79,7 +82,13 @@ void WorkerTuning::add_to(CLI::App& app) {
   add_ranged(app, "--cold-reads", options.tables.reads_max, std::size_t{1}, std::size_t{256},
              "Maximum number of concurrent store reads for queries about cold accounts. Credits have as many again");
   add_ranged(app, "--table-copies", table_copies, 1, int{shard::Table::copies_max},
-             "Number of copies of each new table, for repairs. Default: 1, or 2 for file:// stores");
+             "Number of copies of each new table. With 1, a single lost object can cost the validator its key");
+}
+
+void WorkerTuning::report_rollback_risk(Process& process) const {
+  const std::string risk = accept_rollback_risk ? "" : rollback_risk(anchor, process.store->url());
+  if (!risk.empty()) log::warning("store", "{}", with_remedy(risk));
+  process.pages->rollback_unprotected(!risk.empty());
 }
 
 worker::WorkerOptions WorkerTuning::options_for(Process& process, const StoreFlags& store, bool key_is_local) const {
@@ -91,10 +100,10 @@ worker::WorkerOptions WorkerTuning::options_for(Process& process, const StoreFla
       checkpoint_log_slots.value_or(store::has_latency(store.url) ? log_slots_over_a_network : 0);
   out.tables.memory_bytes = account_memory_mib << 20;
   out.tables.cache_bytes = table_cache_mib << 20;
-  out.tables.compaction.copies =
-      static_cast<std::uint8_t>(table_copies.value_or(store::is_remote_store(store.url) ? 1 : 2));
+  out.tables.compaction.copies = static_cast<std::uint8_t>(table_copies);
   out.clocks = stage_clocks();
   out.usage = [&opened = *process.store] { return usage_of(opened); };
+  out.has_external_anchor = process.store->companion() != nullptr;
   out.store_error = [&opened = *process.store] { return opened.outage(); };
   out.known_store_error = [&opened = *process.store] { return opened.known_outage(); };
   out.publication.open =

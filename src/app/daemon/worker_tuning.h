@@ -15,10 +15,13 @@ struct WorkerTuning {
   std::optional<std::uint64_t> checkpoint_log_slots;
   std::uint64_t account_memory_mib = 512;
   std::uint64_t table_cache_mib = 256;
-  std::optional<std::uint64_t> table_copies;
-
+  std::uint64_t table_copies = 2;
   std::string anchor;
+  bool accept_rollback_risk = false;
+
   void add_to(CLI::App& app);
+  // Warns in the log and in the metrics. The process has opened both its store and its pages.
+  void report_rollback_risk(Process& process) const;
   // All options but the addresses. The process has opened its store, and outlives the worker. `key_is_local`: the key is
   // in this process's memory.
   [[nodiscard]] worker::WorkerOptions options_for(Process& process, const StoreFlags& store, bool key_is_local) const;

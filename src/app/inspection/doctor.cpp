@@ -10,9 +10,11 @@
 #include "client/network_file.h"
 #include "daemon/process.h"
 #include "daemon/single_note.h"
+#include "daemon/store_location.h"
 #include "ledger/external_key.h"
 #include "ledger/public_urls.h"
 #include "ledger/seat.h"
+#include "ledger/upgrade.h"
 #include "net/tls.h"
 #include "signer/remote_signer.h"
 #include "store/conformance_probe.h"
@@ -186,21 +188,44 @@ bool Doctor::check_anchor() {
   if (!usable && flags_.anchor.empty() && store::is_store_outage(usable.error()))
     return report_.add(health::diagnose_store_error(usable.error(), Cause::store_unreachable));
   if (!usable) return report_.add(health::failure(Cause::anchor_unusable, usable.error().message));
-  if (server.companion() != nullptr) {
+  if (server.companion() != nullptr)
     if (const std::string error = net::run_flow(loop(), server.companion()->outage()); !error.empty())
       return report_.add(health::failure(Cause::anchor_unusable, "the anchor: " + error));
-    return report_.add(health::passed(Check::votes,
-                                      "the external anchor detects a restored backup; the last 5 s before a crash are "
-                                      "protected only with --anchor-wait"));
-  }
   const bool internal =
       run_within(loop(), step_time_max, ledger::read_format(server.store())).value_or(ledger::default_format) >=
       ledger::StoreFormat::anchored;
-  return report_.add(health::passed(
-      Check::votes,
-      internal
-          ? "not protected against a restored backup: see 'zef store anchor'"
-          : "not protected against lost writes or a restored backup: see 'zef store upgrade' and 'zef store anchor'"));
+  if (internal) check_upgrade();
+  std::string risk = daemon::rollback_risk(flags_.anchor, flags_.store);
+  if (!internal) risk += ". Until 'zef store upgrade', one lost or stale object is enough";
+  if (risk.empty())
+    report_.add(health::passed(Check::votes,
+                               "the external anchor detects a restored backup; the last 5 s before a crash are "
+                               "protected only with --anchor-wait"));
+  else
+    report_.add(flags_.accept_rollback_risk ? health::passed(Check::votes, "accepted risk: " + risk)
+                                            : health::warning(Cause::rollback_unprotected, risk));
+  return true;
+}
+
+void Doctor::check_upgrade() {
+  const auto unfinished =
+      run_within(loop(), step_time_max, ledger::is_upgrade_unfinished(loop(), access_->store->without_companion()));
+  if (!unfinished.value_or(false)) return;  // check_objects() reports an error
+  const bool repairing = request_scrub();
+  report_.add(health::warning(Cause::upgrade_unfinished,
+                              fmt::format("an upgrade was interrupted, so a lost or stale object can go undetected. {}",
+                                          repairing ? "The workers are finishing it" : "The next worker finishes it")));
+}
+
+// Returns whether a running process was asked.
+bool Doctor::request_scrub() {
+  bool asked = false;
+  if (view_ && view_->seen.single && view_->seen.single->state != health::SingleSeen::State::silent)
+    asked = run_within(loop(), step_time_max, daemon::request_scrub(access_->store->store())).has_value();
+  if (access_->fleet)
+    for (const controller::FleetMember& member : access_->fleet->members())
+      if (member.report) asked |= net::run_flow(loop(), access_->fleet->scrub(member.head.worker)).has_value();
+  return asked;
 }
 
 void Doctor::check_objects() {
@@ -214,17 +239,12 @@ void Doctor::check_objects() {
     return (void)report_.add(
         health::passed(Check::store, done ? "the shard map, checkpoints, WAL and books are intact"
                                           : "no damage found, but not all objects were verified: raise --timeout-s"));
-  bool repairing = false;
-  if (view_ && view_->seen.single && view_->seen.single->state != health::SingleSeen::State::silent)
-    repairing = run_within(loop(), step_time_max, daemon::request_scrub(access_->store->store())).has_value();
-  if (access_->fleet)
-    for (const controller::FleetMember& member : access_->fleet->members())
-      if (member.report) repairing |= net::run_flow(loop(), access_->fleet->scrub(member.head.worker)).has_value();
+  const bool repairing = request_scrub();
   for (std::string line : found | std::views::take(findings_max)) {
     const std::string key = line.substr(0, line.find(':')), what = line.substr(0, line.find(". "));
     if (key.ends_with("/head") && repairing)
       line = what + ". From store format 5 on, a failover or a restart of that worker replaces it";
-    else if (repairing && key.contains('/') && !key.starts_with("books/"))
+    else if (repairing && key.contains('/'))
       line = what + ". The workers are attempting a repair: run 'zef doctor' again";
     report_.add(health::failure(Cause::store_damaged, line));
   }
@@ -234,11 +254,12 @@ void Doctor::check_validator() {
   report_.begin(Check::workers, "probing the workers and the other validators");
   const auto network = NetworkAccess::open(loop(), flags_.network.empty() ? "" : flags_.genesis, flags_.network);
   if (!network) return (void)report_.add(health::failure(Cause::bad_file, network.error().message));
-  StatusReader reader(*access_, network->get(), flags_.url);
+  StatusReader reader(*access_, network->get(), flags_);
   auto view = run_within(loop(), status_time_max, reader.read(StatusReader::Depth::doctor));
   if (!view && view.error().kind == ErrorKind::invalid_input)
     return (void)report_.add(health::failure(Cause::tls_mismatch, view.error().message));
   if (!view) return (void)report_.add(health::diagnose_store_error(view.error(), Cause::store_unreachable));
+  view->seen.rollback_risk.clear();  // check_anchor() says more
   for (health::Finding& finding : health::diagnose(view->seen, health::Purpose::doctor))
     report_.add(std::move(finding));
   view_ = std::move(*view);
@@ -277,13 +298,9 @@ void Doctor::check_key(const crypto::Signer& key, Cause if_it_fails) {
   if (const auto signs = run_within(loop(), step_time_max, ledger::probe_key(key, network.id, nonce)); !signs)
     return (void)report_.add(health::failure(if_it_fails, "the key does not sign: " + signs.error().message));
   if (store_readable_) {
-    store::ObjectStore& store = access_->store->store();
-    const auto seat =
-        run_within(loop(), step_time_max, ledger::find_seat(store, network, key.public_key(), flags_.newcomer));
-    const Result<void> belongs =
-        seat ? run_within(loop(), step_time_max, ledger::check_identity(store, {network.id, *seat}))
-             : std::unexpected(seat.error());
-    if (!belongs) return (void)report_.add(health::failure(Cause::key_unusable, belongs.error().message));
+    const auto seat = run_within(
+        loop(), step_time_max, ledger::find_seat(access_->store->store(), network, key.public_key(), flags_.newcomer));
+    if (!seat) return (void)report_.add(health::failure(Cause::key_unusable, seat.error().message));
   }
   if (std::string why = flags_.signer.empty() ? flags_.key.unspendable_fees(*genesis_, key.public_key()) : "";
       !why.empty())

@@ -23,7 +23,6 @@ struct DoctorFlags : InspectionFlags {
   daemon::StoreGuard guard;
   daemon::KeyFlags key;
   std::string signer;
-  std::string anchor;
   bool newcomer = false;
   net::PublicTlsFiles public_certificate;
   std::filesystem::path bundle;
@@ -49,7 +48,9 @@ class Doctor {
   void check_store_writes();
   void check_validator();
   bool check_anchor();
+  void check_upgrade();
   void check_objects();
+  bool request_scrub();
   void check_signature(std::optional<Result<daemon::KeyFlags::Secret>> secret);
   void check_key(const crypto::Signer& key, health::Cause if_it_fails);
   void check_publication();

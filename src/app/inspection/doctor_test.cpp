@@ -58,7 +58,7 @@ TEST_F(Inspection, an_unreadable_file_comes_before_its_consequences) {
 TEST_F(Inspection, a_validator_that_never_started_serves_no_shard) {
   initialise(network.id());
   const auto access = open_reachable(flags, FleetAccess::Tls::optional).value();
-  StatusReader reader(*access, nullptr, "");
+  StatusReader reader(*access, nullptr, flags);
   const StatusView view = net::run_flow(access->loop, reader.read(StatusReader::Depth::once)).value();
   EXPECT_FALSE(view.seen.started);
   EXPECT_EQ(view.seen.unserved(), protocol::shard_count);

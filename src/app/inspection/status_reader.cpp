@@ -8,7 +8,9 @@
 #include "base/parallel.h"
 #include "controller/lease_health.h"
 #include "daemon/single_note.h"
+#include "daemon/store_location.h"
 #include "health/redactor.h"
+#include "ledger/anchor.h"
 #include "ledger/store_id.h"
 #include "net/flow.h"
 #include "store/errors.h"
@@ -48,8 +50,13 @@ Result<std::unique_ptr<FleetAccess>> open_reachable(const FleetFlags& flags, Fle
   return opened;
 }
 
-StatusReader::StatusReader(FleetAccess& access, NetworkAccess* network, std::string url)
-    : access_(access), store_(access.store->store()), network_(network), url_(std::move(url)) {
+StatusReader::StatusReader(FleetAccess& access, NetworkAccess* network, const InspectionFlags& flags)
+    : access_(access),
+      store_(access.store->store()),
+      network_(network),
+      url_(flags.url),
+      anchor_(flags.anchor),
+      accepts_rollback_risk_(flags.accept_rollback_risk) {
   if (access.internal) workers_.emplace(access.loop, *access.internal);
 }
 
@@ -157,12 +164,23 @@ Task<Result<void>> StatusReader::read_lost_votes(StatusView& view) {
   co_return Result<void>{};
 }
 
+// Only the store knows whether it is enrolled, and only --anchor where.
+Task<Result<void>> StatusReader::read_rollback_risk(StatusView& view) {
+  if (accepts_rollback_risk_) co_return Result<void>{};
+  ZEF_CO_TRY_ASSIGN(const auto& owners, co_await ledger::read_owners_or_marker(access_.store->without_companion()));
+  const bool enrolled = owners.value.is_marker();
+  if (!enrolled || !anchor_.empty())
+    view.seen.rollback_risk = daemon::rollback_risk(enrolled ? anchor_ : "", access_.store->url());
+  co_return Result<void>{};
+}
+
 Task<Result<StatusView>> StatusReader::read(Depth depth) {
   StatusView view{.title = health::Redactor().text(access_.title), .seen = {.shards = protocol::shard_count}};
   if (!leak_) leak_ = co_await access_.store->leak();
   view.seen.leak = *leak_;
   ZEF_CO_TRY_ASSIGN(const auto format, co_await ledger::read_format(store_));
   view.store_format = std::to_underlying(format);
+  ZEF_CO_TRY(co_await read_rollback_risk(view));
   if (network_ != nullptr) ZEF_CO_TRY(co_await network_->follow(store_));
   ZEF_CO_TRY(co_await read_processes(view));
   Concurrent workers(access_.loop, read_workers(depth, view)), lease(access_.loop, read_lease(depth, view));

@@ -17,6 +17,8 @@ struct InspectionFlags : FleetFlags {
   std::filesystem::path genesis;
   std::filesystem::path network;
   std::string url;
+  std::string anchor;
+  bool accept_rollback_risk = false;
   bool json = false;
 };
 
@@ -31,8 +33,8 @@ class StatusReader {
     once,    // every worker writes and signs now
     doctor,  // also wakes a resting process, and has the leading controller renew its lease
   };
-  // `network` may be null. `url`: of a single process; empty: the one that it registered, if any.
-  StatusReader(FleetAccess& access, NetworkAccess* network, std::string url);
+  // `network` may be null.
+  StatusReader(FleetAccess& access, NetworkAccess* network, const InspectionFlags& flags);
 
   // Takes at least a second, over which rates are measured. Errors: those of the store, refused (another network's store),
   // invalid_input (there are workers, but no --tls).
@@ -45,11 +47,14 @@ class StatusReader {
   Task<Result<void>> read_lease(Depth depth, StatusView& view);
   Task<Result<void>> find_woken_process(StatusView& view);
   Task<Result<void>> read_lost_votes(StatusView& view);
+  Task<Result<void>> read_rollback_risk(StatusView& view);
 
   FleetAccess& access_;
   store::ObjectStore& store_;
   NetworkAccess* network_;
-  std::string url_;
+  std::string url_;  // of a single process; empty: the one that it registered, if any
+  std::string anchor_;
+  bool accepts_rollback_risk_;
   std::string store_mark_;
   std::optional<WorkerProbe> workers_;
   std::optional<std::string> leak_;  // asked once

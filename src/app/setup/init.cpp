@@ -22,6 +22,7 @@ struct InitPlan : KeyPlan {
   StoreFlags store;
   StoreGuard guard;
   std::string anchor;
+  bool accepts_rollback_risk = false;
   std::filesystem::path tls;
 };
 
@@ -45,6 +46,7 @@ Result<InitPlan> plan_init(const InitRequest& request, const ValidatorDirectory&
   ZEF_TRY_SET(plan.key.key, choose("key", request.key.key, request.key.is_file(), directory / "validator.key"));
   ZEF_TRY_SET(plan.anchor, choose("anchor", request.anchor, false, ""));
   ZEF_TRY(choose("signer", request.signer, false, ""));
+  plan.accepts_rollback_risk = request.accept_rollback_risk || directory.setting("accept-rollback-risk") == "true";
   plan.guard.id = directory.setting("store-id");
   plan.tls = directory.setting("tls", directory / "tls");
   plan.generates_key = plan.key.is_file() && !is_present(plan.key.key);
@@ -157,6 +159,8 @@ Result<void> write_configuration(const InitPlan& plan, const InitRequest& reques
   add("store", plan.store.url);
   add("store-id", id.hex());
   if (!plan.anchor.empty()) add("anchor", plan.anchor);
+  if (request.accept_rollback_risk && directory.written("accept-rollback-risk").empty())
+    keys.emplace_back("accept-rollback-risk", "true");
   add("genesis", "genesis.json");
   add("network", "network.json");
   add("tls", directory.spelling_of(plan.tls));
@@ -175,9 +179,12 @@ Result<void> write_configuration(const InitPlan& plan, const InitRequest& reques
 
 Result<InitResult> init_validator(const ValidatorDirectory& directory, const InitRequest& request) {
   ZEF_TRY_ASSIGN(auto& descriptor, draft_descriptor(request, directory));
-  ZEF_TRY_ASSIGN(const auto& plan, plan_init(request, directory));
+  ZEF_TRY_ASSIGN(auto& plan, plan_init(request, directory));
   ZEF_TRY(check_signer(request.signer, descriptor.address, directory.file()));
   ZEF_TRY(check_store_for(plan, request, directory));
+  if (plan.anchor.empty() && !plan.accepts_rollback_risk && (plan.generates_key || request.key_is_unused) &&
+      plan.guard.id.empty() && request.ask_for_anchor)
+    plan.anchor = request.ask_for_anchor();
   ZEF_TRY(check_anchor_for(plan, request, directory));
   ZEF_TRY(sign_descriptor(plan, descriptor));
   ZEF_TRY_ASSIGN(const auto& id, claim_store(plan, descriptor.public_key));
@@ -186,7 +193,8 @@ Result<InitResult> init_validator(const ValidatorDirectory& directory, const Ini
                                (is_present(directory.descriptor_path()) || is_present(plan.tls / "w0.pem"));
   if (!ca_is_elsewhere) ZEF_TRY(issue_certificates(plan.tls, request.workers, {}));
   ZEF_TRY(files::write_file(directory.descriptor_path(), as_bytes(reconfig::text_of(descriptor))));
-  return InitResult{std::move(descriptor), plan.generates_key ? plan.key.key : "", !plan.guard.id.empty()};
+  return InitResult{std::move(descriptor), plan.generates_key ? plan.key.key : "", !plan.guard.id.empty(),
+                    plan.accepts_rollback_risk ? "" : rollback_risk(plan.anchor, plan.store.url)};
 }
 
 }  // namespace zef::setup

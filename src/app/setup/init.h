@@ -7,6 +7,8 @@
 // Thread rule: the main thread; blocking.
 #pragma once
 
+#include <functional>
+
 #include "setup/new_key.h"
 #include "setup/validator_directory.h"
 
@@ -18,6 +20,9 @@ struct InitRequest {
   std::string network_name;
   std::string store;
   std::string anchor;
+  bool accept_rollback_risk = false;
+  // Asked if a new validator has neither. Returns a URL, or "" for no anchor. May be empty.
+  std::function<std::string()> ask_for_anchor{};
   daemon::KeyFlags key;
   bool key_is_unused = false;
   std::string reward_key;
@@ -29,6 +34,7 @@ struct InitResult {
   reconfig::Descriptor descriptor;
   std::string generated_key;  // its file; empty if the key existed
   bool was_configured = false;
+  std::string rollback_risk;  // unless it is accepted
 };
 
 // Idempotent. Errors: refused (the key or the store may be in use), invalid_input, those of the store.

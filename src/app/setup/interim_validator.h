@@ -4,6 +4,7 @@
 // Thread rule: the main thread.
 #pragma once
 
+#include "daemon/validator_key.h"
 #include "localnet/managed_process.h"
 
 namespace zef::setup {
@@ -11,7 +12,7 @@ namespace zef::setup {
 class InterimValidator {
  public:
   // It opens `key` itself: a configured signer is stopped, or still has the old key.
-  InterimValidator(net::Loop& loop, const std::filesystem::path& config, const std::string& key,
+  InterimValidator(net::Loop& loop, const std::filesystem::path& config, const daemon::KeyFlags& key,
                    const std::filesystem::path& log);
   InterimValidator(const InterimValidator&) = delete;
   InterimValidator& operator=(const InterimValidator&) = delete;

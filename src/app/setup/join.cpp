@@ -103,19 +103,6 @@ Result<void> check_epoch_is_current(const wallet_app::WalletSession& session) {
               "network.json.epochs file from another operator");
 }
 
-Result<void> check_seated_keys_are_barred(const protocol::Network& newest) {
-  if (newest.epoch == protocol::first_epoch) return {};
-  const protocol::Committee& previous = newest.find(protocol::Epoch(newest.epoch.value() - 1))->committee;
-  for (const protocol::ValidatorInfo& validator : newest.committee.validators())
-    if (validator.weight > 0 && !previous.is_member(validator.public_key))
-      return fail(
-          ErrorKind::refused,
-          fmt::format("the configuration names another store, and a new one would accept the current key of {}, which "
-                      "may have voted: use 'zef validator recover' (docs/operate/runbooks/lost-store.md)",
-                      validator.name));
-  return {};
-}
-
 std::unexpected<Error> not_set_up(const std::filesystem::path& directory) {
   return fail(
       ErrorKind::not_found,

@@ -29,7 +29,5 @@ struct JoinResult {
 
 // A newcomer that missed an epoch would trust a retired committee. Errors: unavailable.
 [[nodiscard]] Result<void> check_epoch_is_current(const wallet_app::WalletSession& session);
-// A newcomer's store refuses the keys of earlier epochs, but not one that the newest epoch has seated. Errors: refused.
-[[nodiscard]] Result<void> check_seated_keys_are_barred(const protocol::Network& newest);
 
 }  // namespace zef::setup

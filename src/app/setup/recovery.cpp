@@ -22,9 +22,11 @@ constexpr Duration poll_period = std::chrono::seconds(1);
 constexpr int attempts_max = 5;  // of a catch-up, and of a sweep
 
 Result<crypto::SigningKey> open_key_file(const daemon::KeyFlags& flags) {
+  if (flags.key.empty()) return fail(ErrorKind::refused, "the signer has that key");
   if (!flags.is_file()) return fail(ErrorKind::refused, "a key in an HSM or a KMS cannot sign for an account");
-  ZEF_TRY_ASSIGN(const auto& secret, flags.read_secret());
-  return flags.open_file(secret);
+  const auto secret = flags.read_secret();
+  if (!secret) return fail(ErrorKind::refused, secret.error().message);  // no outage, even without a terminal
+  return flags.open_file(*secret);
 }
 
 // What keeps the validator `name` from being up to date; empty if nothing does.
@@ -39,18 +41,18 @@ std::string remainder_of(const client::SweepReport& report, const std::string& n
 using config::toml_string;
 
 config::NewKeys keys_of(const ValidatorDirectory& directory, const RecoveryRecord& record) {
-  config::NewKeys keys{{"store", toml_string(record.store)},
-                       {"store-id", toml_string(record.store_id->hex())},
-                       {"key", toml_string(record.new_key.key)},
-                       {"newcomer", "true"}};
+  config::NewKeys keys{
+      {"store", toml_string(record.store)}, {"store-id", toml_string(record.store_id->hex())}, {"newcomer", "true"}};
   if (!record.anchor.empty()) keys.emplace_back("anchor", toml_string(record.anchor));
-  if (!record.new_key.passphrase_file.empty())
-    keys.emplace_back("passphrase-file", toml_string(record.new_key.passphrase_file));
   const auto add_if_absent = [&](const char* key, const std::filesystem::path& path) {
     if (directory.written(key).empty()) keys.emplace_back(key, toml_string(directory.spelling_of(path)));
   };
   add_if_absent("genesis", directory.genesis_path());
   add_if_absent("network", directory.network_path());
+  if (directory.has_separate_signer()) return keys;
+  keys.emplace_back("key", toml_string(record.new_key.key));
+  if (!record.new_key.passphrase_file.empty())
+    keys.emplace_back("passphrase-file", toml_string(record.new_key.passphrase_file));
   if (record.new_key.key.starts_with("pkcs11:")) add_if_absent("pin-refusal-file", directory / "pin-refused");
   return keys;
 }
@@ -107,15 +109,15 @@ class Recovery {
         records_(std::move(records)),
         record_(records_.back()),
         path_(record_.path(directory)),
-        validator_(peers.loop, directory.config_path(), record_.new_key.flags(directory).key, path_ / "validator.log") {
-  }
+        validator_(peers.loop, directory.config_path(), record_.new_key.flags(directory), path_ / "validator.log") {}
 
   Result<void> run() {
     output_.progress("the new key is " + record_.new_key.flags(directory_).key);
     ZEF_TRY(install_store(directory_, peers_, record_));
     output_.progress("the new store has the id " + record_.store_id->hex());
     ZEF_TRY(install_configuration(directory_, record_));
-    output_.progress(directory_.config_path().string() + " names the new key and store");
+    output_.progress(directory_.config_path().string() +
+                     (directory_.has_separate_signer() ? " names the new store" : " names the new key and store"));
     if (record_.complete) {
       output_.progress("this recovery was completed earlier; to recover again, name another empty --store");
       return transfer_reward();
@@ -293,10 +295,10 @@ class Recovery {
     auto given = transfers ? give(account, owner->old_key) : Result<void>();
     if (!given && given.error().kind == ErrorKind::unavailable) return given;
     if (!given)
-      output_.warning(
-          fmt::format("keep the old key, which still owns the reward account {}: {}. Repeating this "
-                      "command retries the transfer",
-                      account.text(), given.error().message));
+      output_.warning(fmt::format(
+          "keep the old key, which still owns the reward account {}: {}. {}", account.text(), given.error().message,
+          owner->old_key.key.empty() ? "Import it into a wallet, and transfer the account with 'zef wallet give'"
+                                     : "Repeating this command retries the transfer"));
     else if (transfers || state->owner == record_.new_key.public_key)
       output_.progress(fmt::format("the new key owns the reward account {}", account.text()));
     return {};

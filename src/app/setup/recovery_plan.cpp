@@ -129,6 +129,11 @@ Result<RecoveryRecord> begin_recovery(const ValidatorDirectory& directory, Peers
                                       const std::vector<RecoveryRecord>& earlier) {
   ZEF_TRY(check_locations(directory, request));
   ZEF_TRY_ASSIGN(const auto& configured, configured_key(directory));
+  if (request.key.empty() && directory.has_separate_signer())
+    return invalid_usage(
+        "this validator's signer keeps the key away from the workers, so none is generated in their directory: create "
+        "one "
+        "elsewhere with 'zef keys create', and name it with --key and --passphrase-file");
   if (request.key.empty() && !configured.flags(directory).is_file())
     return invalid_usage("the old key is in an HSM or a KMS: create a new key there, and name it with --key");
   ZEF_TRY(terminal::attributed_to("--store", daemon::check_empty_store(request.store)));

@@ -21,7 +21,7 @@ RecordedKey RecordedKey::of(const ValidatorDirectory& directory, const daemon::K
 
 daemon::KeyFlags RecordedKey::flags(const ValidatorDirectory& directory) const {
   daemon::KeyFlags found{.key = key, .passphrase = {}};
-  if (found.is_file()) found.key = directory / key;
+  if (found.is_file() && !key.empty()) found.key = directory / key;
   if (!passphrase_file.empty()) found.passphrase.file = directory / passphrase_file;
   return found;
 }

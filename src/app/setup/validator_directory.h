@@ -30,6 +30,10 @@ class ValidatorDirectory {
   [[nodiscard]] std::string setting(const std::string& key, const std::string& otherwise = "") const;
   // The value in the file alone; "" if it has none.
   [[nodiscard]] std::string written(const std::string& key) const;
+  // Whether the key is in the directory of a signer, and so must stay out of this one.
+  [[nodiscard]] bool has_separate_signer() const {
+    return written("key").empty() && !(written("signer").empty() && setting("signer").empty());
+  }
   // The number of workers among which a new store divides the shards.
   [[nodiscard]] std::uint64_t initial_workers() const;
   // A path as the file spells it: relative if it is inside the directory, otherwise absolute.

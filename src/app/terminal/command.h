@@ -82,7 +82,6 @@ struct Program {
   Action chosen;                      // of the command that the arguments name
   std::filesystem::path config_file;  // the configuration file that this command reads, if any
   UnusedSettings unused;
-  bool replaces_store = false;             // the command names a new store, so the file's store id was left out
   std::map<std::string, Action> dry_runs;  // of the servers, by name (daemon/startup.h)
 };
 

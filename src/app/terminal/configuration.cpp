@@ -56,18 +56,17 @@ ConfigurableCommand configurable_of(CLI::App& app, std::string name, CommandKind
   return {&app, std::move(command)};
 }
 
-// The file's store id and anchor describe the file's store, so they do not apply to another one for a newcomer. Returns
-// whether they were removed.
-bool omit_old_store(const ConfigurableCommand& chosen, const std::set<std::string>& given, config::File& file) {
+// The file's store id and anchor describe the file's store, so they do not apply to another one for a newcomer.
+void omit_old_store(const ConfigurableCommand& chosen, const std::set<std::string>& given, config::File& file) {
   if (chosen.command.name != "store" || !given.contains("store") || !given.contains("newcomer") ||
       !chosen.app->get_option("--newcomer")->as<bool>())
-    return false;
+    return;
   const auto names_other_store = [&](const config::Entry& entry) {
     return entry.table.empty() && entry.key == "store" && entry.values != chosen.app->get_option("--store")->results();
   };
-  return std::ranges::any_of(file.entries, names_other_store) &&
-         std::erase_if(file.entries,
-                       [](const config::Entry& entry) { return entry.key == "store-id" || entry.key == "anchor"; }) > 0;
+  if (std::ranges::any_of(file.entries, names_other_store))
+    std::erase_if(file.entries,
+                  [](const config::Entry& entry) { return entry.key == "store-id" || entry.key == "anchor"; });
 }
 
 UnusedSettings unused_settings(const config::Schema& schema, const config::Command& role, const config::File& file,
@@ -92,7 +91,7 @@ Result<void> configure(Program& program, const ConfigurableCommand& chosen, std:
   const config::Schema schema = schema_of(program.app);
   ZEF_TRY_ASSIGN(auto& file, path.empty() ? config::File() : read_configuration(schema, path));
   program.config_file = path;
-  program.replaces_store = omit_old_store(chosen, given, file);
+  omit_old_store(chosen, given, file);
   ZEF_TRY_SET(result.settings, schema.settings_for(chosen.command, file, environment, given));
   for (const config::Setting& setting : result.settings) {
     ZEF_TRY(apply_setting(*chosen.app, setting));

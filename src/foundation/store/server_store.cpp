@@ -6,6 +6,7 @@
 
 #include "base/concurrent.h"
 #include "base/log.h"
+#include "base/mutant.h"
 #include "store/errors.h"
 #include "store/faulty_store.h"
 #include "store/open_store.h"
@@ -56,7 +57,19 @@ std::string ServerStore::missing_directory() const {
   return fmt::format("there is no store in {}: check --store", *directory);
 }
 
+void ServerStore::stop_watching() {
+  watched_->stop_watching();
+  if (companion_) companion_->watched_->stop_watching();
+}
+
 Task<std::string> ServerStore::outage() {
+  if (!companion_ || mutant("health_ignores_anchor")) co_return co_await own_outage();
+  Concurrent other(*executor_, companion_->own_outage());
+  const std::string own = co_await own_outage(), its = co_await other.result();
+  co_return own.empty() && !its.empty() ? "the anchor: " + its : own;
+}
+
+Task<std::string> ServerStore::own_outage() {
   if (std::string missing = missing_directory(); !missing.empty()) co_return missing;  // the check would create it
   co_return co_await watched_->check();
 }

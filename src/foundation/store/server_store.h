@@ -29,8 +29,8 @@ class ServerStore {
   // Zeros if nothing is hedged.
   [[nodiscard]] HedgeMetrics hedges() const { return hedging_ ? hedging_->metrics() : HedgeMetrics{}; }
 
-  // From now on store() is `joined`, which keeps some of its keys in `companion`. Everything else here is about this
-  // store alone.
+  // From now on store() is `joined`, which keeps some of its keys in `companion`. Unless stated, everything else here
+  // is about this store alone.
   void join(std::unique_ptr<ServerStore> companion, std::unique_ptr<ObjectStore> joined) {
     companion_ = std::move(companion);
     joined_ = std::move(joined);
@@ -47,8 +47,8 @@ class ServerStore {
   // Logs the start and end of each outage from now on.
   void log_outages();
   // Ends the requests of that watch, until the next log_outages().
-  void stop_watching() { watched_->stop_watching(); }
-  // What is wrong with the store at this moment, "" if nothing; see watched_store.h.
+  void stop_watching();
+  // What is wrong with the store or its companion at this moment, "" if nothing; see watched_store.h.
   [[nodiscard]] Task<std::string> outage();
   [[nodiscard]] std::string known_outage() const { return watched_->outage(); }  // without asking it
   // Tries to read for a few seconds, for commands whose user may have mistyped the URL. An empty store is no error.
@@ -64,6 +64,8 @@ class ServerStore {
   }
 
  private:
+  [[nodiscard]] Task<std::string> own_outage();
+
   std::string url_;
   Executor* executor_ = nullptr;
   MeteredStore* metered_ = nullptr;

@@ -261,6 +261,7 @@ Findings diagnose(const Observation& seen, Purpose purpose) {
   else
     diagnose_peers(seen, purpose, found);
   if (!seen.leak.empty()) found.push_back(failure_if(purpose == Purpose::doctor, Cause::store_open, seen.leak));
+  if (!seen.rollback_risk.empty()) found.push_back(warning(Cause::rollback_unprotected, seen.rollback_risk));
   return found;
 }
 

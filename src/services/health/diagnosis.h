@@ -70,8 +70,9 @@ struct Observation {
   std::size_t orphans = 0;  // shards without a running owner
   bool started = true;      // some shard has had an owner
   bool pool = false;
-  bool lost_votes = false;  // by the record in the store
-  std::string leak{};       // set if the store is publicly readable
+  bool lost_votes = false;      // by the record in the store
+  std::string leak{};           // set if the store is publicly readable
+  std::string rollback_risk{};  // set unless an external anchor or the operator has dealt with it
   LeaseSeen lease{};
   std::optional<SingleSeen> single{};  // if set, it replaces the workers and the lease
   std::vector<PeerSeen> peers{};       // empty: the committee is unknown

@@ -41,6 +41,7 @@ CauseInfo info_of(Cause cause) {
     case Cause::store_unsafe:
       return {"store_unsafe", store, "Use a store that enforces conditional writes (docs/operate/object-stores.md)"};
     case Cause::store_open: return {"store_open", store, "Block public access to the bucket"};
+    case Cause::upgrade_unfinished: return {"upgrade_unfinished", store, "Run 'zef store upgrade' again"};
     case Cause::credentials_refused:
       return {"credentials_refused", credentials,
               "Supply credentials that may read, write, list and delete (docs/operate/object-stores.md)"};
@@ -53,6 +54,10 @@ CauseInfo info_of(Cause cause) {
     case Cause::equivocation:
       return {"equivocation", votes,
               "Unless this evidence is already known, follow docs/operate/runbooks/double-signing.md"};
+    case Cause::rollback_unprotected:
+      return {"rollback_unprotected", votes,
+              "Keep an anchor on another disk or in another bucket, or set accept-rollback-risk "
+              "(docs/operate/rollback-protection.md)"};
     case Cause::key_unusable:
       return {"key_unusable", signature,
               "Check --key, its passphrase or PIN, and its permissions (docs/operate/signer.md)"};

@@ -18,9 +18,10 @@ constexpr std::size_t silent_max = 4;
 
 }  // namespace
 
-Library::Library(Executor& executor, store::ObjectStore& store, std::size_t bytes_max)
+Library::Library(Executor& executor, store::ObjectStore& store, std::size_t bytes_max, OnDamage on_damage)
     : executor_(executor),
       store_(store),
+      on_damage_(std::move(on_damage)),
       indexes_(
           bytes_max / 2, [](const Index& index) { return index.memory(); },
           [this](BookKey key) { return read_index(key); }),
@@ -49,12 +50,20 @@ Task<Library::Blocks::Shared> Library::read_block(BookKey key) {
 
 Task<> Library::get_index(BookKey key) { (void)co_await indexes_.get(key); }
 
+Task<Result<std::shared_ptr<const Library::Block>>> Library::block_for(BookKey book, const Wanted& wanted) {
+  ZEF_CO_TRY_ASSIGN(const auto& index, co_await indexes_.get(book));
+  if (!index->may_contain(wanted.account)) co_return nullptr;
+  book.block = wanted.block_in(*index);
+  co_return co_await blocks_.get(book);
+}
+
 // Indexes are read on demand, because those of a long history would not fit in memory.
 Task<Result<std::optional<AccountSegment>>> Library::find(std::size_t group, BookList books, Wanted wanted) {
   std::vector<std::uint64_t> lengths;
   for (const BookName& book : books) lengths.push_back(book.bytes);
   Search search(lengths);
   std::size_t blocks = 0;
+  Result<void> damage;
   for (std::size_t silent = 0; const auto position = search.next(); ++silent) {
     if (silent == silent_max) {  // few books have this account: prefetch the other indexes
       const std::vector<std::size_t> left = search.left();
@@ -62,19 +71,23 @@ Task<Result<std::optional<AccountSegment>>> Library::find(std::size_t group, Boo
                            [&](std::size_t i) { return get_index({group, books[left[i]], 0}); });
     }
     const BookName& book = books[*position];
-    ZEF_CO_TRY_ASSIGN(const auto& index, co_await indexes_.get({group, book, 0}));
+    if (blocks == blocks_max)
+      co_return fail(ErrorKind::unavailable, "this account's history is spread over too many books");
+    ZEF_CO_TRY_ASSIGN(const auto& block, co_await ledger::allowing_damage(block_for({group, book, 0}, wanted)));
     std::optional<std::strong_ordering> direction;
-    if (index->may_contain(wanted.account)) {
-      if (blocks++ == blocks_max)
-        co_return fail(ErrorKind::unavailable, "this account's history is spread over too many books");
-      ZEF_CO_TRY_ASSIGN(const auto& block, co_await blocks_.get({group, book, wanted.block_in(*index)}));
-      const Wanted::Found found = wanted.find_in(block->segments);
+    if (!block) {
+      damage = std::unexpected(block.error());
+      if (on_damage_) on_damage_(book.hash);
+    } else if (*block) {
+      ++blocks;
+      const Wanted::Found found = wanted.find_in((*block)->segments);
       if (found.segment != nullptr) co_return *found.segment;
       direction = found.direction;
       silent = 0;
     }
     search.is_not_there(direction);
   }
+  ZEF_CO_TRY(damage);
   co_return std::nullopt;
 }
 

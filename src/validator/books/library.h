@@ -11,10 +11,13 @@ namespace zef::books {
 
 class Library {
  public:
-  Library(Executor& executor, store::ObjectStore& store, std::size_t bytes_max);
+  // Receives each book of which a read has found a part damaged or missing. May be empty.
+  using OnDamage = std::function<void(const protocol::Hash&)>;
+  Library(Executor& executor, store::ObjectStore& store, std::size_t bytes_max, OnDamage on_damage = {});
 
   // The account segment, or the part of it, that has this request or credit of the account, in any of the books of the group.
-  // Nothing: none has. Reads at most `blocks_max` blocks: unavailable beyond.
+  // Nothing: none has. Reads at most `blocks_max` blocks: unavailable beyond. A damaged book is an error only
+  // if no other has the entry.
   static constexpr std::size_t blocks_max = 64;
   Task<Result<std::optional<AccountSegment>>> find(std::size_t group, ledger::BookList books, Wanted wanted);
 
@@ -45,12 +48,14 @@ class Library {
   using Indexes = ledger::SharedReads<BookKey, Index>;
   using Blocks = ledger::SharedReads<BookKey, Block>;
 
+  Task<Result<std::shared_ptr<const Block>>> block_for(BookKey book, const Wanted& wanted);  // null: none can have it
   Task<> get_index(BookKey key);
   Task<Indexes::Shared> read_index(BookKey key);
   Task<Blocks::Shared> read_block(BookKey key);
 
   Executor& executor_;
   store::ObjectStore& store_;
+  OnDamage on_damage_;
   Indexes indexes_;
   Blocks blocks_;
 };

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/check.h"
 #include "base/mutant.h"
 #include "ledger/checksummed.h"
 #include "ledger/objects.h"
@@ -19,6 +20,12 @@ Task<Result<Anchored<T>>> read_anchored(store::ObjectStore& store, std::string k
   co_return Anchored<T>{std::move(*value), std::move(got->tag), true};
 }
 
+struct WatermarkWithPrefix {
+  Watermark watermark;
+  WalPrefix prefix;
+  static constexpr auto fields = codec::fields<&WatermarkWithPrefix::watermark, &WatermarkWithPrefix::prefix>;
+};
+
 }  // namespace
 
 std::string watermark_key(const WorkerId& worker) {
@@ -30,6 +37,19 @@ std::optional<Owners> decode_owners(ByteView bytes) {
   if (owners && (owners->is_marker() ? !owners->enrolment : owners->shards.size() != protocol::shard_count))
     return std::nullopt;
   return owners;
+}
+
+store::Content encode_watermark(const Watermark& watermark) {
+  if (!watermark.prefix) return encode_checksummed(watermark);
+  ZEF_CHECK(watermark.prefix->slots > 0);
+  return encode_checksummed(WatermarkWithPrefix{watermark, *watermark.prefix});
+}
+
+std::optional<Watermark> decode_watermark(ByteView bytes) {
+  const auto decoded = decode_checksummed<WatermarkWithPrefix>(bytes);
+  if (!decoded) return decode_checksummed<Watermark>(bytes);
+  if (decoded->prefix.slots == 0) return std::nullopt;
+  return Watermark{decoded->watermark.slots, decoded->watermark.closed, decoded->prefix};
 }
 
 Task<Result<Anchored<Owners>>> read_owners_or_marker(store::ObjectStore& store) {
@@ -44,12 +64,23 @@ Task<Result<Anchored<Owners>>> read_owners(store::ObjectStore& store) {
 }
 
 Task<Result<Anchored<Watermark>>> read_watermark(store::ObjectStore& store, WorkerId worker) {
-  return read_anchored<Watermark>(store, watermark_key(worker), decode_checksummed<Watermark>);
+  return read_anchored<Watermark>(store, watermark_key(worker), decode_watermark);
 }
 
 Task<Result<bool>> write_owners(store::ObjectStore& store, Rng& rng, Anchored<Owners> owners) {
   owners.value.nonce = rng.next_u64();
   return write_object(store, owners_key, encode_checksummed(owners.value), std::move(owners.tag));
+}
+
+Task<Result<ComparedWal>> compare_wal(store::ObjectStore& store, WorkerId worker) {
+  ZEF_CO_TRY_ASSIGN(const auto& anchored, co_await read_watermark(store, worker));
+  const Watermark& watermark = anchored.value;
+  if (!watermark.prefix || mutant("wal_prefix_ignored")) co_return ComparedWal{watermark};
+  const Slot slot = watermark.prefix->slots - 1;
+  ZEF_CO_TRY_ASSIGN(const auto& got, co_await allowing_damage(get_object(store, slot_key(worker, slot))));
+  if (got && *got && segment_hash((*got)->bytes) == watermark.prefix->hash) co_return ComparedWal{watermark};
+  if (!got || !*got || !decode_slot_of(worker, slot, (*got)->bytes)) co_return ComparedWal{watermark, true};
+  co_return stale_object(slot_key(worker, slot), "differs from the slot that its worker has anchored");
 }
 
 // A later epoch alone proves nothing, nor does the same owner: a map that was rolled back can grow again.
@@ -73,8 +104,10 @@ Result<void> check_follows(const Owners& owners, protocol::ShardId shard, const 
 
 bool raise_owner(Owners& owners, protocol::ShardId shard, const ShardEntry& entry) {
   AnchoredOwner& anchored = owners.shards[shard.value()];
-  if (entry.range_id() == 0 || entry.epoch <= anchored.epoch || mutant("owner_not_anchored")) return false;
-  anchored = {entry.epoch, entry.owner, entry.range_id()};
+  if (entry.lineage.empty() || mutant("owner_not_anchored")) return false;
+  const LineageEntry& range = entry.lineage.back();
+  if (range.id == 0 || range.epoch <= anchored.epoch) return false;
+  anchored = {range.epoch, range.worker, range.id};
   return true;
 }
 

@@ -44,11 +44,25 @@ struct Owners {
 };
 [[nodiscard]] std::optional<Owners> decode_owners(ByteView bytes);
 
+// Identifies a WAL's first `slots` slots by the hash of the last one, which covers the others. A count alone would not
+// tell a reverted worker's slots from those that it wrote before the revert.
+struct WalPrefix {
+  Slot slots = 0;  // at least one
+  crypto::Hash hash;
+  friend bool operator==(const WalPrefix&, const WalPrefix&) = default;
+  static constexpr auto fields = codec::fields<&WalPrefix::slots, &WalPrefix::hash>;
+};
+
 struct Watermark {
   Slot slots = 0;       // confirmed
   bool closed = false;  // the WAL is sealed
+  // What the worker itself has anchored last. Stored after the other fields, except by release 0.4.0.
+  std::optional<WalPrefix> prefix{};
+  friend bool operator==(const Watermark&, const Watermark&) = default;
   static constexpr auto fields = codec::fields<&Watermark::slots, &Watermark::closed>;
 };
+[[nodiscard]] store::Content encode_watermark(const Watermark& watermark);
+[[nodiscard]] std::optional<Watermark> decode_watermark(ByteView bytes);
 
 // An object of the anchor as it was read. One that is missing or damaged has the default value, which proves nothing.
 template <class T>
@@ -65,9 +79,17 @@ Task<Result<Anchored<Watermark>>> read_watermark(store::ObjectStore& store, Work
 // Compare-and-set under a new nonce. False: the object has changed.
 Task<Result<bool>> write_owners(store::ObjectStore& store, Rng& rng, Anchored<Owners> owners);
 
+struct ComparedWal {
+  Watermark watermark;
+  bool slot_is_missing = false;  // or damaged: the one that the watermark has hashed
+};
+// Checks that the store does not hold another slot than the one that its worker has anchored. Errors: corrupt, and those
+// of the store.
+Task<Result<ComparedWal>> compare_wal(store::ObjectStore& store, WorkerId worker);
+
 // Checks that the entry descends from the anchored owner (A2). Errors: corrupt.
 [[nodiscard]] Result<void> check_follows(const Owners& owners, protocol::ShardId shard, const ShardEntry& entry);
-// Records the entry's owner, unless it is recorded already or the entry predates format 5. Returns whether it did.
+// Records the entry's last range, unless it is recorded already or the entry predates format 5. Returns whether it did.
 bool raise_owner(Owners& owners, protocol::ShardId shard, const ShardEntry& entry);
 
 // Anchors the owners of these entries (A4), and returns the shards that fail check_follows. `owners` may be of any age.

@@ -4,12 +4,12 @@
 
 #include "base/mutant.h"
 #include "ledger/ballot_store.h"
-#include "ledger/checksummed.h"
 #include "ledger/fencing.h"
 #include "ledger/objects.h"
 #include "ledger/rollback.h"
 #include "ledger/roster.h"
 #include "ledger/upgrade.h"
+#include "store/conformance_probe.h"
 
 namespace zef::ledger {
 namespace {
@@ -18,6 +18,10 @@ constexpr std::size_t anchor_keys_max = 1'000'000;
 constexpr const char* lost_anchor_message =
     "missing or damaged in the external anchor. Check --anchor. If the anchor is lost and the store was not restored, "
     "enrol the store again with 'zef store anchor' (docs/operate/rollback-protection.md)";
+
+constexpr const char* after_crash_without_anchor = "start it without --anchor, let it answer one query, and stop it";
+constexpr const char* after_crash_with_anchor =
+    "add --confirm-same-objects if this URL leads to the store itself, and not to a replica or a backup";
 
 std::unexpected<Error> refuse_anchor(std::string_view why) {
   return fail(ErrorKind::refused, fmt::format("{} (docs/operate/rollback-protection.md)", why));
@@ -40,13 +44,13 @@ Result<void> check_belongs(const Owners& external, const Owners& internal, std::
   return {};
 }
 
-Task<Result<void>> check_stopped(Executor& executor, store::ObjectStore& store) {
+Task<Result<void>> check_stopped(Executor& executor, store::ObjectStore& store, std::string_view after_crash) {
   ZEF_CO_TRY_ASSIGN(const auto& map, co_await read_map(executor, store));
   for (const WorkerHead& head : map.workers)
     if (!std::holds_alternative<Sealed>(head.state))
-      co_return refuse_anchor(fmt::format(
-          "worker {} has not stopped: stop the validator with SIGTERM first. After a crash, start it and stop it",
-          head.name));
+      co_return refuse_anchor(
+          fmt::format("worker {} has not stopped: stop the validator with SIGTERM first. After a crash, {}", head.name,
+                      after_crash));
   co_return Result<void>{};
 }
 
@@ -75,7 +79,7 @@ Task<Result<void>> fill_anchor(const AnchorPair& pair, Rng& rng, Owners& owners)
   for (const WorkerHead& head : map.workers) {
     ZEF_CO_TRY_ASSIGN(const Slot end,
                       co_await seal_worker({&pair.executor, pair.store, rng, random_id<WorkerId>(rng)}, head.worker));
-    ZEF_CO_TRY(co_await put_unless(pair.anchor, watermark_key(head.worker), encode_checksummed(Watermark{end, true}),
+    ZEF_CO_TRY(co_await put_unless(pair.anchor, watermark_key(head.worker), encode_watermark({end, true}),
                                    [](ByteView) { return false; }));
   }
   for (std::uint16_t i = 0; i < protocol::shard_count; ++i) raise_owner(owners, protocol::ShardId(i), map.entries[i]);
@@ -124,7 +128,19 @@ Task<Result<void>> check_enrolment(AnchorPair pair) {
   if (!lists_url(*external.value.enrolment, pair.store_url))
     co_return refuse_anchor(
         "the anchor does not list this store URL, which may name a lagging replica: check --store, or add the URL with "
-        "'zef store anchor'");
+        "'zef store anchor', which after a crash needs --confirm-same-objects");
+  co_return Result<void>{};
+}
+
+Task<Result<void>> probe_store(Executor& executor, store::ObjectStore& store, Rng& rng, bool has_external_anchor) {
+  const std::size_t count = has_external_anchor && !mutant("anchor_not_probed") ? 2 : 1;
+  const auto probed = co_await gather_results<Result<void>>(executor, count, count, [&](std::size_t i) {
+    return store::probe(store, executor, rng, fmt::format("{}{}", i == 0 ? "" : anchor_prefix, probe_prefix));
+  });
+  for (std::size_t i = 0; i < count; ++i)
+    if (!probed[i])
+      co_return fail(probed[i].error().kind, fmt::format("the {} does not meet a validator's requirements: {}",
+                                                         i == 0 ? "store" : "anchor", probed[i].error().message));
   co_return Result<void>{};
 }
 
@@ -138,10 +154,12 @@ Task<Result<void>> enrol(AnchorPair pair, Rng& rng, Confirmed confirmed) {
   if (external.intact) {
     ZEF_CO_TRY(check_belongs(external.value, internal.value, id));
     ExternalAnchor joined(pair.store, pair.anchor);
-    ZEF_CO_TRY(co_await check_nothing_stale(pair.executor, joined));
+    ZEF_CO_TRY(co_await check_not_rolled_back(pair.executor, joined));
     if (marked && lists_url(*external.value.enrolment, pair.store_url)) co_return Result<void>{};
     if (!confirmed.same_objects && (marked || internal.intact || !lists_url(*external.value.enrolment, pair.store_url)))
-      ZEF_CO_TRY(co_await check_stopped(pair.executor, pair.store));
+      ZEF_CO_TRY(
+          co_await check_stopped(pair.executor, pair.store,
+                                 !marked && internal.intact ? after_crash_without_anchor : after_crash_with_anchor));
   } else if (marked && !confirmed.anchor_lost) {
     co_return refuse_anchor(
         "this store has an external anchor already, but not at this URL: check the URL. Only if that anchor is lost, "
@@ -150,10 +168,10 @@ Task<Result<void>> enrol(AnchorPair pair, Rng& rng, Confirmed confirmed) {
     external.value.enrolment = {.id = random_id<decltype(Enrolment::id)>(rng), .store = id, .store_urls = {}};
   }
   if (!marked && (internal.intact || !external.intact)) {  // the validator has run on its internal anchor
-    ZEF_CO_TRY(co_await check_stopped(pair.executor, pair.store));
+    ZEF_CO_TRY(co_await check_stopped(pair.executor, pair.store, after_crash_without_anchor));
     ZEF_CO_TRY(co_await upgrade_store(pair.executor, pair.store, rng));
     ZEF_CO_TRY_SET(internal, co_await read_owners(pair.store));
-    ZEF_CO_TRY(co_await check_nothing_stale(pair.executor, pair.store));
+    ZEF_CO_TRY(co_await check_not_rolled_back(pair.executor, pair.store));
     ZEF_CO_TRY(co_await fill_anchor(pair, rng, external.value));
   } else if (!external.intact) {  // it replaces another external anchor
     ZEF_CO_TRY(co_await fill_anchor(pair, rng, external.value));

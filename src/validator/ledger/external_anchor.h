@@ -52,6 +52,10 @@ struct AnchorPair {
 // Checks that the store is enrolled in this anchor under this URL (A6). Errors: refused, and those of the stores.
 Task<Result<void>> check_enrolment(AnchorPair pair);
 
+// Runs the conformance probe on the store and, at the same time, on its external anchor if it has one. A process that
+// fails this must not seal another. Errors: those of store::probe.
+Task<Result<void>> probe_store(Executor& executor, store::ObjectStore& store, Rng& rng, bool has_external_anchor);
+
 // What only the operator can know.
 struct Confirmed {
   // The store's URL is another path to the enrolled objects, so the validator may be running.

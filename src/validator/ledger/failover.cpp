@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "base/log.h"
+#include "base/mutant.h"
+#include "ledger/anchor.h"
 #include "ledger/fencing.h"
 #include "ledger/objects.h"
 #include "ledger/ownership.h"
@@ -29,15 +31,25 @@ Task<Result<std::vector<OwnedShard>>> fail_over(Executor& executor, store::Objec
   const auto read = [&](std::size_t i) {
     return allowing_damage(read_head_patiently(&executor, store, new_owners[i]));
   };
-  ZEF_CO_TRY_ASSIGN(const auto& heads, co_await gather<Result<Versioned<WorkerHead>>>(executor, new_owners.size(),
-                                                                                      requests_in_flight, read));
+  const auto read_mark = [&](std::size_t i) {
+    return patiently(&executor, [&, i] { return read_watermark(store, new_owners[i]); });
+  };
+  ZEF_CO_TRY_ASSIGN(
+      const auto& states,
+      co_await both(&executor,
+                    gather<Result<Versioned<WorkerHead>>>(executor, new_owners.size(), requests_in_flight, read),
+                    gather<Anchored<Watermark>>(executor, new_owners.size(), requests_in_flight, read_mark)));
+  const auto& [heads, watermarks] = states;
   // A new owner's trimmed slots cannot hold records of a future epoch. A worker that was sealed meanwhile gets no
   // shard.
   std::map<WorkerId, Slot> first_slots;
   for (const auto& head : heads)
     if (head && std::holds_alternative<Active>(head->value.state))
       first_slots.emplace(head->value.worker, head->value.trim);
-  // Nor can the slots before its newest checkpoint. No scrub reads those any more, so they may be damaged.
+  // Nor can the slots before its watermark or its newest checkpoint. No scrub may read those, so they may be damaged.
+  for (std::size_t i = 0; i < new_owners.size() && !mutant("failover_from_trim"); ++i)
+    if (const auto first = first_slots.find(new_owners[i]); first != first_slots.end())
+      first->second = std::max(first->second, watermarks[i].value.slots);
   for (const auto& [shard, entry] : entries)
     if (const auto first = first_slots.find(entry.owner);
         first != first_slots.end() && entry.checkpoint && entry.checkpoint->epoch == entry.epoch)

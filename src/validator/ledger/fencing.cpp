@@ -20,7 +20,6 @@
 #include "base/mutant.h"
 #include "base/text.h"
 #include "ledger/anchor.h"
-#include "ledger/checksummed.h"
 #include "ledger/objects.h"
 #include "ledger/read_ahead.h"
 
@@ -152,7 +151,7 @@ Task<Result<std::optional<Slot>>> close_log(Sealer sealer, const LogState& log, 
   if (anchored.closed) co_return slot;  // it is final: what a zombie wrote after losing its SEAL is never anchored
   ZEF_CO_TRY_ASSIGN(const bool closed, co_await patiently(sealer.executor, [&] {
                       return write_object(sealer.store, watermark_key(victim),
-                                          encode_checksummed(Watermark{slot, true}), log.watermark.tag);
+                                          encode_watermark({slot, true, anchored.prefix}), log.watermark.tag);
                     }));
   co_return closed ? std::optional(slot) : std::nullopt;
 }

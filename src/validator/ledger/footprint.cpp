@@ -4,8 +4,8 @@
 
 #include <algorithm>
 
+#include "ledger/anchor.h"
 #include "ledger/objects.h"
-#include "ledger/rollback.h"
 
 namespace zef::ledger {
 namespace {
@@ -75,7 +75,7 @@ Task<bool> anchor_covers(Executor& executor, store::ObjectStore& store, const Fo
   if (!read || read->second.value.slots < footprint.slots) co_return false;
   for (const auto& [shard, epoch] : footprint.epochs)
     if (read->first.value.shards[shard.value()].epoch < epoch) co_return false;
-  co_return (co_await check_not_rolled_back(executor, store)).has_value();
+  co_return true;
 }
 
 }  // namespace zef::ledger

@@ -25,8 +25,8 @@ Task<Result<Slot>> check_wal_reaches(Executor& executor, store::ObjectStore& sto
 [[nodiscard]] Result<void> check_entry_follows(const Footprint& footprint, protocol::ShardId shard,
                                                const ShardEntry& entry, Slot trim = 0);
 
-// Whether the anchor knows all of the footprint, and the store as a whole is current. Adoption then finds what the two
-// checks above find, and blocks only the affected shards.
+// Whether the anchor knows all of the footprint. Adoption then finds what the two checks above find, and blocks only
+// the affected shards.
 Task<bool> anchor_covers(Executor& executor, store::ObjectStore& store, const Footprint& footprint);
 
 }  // namespace zef::ledger

@@ -181,6 +181,21 @@ Task<Result<void>> GarbageCollector::collect(Slot confirmed) {
     book_bytes += swept.book_bytes;
   }
   metrics_.book_bytes = book_bytes;
+  co_return co_await delete_tables();
+}
+
+Task<Result<void>> GarbageCollector::delete_tables() {
+  if (!parts_.find_replaced_tables) co_return Result<void>{};
+  ZEF_CO_TRY_ASSIGN(const auto& found, co_await parts_.find_replaced_tables());
+  replaced_tables_.insert(found.begin(), found.end());
+  std::vector<std::string> ripe;
+  for (const std::string& key : replaced_tables_)
+    if (old_enough(key) || mutant("tables_without_grace")) ripe.push_back(key);
+  ZEF_CO_TRY(co_await delete_all(parts_.executor, parts_.store, ripe, metrics_.tables));
+  for (const std::string& key : ripe) {
+    replaced_tables_.erase(key);
+    unnamed_since_.erase(key);
+  }
   co_return Result<void>{};
 }
 

@@ -1,6 +1,6 @@
 // Garbage collection (docs/internals/checkpoints.md). Deletes WAL slots that no lineage covers, checkpoints that the
-// map does not refer to, and books that no current checkpoint lists. History that is in no book is archived first. Also
-// raises the store's format once all workers support the next one (ledger/formats.h).
+// map does not refer to, and books and tables that no current checkpoint lists. History that is in no book is archived
+// first. Also raises the store's format once all workers support the next one (ledger/formats.h).
 //
 // Slots are deleted in whole blocks of 64. A sealed WAL also loses its final partial block, and the slots beyond its
 // SEAL, which can never be confirmed.
@@ -37,10 +37,12 @@ class GarbageCollector {
     Rng& rng;
     WorkerId self;
     KeepRecord keep;
+    // Lists the tables that have become garbage for good. It need not repeat one. May be empty.
+    std::function<Task<Result<std::vector<std::string>>>()> find_replaced_tables{};
   };
   struct Metrics {
-    std::uint64_t archives = 0;                           // made
-    std::uint64_t slots = 0, checkpoints = 0, books = 0;  // deleted
+    std::uint64_t archives = 0;                                       // made
+    std::uint64_t slots = 0, checkpoints = 0, books = 0, tables = 0;  // deleted objects
     std::uint64_t book_bytes = 0;  // current size of the books in the groups that this worker collects
   };
   GarbageCollector(Parts parts, Duration grace) : parts_(std::move(parts)), grace_(grace) {}
@@ -75,6 +77,7 @@ class GarbageCollector {
   };
   Task<Result<void>> delete_checkpoints(const ShardGroup& group, Swept& swept);
   Task<Result<void>> delete_unnamed(std::string prefix, const Named& named, std::uint64_t& count, bool& clean);
+  Task<Result<void>> delete_tables();
   Task<Result<void>> delete_probes();
   Slot old_enough(const WorkerId& worker, Slot garbage_end);
   bool old_enough(const std::string& key);
@@ -89,6 +92,7 @@ class GarbageCollector {
   bool all_logs_ = false;                 // this worker owned shard 0 in the last pass
   std::map<WorkerId, std::deque<std::pair<MonotonicTime, Slot>>> garbage_since_;
   std::map<std::string, MonotonicTime> unnamed_since_;
+  std::set<std::string> replaced_tables_;
   std::set<WorkerId> finished_;     // sealed WALs of which only the SEAL is left
   std::optional<Sightings> noted_;  // replaces the two maps above during a pass with notes
   bool logs_left_ = false;          // that pass did not reach all sealed WALs

@@ -23,7 +23,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   check<zef::ledger::StoreIdentity>(bytes);
   check<zef::ledger::GarbageNotes>(bytes);
   check<zef::ledger::Owners>(bytes);
-  check<zef::ledger::Watermark>(bytes);
+  if (const auto watermark = zef::ledger::decode_watermark(bytes))
+    if (!std::ranges::equal(*zef::ledger::encode_watermark(*watermark), bytes)) std::abort();
   (void)zef::ledger::decode_owners(bytes);
   if (const auto group = zef::ledger::decode_group(0, bytes))
     if (!zef::ledger::decode_group(0, zef::ledger::encode_group(*group))) std::abort();

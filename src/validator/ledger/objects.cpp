@@ -1,5 +1,6 @@
 #include "ledger/objects.h"
 
+#include "base/log.h"
 #include "base/mutant.h"
 
 namespace zef::ledger {
@@ -11,8 +12,8 @@ std::unexpected<Error> corrupt_object(std::string_view key, std::string_view wha
       ErrorKind::corrupt,
       fmt::format("{}: {}. Nothing was changed{}", key, what,
                   tracks_votes && !mutant("advises_restoring_the_map")
-                      ? ". Do not restore it from a copy: an older version can make the key sign twice. If the object "
-                        "is damaged or lost, the validator needs a new key (docs/operate/runbooks/lost-store.md)"
+                      ? ". Do not restore it from a copy: an older version can make the key sign twice "
+                        "(docs/operate/runbooks/store-damaged.md)"
                       : "; restore this object, and no other, from a copy of the store (never a whole .pack file), "
                         "then restart"));
 }
@@ -74,6 +75,19 @@ Task<Result<void>> put_unless(store::ObjectStore& store, std::string key, store:
     ZEF_CO_TRY_ASSIGN(const bool replaced, co_await write_object(store, key, bytes, got->tag));
     if (replaced) co_return Result<void>{};
   }
+}
+
+Task<Result<void>> repair_object(store::ObjectStore& store, std::string key, store::Content intact) {
+  const auto put = [&] {
+    return put_unless(store, key, intact, [&](ByteView present) { return std::ranges::equal(present, *intact); });
+  };
+  ZEF_CO_TRY_ASSIGN(const auto& replaced, co_await allowing_damage(put()));
+  if (!replaced) {  // unreadable, so it has no tag to replace
+    (void)co_await store.del(key);
+    ZEF_CO_TRY(co_await put());
+  }
+  log::warning("worker", "{} was damaged or missing, and has been repaired", key);
+  co_return Result<void>{};
 }
 
 Task<Result<Bytes>> get_book(store::ObjectStore& store, std::string key, std::optional<store::Range> range) {

@@ -73,6 +73,8 @@ Task<Result<std::optional<T>>> read_object(store::ObjectStore& store, std::strin
 // Creates the object, or replaces it by compare-and-set unless `keep` returns true for the present bytes.
 Task<Result<void>> put_unless(store::ObjectStore& store, std::string key, store::Content bytes,
                               std::function<Result<bool>(ByteView)> keep);
+// Gives an immutable object that is damaged or missing its verified contents back, and logs that.
+Task<Result<void>> repair_object(store::ObjectStore& store, std::string key, store::Content intact);
 // A book that a checkpoint lists, or a range of it. corrupt if it is missing.
 Task<Result<Bytes>> get_book(store::ObjectStore& store, std::string key, std::optional<store::Range> range);
 

@@ -52,6 +52,25 @@ Task<Result<OwnerChanges>> change_group(Executor& executor, store::ObjectStore& 
   }
 }
 
+Task<Result<void>> release_in_group(store::ObjectStore& store, Rng& rng, const WorkerIdentity& self, std::size_t group,
+                                    const std::vector<OwnedShard>& entries) {
+  for (;;) {
+    ZEF_CO_TRY_ASSIGN(auto& got, co_await read_group(store, group));
+    bool changed = false;
+    for (const auto& [shard, unused] : entries) {
+      ShardEntry& entry = got.value.entries[shard.value() % group_size];
+      if (group_of(shard) != group || entry.owner != self.id || entry.epoch != unused.epoch) continue;
+      entry.lineage.pop_back();
+      entry.owner = {};
+      entry.assigned_to = self.name;
+      changed = true;
+    }
+    if (!changed) co_return Result<void>{};
+    ZEF_CO_TRY_ASSIGN(const bool written, co_await replace_group(store, rng, got.value, std::move(got.tag)));
+    if (written) co_return Result<void>{};
+  }
+}
+
 }  // namespace
 
 void give_entry(ShardEntry& entry, const WorkerId& next_owner, Slot closed_at, Slot from,
@@ -84,6 +103,16 @@ Task<Result<OwnerChanges>> change_owners(Executor& executor, store::ObjectStore&
     std::ranges::move(group.lost, std::back_inserter(out.lost));
   }
   co_return out;
+}
+
+Task<Result<void>> release_entries(Executor& executor, store::ObjectStore& store, Rng& rng, WorkerIdentity self,
+                                   std::vector<OwnedShard> entries) {
+  std::set<std::size_t> distinct;
+  for (const OwnedShard& one : entries) distinct.insert(group_of(one.shard));
+  const std::vector<std::size_t> groups(distinct.begin(), distinct.end());
+  co_return co_await run_until_error(executor, groups.size(), requests_in_flight, [&](std::size_t i) {
+    return release_in_group(store, rng, self, groups[i], entries);
+  });
 }
 
 Task<Result<std::vector<OwnedShard>>> read_entries(Executor& executor, store::ObjectStore& store,

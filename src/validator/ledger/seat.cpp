@@ -2,7 +2,8 @@
 
 #include <fmt/core.h>
 
-#include "base/log.h"
+#include "base/mutant.h"
+#include "ledger/checksummed.h"
 #include "ledger/copies.h"
 #include "ledger/epochs.h"
 #include "ledger/store_id.h"
@@ -10,12 +11,63 @@
 namespace zef::ledger {
 namespace {
 
+constexpr const char* bound_key_key = "key";
+
 // The first known epoch whose committee has the key; nullptr if there is none.
 const protocol::Network* first_epoch_of(const protocol::Network& network, const protocol::PublicKey& key) {
   for (std::uint64_t number = 0; number <= network.newest().epoch.value(); ++number)
     if (const protocol::Network& epoch = network.in(protocol::Epoch(number)); epoch.committee.index_of(key))
       return &epoch;
   return nullptr;
+}
+
+// Nothing if it is missing or damaged.
+Task<Result<std::optional<protocol::PublicKey>>> read_bound_key(store::ObjectStore& store) {
+  ZEF_CO_TRY_ASSIGN(const auto& got, co_await get_object(store, bound_key_key));
+  co_return got ? decode_checksummed<protocol::PublicKey>(got->bytes) : std::nullopt;
+}
+
+Result<void> check_same_key(const protocol::PublicKey& bound, const protocol::PublicKey& key) {
+  if (bound == key || mutant("store_takes_any_key")) return {};
+  return fail(ErrorKind::refused,
+              fmt::format("this store belongs to the key {}, so it lacks the votes of the key {}: check --key and "
+                          "--store, which must be replaced together",
+                          bound.hex(), key.hex()));
+}
+
+// A key that is older than a newcomer's store may have voted with another one. Earlier releases accepted a key whose
+// epoch had just begun.
+Task<Result<void>> check_first_key(store::ObjectStore& store, const protocol::Network& network, protocol::PublicKey key,
+                                   Executor* executor) {
+  ZEF_CO_TRY_ASSIGN(const auto& initialised_in, co_await read_copied<std::uint64_t>(executor, store, newcomer_key));
+  if (!initialised_in) co_return Result<void>{};
+  ZEF_CO_TRY(co_await load_epochs(store, network));
+  const protocol::Network* seated = first_epoch_of(network, key);
+  if (seated == nullptr || seated->epoch.value() > *initialised_in) co_return Result<void>{};
+  ZEF_CO_TRY_ASSIGN(const bool used, co_await has_had_workers(store));
+  if (used && seated->epoch.value() == *initialised_in && seated->epoch != protocol::first_epoch)
+    co_return Result<void>{};
+  co_return fail(
+      ErrorKind::refused,
+      fmt::format("the key {} has had a seat since epoch {}, before this newcomer's store was initialised, so "
+                  "it could vote twice: use the new key. If this one has never voted, give it another empty "
+                  "store with 'zef validator init --key-is-unused' (docs/operate/reconfiguration.md)",
+                  key.hex(), seated->epoch.value()));
+}
+
+// `identity`: null unless the store belongs to this network.
+Task<Result<protocol::ValidatorIndex>> index_of_key(store::ObjectStore& store, const protocol::Network& network,
+                                                    protocol::PublicKey key, const StoreIdentity* identity,
+                                                    bool newcomer) {
+  if (const auto index = network.committee.index_of(key)) co_return *index;
+  if (identity != nullptr) {
+    ZEF_CO_TRY(co_await load_epochs(store, network));
+    if (const protocol::Network* seated = first_epoch_of(network, key)) co_return *seated->committee.index_of(key);
+    if (newcomer) co_return identity->validator;
+  }
+  co_return fail(ErrorKind::refused, "the signing key " + key.hex() +
+                                         " is not in this network's committee: specify the key file that was created "
+                                         "with this genesis, or --newcomer if the validator joins in the next epoch");
 }
 
 }  // namespace
@@ -27,39 +79,25 @@ Task<Result<void>> mark_newcomer_store(store::ObjectStore& store, protocol::Epoc
   co_return co_await ensure_copy(store, newcomer_key);
 }
 
-Task<Result<void>> check_key_is_not_older(store::ObjectStore& store, const protocol::Network& network,
-                                          protocol::PublicKey key, Executor* executor) {
-  ZEF_CO_TRY_ASSIGN(const auto& initialised_in, co_await read_copied<std::uint64_t>(executor, store, newcomer_key));
-  if (!initialised_in) co_return Result<void>{};
-  ZEF_CO_TRY(co_await load_epochs(store, network));
-  const protocol::Network* seated = first_epoch_of(network, key);
-  if (seated == nullptr || seated->epoch.value() > *initialised_in) co_return Result<void>{};
-  const std::string why =
-      fmt::format("the key {} has had a seat since epoch {}, before this newcomer's store was initialised", key.hex(),
-                  seated->epoch.value());
-  if (seated->epoch == protocol::first_epoch || seated->epoch.value() < *initialised_in)
-    co_return fail(ErrorKind::refused,
-                   why + ", so it could vote twice: create a new key (docs/operate/reconfiguration.md)");
-  // A newcomer that is set up just after its epoch was adopted looks the same.
-  log::warning("ledger", "{}: if this key has ever voted with another store, stop now and create a new key", why);
-  co_return Result<void>{};
+Task<Result<void>> bind_store(store::ObjectStore& store, protocol::PublicKey key) {
+  return put_unless(store, bound_key_key, encode_checksummed(key), [key](ByteView present) -> Result<bool> {
+    const auto bound = decode_checksummed<protocol::PublicKey>(present);
+    if (bound) ZEF_TRY(check_same_key(*bound, key));
+    return bound.has_value();
+  });
 }
 
-Task<Result<protocol::ValidatorIndex>> find_seat(store::ObjectStore& store, const protocol::Network& network,
-                                                 protocol::PublicKey key, bool newcomer, Executor* executor) {
+Task<Result<FoundSeat>> find_seat(store::ObjectStore& store, const protocol::Network& network, protocol::PublicKey key,
+                                  bool newcomer, Executor* executor) {
   const auto identity = co_await read_identity(store);
   const bool of_network = identity && identity->network == network.id;
-  if (of_network || !identity)  // the caller's check_identity explains another network's store
-    ZEF_CO_TRY(co_await check_key_is_not_older(store, network, key, executor));
-  if (const auto index = network.committee.index_of(key)) co_return *index;
-  if (of_network) {
-    ZEF_CO_TRY(co_await load_epochs(store, network));
-    if (const protocol::Network* seated = first_epoch_of(network, key)) co_return *seated->committee.index_of(key);
-    if (newcomer) co_return identity->validator;
-  }
-  co_return fail(ErrorKind::refused, "the signing key " + key.hex() +
-                                         " is not in this network's committee: specify the key file that was created "
-                                         "with this genesis, or --newcomer if the validator joins in the next epoch");
+  ZEF_CO_TRY_ASSIGN(const auto index,
+                    co_await index_of_key(store, network, key, of_network ? &*identity : nullptr, newcomer));
+  ZEF_CO_TRY(identity);
+  ZEF_CO_TRY(check_same_identity(*identity, {network.id, index}));
+  ZEF_CO_TRY_ASSIGN(const auto& bound, co_await read_bound_key(store));
+  ZEF_CO_TRY(bound ? check_same_key(*bound, key) : co_await check_first_key(store, network, key, executor));
+  co_return FoundSeat{index, bound.has_value()};
 }
 
 Task<Result<std::optional<protocol::ValidatorIndex>>> current_seat(store::ObjectStore& store,
@@ -69,6 +107,8 @@ Task<Result<std::optional<protocol::ValidatorIndex>>> current_seat(store::Object
     co_return fail(ErrorKind::refused, "the store belongs to network " + identity.network.hex() +
                                            ", not to that of --genesis: check --store and --genesis");
   ZEF_CO_TRY(co_await load_epochs(store, network));
+  ZEF_CO_TRY_ASSIGN(const auto& bound, co_await read_bound_key(store));
+  if (bound) co_return network.newest().committee.index_of(*bound);
   ZEF_CO_TRY_ASSIGN(const auto& initialised_in, co_await read_object<std::uint64_t>(store, newcomer_key));
   const protocol::Network* joined = network.find(protocol::Epoch(initialised_in ? *initialised_in + 1 : 0));
   const protocol::ValidatorInfo* seat = joined != nullptr ? joined->committee.find(identity.validator) : nullptr;

@@ -1,7 +1,9 @@
 // Which seat a key has, according to a validator's store, and whether the key may use that store (docs/reference/epoch-rules.md).
 //
-// Object `newcomer`: the newest epoch (u64) when the store was initialised for a validator that joins later. Other stores, and
-// those of earlier releases, have none.
+// Object `key`: the one public key that may use the store, with a checksum. It is written when a reserved store is
+// initialised, or else by the first key that uses the store, which also replaces a lost or damaged one.
+// Object `newcomer`: the newest epoch (u64) when the store was initialised for a validator that joins later. It matters
+// only while the store has no key.
 //
 // Thread rule: that of the store.
 #pragma once
@@ -18,18 +20,21 @@ inline constexpr const char* newcomer_key = "newcomer";
 // Call it before the store is initialised; it does nothing to one that already is.
 Task<Result<void>> mark_newcomer_store(store::ObjectStore& store, protocol::Epoch newest);
 
-// Errors: refused (this is a newcomer's store, and the key had a seat before it existed, so its votes are in another one).
-// `network` learns the store's epochs. An executor saves a round trip.
-Task<Result<void>> check_key_is_not_older(store::ObjectStore& store, const protocol::Network& network,
-                                          protocol::PublicKey key, Executor* executor = nullptr);
+// Idempotent. Errors: refused (the store belongs to another key).
+Task<Result<void>> bind_store(store::ObjectStore& store, protocol::PublicKey key);
 
-// The key's index in the first committee that has it; for a `newcomer` that none has yet, the store's index. `network` learns
-// the store's epochs as needed. Errors: refused (as above, or the key has no seat).
-Task<Result<protocol::ValidatorIndex>> find_seat(store::ObjectStore& store, const protocol::Network& network,
-                                                 protocol::PublicKey key, bool newcomer, Executor* executor = nullptr);
+struct FoundSeat {
+  // In the first committee that has the key; for a newcomer that none has yet, the store's.
+  protocol::ValidatorIndex index;
+  bool is_bound = false;  // otherwise call bind_store() before the key votes
+};
+// Checks that the key may use this store. `newcomer`: it need not have a seat yet. `network` learns the store's epochs as
+// needed. An executor saves a round trip. Errors: refused (the store is not this key's, or the key has no seat).
+Task<Result<FoundSeat>> find_seat(store::ObjectStore& store, const protocol::Network& network, protocol::PublicKey key,
+                                  bool newcomer, Executor* executor = nullptr);
 
 // For monitoring, which has no key: the store's seat in the newest committee. Nothing if a newcomer has not joined yet, or
-// if the key that first had this seat has been replaced. `network` learns the store's epochs. Errors: refused (the store of
+// if the store's key has been replaced. `network` learns the store's epochs. Errors: refused (the store of
 // another network, or of none).
 Task<Result<std::optional<protocol::ValidatorIndex>>> current_seat(store::ObjectStore& store,
                                                                    const protocol::Network& network);

@@ -33,8 +33,12 @@ ShardGroup first_group(std::size_t group, const std::vector<std::string>& names,
 Task<Result<void>> check_identity(store::ObjectStore& store, const StoreIdentity& identity) {
   const StoreIdentity expected = identity;
   ZEF_CO_TRY_ASSIGN(const auto& found, co_await read_identity(store));
-  if (found == expected) co_return Result<void>{};
-  co_return fail(
+  co_return check_same_identity(found, expected);
+}
+
+Result<void> check_same_identity(const StoreIdentity& found, const StoreIdentity& expected) {
+  if (found == expected) return {};
+  return fail(
       ErrorKind::refused,
       fmt::format("this store belongs to validator {} of network {}, not to validator {} of network {}: use another "
                   "store, or the genesis that this store was created with",

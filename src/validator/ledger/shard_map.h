@@ -172,6 +172,7 @@ Task<Result<void>> initialise_store(store::ObjectStore& store, Rng& rng, const S
                                     std::vector<std::string> worker_names, StoreFormat format = default_format);
 // Errors: refused (the store has another identity, or none).
 Task<Result<void>> check_identity(store::ObjectStore& store, const StoreIdentity& identity);
+[[nodiscard]] Result<void> check_same_identity(const StoreIdentity& found, const StoreIdentity& expected);
 // Errors: refused (the store is not initialised).
 Task<Result<StoreIdentity>> read_identity(store::ObjectStore& store);
 // For processes that serve any network. Errors: refused (the store is not initialised).

@@ -6,6 +6,7 @@
 
 #include "ledger/objects.h"
 #include "ledger/reserved_store.h"
+#include "ledger/seat.h"
 #include "ledger/upgrade.h"
 
 namespace zef::ledger {
@@ -19,11 +20,6 @@ constexpr std::string_view lost_store_advice =
 Task<Result<bool>> has_object(store::ObjectStore& store, std::string key) {
   ZEF_CO_TRY_ASSIGN(const auto& got, co_await get_object(store, std::move(key)));
   co_return got.has_value();
-}
-
-Task<Result<bool>> has_had_workers(store::ObjectStore& store) {
-  ZEF_CO_TRY_ASSIGN(const auto& keys, co_await list_objects(store, "workers/", "", 1));
-  co_return !keys.empty();
 }
 
 // The id that the store has after this call: a new one, or that of an earlier or concurrent call.
@@ -49,6 +45,11 @@ Task<Result<void>> check_store_id(store::ObjectStore& store, StoreId pinned) {
                              found ? "the id " + found->hex() : "no id", pinned.hex(), lost_store_advice));
 }
 
+Task<Result<bool>> has_had_workers(store::ObjectStore& store) {
+  ZEF_CO_TRY_ASSIGN(const auto& keys, co_await list_objects(store, "workers/", "", 1));
+  co_return !keys.empty();
+}
+
 // Earlier releases write the last group of the map last.
 Task<Result<bool>> is_initialised(store::ObjectStore& store) {
   if (auto begun = co_await has_object(store, network_key()); !begun || !*begun) co_return begun;
@@ -71,6 +72,7 @@ Task<Result<StoreId>> set_up_store(Executor& executor, store::ObjectStore& store
   auto used = co_await has_object(store, store_id_key);
   if (used && (!*used || reserved)) used = co_await has_had_workers(store);
   if (!used) co_return std::unexpected(std::move(used.error()));
+  if (reserved) ZEF_CO_TRY(co_await bind_store(store, *reserved));
   if (*used) {
     ZEF_CO_TRY_ASSIGN(const auto& owned, co_await has_object(store, network_key()));
     if (!owned) co_return fail(ErrorKind::refused, fmt::format("this store was partly emptied. {}", lost_store_advice));

@@ -23,6 +23,8 @@ Task<Result<std::optional<StoreId>>> read_store_id(store::ObjectStore& store);
 // Errors: refused (the store has another id, or none), and those of the store.
 Task<Result<void>> check_store_id(store::ObjectStore& store, StoreId pinned);
 
+Task<Result<bool>> has_had_workers(store::ObjectStore& store);
+
 // Whether an initialisation of this store, by any release, has been completed.
 Task<Result<bool>> is_initialised(store::ObjectStore& store);
 

@@ -42,6 +42,11 @@ Task<Result<void>> upgrade_store(Executor& executor, store::ObjectStore& store, 
   if (!owners.tag) ZEF_CO_TRY(co_await write_owners(store, rng, owners));
   ZEF_CO_TRY(co_await copy_ballot(store, store));
   ZEF_CO_TRY(co_await raise_format(store, StoreFormat::anchored));
+  co_return co_await finish_upgrade(executor, store, rng);
+}
+
+Task<Result<void>> finish_upgrade(Executor& executor, store::ObjectStore& store, Rng& rng) {
+  ZEF_CO_TRY_ASSIGN(const auto& owners, co_await read_owners_or_marker(store));  // A1: before the map
   for (const char* key : {newcomer_key, public_urls_key}) ZEF_CO_TRY(co_await ensure_copy(store, key));
   ZEF_CO_TRY_ASSIGN(auto& groups,
                     co_await gather<ShardGroup>(executor, group_count, group_count,
@@ -54,6 +59,19 @@ Task<Result<void>> upgrade_store(Executor& executor, store::ObjectStore& store, 
       entries.push_back({shard_in(group.group, i), std::move(group.entries[i])});
   ZEF_CO_TRY(co_await anchor_owners(executor, store, rng, owners, entries));
   co_return Result<void>{};
+}
+
+Task<Result<bool>> is_upgrade_unfinished(Executor& executor, store::ObjectStore& store) {
+  ZEF_CO_TRY_ASSIGN(const auto& survey, co_await survey_map(executor, store));
+  ZEF_CO_TRY_ASSIGN(const auto& owners, co_await read_owners_or_marker(store));
+  const bool is_internal = owners.intact && !owners.value.enrolment;  // an enrolment follows a complete upgrade
+  for (const ShardGroup& group : survey.groups) {
+    if (group.version != anchored_map_version) co_return true;
+    for (std::size_t i = 0; i < group_size && is_internal; ++i)
+      if (group.entries[i].checkpoint && owners.value.shards[shard_in(group.group, i).value()].epoch == 0)
+        co_return true;
+  }
+  co_return false;
 }
 
 Task<Result<void>> upgrade_head(store::ObjectStore& store, Rng& rng, WorkerId self) {

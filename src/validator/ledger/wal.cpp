@@ -129,6 +129,7 @@ void Wal::send_front() {
                       .first = next_frozen_,
                       .end = next_frozen_ + front.count,
                       .payload_bytes = front.payload.size(),
+                      .hash = previous_,
                       .since = executor_.now()});
   ++next_slot_;
   next_frozen_ += front.count;
@@ -201,6 +202,7 @@ void Wal::slot_is_in_store(Slot slot) {
     const Flight& front = flights_.front();
     ZEF_CHECK(front.first == confirmed_);
     confirmed_ = front.end;
+    last_confirmed_hash_ = front.hash;
     backlog_ -= front.payload_bytes;
     recent_segments_.push_back({front.first, front.end, front.slot});
     flights_.pop_front();

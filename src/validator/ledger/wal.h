@@ -81,6 +81,7 @@ class Wal {
   [[nodiscard]] Duration flush_interval() const { return std::max(options_.flush_delay, rate_.interval()); }
   // All slots below this are stored, so a search for the first free slot may start here.
   [[nodiscard]] Slot slots_confirmed() const { return next_slot_ - flights_.size(); }
+  [[nodiscard]] const crypto::Hash& last_confirmed_hash() const { return last_confirmed_hash_; }
   // The position of a confirmed record.
   struct Position {
     Slot slot = 0;
@@ -107,6 +108,7 @@ class Wal {
     RecordNumber first = 0;
     RecordNumber end = 0;
     std::size_t payload_bytes = 0;
+    crypto::Hash hash;
     MonotonicTime since;
     bool in_store = false;
   };
@@ -159,6 +161,7 @@ class Wal {
   Slot next_slot_;
   RecordNumber next_frozen_ = 0;  // first record that no slot holds yet
   crypto::Hash previous_;
+  crypto::Hash last_confirmed_hash_;  // of that segment
   RecordNumber appended_ = 0;
   RecordNumber confirmed_ = 0;
   std::size_t backlog_ = 0;

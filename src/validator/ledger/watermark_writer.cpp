@@ -1,7 +1,6 @@
 #include "ledger/watermark_writer.h"
 
 #include "base/mutant.h"
-#include "ledger/checksummed.h"
 #include "ledger/objects.h"
 
 namespace zef::ledger {
@@ -48,6 +47,22 @@ std::string WatermarkWriter::error() const {
                      failure_.empty() ? "" : ": " + failure_);
 }
 
+Task<Result<void>> WatermarkWriter::read_back() {
+  ZEF_CO_TRY_ASSIGN(auto& found, co_await read_watermark(parts_.store, parts_.self));
+  if (found.value.closed && !mutant("closed_watermark_ignored"))
+    co_return fail(ErrorKind::fenced, "another process has closed this worker's watermark");
+  if (found.value == sent_)
+    sent_.reset();
+  else if (found.value.slots > slots_written_ && !found.value.closed && !mutant("foreign_watermark_accepted"))
+    co_return fail(ErrorKind::fenced,
+                   "the anchor has WAL slots of this worker that it has not written: its machine was reverted to a "
+                   "snapshot, or cloned (docs/operate/runbooks/lost-store.md)");
+  if (found.value.slots < slots_) parts_.on_lost();
+  tag_ = std::move(found.tag);
+  slots_ = std::min(parts_.log.slots_confirmed(), found.value.slots);
+  co_return Result<void>{};
+}
+
 // Renews the lease. All slots that were confirmed when the lease began are anchored.
 Task<Result<void>> WatermarkWriter::update() {
   const std::string key = watermark_key(parts_.self);
@@ -55,21 +70,19 @@ Task<Result<void>> WatermarkWriter::update() {
     const std::pair sent(parts_.executor.now(), parts_.executor.wall_now());
     const Slot slots = parts_.log.slots_confirmed();
     const RecordNumber records = parts_.log.confirmed();
+    if (!sent_ && slots > slots_) {
+      sent_ = {.slots = slots, .prefix = WalPrefix{slots, parts_.log.last_confirmed_hash()}};
+      if (mutant("watermark_without_prefix")) sent_->prefix.reset();
+    }
     std::optional<store::Tag> written;
-    if (slots > slots_)
-      ZEF_CO_TRY_SET(written,
-                     co_await write_version(parts_.store, key, encode_checksummed(Watermark{slots, false}), tag_));
+    if (sent_) ZEF_CO_TRY_SET(written, co_await write_version(parts_.store, key, encode_watermark(*sent_), tag_));
     if (written) {
       tag_ = std::move(written);
-      slots_ = slots;
+      slots_ = std::exchange(sent_, std::nullopt)->slots;
     } else {
-      ZEF_CO_TRY_ASSIGN(auto& found, co_await read_watermark(parts_.store, parts_.self));
-      if (found.value.closed && !mutant("closed_watermark_ignored"))
-        co_return fail(ErrorKind::fenced, "another process has closed this worker's watermark");
-      if (found.value.slots < slots_) parts_.on_lost();
-      tag_ = std::move(found.tag);
-      slots_ = std::min(slots, found.value.slots);
+      ZEF_CO_TRY(co_await read_back());
     }
+    slots_written_ = std::max(slots_written_, slots_);
     if (slots_ < slots) continue;
     seen_open_ = sent;
     releasable_ = std::max(releasable_, records);

@@ -1,5 +1,6 @@
 // Keeps a worker's watermark in the anchor, and decides how far its output may run ahead of it (A5). A closed watermark
-// fences the worker, even if a rollback has erased the SEAL.
+// fences the worker, even if a rollback has erased the SEAL. So does one that the worker has not written: its machine was
+// then reverted with its memory.
 //
 // Thread rule: one executor. The callbacks must not destroy this object.
 #pragma once
@@ -42,6 +43,7 @@ class WatermarkWriter {
  private:
   Task<> run();
   Task<Result<void>> update();
+  Task<Result<void>> read_back();
   [[nodiscard]] bool is_due() const;
   [[nodiscard]] Duration lease_age() const;
 
@@ -49,6 +51,8 @@ class WatermarkWriter {
   Options options_;
   bool started_ = false;
   Slot slots_ = 0;                 // anchored
+  Slot slots_written_ = 0;         // the most that were ever anchored
+  std::optional<Watermark> sent_;  // until it is known to be stored
   std::optional<store::Tag> tag_;  // of the watermark; nothing: it is missing
   RecordNumber releasable_ = 0;
   std::optional<std::pair<MonotonicTime, WallTime>> seen_open_;  // when that request was sent

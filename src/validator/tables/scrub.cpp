@@ -1,6 +1,5 @@
 #include "tables/scrub.h"
 
-#include "base/log.h"
 #include "ledger/objects.h"
 
 namespace zef::tables {
@@ -12,11 +11,7 @@ Task<Result<void>> scrub_object(store::ObjectStore& store, std::string key, stor
   if (got && *got && (*got)->bytes == *intact) co_return Result<void>{};
   if (action == OnDamage::report)
     co_return fail(ErrorKind::corrupt, key + ": damaged or missing; the shard's worker repairs it from another copy");
-  if (!got) (void)co_await store.del(key);  // unreadable, so it has no tag to replace
-  ZEF_CO_TRY(co_await ledger::put_unless(store, key, intact,
-                                         [&](ByteView present) { return std::ranges::equal(present, *intact); }));
-  log::warning("worker", "{} was damaged or missing, and has been repaired", key);
-  co_return Result<void>{};
+  co_return co_await ledger::repair_object(store, std::move(key), std::move(intact));
 }
 
 }  // namespace

@@ -34,12 +34,27 @@ Task<Result<ledger::Anchored<ledger::Owners>>> Anchoring::read() {
 
 Task<Result<ledger::BlockedShards>> Anchoring::claim(ledger::Anchored<ledger::Owners> owners,
                                                      std::span<const ledger::OwnedShard> shards) {
+  if (released_) co_return fail(ErrorKind::unavailable, "this worker is stopping");
+  // A range that does not follow this version of the anchor is not claimed against a later one.
+  ledger::BlockedShards stale;
+  std::vector<ledger::OwnedShard> claimed;
+  for (const ledger::OwnedShard& one : shards) {
+    auto follows = ledger::check_follows(owners.value, one.shard, one.entry);
+    if (!follows && one.entry.range_id() != 0) {
+      stale.emplace(one.shard, std::move(follows.error()));
+    } else {
+      claimed_[one.shard.value()] = std::max(claimed_[one.shard.value()], one.entry.epoch);
+      claimed.push_back(one);
+    }
+  }
   if (!watermark_.started() && std::ranges::any_of(shards, [](const auto& one) { return one.entry.range_id() != 0; })) {
     ZEF_CO_TRY(co_await ledger::patiently(&parts_.executor,
                                           [this] { return ledger::upgrade_head(parts_.store, rng_, parts_.self); }));
     start();
   }
-  ZEF_CO_TRY_ASSIGN(auto& blocked, co_await ledger::anchor_owners(parts_.executor, parts_.store, rng_, owners, shards));
+  ZEF_CO_TRY_ASSIGN(auto& blocked,
+                    co_await ledger::anchor_owners(parts_.executor, parts_.store, rng_, owners, claimed));
+  blocked.merge(stale);
   // An upgrade may have given these ranges ids, and anchored them, since the entries were read.
   std::vector<protocol::ShardId> suspects;
   for (const auto& [shard, entry] : shards)
@@ -54,6 +69,22 @@ Task<Result<ledger::BlockedShards>> Anchoring::claim(ledger::Anchored<ledger::Ow
   ZEF_CO_TRY_ASSIGN(auto& still, co_await claim(std::move(owners), upgraded));
   blocked.merge(still);
   co_return std::move(blocked);
+}
+
+Task<Result<void>> Anchoring::release_unclaimed(ledger::WorkerIdentity self, ledger::BlockedShards shards) {
+  if (shards.empty() || mutant("blocked_lineage_grows")) co_return Result<void>{};
+  released_ = true;
+  std::vector<protocol::ShardId> ids;
+  for (const auto& [shard, why] : shards) ids.push_back(shard);
+  ZEF_CO_TRY_ASSIGN(auto& entries,
+                    co_await ledger::read_entries(parts_.executor, parts_.store, std::move(ids), &shards));
+  ZEF_CO_TRY_ASSIGN(const auto& owners, co_await read());  // an upgrade anchors ranges too
+  std::erase_if(entries, [&](const ledger::OwnedShard& one) {
+    const ledger::AnchoredOwner& anchored = owners.value.shards[one.shard.value()];
+    return one.entry.epoch <= claimed_[one.shard.value()] ||
+           (anchored.worker == self.id && anchored.epoch == one.entry.epoch);
+  });
+  co_return co_await ledger::release_entries(parts_.executor, parts_.store, rng_, std::move(self), std::move(entries));
 }
 
 }  // namespace zef::worker

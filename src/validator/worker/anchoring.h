@@ -19,6 +19,9 @@ class Anchoring {
   // Returns the shards that must not be served. `owners` may be of any age.
   Task<Result<ledger::BlockedShards>> claim(ledger::Anchored<ledger::Owners> owners,
                                             std::span<const ledger::OwnedShard> shards);
+  // Before the worker ends: removes its unclaimed ranges of these shards from the map, where no checkpoint would ever
+  // replace them. From then on every claim fails.
+  Task<Result<void>> release_unclaimed(ledger::WorkerIdentity self, ledger::BlockedShards shards);
 
   [[nodiscard]] ledger::WatermarkWriter& watermark() { return watermark_; }
 
@@ -28,6 +31,8 @@ class Anchoring {
   Parts parts_;
   Rng& rng_;
   ledger::WatermarkWriter watermark_;
+  std::array<std::uint64_t, protocol::shard_count> claimed_{};  // the highest shard epoch that may have been claimed
+  bool released_ = false;
 };
 
 }  // namespace zef::worker

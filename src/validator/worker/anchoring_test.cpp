@@ -120,14 +120,42 @@ TEST_F(Anchor, a_restored_backup_is_refused_unchanged_and_the_right_store_still_
   crash_all();
   const Backup right = back_up();
   restore(old);
-  const auto checked = run(ledger::check_not_rolled_back(executor, joined, other));
+  const auto checked = run(ledger::check_not_rolled_back(executor, joined));
   ASSERT_FALSE(checked);
   EXPECT_EQ(checked.error().kind, ErrorKind::refused);
   EXPECT_TRUE(back_up() == old);
   restore(right);
-  EXPECT_TRUE(run(ledger::check_not_rolled_back(executor, joined, other)));
+  EXPECT_TRUE(run(ledger::check_not_rolled_back(executor, joined)));
   validator.start_all();
   expect_vote_remembered();
+}
+
+TEST_F(Anchor, a_copy_that_lacks_one_slot_of_one_worker_is_refused) {
+  validator.start_all();
+  const Backup old = back_up();
+  const ledger::WorkerId worker = entry().owner;
+  ASSERT_TRUE(votes(5));
+  pass(6);
+  crash_all();
+  restore(old);
+  EXPECT_FALSE(run(ledger::check_not_rolled_back(executor, joined)));
+  ASSERT_TRUE(run(ledger::seal_worker({&executor, joined, rng, {}}, worker)));
+  EXPECT_FALSE(run(ledger::check_not_rolled_back(executor, joined))) << "a controller was still running";
+}
+
+TEST_F(Anchor, a_watermark_of_release_0_4_is_read_and_closed) {
+  validator.start(home);
+  ASSERT_TRUE(votes(5));
+  pass(6);
+  const ledger::WorkerId worker = entry().owner;
+  crash_all();
+  const auto found = run(ledger::read_watermark(joined, worker)).value();
+  const auto released = ledger::encode_watermark({.slots = found.value.slots});
+  ASSERT_EQ(released->size(), 13U);
+  ASSERT_TRUE(run(ledger::write_object(joined, ledger::watermark_key(worker), released, found.tag)).value());
+  validator.start(home);
+  expect_vote_remembered();
+  EXPECT_EQ(run(ledger::read_watermark(joined, worker))->value, (ledger::Watermark{found.value.slots, true}));
 }
 
 TEST_F(Anchor, a_map_that_was_read_before_the_anchor_raises_no_alarm) {
@@ -188,6 +216,23 @@ TEST_F(Anchor, with_anchor_wait_no_vote_leaves_before_its_watermark) {
   cut_off_anchor();
   EXPECT_FALSE(votes_soon(worker, 5));
   anchor.fail_all(std::nullopt);
+  EXPECT_TRUE(votes(5));
+}
+
+TEST_F(Anchor, with_anchor_wait_no_shard_leaves_before_its_watermark) {
+  validator.options().watermark.wait = true;
+  validator.start_all();
+  pass(1);
+  Worker& giver = *validator.find(home);
+  std::optional<Result<void>> ended;
+  TaskScope scope;
+  scope.spawn(ledger::await_into(giver.give({shard}, validator.find(other)->id()), ended));
+  executor.run_while_not([&] { return giver.moving(); });
+  cut_off_anchor();
+  pass(1);
+  EXPECT_EQ(entry().owner, giver.id());
+  anchor.fail_all(std::nullopt);
+  executor.run_while_not([&] { return ended.has_value(); });
   EXPECT_TRUE(votes(5));
 }
 

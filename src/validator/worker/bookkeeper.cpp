@@ -48,7 +48,13 @@ void replace(BookList& books, std::span<const BookName> part, const std::optiona
 }  // namespace
 
 Bookkeeper::Bookkeeper(Parts parts, Options options)
-    : parts_(parts), options_(options), library_(parts.executor, parts.store, options.memory_bytes) {}
+    : parts_(std::move(parts)),
+      options_(options),
+      library_(parts_.executor, parts_.store, options.memory_bytes, std::bind_front(&Bookkeeper::suspect, this)) {}
+
+void Bookkeeper::suspect(const Hash& book) {
+  if (suspects_.insert(book).second && parts_.on_suspect) parts_.on_suspect();
+}
 
 Task<Result<void>> Bookkeeper::declare_format(ValidatorIndex validator) {
   validator_ = validator;
@@ -132,7 +138,10 @@ Task<Result<std::optional<BookName>>> Bookkeeper::write_converted(std::size_t gr
 
 // `listed`: how many books their list has.
 bool Bookkeeper::may_compact(std::span<const BookName> run, std::size_t listed) const {
-  if (!std::ranges::all_of(run, [&](const BookName& book) { return book.tier == run.front().tier; })) return false;
+  const auto fits = [&](const BookName& book) {
+    return book.tier == run.front().tier && !suspects_.contains(book.hash);
+  };
+  if (!std::ranges::all_of(run, fits)) return false;
   return !public_ || listed > unpublished_max || is_converted(run.front()) ||
          std::ranges::all_of(run, [this](const BookName& book) { return public_->contains(book.hash); });
 }
@@ -239,7 +248,9 @@ Task<Result<BookLists>> Bookkeeper::write(std::size_t group, std::vector<Saved> 
   for (std::size_t compactions = 0; compactions < compactions_max; ++compactions) {
     auto run = run_to_compact(lists);
     if (!run) break;
-    if (const auto merged = co_await compact(group, std::move(*run), lists, next_number); !merged) {
+    if (const auto merged = co_await compact(group, *run, lists, next_number); !merged) {
+      if (ledger::is_damage(merged.error()) && !mutant("damaged_book_stops_compaction"))
+        for (const BookName& book : run->books) suspect(book.hash);
       // A failed compaction only slows lookups.
       log::warning("worker", "compaction of the books of group {} failed: {}", group, merged.error().message);
       break;

@@ -33,6 +33,7 @@ class Bookkeeper {
     const ledger::WorkerId& self;
     const protocol::NetworkId& network;
     ShardTable& shards;
+    std::function<void()> on_suspect{};  // suspects() has grown; may be empty
   };
   struct Metrics {
     std::uint64_t written = 0, merged = 0, bytes = 0;
@@ -79,6 +80,10 @@ class Bookkeeper {
   // validator catch-up` can skip a compacted book only if it has read the inputs.
   void set_public(std::optional<std::set<protocol::Hash>> books) { public_ = std::move(books); }
 
+  // The books that may be damaged, which compaction leaves alone until a scrub has cleared them.
+  [[nodiscard]] std::set<protocol::Hash>& suspects() { return suspects_; }
+  void suspect(const protocol::Hash& book);
+
   // Loads the shard's book list, unless it is already known.
   Task<Result<void>> find_list(protocol::ShardId shard);
   [[nodiscard]] books::Library& library() { return library_; }
@@ -108,6 +113,7 @@ class Bookkeeper {
   ledger::StoreFormat format_ = ledger::StoreFormat::places;
   books::Library library_;
   std::optional<std::set<protocol::Hash>> public_;
+  std::set<protocol::Hash> suspects_;
   std::set<std::pair<protocol::ShardId, protocol::Hash>> too_long_;  // runs too large to compact, by first book
   Metrics metrics_;
 };

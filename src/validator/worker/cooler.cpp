@@ -2,7 +2,6 @@
 
 #include "base/log.h"
 #include "base/mutant.h"
-#include "ledger/garbage.h"
 #include "ledger/objects.h"
 #include "tables/scan.h"
 #include "worker/slices.h"
@@ -67,7 +66,7 @@ Task<> Cooler::watch_memory() {
 
 bool Cooler::delays_rest(std::uint64_t activity) {
   if (resting_ || scope_.running() == 0 || std::exchange(rested_at_, activity) == activity) return resting_;
-  resting_ = cooled_ || !candidates().empty();
+  resting_ = !candidates().empty();
   if (resting_) wanted_.set();
   return resting_;
 }
@@ -82,7 +81,6 @@ Task<> Cooler::run() {
       resting_ = false;
       continue;
     }
-    (void)co_await collect_garbage();  // the next round tries again
     co_await cool_all();
     co_await begin_period();
   }
@@ -92,7 +90,6 @@ Task<> Cooler::prepare_rest() {
   co_await begin_period();
   co_await wait_for_effects(0);
   co_await cool_all();
-  if (std::exchange(cooled_, false) && co_await parts_.checkpoints.save_all()) (void)co_await collect_garbage();
 }
 
 Task<> Cooler::wait_for_effects(std::uint64_t waiting_max) {
@@ -150,7 +147,6 @@ Task<> Cooler::cool(ShardId id) {
   for (const shard::Table& table : tables::all_of(before))
     if (table.name() != after->back().name()) parts_.reader.forget(id, table);
   if (before) replaced_.emplace(id, before);
-  cooled_ = true;
 }
 
 // T5. This stays true permanently, so a worker that was replaced may act on it too.
@@ -161,14 +157,15 @@ bool Cooler::is_garbage(const tables::TableId& table) const {
          (table.name < owned->saved_tables.front() || mutant("delete_logged_tables"));
 }
 
-Task<Result<void>> Cooler::collect_garbage() {
+Task<Result<std::vector<std::string>>> Cooler::find_garbage() {
   constexpr std::size_t keys_per_list = 1000;
   std::erase_if(replaced_, [](const auto& it) { return it.second.expired(); });
   std::map<ShardId, shard::TableName> saved;
   parts_.shards.for_each([&](ShardId id, const OwnedShard& owned) {
     if (!owned.saved_tables.empty() && !replaced_.contains(id)) saved.emplace(id, owned.saved_tables.front());
   });
-  if (!parts_.deletes || saved == collected_) co_return Result<void>{};  // lists are billed
+  std::vector<std::string> garbage;
+  if (saved == collected_) co_return garbage;  // lists are billed
   store::ObjectStore& store = parts_.reader.store();
   std::string after;
   for (bool more = true; more;) {
@@ -180,10 +177,10 @@ Task<Result<void>> Cooler::collect_garbage() {
       const auto table = tables::table_of_object(key);
       return !table || !saved.contains(table->shard) || !is_garbage(*table);
     });
-    ZEF_CO_TRY(co_await ledger::delete_all(parts_.executor, store, keys, metrics_.deleted));
+    garbage.insert(garbage.end(), keys.begin(), keys.end());
   }
   collected_ = std::move(saved);
-  co_return Result<void>{};
+  co_return garbage;
 }
 
 }  // namespace zef::worker

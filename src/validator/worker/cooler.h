@@ -1,11 +1,11 @@
-// Moves idle rows from a worker's shards into tables, and deletes the tables that this replaces
+// Moves idle rows from a worker's shards into tables, and finds the tables that this replaces
 // (docs/internals/tables.md). A compaction may be abandoned at any point: only the record Cooled commits it.
 //
 // Thread rule: one executor.
 #pragma once
 
 #include "tables/compaction.h"
-#include "worker/checkpointer.h"
+#include "worker/bookkeeper.h"
 
 namespace zef::worker {
 
@@ -28,13 +28,11 @@ class Cooler {
     Rng& rng;
     tables::Reader& reader;
     ShardTable& shards;
-    Checkpointer& checkpoints;
     const Bookkeeper& books;
     std::function<void(OwnedShard&, std::vector<shard::Record>)> log;
-    bool deletes = true;  // false: garbage is never deleted
   };
   struct Metrics {
-    std::uint64_t compactions = 0, failures = 0, bytes = 0, deleted = 0;
+    std::uint64_t compactions = 0, failures = 0, bytes = 0;
   };
   Cooler(Parts parts, TableOptions options);
 
@@ -46,6 +44,8 @@ class Cooler {
   // Before a rest: cools all rows, so that the next wake is short. Returns false once that is done. It is tried once
   // for each value of `activity`, and `activity` must change with each query.
   [[nodiscard]] bool delays_rest(std::uint64_t activity);
+  // The objects of replaced tables. Returns none if no shard has saved other tables since the last call.
+  Task<Result<std::vector<std::string>>> find_garbage();
 
   [[nodiscard]] const Metrics& metrics() const { return metrics_; }
 
@@ -57,7 +57,6 @@ class Cooler {
   Task<> cool_all();
   Task<> cool(protocol::ShardId id);
   Task<> wait_for_effects(std::uint64_t waiting_max);
-  Task<Result<void>> collect_garbage();
   [[nodiscard]] bool is_garbage(const tables::TableId& table) const;
   [[nodiscard]] bool may_cool(const OwnedShard& owned) const;
   [[nodiscard]] std::vector<protocol::ShardId> candidates() const;
@@ -72,8 +71,7 @@ class Cooler {
   std::optional<Error> failure_;            // of this round
   // Replaced lists, which a scan or a lookup may still be reading.
   std::multimap<protocol::ShardId, std::weak_ptr<const shard::TableList>> replaced_;
-  std::map<protocol::ShardId, shard::TableName> collected_;  // the newest saved tables at the last complete collection
-  bool cooled_ = false;                                      // since the last preparation for a rest
+  std::map<protocol::ShardId, shard::TableName> collected_;  // the newest saved tables at the last listing
   Metrics metrics_;
   Event wanted_{parts_.executor};
   TaskScope scope_;  // last: its tasks use everything above

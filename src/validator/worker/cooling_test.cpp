@@ -225,6 +225,7 @@ TEST_F(Cooling, a_slow_read_cannot_bring_back_an_old_row) {
 
 TEST_F(Cooling, only_replaced_tables_are_deleted) {
   validator.options().checkpoints.every = 30s;
+  validator.options().garbage_grace = 4s;
   start();
   for (int round = 0; round < 8; ++round) {
     execute(alice.proof(pay(bob.account(), 2)));
@@ -235,6 +236,16 @@ TEST_F(Cooling, only_replaced_tables_are_deleted) {
   EXPECT_THAT(objects_of(alice.account()), ::testing::SizeIs(1));
   validator.start_all();
   EXPECT_EQ(validator.account(bob.account()).value().balance, 1'000'016);
+}
+
+TEST_F(Cooling, a_replaced_table_stays_for_the_grace_period) {
+  validator.options().garbage_grace = 2min;
+  start();
+  execute(alice.proof(pay(bob.account(), 2)));
+  executor.advance(115s);
+  EXPECT_THAT(objects_of(alice.account()), ::testing::SizeIs(2));
+  executor.advance(80s);
+  EXPECT_THAT(objects_of(alice.account()), ::testing::SizeIs(1));
 }
 
 TEST_F(Cooling, listings_include_cold_accounts) {

@@ -7,9 +7,9 @@
 
 #include "base/log.h"
 #include "base/mutant.h"
+#include "ledger/external_anchor.h"
 #include "ledger/fencing.h"
 #include "ledger/seat.h"
-#include "store/conformance_probe.h"
 #include "worker/lost_votes_record.h"
 
 namespace zef::worker {
@@ -87,12 +87,12 @@ Task<Result<void>> OnDemand::check_store() {
   std::optional<Result<void>> probed;
   Event done(world_.executor);
   TaskScope scope;
-  scope.spawn(run_step(store::probe(world_.store, world_.executor, world_.rng, ledger::probe_prefix), probed, done));
+  scope.spawn(
+      run_step(ledger::probe_store(world_.executor, world_.store, world_.rng, options_.worker.has_external_anchor),
+               probed, done));
   const protocol::Network network(genesis_);
   const auto seat =
       co_await ledger::find_seat(world_.store, network, key_.public_key(), options_.worker.newcomer, &world_.executor);
-  Result<void> identity;
-  if (seat) identity = co_await ledger::check_identity(world_.store, {network.id, *seat});
   const auto lost =
       co_await has_lost_votes(world_.executor, world_.store, lost_votes_object(network, key_.public_key()));
   if (lost.value_or(false)) last_faults_.push_back({cause::lost_votes, lost_votes_detail});
@@ -101,10 +101,7 @@ Task<Result<void>> OnDemand::check_store() {
   if (options_.worker.check_anchor) anchored = co_await options_.worker.check_anchor();
   co_await done.wait();  // it deletes its object
   ZEF_CO_TRY(seat);
-  ZEF_CO_TRY(identity);
-  if (!*probed)
-    co_return fail(probed->error().kind,
-                   "the store does not meet a validator's requirements: " + probed->error().message);
+  ZEF_CO_TRY(*probed);
   ZEF_CO_TRY(lost);
   ZEF_CO_TRY(anchored);
   ZEF_CO_TRY_SET(options_.worker.store_id, id);

@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "audit/testing/local_audit.h"
+#include "ledger/objects.h"
 #include "ledger/upgrade.h"
 #include "store/faulty_store.h"
 #include "store/metered_store.h"
@@ -111,6 +112,50 @@ TEST_F(OnDemandTest, rests_with_nothing_left_to_replay_and_asks_the_store_nothin
   EXPECT_EQ(worker.replayed_records(), 0U);
   EXPECT_GT(worker.totals().fees, 0);
   EXPECT_EQ(worker.totals().fees_credited, worker.totals().fees);
+}
+
+struct DamageAtRest : OnDemandTest {
+  void SetUp() override {
+    options.worker.garbage_grace = Duration::zero();
+    ASSERT_TRUE(executor.run_until(ledger::upgrade_store(executor, *plain, rng)));
+  }
+  Bytes get(const std::string& key) { return validator.bucket()->get(key, {}).value().value().bytes; }
+
+  std::unique_ptr<store::ObjectStore> plain = store::make_memory_store(executor, validator.bucket());
+};
+
+TEST_F(DamageAtRest, is_repaired_by_the_first_wake_of_the_next_day) {
+  options.worker.tables = {.rows_min = 1, .compaction = {.copies = 2}};
+  short_life();
+  const std::string copy = keys(fmt::format("tables/{:04}/", shard_of(net.uid(9)).value())).at(1);
+  const Bytes intact = get(copy);
+  validator.bucket()->damage(copy, to_bytes("rotten"));
+  executor.advance(hours(2));
+  short_life();
+  ASSERT_NE(get(copy), intact) << "not every wake pays for a scrub";
+  executor.advance(hours(23));
+  short_life();
+  EXPECT_EQ(get(copy), intact);
+}
+
+TEST_F(DamageAtRest, does_not_lengthen_the_lineage_with_each_wake) {
+  short_life();
+  const ShardId shard = shard_of(net.uid(1));
+  ASSERT_NE(ledger::group_of(shard), ledger::group_of(shard_of(net.uid(0))));
+  const auto entry = [&] { return validator.map().entries[shard.value()]; };
+  const auto instance = launch();
+  ASSERT_TRUE(ask(*instance, SubmitOrder{Chain(net, 1).order(pay(net.uid(5), 5))}));
+  executor.advance(seconds(40));
+  const ledger::CheckpointName name = entry().checkpoint.value().objects.back();
+  const std::string key = ledger::checkpoint_key(ledger::group_of(shard), name.worker, name.number);
+  const Bytes intact = get(key);
+  const auto lineage = entry().lineage;
+  validator.bucket()->damage(key, to_bytes("rotten"));
+  for (int i = 0; i < 3; ++i) short_life();
+  EXPECT_EQ(entry().lineage.size(), lineage.size());
+  validator.bucket()->damage(key, intact);
+  const auto answer = ask(*launch(), SubmitOrder{Chain(net, 1).order(pay(net.uid(5), 7))});
+  EXPECT_TRUE(std::holds_alternative<PreviousRequestPending>(std::get<Refused>(answer.value()).why));
 }
 
 struct Rollback : OnDemandTest {

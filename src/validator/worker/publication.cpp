@@ -8,6 +8,7 @@
 #include "base/mutant.h"
 #include "ledger/fencing.h"
 #include "ledger/objects.h"
+#include "worker/scrub.h"
 
 namespace zef::worker {
 
@@ -329,7 +330,7 @@ Task<Result<void>> Publication::write_head(Round& round, BookSets parts) {
   std::set<Hash> still_lost = *lost_tables_;
   for (const books::Publisher::Part& part : parts)
     if (part.table) still_lost.erase(part.table->hash);
-  const auto read = [&](const books::PublicBook& book) { return read_book(round.keys.at(book.hash)); };
+  const auto read = [&](const books::PublicBook& book) { return read_book(round.keys.at(book.hash), book.hash); };
   ZEF_CO_TRY_ASSIGN(const auto& published, co_await publisher_->publish(std::move(parts), read));
   lost_tables_ = std::move(still_lost);
   for (const ShardId shard : published.late) {
@@ -340,11 +341,23 @@ Task<Result<void>> Publication::write_head(Round& round, BookSets parts) {
   co_return Result<void>{};
 }
 
-Task<Result<store::Content>> Publication::read_book(std::string key) {
+Task<Result<std::optional<Bytes>>> Publication::public_copy(Hash book) {
+  ZEF_CO_TRY_ASSIGN(const auto& urls, co_await ledger::read_public_urls(parts_.store));
+  if (urls.certified.empty() || !options_.open) co_return std::nullopt;
+  ZEF_CO_TRY_ASSIGN(const auto& certified, options_.open(urls.certified));
+  ZEF_CO_TRY_ASSIGN(auto& got, co_await ledger::get_object(*certified, books::book_key(book)));
+  co_return got ? std::optional(std::move(got->bytes)) : std::nullopt;
+}
+
+// A damaged book would stay public for good.
+Task<Result<store::Content>> Publication::read_book(std::string key, Hash hash) {
   ZEF_CO_TRY_ASSIGN(auto& got, co_await ledger::get_object(parts_.store, key));
   if (!got)
     co_return fail(ErrorKind::unavailable,
                    key + ": removed by compaction; the next publication will use its replacement");
+  const auto intact = co_await verify_book(parts_.executor, key, got->bytes, hash);
+  if (!intact) parts_.books.suspect(hash);
+  ZEF_CO_TRY(intact);
   co_return store::content(std::move(got->bytes));
 }
 

@@ -53,6 +53,9 @@ class Publication {
   // Publishes now instead of at the end of the period, and waits for that, at most `limit`.
   Task<> flush(Duration limit);
 
+  // The book as the public bucket has it, unverified. Nothing: it is not there, or the validator does not publish.
+  Task<Result<std::optional<Bytes>>> public_copy(protocol::Hash book);
+
   // The error of the last attempt; empty after a success.
   [[nodiscard]] const std::string& failure() const { return failure_; }
   [[nodiscard]] std::uint64_t heads() const { return heads_; }  // public heads that this worker has published
@@ -100,7 +103,7 @@ class Publication {
   Task<Result<void>> add_tables(Round& round, std::size_t group, const Rows& rows, BookSets& parts);
   Task<Result<void>> write_heads(Round& round, std::vector<BookSets> groups);
   Task<Result<void>> write_head(Round& round, BookSets parts);
-  Task<Result<store::Content>> read_book(std::string key);
+  Task<Result<store::Content>> read_book(std::string key, protocol::Hash hash);
 
   Parts parts_;
   Options options_;

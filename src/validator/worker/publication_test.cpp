@@ -59,6 +59,62 @@ TEST_F(PublicationTest, nothing_is_published_unless_the_store_says_where) {
   EXPECT_EQ(count("certified", "heads/"), heads);
 }
 
+struct DamagedBook : PublicationTest {
+  DamagedBook() {
+    validator.options().checkpoints.every = seconds(2);
+    validator.options().garbage_grace = seconds(4);
+    validator.options().books.compact_from = 3;
+    chains.erase(chains.begin() + 1, chains.end());
+  }
+  std::vector<std::string> books() {
+    return validator.bucket()
+        ->list(fmt::format("books/{:02}/", ledger::group_of(shard_of(net.uid(0)))), "", 1000)
+        .value();
+  }
+  Bytes get(const std::string& key) { return validator.bucket()->get(key, {}).value().value().bytes; }
+  // Returns its key.
+  std::string damage_first_book() {
+    validator.start_all();
+    pay_some(1);
+    validator.executor().advance(seconds(12));
+    const std::string key = books().at(0);
+    Bytes bytes = get(key);
+    bytes.back() ^= 1U;
+    validator.bucket()->damage(key, std::move(bytes));
+    return key;
+  }
+  bool serves_history_from(std::uint64_t number) {
+    return std::holds_alternative<ExecutedPage>(validator.ask(QueryExecuted{net.uid(0), SequenceNumber(number), 1}));
+  }
+  bool has_fault(const char* cause) {
+    return std::ranges::any_of(std::array{"w0", "w1"}, [&](const char* name) {
+      return std::ranges::count(validator.find(name)->faults(), std::string(cause), &Fault::cause) > 0;
+    });
+  }
+};
+
+TEST_F(DamagedBook, costs_only_its_own_history_and_is_never_published) {
+  damage_first_book();
+  pay_some(300);
+  validator.executor().advance(seconds(12));
+  EXPECT_LE(books().size(), 8U);
+  EXPECT_FALSE(serves_history_from(0));
+  EXPECT_TRUE(serves_history_from(1));
+  EXPECT_TRUE(has_fault(cause::damage));
+  publish_to({"certified", "states"});
+  validator.executor().advance(seconds(12));
+  EXPECT_TRUE(has_fault(cause::publication));
+}
+
+TEST_F(DamagedBook, is_repaired_from_the_public_bucket) {
+  publish_to({"certified", "states"});
+  damage_first_book();
+  EXPECT_FALSE(serves_history_from(0));
+  validator.executor().advance(seconds(2));
+  EXPECT_TRUE(serves_history_from(0));
+  EXPECT_FALSE(has_fault(cause::damage));
+}
+
 TEST_F(PublicationTest, an_idle_validator_publishes_nothing_new) {
   publish_to({"certified", "states"});
   validator.start_all();

@@ -102,9 +102,13 @@ Task<Result<ScrubReport>> scrub_shards(Executor& executor, store::ObjectStore& s
 }
 
 Task<Result<void>> scrub_book(Executor& executor, store::ObjectStore& store, std::string key, ledger::BookName book) {
-  constexpr std::size_t parts_per_iteration = 256;
   ZEF_CO_TRY_ASSIGN(auto& bytes, co_await ledger::get_book(store, key, std::nullopt));
-  auto reader = books::BookReader::open(std::move(bytes), book.hash);
+  co_return co_await verify_book(executor, std::move(key), std::move(bytes), book.hash);
+}
+
+Task<Result<void>> verify_book(Executor& executor, std::string key, Bytes bytes, protocol::Hash hash) {
+  constexpr std::size_t parts_per_iteration = 256;
+  auto reader = books::BookReader::open(std::move(bytes), hash);
   if (!reader) co_return ledger::corrupt_object(key, reader.error().message);
   for (std::size_t parts = 1;; ++parts) {
     const auto part = reader->next_part();

@@ -21,7 +21,8 @@ Task<Result<ScrubReport>> scrub_shards(Executor& executor, store::ObjectStore& s
                                        std::vector<ledger::OwnedShard> shards,
                                        std::map<ledger::WorkerId, ledger::Slot> open_ends);
 
-// Errors: corrupt, and those of the store.
+// Errors: corrupt, which names `key`, and those of the store.
+Task<Result<void>> verify_book(Executor& executor, std::string key, Bytes bytes, protocol::Hash hash);
 Task<Result<void>> scrub_book(Executor& executor, store::ObjectStore& store, std::string key, ledger::BookName book);
 
 // Verifies a whole store, whose workers may be running: the anchor, the map, the owners' heads, all shards, and then

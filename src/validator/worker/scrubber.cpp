@@ -6,6 +6,7 @@
 #include "ledger/fencing.h"
 #include "ledger/objects.h"
 #include "ledger/ownership.h"
+#include "ledger/upgrade.h"
 #include "tables/scan.h"
 #include "tables/scrub.h"
 
@@ -23,9 +24,10 @@ bool is_same_ownership(const ledger::ShardEntry& adopted, const ledger::ShardEnt
 
 }  // namespace
 
-Scrubber::Scrubber(Parts parts, Duration period)
+Scrubber::Scrubber(Parts parts, Duration period, bool rests)
     : parts_(std::move(parts)),
       period_(period),
+      schedule_(parts_.executor, period, rests ? &parts_.store : nullptr),
       next_scrub_(parts_.executor.now() + period),
       wanted_(parts_.executor),
       finished_(parts_.executor) {
@@ -75,6 +77,7 @@ std::string Scrubber::damage() const {
 
 Task<> Scrubber::run() {
   Backoff delays(std::chrono::seconds(1), std::chrono::minutes(1));
+  if ((co_await schedule_.resume()).value_or(false)) scrub_soon();
   for (bool last = false; !last;) {
     last = finishing_;
     wanted_.reset();
@@ -83,7 +86,10 @@ Task<> Scrubber::run() {
     if (now >= next_scrub_) next_scrub_ = now + period_;
     const Groups groups = std::exchange(wanted_groups_, {});
     Result<void> done;
+    if (full) co_await schedule_.begin();
     if (full || groups.any()) done = co_await pass(full ? ~Groups() : groups, full);
+    if (full && done) schedule_.end();
+    resuming_ = false;
     if (done && std::ranges::any_of(suspect_tables_, [](const auto& it) { return it.second.empty(); }))
       done = co_await scrub_tables(false);
     if (!done && done.error().kind == ErrorKind::fenced) {
@@ -121,11 +127,24 @@ Task<Result<void>> Scrubber::pass(Groups groups, bool full) {
   ZEF_CO_TRY_ASSIGN(const auto& refused, co_await parts_.anchoring.claim(std::move(owners), own));
   for (const ledger::OwnedShard& one : own)
     if (still_serves(one) && !refused.contains(one.shard)) parts_.shards.find(one.shard)->adopted = one.entry;
+  ZEF_CO_TRY(co_await ledger::allowing_damage(finish_upgrade()));
   if (!full) co_return Result<void>{};
   if (parts_.anchoring.watermark().started())
     ZEF_CO_TRY(co_await ledger::raise_format(parts_.store, ledger::StoreFormat::anchored));
   if (!mutant("lost_epoch_stays")) ZEF_CO_TRY(co_await ledger::write_epochs(parts_.store, parts_.network));
   co_return co_await repair_objects(std::move(own));
+}
+
+// The directory then shows the new entries, and the next pass anchors them.
+Task<Result<void>> Scrubber::finish_upgrade() {
+  bool outdated = false;
+  parts_.shards.for_each([&](ShardId /*id*/, const OwnedShard& owned) { outdated |= owned.adopted.range_id() == 0; });
+  if (!outdated || mutant("upgrade_stays_unfinished")) co_return Result<void>{};
+  ZEF_CO_TRY_ASSIGN(const auto format, co_await ledger::read_format(parts_.store));
+  if (format < ledger::StoreFormat::anchored) co_return Result<void>{};
+  ZEF_CO_TRY(co_await ledger::finish_upgrade(parts_.executor, parts_.store, parts_.rng));
+  parts_.directory.refresh_soon();
+  co_return Result<void>{};
 }
 
 bool Scrubber::still_serves(const ledger::OwnedShard& one) const {
@@ -232,10 +251,8 @@ Task<Result<void>> Scrubber::repair_objects(std::vector<ledger::OwnedShard> own)
   co_return Result<void>{};
 }
 
-// Each table has its hour in the day. A new suspect is read at once, and a damaged one in every full scrub.
+// A new suspect is read at once, and a damaged one in every full scrub.
 Task<Result<void>> Scrubber::scrub_tables(bool full) {
-  constexpr std::uint64_t cycle = 24;
-  const auto hour = static_cast<std::uint64_t>(parts_.executor.wall_now().time_since_epoch() / period_);
   const bool all = full && std::exchange(all_tables_, false);
   if (!full)  // what a successor has deleted is no damage
     ZEF_CO_TRY(co_await ledger::allowing_damage(ledger::check_active(parts_.store, parts_.self)));
@@ -247,7 +264,7 @@ Task<Result<void>> Scrubber::scrub_tables(bool full) {
     const shard::Tables list = tables_of(ShardId(i));
     for (const shard::Table& table : tables::all_of(list)) {
       const tables::TableId id{ShardId(i), table.name()};
-      const bool due = full && !finishing_ && (all || id.name.nonce % cycle == hour % cycle);
+      const bool due = full && !finishing_ && (all || schedule_.is_due(id.name.nonce, ScrubSchedule::table_cycle));
       if (!due && !(suspect_tables_.contains(id) && (full || suspect_tables_.at(id).empty()))) continue;
       suspect_tables_.try_emplace(id);  // what this scrub finds must not ask for another
       auto read = co_await tables::scrub(parts_.tables, id.shard, table, tables::OnDamage::repair);
@@ -266,20 +283,32 @@ Task<Result<void>> Scrubber::scrub_tables(bool full) {
   co_return Result<void>{};
 }
 
-// Each book has its hour in the month, so the schedule survives restarts and moves. A damaged one is read every time.
+// A damaged book is read every time.
 Task<Result<void>> Scrubber::scrub_books(const ScrubReport& report) {
-  constexpr std::uint64_t cycle = 720;
-  const auto hour = static_cast<std::uint64_t>(parts_.executor.wall_now().time_since_epoch() / period_);
+  std::set<protocol::Hash> cleared = parts_.books.suspects();
   std::map<std::string, std::string> damaged;
   for (const auto& [key, book] : report.books) {
-    if (codec::Reader(book.hash.view()).fixed<std::uint64_t>() % cycle != hour % cycle && !damaged_books_.contains(key))
-      continue;
+    const bool due = !finishing_ && schedule_.is_due(codec::Reader(book.hash.view()).fixed<std::uint64_t>(),
+                                                     ScrubSchedule::book_cycle);
+    if (!due && !cleared.contains(book.hash)) continue;
     auto read = co_await scrub_book(parts_.executor, parts_.store, key, book);
     if (!read && !ledger::is_damage(read.error())) co_return read;
-    if (!read) damaged.emplace(key, read.error().message);
+    if (read || co_await repair_book(key, book)) continue;
+    damaged.emplace(key, read.error().message);
+    cleared.erase(book.hash);
+    parts_.books.suspects().insert(book.hash);
   }
+  for (const protocol::Hash& hash : cleared) parts_.books.suspects().erase(hash);
   damaged_books_ = std::move(damaged);
   co_return Result<void>{};
+}
+
+// A failing public bucket must not stop the scrub.
+Task<bool> Scrubber::repair_book(std::string key, ledger::BookName book) {
+  const auto copy = (co_await parts_.publication.public_copy(book.hash)).value_or(std::nullopt);
+  if (!copy || mutant("book_stays_damaged") || !co_await verify_book(parts_.executor, key, *copy, book.hash))
+    co_return false;
+  co_return (co_await ledger::repair_object(parts_.store, std::move(key), store::content(Bytes(*copy)))).has_value();
 }
 
 }  // namespace zef::worker

@@ -10,7 +10,9 @@
 #include "tables/reader.h"
 #include "worker/anchoring.h"
 #include "worker/checkpointer.h"
+#include "worker/publication.h"
 #include "worker/scrub.h"
+#include "worker/scrub_schedule.h"
 
 namespace zef::worker {
 
@@ -29,10 +31,12 @@ class Scrubber {
     Checkpointer& checkpoints;
     Anchoring& anchoring;
     tables::Reader& tables;
+    Bookkeeper& books;
+    Publication& publication;
     std::function<void(Error)> on_fenced;
   };
-  // Scrubs once in each `period` from now on.
-  Scrubber(Parts parts, Duration period);
+  // Scrubs once in each `period` from now on. `rests`: the worker may live for less than that.
+  Scrubber(Parts parts, Duration period, bool rests);
 
   void scrub_soon();
   void scrub_all_soon();  // with every table
@@ -43,6 +47,8 @@ class Scrubber {
   // Waits for the work that is pending, and starts no more.
   Task<> finish();
 
+  // Whether it may still be covering the time of the last rest.
+  [[nodiscard]] bool resuming() const { return resuming_; }
   // Damage that this worker could not repair; empty if there is none.
   [[nodiscard]] std::string damage() const;
 
@@ -54,14 +60,18 @@ class Scrubber {
   Task<Result<void>> save_in_full(std::vector<protocol::ShardId> shards);
   Task<Result<void>> repair_objects(std::vector<ledger::OwnedShard> own);
   Task<Result<void>> scrub_books(const ScrubReport& report);
+  Task<bool> repair_book(std::string key, ledger::BookName book);
+  Task<Result<void>> finish_upgrade();
   Task<Result<void>> scrub_tables(bool full);
   [[nodiscard]] std::optional<ledger::ShardGroup> last_good_copy(std::size_t group) const;
   [[nodiscard]] bool still_serves(const ledger::OwnedShard& one) const;
 
   Parts parts_;
   Duration period_;
+  ScrubSchedule schedule_;
   MonotonicTime next_scrub_;
   Groups wanted_groups_;
+  bool resuming_ = true;
   bool finishing_ = false;
   std::string unrepaired_;
   std::map<std::string, std::string> damaged_books_;       // by key

@@ -65,6 +65,19 @@ TEST_F(Repair, of_a_slot_holds_when_its_worker_inherits_shards_and_crashes) {
   expect_whole_after_a_crash();
 }
 
+TEST_F(Repair, is_not_needed_for_the_old_slots_of_a_worker_without_shards) {
+  Worker& heir = *validator.find(other);
+  const ledger::WorkerId new_owner = heir.id(), victim = entry().owner;
+  std::vector<protocol::ShardId> all;
+  for (const ShardReport& one : heir.report().shards) all.push_back(one.shard);
+  ASSERT_TRUE(run(heir.give(all, victim)));
+  pass(70);  // for checkpoints
+  rot(ledger::slot_key(new_owner, heir.slots_confirmed() - 1));
+  crash_all();
+  ASSERT_TRUE(run(ledger::fail_over(executor, joined, rng, {}, victim, [&](protocol::ShardId) { return new_owner; })));
+  expect_whole_after_a_crash();
+}
+
 TEST_F(Repair, of_a_damaged_group) {
   rot(group);
   expect_found_and_repaired(group);
@@ -148,6 +161,21 @@ TEST_F(StoreUpgrade, a_group_from_before_it_stays_blocked_through_restarts_and_a
   EXPECT_EQ(validator.start("w0").blocked().size(), ledger::group_size);
   ASSERT_TRUE(executor.run_until(ledger::upgrade_store(executor, *store, rng)));
   EXPECT_EQ(validator.start("w0").blocked().size(), ledger::group_size);
+}
+
+TEST_F(StoreUpgrade, workers_finish_one_that_was_interrupted) {
+  auto& executor = validator.executor();
+  zef::testing::SeededRng rng(1);
+  const auto store = store::make_memory_store(executor, validator.bucket());
+  const auto unfinished = [&] { return executor.run_until(ledger::is_upgrade_unfinished(executor, *store)).value(); };
+  validator.options().scrub_period = std::chrono::minutes(1);
+  validator.start_all();
+  ASSERT_TRUE(executor.run_until(ledger::write_owners(*store, rng, {})));
+  ASSERT_TRUE(executor.run_until(ledger::raise_format(*store, ledger::StoreFormat::anchored)));
+  EXPECT_TRUE(unfinished());
+  executor.advance(std::chrono::seconds(65));
+  EXPECT_FALSE(unfinished());
+  EXPECT_GT(executor.run_until(ledger::read_watermark(*store, validator.find("w0")->id()))->value.slots, 0U);
 }
 
 TEST_F(StoreUpgrade, running_workers_anchor_their_shards_and_rebuild_a_lost_anchor) {

@@ -4,7 +4,6 @@
 #include "base/mutant.h"
 #include "crypto/keys.h"
 #include "ledger/objects.h"
-#include "ledger/seat.h"
 #include "worker/lost_votes_record.h"
 
 namespace zef::worker {
@@ -51,7 +50,11 @@ Worker::Worker(World world, const Genesis& genesis, const crypto::Signer& key, W
                 {.on_work = [this] { schedule_tick(); },
                  .on_result = [this](DeliveryResult result) { on_delivery_result(std::move(result)); }},
                 options_.delivery),
-      books_({world_.executor, world_.store, self_.id, network_.id, shards_}, options_.books),
+      books_({world_.executor, world_.store, self_.id, network_.id, shards_,
+              [this] {
+                if (scrubber_) scrubber_->scrub_soon();
+              }},
+             options_.books),
       lost_votes_({world_.executor, world_.store, self_.id, stopper(), [this] { broadcast_lost_votes(); }},
                   lost_votes_object(network_, key_.public_key())),
       health_(health_parts()),
@@ -103,12 +106,10 @@ std::vector<Fault> Worker::faults() const {
 Task<Result<void>> Worker::start() {
   const auto seat =
       co_await ledger::find_seat(world_.store, network_, key_.public_key(), options_.newcomer, &world_.executor);
-  Result<void> identity;
-  if (seat) identity = co_await ledger::check_identity(world_.store, {network_.id, *seat});
-  // Their errors advise initialising the store, which must never happen to an emptied one.
-  if (!seat || (!identity && identity.error().kind == ErrorKind::refused)) ZEF_CO_TRY(co_await check_remembered());
-  ZEF_CO_TRY(identity);
-  ZEF_CO_TRY_ASSIGN(const ValidatorIndex index, seat);
+  // Its errors advise initialising the store, which must never happen to an emptied one.
+  if (!seat && !store::is_store_outage(seat.error())) ZEF_CO_TRY(co_await check_remembered());
+  ZEF_CO_TRY(seat);
+  const ValidatorIndex index = seat->index;
   ZEF_CO_TRY(co_await epochs_.look());
 
   ZEF_CO_TRY_SET(client_address_, clients_.listen(options_.client_address));
@@ -119,7 +120,7 @@ Task<Result<void>> Worker::start() {
   self_.internal_address = advertised(internal_address_, options_.internal_advertised);
   world_.rng.fill(self_.id.bytes);
   if (mutant("reused_worker_id")) self_.id.bytes.fill(static_cast<std::uint8_t>(options_.name.back()));
-  ZEF_CO_TRY_ASSIGN(auto& owned, co_await take_over(index));
+  ZEF_CO_TRY_ASSIGN(auto& owned, co_await take_over(*seat));
   log_ = std::make_unique<ledger::Wal>(log_executor_, world_.store, self_.id, options_.log);
   const auto on_lost = [this] {
     log::warning("worker", "{} was lost or stale, and is being written again", ledger::watermark_key(self_.id));
@@ -153,7 +154,10 @@ Task<Result<void>> Worker::start() {
                    self_, shards_, *log_, *tick_, delivery_, *checkpointer_, books_, epochs_, *anchoring_},
       Moves::Handlers{.on_arrived = [this] { schedule_tick(); }, .on_sealed = stopper()}, options_.moves);
   ZEF_CO_TRY(co_await moves_->adopt(owned));
-  if (shards_.size() == 0 && !blocked().empty()) co_return std::unexpected(blocked().begin()->second);
+  if (shards_.size() == 0 && !blocked().empty()) {
+    (void)co_await anchoring_->release_unclaimed(self_, blocked());
+    co_return std::unexpected(blocked().begin()->second);
+  }
   std::erase_if(taken_at_, [this](const auto& taken) { return !serves(taken.first); });
   release();                                                 // starts the watermark's first read beside the first write
   if (!options_.single) ZEF_CO_TRY(co_await log_->drain());  // its first response waits for these records anyway
@@ -170,8 +174,7 @@ void Worker::make_tick(ValidatorIndex index) {
     tick_->commit(owned, std::move(records));
     schedule_tick();
   };
-  cooler_ = std::make_unique<Cooler>(Cooler::Parts{world_.executor, world_.rng, tables_, shards_, *checkpointer_,
-                                                   books_, commit, options_.garbage_grace > Duration::zero()},
+  cooler_ = std::make_unique<Cooler>(Cooler::Parts{world_.executor, world_.rng, tables_, shards_, books_, commit},
                                      options_.tables);
   tick_ = std::make_unique<Tick>(Tick::Parts{
       world_.executor,
@@ -199,10 +202,14 @@ void Worker::make_tick(ValidatorIndex index) {
 }
 
 void Worker::start_background_work(ValidatorIndex index) {
-  scrubber_ =
-      std::make_unique<Scrubber>(Scrubber::Parts{world_.executor, world_.store, world_.rng, network_, self_.id, shards_,
-                                                 *log_, directory_, *checkpointer_, *anchoring_, tables_, stopper()},
-                                 options_.scrub_period);
+  publication_ =
+      std::make_unique<Publication>(Publication::Parts{world_.executor, world_.store, self_.id, network_, health_,
+                                                       shards_, *log_, *checkpointer_, books_, tables_, stopper()},
+                                    options_.publication);
+  scrubber_ = std::make_unique<Scrubber>(
+      Scrubber::Parts{world_.executor, world_.store, world_.rng, network_, self_.id, shards_, *log_, directory_,
+                      *checkpointer_, *anchoring_, tables_, books_, *publication_, stopper()},
+      options_.scrub_period, options_.single);
   directory_.on_change([this] {
     delivery_.forget_gone_workers();
     check_ownership();
@@ -218,17 +225,14 @@ void Worker::start_background_work(ValidatorIndex index) {
   cooler_->start();
   lost_votes_.start();
   health_.start();
-  publication_ =
-      std::make_unique<Publication>(Publication::Parts{world_.executor, world_.store, self_.id, network_, health_,
-                                                       shards_, *log_, *checkpointer_, books_, tables_, stopper()},
-                                    options_.publication);
   publication_->start(index);
   converter_ = std::make_unique<Converter>(
       Converter::Parts{world_.executor, segments_, shards_, books_, *checkpointer_}, options_.conversion);
   if (options_.checkpoints.every > Duration::zero()) converter_->start();
   if (options_.garbage_grace > Duration::zero()) {
     garbage_ = std::make_unique<ledger::GarbageCollector>(
-        ledger::GarbageCollector::Parts{world_.executor, world_.store, world_.rng, self_.id, &History::keeps},
+        ledger::GarbageCollector::Parts{world_.executor, world_.store, world_.rng, self_.id, &History::keeps,
+                                        std::bind_front(&Cooler::find_garbage, cooler_.get())},
         options_.garbage_grace);
     scope_.spawn(options_.single ? tidy_up() : collect_garbage());
   }
@@ -353,6 +357,7 @@ Task<Result<void>> Worker::rest(Duration publication_time_max) {
   release();
   co_await save_for_successor();  // first: a platform may end the process before the public bucket responds
   co_await scrubber_->finish();
+  if (!stopped_) (void)co_await anchoring_->release_unclaimed(self_, blocked());
   if (!stopped_) co_await publication_->flush(publication_time_max);
   co_return Result<void>{};
 }

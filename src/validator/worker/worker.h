@@ -13,6 +13,7 @@
 #include "ledger/directory.h"
 #include "ledger/footprint.h"
 #include "ledger/garbage.h"
+#include "ledger/seat.h"
 #include "ledger/store_id.h"
 #include "ledger/takeover.h"
 #include "net/rpc.h"
@@ -60,7 +61,8 @@ struct WorkerOptions {
     StoreUsage store;
   };
   std::function<Usage()> usage;
-  // Tests the store, and returns its error or "".
+  bool has_external_anchor = false;
+  // Tests the store and that anchor, and returns the error or "".
   std::function<Task<std::string>()> store_error;
   std::function<std::string()> known_store_error;  // the last known error, without a request
   // How long the running worker of this name may take to respond before it is sealed (worker/succession.h). Zero: seal
@@ -146,8 +148,8 @@ class Worker {
   Task<Result<void>> rest(Duration publication_time_max);
   [[nodiscard]] ledger::Slot slots_confirmed() const { return log_ ? log_->slots_confirmed() : 0; }
   [[nodiscard]] ledger::Footprint footprint() const { return {self_.id, slots_confirmed(), taken_at_}; }
-  // Whether a single worker is collecting garbage or publishing after its start.
-  [[nodiscard]] bool tidying() const { return tidying_; }
+  // Whether a single worker is collecting garbage, scrubbing or publishing after its start.
+  [[nodiscard]] bool tidying() const { return tidying_ || (scrubber_ && scrubber_->resuming()); }
   // To be called while a single worker is idle. Whether it is still cooling accounts, which shortens the next wake.
   [[nodiscard]] bool delays_rest() { return cooler_->delays_rest(tick_->metrics().queries); }
 
@@ -211,7 +213,7 @@ class Worker {
   }
 
   // worker_takeover.cpp
-  Task<Result<std::vector<ledger::OwnedShard>>> take_over(protocol::ValidatorIndex index);
+  Task<Result<std::vector<ledger::OwnedShard>>> take_over(ledger::FoundSeat seat);
   Task<Result<void>> check_remembered(std::span<const ledger::OwnedShard> taken = {});
   Task<Result<void>> unless_anchored(Result<void> remembered);
   Task<Result<void>> check_taken(std::span<const ledger::OwnedShard> taken);
@@ -272,8 +274,8 @@ class Worker {
   std::unique_ptr<ledger::GarbageCollector> garbage_;
   std::move_only_function<void(Error)> fatal_;
   std::unique_ptr<Moves> moves_;
-  std::unique_ptr<Scrubber> scrubber_;
   std::unique_ptr<Publication> publication_;
+  std::unique_ptr<Scrubber> scrubber_;
   std::unique_ptr<Converter> converter_;
   std::uint64_t reports_ = 0;
   std::uint64_t replayed_at_start_ = 0;

@@ -58,7 +58,8 @@ Task<Result<ledger::Survey>> Worker::survey_remembered_store() {
 }
 
 // All reads come before the first write, so that a single worker makes them while the store is being probed.
-Task<Result<std::vector<ledger::OwnedShard>>> Worker::take_over(protocol::ValidatorIndex index) {
+Task<Result<std::vector<ledger::OwnedShard>>> Worker::take_over(ledger::FoundSeat seat) {
+  const protocol::ValidatorIndex index = seat.index;
   ZEF_CO_TRY(co_await lost_votes_.look());
   ledger::TakeoverPlan plan{.all_shards = options_.single,
                             .check_taken = [this](const auto& taken) { return check_taken(taken); },
@@ -70,6 +71,7 @@ Task<Result<std::vector<ledger::OwnedShard>>> Worker::take_over(protocol::Valida
           {world_.executor, world_.client_transport, world_.internal_transport, health_, options_.predecessor_wait},
           {network_.id, index}, self_, std::move(running));
     };
+  if (!seat.is_bound) ZEF_CO_TRY(co_await ledger::bind_store(world_.store, key_.public_key()));
   ZEF_CO_TRY(co_await books_.declare_format(index));
   plan.anchored = books_.format() >= ledger::StoreFormat::anchored;
   if (options_.watermark.wait && !plan.anchored) {
@@ -84,8 +86,11 @@ Task<Result<std::vector<ledger::OwnedShard>>> Worker::take_over(protocol::Valida
     log::error("worker", "{} shards cannot be taken over: {}", blocked().size(), blocked().begin()->second.message);
   for (const auto& [shard, entry] : owned) taken_at_.emplace(shard, entry.epoch);
   if (options_.on_taken) options_.on_taken();
-  if (options_.single && options_.raise_format && blocked().empty() &&
-      std::ranges::any_of(owned, [](const auto& one) { return one.entry.range_id() == 0; }))
+  const bool outdated = std::ranges::any_of(owned, [](const auto& one) { return one.entry.range_id() == 0; });
+  const auto finish_upgrade = [this] { return ledger::finish_upgrade(world_.executor, world_.store, world_.rng); };
+  if (outdated && books_.format() >= ledger::StoreFormat::anchored && !mutant("upgrade_stays_unfinished"))
+    ZEF_CO_TRY(co_await ledger::allowing_damage(ledger::patiently(&world_.executor, finish_upgrade)));
+  else if (outdated && options_.single && options_.raise_format && blocked().empty())
     ZEF_CO_TRY(co_await ledger::upgrade_store(world_.executor, world_.store, world_.rng));
   else if (options_.single && books_.format() < ledger::default_format)
     log::warning("worker",

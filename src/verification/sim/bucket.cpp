@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "ledger/anchor.h"
 #include "store/errors.h"
 
 namespace zef::sim {
@@ -37,12 +38,21 @@ Bucket::Fault Bucket::draw(bool writes) {
   return fault;
 }
 
+Bucket::Fault Bucket::fault_for(const SimExecutor& process, bool of_anchor, bool writes) {
+  if (cut_off_.contains(&process)) return Fault::lost_before;
+  if (of_anchor && writes && denied_.contains(&process)) return Fault::denied;
+  if (of_anchor && anchor_outage_ >= (writes ? Outage::writes : Outage::all)) return Fault::unavailable;
+  return draw(writes);
+}
+
 class BucketStore final : public store::ObjectStore {
  public:
   BucketStore(Bucket& bucket, SimExecutor& process) : bucket_(bucket), process_(process) {}
 
   Task<StoreResult<PutIfAbsent>> put_if_absent(std::string key, Content bytes) override {
+    const bool of_anchor = key.starts_with(ledger::anchor_prefix);
     return call<PutIfAbsent>(
+        of_anchor,
         [bucket = &bucket_, key = std::move(key), bytes = std::move(bytes)] {
           auto outcome = bucket->written(key, bucket->state_->put_if_absent(key, bytes));
           if (outcome && std::holds_alternative<store::Created>(*outcome) && bucket->on_created_)
@@ -52,23 +62,30 @@ class BucketStore final : public store::ObjectStore {
         true);
   }
   Task<StoreResult<PutIfMatch>> put_if_match(std::string key, Content bytes, Tag tag) override {
+    const bool of_anchor = key.starts_with(ledger::anchor_prefix);
     return call<PutIfMatch>(
+        of_anchor,
         [bucket = &bucket_, key = std::move(key), bytes = std::move(bytes), tag = std::move(tag)] {
           return bucket->written(key, bucket->state_->put_if_match(key, bytes, tag));
         },
         true);
   }
   Task<StoreResult<std::optional<Object>>> get(std::string key, std::optional<Range> range) override {
+    const bool of_anchor = key.starts_with(ledger::anchor_prefix);
     return call<std::optional<Object>>(
-        [bucket = &bucket_, key = std::move(key), range] { return bucket->state_->get(key, range); }, false);
+        of_anchor, [bucket = &bucket_, key = std::move(key), range] { return bucket->state_->get(key, range); }, false);
   }
   Task<StoreResult<std::monostate>> del(std::string key) override {
+    const bool of_anchor = key.starts_with(ledger::anchor_prefix);
     return call<std::monostate>(
-        [bucket = &bucket_, key = std::move(key)] { return bucket->written(key, bucket->state_->del(key)); }, true);
+        of_anchor, [bucket = &bucket_, key = std::move(key)] { return bucket->written(key, bucket->state_->del(key)); },
+        true);
   }
   Task<StoreResult<std::vector<std::string>>> list(std::string prefix, std::string start_after,
                                                    std::size_t limit) override {
+    const bool of_anchor = prefix.starts_with(ledger::anchor_prefix);
     return call<std::vector<std::string>>(
+        of_anchor,
         [bucket = &bucket_, prefix = std::move(prefix), start_after = std::move(start_after), limit] {
           return bucket->state_->list(prefix, start_after, limit);
         },
@@ -77,10 +94,9 @@ class BucketStore final : public store::ObjectStore {
 
  private:
   template <class T, class Act>
-  Task<StoreResult<T>> call(Act act, bool writes) {
-    co_return co_await from_callback<StoreResult<T>>([this, &act, writes](auto done) {
-      const Bucket::Fault fault =
-          bucket_.cut_off_.contains(&process_) ? Bucket::Fault::lost_before : bucket_.draw(writes);
+  Task<StoreResult<T>> call(bool of_anchor, Act act, bool writes) {
+    co_return co_await from_callback<StoreResult<T>>([this, &act, of_anchor, writes](auto done) {
+      const Bucket::Fault fault = bucket_.fault_for(process_, of_anchor, writes);
       const BucketFaultRates& fault_rates = bucket_.fault_rates_;
       const Duration there = bucket_.rng_.between(fault_rates.delay_min, fault_rates.delay_max) / 2;
       const Duration back = bucket_.rng_.between(fault_rates.delay_min, fault_rates.delay_max) / 2;
@@ -99,6 +115,7 @@ class BucketStore final : public store::ObjectStore {
           case Bucket::Fault::none: return reply(std::move(call_back), act());
           case Bucket::Fault::throttled: return error(StoreErrorKind::throttled, "simulated: slow down");
           case Bucket::Fault::unavailable: return error(StoreErrorKind::unavailable, "simulated: nobody there");
+          case Bucket::Fault::denied: return error(StoreErrorKind::denied, "simulated: access denied");
           case Bucket::Fault::lost_after: (void)act(); break;
           case Bucket::Fault::lost_before:
           case Bucket::Fault::late: break;

@@ -43,13 +43,18 @@ class Bucket {
   void on_written(std::function<void(const std::string& key)> callback) { on_written_ = std::move(callback); }
   // Drops all further requests of this process.
   void cut_off(const SimExecutor& process) { cut_off_.insert(&process); }
+  // For the keys of the anchor: an outage for all processes, and refused writes for one.
+  enum class Outage { none, writes, all };
+  void set_anchor_outage(Outage outage) { anchor_outage_ = outage; }
+  void deny_anchor_writes(const SimExecutor& process) { denied_.insert(&process); }
   [[nodiscard]] store::MemoryState& state() { return *state_; }
   [[nodiscard]] std::uint64_t faults() const { return faults_; }
 
  private:
   friend class BucketStore;
-  enum class Fault { none, lost_before, lost_after, late, throttled, unavailable };
+  enum class Fault { none, lost_before, lost_after, late, throttled, unavailable, denied };
   Fault draw(bool writes);
+  Fault fault_for(const SimExecutor& process, bool of_anchor, bool writes);
   auto written(const std::string& key, auto outcome) {
     if (on_written_) on_written_(key);
     return outcome;
@@ -62,6 +67,8 @@ class Bucket {
   std::function<void(const std::string&, ByteView)> on_created_;
   std::function<void(const std::string&)> on_written_;
   std::set<const SimExecutor*> cut_off_;
+  std::set<const SimExecutor*> denied_;
+  Outage anchor_outage_ = Outage::none;
   std::uint64_t faults_ = 0;
 };
 

@@ -1,7 +1,6 @@
 #include "sim/rival_voter.h"
 
 #include "ledger/anchor.h"
-#include "ledger/checksummed.h"
 #include "protocol/votes.h"
 #include "sim/generator.h"
 #include "worker/worker.h"
@@ -11,14 +10,15 @@ namespace zef::sim {
 using namespace protocol;
 
 RivalVoter::RivalVoter(SimExecutor& process, Network& network, SimRng rng, const SimGenesis& genesis,
-                       Validator& validator, Journal& journal)
+                       Validator& validator, Journal& journal, std::size_t spare)
     : process_(process),
       transport_(network.transport(process, network.new_site())),
       rng_(rng),
       genesis_(genesis),
       network_(network_id_of(genesis.genesis)),
       validator_(validator),
-      journal_(journal) {
+      journal_(journal),
+      spare_(spare) {
   for (const KeySeed& seed : genesis.account_seeds) accounts_.push_back({crypto::SigningKey::from_seed(seed)});
   scope_.spawn(run());
 }
@@ -26,9 +26,17 @@ RivalVoter::RivalVoter(SimExecutor& process, Network& network, SimRng rng, const
 Task<> RivalVoter::run() {
   for (;;) {
     co_await sleep_for(process_, rng_.between(std::chrono::milliseconds(1), std::chrono::milliseconds(60)));
-    const std::size_t account = rng_.pick(accounts_.size());
+    const std::size_t account = rng_.pick(accounts_.size() - spare_);
     const std::size_t next = accounts_[account].chain.size();
     ask(account, rng_.chance(700'000) ? next : next - rng_.pick(std::min<std::size_t>(next, 3) + 1));
+  }
+}
+
+void RivalVoter::add_erased_votes(const worker::Worker& worker) {
+  for (std::size_t account = accounts_.size() - std::exchange(spare_, 0); account < accounts_.size(); ++account) {
+    if (!worker.serves(shard_of(Uid::genesis(account)))) continue;
+    accounts_[account].votes[0].push_back({worker.id(), 0});
+    ask(account, 0);
   }
 }
 
@@ -89,8 +97,7 @@ void RivalVoter::judge(bool anchored_only) {
   const auto counts = [&](const SeenVote& vote) {
     if (!anchored_only) return true;
     const auto stored = validator_.bucket().state().get(ledger::watermark_key(vote.worker), std::nullopt).value();
-    return stored && ledger::decode_checksummed<ledger::Watermark>(stored->bytes).value_or(ledger::Watermark{}).slots >=
-                         vote.slots;
+    return stored && ledger::decode_watermark(stored->bytes).value_or(ledger::Watermark{}).slots >= vote.slots;
   };
   for (std::size_t account = 0; account < accounts_.size(); ++account) {
     for (const auto& [number, votes] : accounts_[account].votes) {

@@ -12,9 +12,12 @@ namespace zef::sim {
 
 class RivalVoter {
  public:
+  // Leaves the last `spare` accounts alone at first.
   RivalVoter(SimExecutor& process, Network& network, SimRng rng, const SimGenesis& genesis, Validator& validator,
-             Journal& journal);
+             Journal& journal, std::size_t spare = 0);
 
+  // Counts a vote of this worker that a revert has erased, for each spare account that it serves. Asks for rivals from now on.
+  void add_erased_votes(const worker::Worker& worker);
   // Sends a new rival for every sequence number of every account.
   void ask_everywhere();
   // Reports two votes for one sequence number. With `anchored_only`, a vote counts only if its worker's watermark has
@@ -44,6 +47,7 @@ class RivalVoter {
   Validator& validator_;
   Journal& journal_;
   std::vector<Account> accounts_;
+  std::size_t spare_;
   std::map<ledger::WorkerId, std::unique_ptr<net::RpcClient>> clients_;
   std::uint64_t orders_ = 0;
   TaskScope scope_;  // last: its tasks use everything above

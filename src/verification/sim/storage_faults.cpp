@@ -74,6 +74,16 @@ void StorageFaults::roll_back() {
   const std::size_t writes = initial_ + draw_recent(writes_.size() - initial_ + 1);
   journal_.event("the store is rolled back by {} writes", writes_.size() - writes);
   journal_.count("storage: rollbacks");
+  before_rollback_ = writes_.size();
+  restore(writes);
+}
+
+void StorageFaults::undo_roll_back() {
+  journal_.event("the right store is back");
+  restore(before_rollback_);
+}
+
+void StorageFaults::restore(std::size_t writes) {
   Objects backup = objects_after(writes);
   for (const auto& [key, bytes] : objects_after(writes_.size()))
     if (backup[key] != bytes) overwrite(key, backup[key]);

@@ -19,9 +19,12 @@ class StorageFaults {
   void hit_one_object();
   // Restores the whole store as it was after some earlier write.
   void roll_back();
+  // Brings back the store as it was before the last rollback, and drops what was written since.
+  void undo_roll_back();
 
  private:
   using Objects = std::map<std::string, store::Content>;  // null: deleted
+  void restore(std::size_t writes);
   void record(const std::string& key);
   void overwrite(const std::string& key, store::Content bytes);
   [[nodiscard]] Objects objects_after(std::size_t writes) const;
@@ -33,6 +36,7 @@ class StorageFaults {
   bool external_anchor_;
   std::vector<std::pair<std::string, store::Content>> writes_;
   std::size_t initial_ = 0;  // of the writes: the objects that were there at first
+  std::size_t before_rollback_ = 0;
 };
 
 }  // namespace zef::sim

@@ -1,5 +1,6 @@
 #include "sim/storage_world.h"
 
+#include "ledger/objects.h"
 #include "sim/rival_voter.h"
 #include "sim/storage_faults.h"
 #include "worker/worker.h"
@@ -14,36 +15,38 @@ class StorageWorld {
  public:
   explicit StorageWorld(const WorldOptions& options)
       : options_(options),
-        plan_(static_cast<Plan>(options.seed % 5)),
+        plan_(static_cast<Plan>(options.seed % plan_count)),
         rng_(options.seed),
-        waits_(rng_.chance(600'000)),
+        waits_(plan_ == Plan::reverted_process || plan_ == Plan::old_copy ||
+               (plan_ != Plan::killed_upgrade && rng_.chance(600'000))),
         journal_(machine_, options.traced),
         network_(schedule_, rng_.fork()),
         genesis_(draw_genesis()),
         rules_(genesis_.genesis),
-        workers_(rng_.between(plan_ == Plan::honest ? 2 : 1, 3)),
+        workers_(rng_.between(is_honest() || plan_ == Plan::old_copy ? 2 : 1, 3)),
         validator_(schedule_, network_, rng_.fork(), genesis_.genesis, genesis_.validator_keys[0], 0, 0,
                    draw_validator()),
-        voter_(machine_, network_, rng_.fork(), genesis_, validator_, journal_) {}
+        voter_(machine_, network_, rng_.fork(), genesis_, validator_, journal_,
+               plan_ == Plan::reverted_process ? 8 : 0) {}
   ~StorageWorld() { schedule_.clear(); }
   StorageWorld(const StorageWorld&) = delete;
   StorageWorld& operator=(const StorageWorld&) = delete;
 
   WorldResult run() {
     validator_.start(rules_);
-    storage_.emplace(validator_.bucket(), journal_, rng_.fork(), plan_ >= Plan::many_faults);
+    storage_.emplace(validator_.bucket(), journal_, rng_.fork(), plan_ != Plan::repair && plan_ != Plan::one_fault);
     if (rng_.chance(400'000))
       validator_.bucket().set_fault_rates({.lost_before = 5'000, .lost_after = 5'000, .late = 5'000});
     pass(seconds(2));
     const std::uint64_t steps = rng_.between(6, 20), chosen = rng_.pick(steps);
     for (std::uint64_t step = 0; step < steps; ++step) {
-      if (plan_ == Plan::one_fault ? step == chosen : plan_ >= Plan::many_faults && rng_.chance(300'000)) hit_store();
+      if (plan_ >= Plan::many_faults ? rng_.chance(300'000) : step == chosen) hit_store();
       hit_process();
       pass(rng_.between(milliseconds(0), rng_.chance(400'000) ? milliseconds(60) : milliseconds(2500)));
     }
     validator_.bucket().set_fault_rates({});
     finish();
-    voter_.judge(!waits_ && plan_ != Plan::honest && plan_ != Plan::repair);
+    voter_.judge(!waits_ && !heals());
     WorldResult result = result_of(options_, schedule_, journal_);
     result.faults = steps;
     validator_.count_up(result.counters);
@@ -52,7 +55,20 @@ class StorageWorld {
   }
 
  private:
-  enum class Plan : std::uint8_t { honest, repair, one_fault, many_faults, rollbacks };
+  enum class Plan : std::uint8_t {
+    honest,
+    killed_upgrade,
+    anchor_outage,  // up to here the store keeps everything
+    repair,
+    old_copy,  // up to here every shard must be served in the end
+    reverted_process,
+    one_fault,
+    many_faults,
+    rollbacks
+  };
+  static constexpr std::uint64_t plan_count = std::to_underlying(Plan::rollbacks) + 1;
+  [[nodiscard]] bool is_honest() const { return plan_ <= Plan::anchor_outage; }
+  [[nodiscard]] bool heals() const { return plan_ <= Plan::old_copy; }
 
   SimGenesis draw_genesis() {
     SimGenesis made = make_genesis(rng_, 4, 32, Byzantine::none);
@@ -67,12 +83,16 @@ class StorageWorld {
             .checkpoint_period = milliseconds(rng_.between(1000, 8000)),
             .garbage_grace = seconds(1),
             .anchored_after =
-                plan_ == Plan::honest && !waits_ ? rng_.between(Duration::zero(), seconds(8)) : Duration::zero(),
+                plan_ <= Plan::killed_upgrade && !waits_ ? rng_.between(milliseconds(1), seconds(8)) : Duration::zero(),
+            .upgrade_killed_after = plan_ == Plan::killed_upgrade
+                                        ? std::optional(rng_.between(milliseconds(40), milliseconds(200)))
+                                        : std::nullopt,
             .anchor_wait = waits_,
-            .checks_rollback = rng_.chance(500'000),
+            .probes_anchor = plan_ == Plan::anchor_outage,
+            .checks_rollback = plan_ == Plan::old_copy || rng_.chance(500'000),
             .watches_store = true,
             .scrub_period = seconds(plan_ == Plan::repair || rng_.chance(500'000) ? 4 : 3600),
-            .false_alarms = plan_ == Plan::honest ? &journal_ : nullptr,
+            .false_alarms = is_honest() ? &journal_ : nullptr,
             .cools = options_.seed % 4 == 3};
   }
 
@@ -89,11 +109,97 @@ class StorageWorld {
   }
 
   void hit_store() {
+    if (plan_ == Plan::anchor_outage) return interrupt_anchor();
+    if (plan_ == Plan::old_copy) return start_on_old_copy();
+    if (plan_ == Plan::reverted_process) return revert_worker();
     if (plan_ == Plan::rollbacks && rng_.chance(700'000))
       storage_->roll_back();
-    else
+    else if (plan_ >= Plan::one_fault)
       storage_->hit_one_object();
   }
+  std::optional<Bytes> stored(const std::string& key) {
+    auto got = validator_.bucket().state().get(key, std::nullopt).value();
+    return got ? std::optional(std::move(got->bytes)) : std::nullopt;
+  }
+  std::set<ledger::WorkerId> running() {
+    std::set<ledger::WorkerId> ids;
+    for (std::size_t slot = 0; slot < workers_; ++slot)
+      if (const worker::Worker* worker = validator_.worker_in(slot)) ids.insert(worker->id());
+    return ids;
+  }
+
+  // Processes start and fail over during the outage too.
+  void interrupt_anchor() {
+    journal_.event("the anchor fails");
+    journal_.count("storage: anchor outages");
+    validator_.bucket().set_anchor_outage(rng_.chance(500'000) ? Bucket::Outage::all : Bucket::Outage::writes);
+    for (std::uint64_t faults = rng_.pick(4); faults > 0; --faults) {
+      hit_process();
+      pass(rng_.between(milliseconds(10), seconds(4)));
+    }
+    validator_.bucket().set_anchor_outage(Bucket::Outage::none);
+  }
+  void expect_workers_to_outlast_the_anchor() {
+    pass(seconds(10));  // for what earlier faults have set off
+    const auto before = running();
+    if (validator_.worker_in(0) != nullptr) validator_.double_worker_without_anchor(0);
+    pass(seconds(3));
+    if (running() != before)
+      journal_.violation("healing", "", "a process that cannot write the anchor has ended a worker");
+    validator_.bucket().set_anchor_outage(Bucket::Outage::writes);
+    pass(seconds(25));
+    validator_.bucket().set_anchor_outage(Bucket::Outage::none);
+    pass(seconds(8));
+    if (running() != before) journal_.violation("healing", "", "an outage of the anchor has ended a worker");
+  }
+
+  // A copy that lacks nothing of what the anchor knows is served, and becomes the right store.
+  void start_on_old_copy() {
+    const auto stop_all = [this] {
+      for (std::size_t slot = 0; slot < validator_.slot_count(); ++slot)
+        validator_.crash_worker(slot, milliseconds(100), false);
+      validator_.bucket().set_fault_rates({});
+      pass(milliseconds(20));  // for requests in flight
+    };
+    stop_all();
+    const auto owners = stored(ledger::owners_key);
+    storage_->roll_back();
+    pass(rng_.between(milliseconds(300), seconds(3)));
+    stop_all();
+    const bool refused = stored(ledger::owners_key) == owners;
+    journal_.count(refused ? "storage: old copies refused" : "storage: current copies served");
+    if (refused) storage_->undo_roll_back();
+  }
+
+  // Memory cannot be copied here, so a stalled worker is the snapshot. Of what it does before the revert, only the votes
+  // and the watermark remain, and those are made up.
+  void revert_worker() {
+    const std::size_t slot = rng_.pick(workers_);
+    validator_.stall_worker(slot, milliseconds(40));
+    const worker::Worker* const worker = validator_.worker_in(slot);
+    pass(milliseconds(30));  // for requests in flight
+    if (worker == nullptr || worker != validator_.worker_in(slot)) return;
+    const std::string key = ledger::watermark_key(worker->id());
+    auto watermark = ledger::decode_watermark(stored(key).value_or(Bytes()));
+    const auto head = ledger::decode_head(worker->id(), stored(ledger::head_key(worker->id())).value());
+    if (!watermark || !std::holds_alternative<ledger::Active>(head->state)) return;
+    watermark->slots = worker->slots_confirmed() + worker->metrics().log_slots_in_flight + rng_.between(1, 3);
+    watermark->closed = rng_.chance(200'000);
+    if (watermark->prefix) watermark->prefix = {watermark->slots, ledger::random_id<crypto::Hash>(rng_)};
+    ZEF_CHECK(validator_.bucket().state().del(key));
+    ZEF_CHECK(validator_.bucket().state().put_if_absent(key, ledger::encode_watermark(*watermark)));
+    journal_.event("worker {} is reverted from slot {}", worker->id().hex(), watermark->slots);
+    journal_.count("storage: reverted workers");
+    voter_.add_erased_votes(*worker);
+  }
+
+  void expect_upgraded() {
+    for (std::size_t group = 0; group < ledger::group_count; ++group)
+      if (ledger::decode_group(group, stored(ledger::group_key(group)).value())->version !=
+          ledger::anchored_map_version)
+        return journal_.violation("healing", "", "the workers have not finished an interrupted upgrade");
+  }
+
   void crash_all() {
     journal_.event("all workers crash");
     for (std::size_t slot = 0; slot < workers_; ++slot) validator_.crash_worker(slot, milliseconds(50), false);
@@ -121,7 +227,9 @@ class StorageWorld {
   }
 
   void finish() {
-    if (plan_ <= Plan::repair) expect_complete("the last crash");
+    if (plan_ == Plan::killed_upgrade) pass(seconds(9));  // until it has run
+    if (heals()) expect_complete("the last crash");
+    if (plan_ == Plan::anchor_outage && rng_.chance(500'000)) expect_workers_to_outlast_the_anchor();
     if (plan_ == Plan::honest && rng_.chance(300'000) && validator_.all_have_shards()) {
       const ledger::WorkerId cut_off = validator_.cut_off_store(rng_.pick(workers_));
       journal_.count("storage: workers cut off");
@@ -136,10 +244,11 @@ class StorageWorld {
     voter_.ask_everywhere();
     pass(milliseconds(200));
     crash_all();
-    if (plan_ <= Plan::repair)
+    if (heals())
       expect_complete(plan_ == Plan::repair ? "a fault that could be repaired" : "a restart");
     else
       pass(seconds(2));
+    if (plan_ == Plan::killed_upgrade) expect_upgraded();
     journal_.count(validator_.complete() ? "storage: ends complete" : "storage: ends with blocked shards");
     voter_.ask_everywhere();
     pass(seconds(1));

@@ -6,6 +6,7 @@
 #include <bitset>
 #include <utility>
 
+#include "ledger/external_anchor.h"
 #include "ledger/ownership.h"
 #include "ledger/rollback.h"
 #include "ledger/roster.h"
@@ -115,8 +116,9 @@ void Validator::tidy_up() {
 
 Task<> Validator::run_worker(std::size_t slot, WorkerProcess& process) {
   Result<void> started;
-  if (options_.checks_rollback)
-    started = co_await ledger::check_not_rolled_back(process.executor, process.store, slots_[slot].name);
+  if (options_.checks_rollback) started = co_await ledger::check_not_rolled_back(process.executor, process.store);
+  if (started && options_.probes_anchor)
+    started = co_await ledger::probe_store(process.executor, process.store, process.rng, true);
   if (started) started = co_await process.worker.start();
   if (!started) {
     note_alarm(started.error());
@@ -248,6 +250,11 @@ std::vector<const worker::Worker*> Validator::workers() const {
   return found;
 }
 
+const worker::Worker* Validator::worker_in(std::size_t slot) const {
+  const WorkerProcess* process = slots_[slot].process.get();
+  return process != nullptr && process->serving ? &process->worker : nullptr;
+}
+
 bool Validator::all_have_shards() const {
   for (std::size_t i = 0; i < count_; ++i)
     if (!slots_[i].process || slots_[i].process->worker.shard_count() == 0) return false;
@@ -294,6 +301,14 @@ void Validator::double_worker(std::size_t slot) {
   if (!where.process) return;
   where.strays.push_back(std::move(where.process));
   start_worker(slot);
+}
+
+void Validator::double_worker_without_anchor(std::size_t slot) {
+  Slot& where = slots_[slot];
+  ZEF_CHECK(where.process);
+  double_worker(slot);
+  bucket_.deny_anchor_writes(where.process->executor);
+  std::swap(where.process, where.strays.back());
 }
 
 void Validator::stall_worker(std::size_t slot, Duration time) {

@@ -39,7 +39,9 @@ struct ValidatorOptions {
   Duration conversion_pause = std::chrono::milliseconds(200);  // before each group of a format 1 store
   bool scaled = false;                                         // has the limits of sim/scaled_limits.h
   std::optional<Duration> anchored_after{};                    // its operator upgrades the store to format 5 then
+  std::optional<Duration> upgrade_killed_after{};  // and does not repeat that, once it has raised the format
   bool anchor_wait = false;
+  bool probes_anchor = false;    // at each start and in health checks, as with an external anchor
   bool checks_rollback = false;  // at each start, as with an external anchor
   bool watches_store = false;    // its workers notice an outage even while they are idle, as real ones do
   Duration scrub_period = std::chrono::hours(1);
@@ -102,6 +104,8 @@ class Validator {
   [[nodiscard]] bool complete() const;
   // All workers that have started serving, including replaced ones.
   [[nodiscard]] std::vector<const worker::Worker*> workers() const;
+  // Null unless the slot's newest process serves.
+  [[nodiscard]] const worker::Worker* worker_in(std::size_t slot) const;
   // Every slot that is to run has a worker with shards.
   [[nodiscard]] bool all_have_shards() const;
   // Summed over the workers; valid only while complete().
@@ -126,6 +130,8 @@ class Validator {
   void stop_worker(std::size_t slot);
   // A second process of the same name starts beside the first. In a pool, where names differ, as stop_worker().
   void double_worker(std::size_t slot);
+  // The same, but the second process may not write to the anchor, and is not restarted.
+  void double_worker_without_anchor(std::size_t slot);
   void stall_worker(std::size_t slot, Duration time);
   // A query that reached the balancer also reaches stalled workers, as through a balancer with an old map. It wakes a
   // single process.

@@ -2,10 +2,12 @@
 #pragma once
 
 #include "balancer/balancer.h"
+#include "base/concurrent.h"
 #include "ledger/pool.h"
 #include "sim/scaled_limits.h"
 #include "sim/slow_signer.h"
 #include "sim/validator.h"
+#include "store/prefixed_store.h"
 #include "store/retrying_store.h"
 #include "store/watched_store.h"
 #include "worker/worker.h"
@@ -29,7 +31,7 @@ struct Validator::WorkerProcess {
         internal(v.network_.transport(e, v.sites_[slot])),
         signer(e, rng.fork(), v.key_, v.options_.scaled ? scaled_free_period : Duration::zero()),
         worker({e, rng, store, *clients, *internal}, v.genesis_, key_of(v, signer),
-               with_watch(options_of(v, slot, e, rng))) {}
+               with_watch(v, options_of(v, slot, e, rng))) {}
   ~WorkerProcess() { executor.kill(); }
 
   std::unique_ptr<store::ObjectStore> open_bucket(Validator& validator) {
@@ -39,9 +41,19 @@ struct Validator::WorkerProcess {
     watched->look_now_and_then();
     return opened;
   }
-  worker::WorkerOptions with_watch(worker::WorkerOptions options) {
+  // Like ServerStore::outage().
+  Task<std::string> test_store() {
+    if (!anchor) co_return co_await watched->check();
+    Concurrent other(executor, anchor->check());
+    const std::string own = co_await watched->check(), its = co_await other.result();
+    co_return own.empty() ? its : own;
+  }
+  worker::WorkerOptions with_watch(Validator& validator, worker::WorkerOptions options) {
     if (watched == nullptr) return options;
-    options.store_error = [this] { return watched->check(); };
+    if (validator.options_.probes_anchor)
+      anchor.emplace(std::make_unique<store::PrefixedStore>(validator.bucket_.open(executor), ledger::anchor_prefix),
+                     executor, rng);
+    options.store_error = [this] { return test_store(); };
     options.known_store_error = [this] { return watched->outage(); };
     return options;
   }
@@ -131,6 +143,7 @@ struct Validator::WorkerProcess {
   SimRng rng;
   store::WatchedStore* watched = nullptr;  // inside `store`
   store::RetryingStore store;
+  std::optional<store::WatchedStore> anchor;
   std::unique_ptr<net::Transport> clients;
   std::unique_ptr<net::Transport> internal;
   SlowSigner signer;  // of some validators

@@ -1,4 +1,5 @@
 // What a simulated validator's operator does in its store, and the alarms that reach that operator.
+#include "base/concurrent.h"
 #include "ledger/epochs.h"
 #include "ledger/public_urls.h"
 #include "ledger/shard_map.h"
@@ -49,6 +50,13 @@ void Validator::initialise_store(const protocol::Network& rules) {
 // Under load, and repeated until the store's faults let it finish.
 Task<> Validator::anchor_later() {
   co_await sleep_for(supervisor_, *options_.anchored_after);
+  if (options_.upgrade_killed_after) {
+    {
+      const Concurrent command(supervisor_, ledger::upgrade_store(supervisor_, *rescuers_store_, rng_));
+      co_await sleep_for(supervisor_, *options_.upgrade_killed_after);
+    }
+    if (run_at_once(ledger::read_format(*store_without_faults())) == ledger::StoreFormat::anchored) co_return;
+  }
   while (!co_await ledger::upgrade_store(supervisor_, *rescuers_store_, rng_))
     co_await sleep_for(supervisor_, std::chrono::milliseconds(500));
 }

@@ -51,7 +51,6 @@ void add_doctor_command(Program& program) {
                   [flags, &program] { return run_doctor(*flags, program.config_file); });
   add_inspection_flags(app, *flags);
   flags->guard.add_pin_to(app);
-  daemon::add_anchor_option(app, flags->anchor);
   flags->key.add_to(app);
   app.add_option("--pin-refusal-file", flags->key.pin_refusal_file,
                  "File in which the servers record a PIN that the HSM has refused, so that it is not tried again");

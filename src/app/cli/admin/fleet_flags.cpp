@@ -1,5 +1,6 @@
 #include "cli/admin/fleet_flags.h"
 
+#include "daemon/anchor_setup.h"
 #include "localnet/network_directory.h"
 
 namespace zef::cli {
@@ -36,6 +37,8 @@ void add_inspection_flags(CLI::App& app, InspectionFlags& flags) {
       "--url", flags.url,
       "HTTP or HTTPS address of a 'zef validator' process, whose /readyz is read. Default: the metrics address "
       "that the process recorded in its store");
+  daemon::add_anchor_option(app, flags.anchor);
+  daemon::add_rollback_risk_flag(app, flags.accept_rollback_risk);
   add_json_flag(app, flags.json);
 }
 
@@ -47,6 +50,7 @@ Result<void> complete_flags(InspectionFlags& flags) {
     return invalid_usage("specify a local network with --dir, or a validator with --store or --config");
   if (flags.dir.empty()) return {};
   ZEF_TRY_ASSIGN(const auto& directory, localnet::NetworkDirectory::view(flags.dir));
+  flags.accept_rollback_risk = true;  // like the workers of a local network
   if (flags.genesis.empty()) flags.genesis = directory.genesis_path();
   if (flags.network.empty()) flags.network = directory.network_path();
   return {};

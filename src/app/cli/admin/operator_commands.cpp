@@ -54,7 +54,7 @@ Result<std::unique_ptr<FleetAccess>> open_fleet(const FleetFlags& flags) {
 
 Result<ExitCode> list_workers(const OperatorFlags& flags) {
   ZEF_TRY_ASSIGN(const auto& access, reach_fleet(flags));
-  StatusReader reader(*access, nullptr, "");
+  StatusReader reader(*access, nullptr, {.accept_rollback_risk = true});
   ZEF_TRY_ASSIGN(const auto& view, run_flow(access->loop, reader.read(StatusReader::Depth::quick)));
   print_status(view, flags.json, nullptr);
   return ExitCode::ok;

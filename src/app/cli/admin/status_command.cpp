@@ -40,7 +40,7 @@ Result<ExitCode> run_status(const StatusFlags& given) {
   ZEF_TRY(complete_flags(flags));
   ZEF_TRY_ASSIGN(auto& access, open_reachable(flags, FleetAccess::Tls::optional));
   ZEF_TRY_ASSIGN(const auto& network, NetworkAccess::open(access->loop, flags.genesis, flags.network));
-  StatusReader reader(*access, network.get(), flags.url);
+  StatusReader reader(*access, network.get(), flags);
   if (!flags.json && !flags.once && flags.html.empty() && ::isatty(STDOUT_FILENO) != 0)
     return run_flow(access->loop, show_again_and_again(access->loop, reader));
   const auto depth = flags.once ? StatusReader::Depth::once : StatusReader::Depth::quick;

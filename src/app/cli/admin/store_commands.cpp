@@ -5,6 +5,7 @@
 #include "daemon/anchor_setup.h"
 #include "daemon/server_flags.h"
 #include "daemon/store_access.h"
+#include "daemon/store_location.h"
 #include "daemon/store_setup.h"
 #include "ledger/public_urls.h"
 #include "ledger/shard_map.h"
@@ -56,6 +57,11 @@ Result<void> check_public(const ledger::PublicUrls& urls) {
   return {};
 }
 
+void warn_of_shared_volume(const std::string& anchor, const std::string& store) {
+  if (const std::string risk = rollback_risk(anchor, store); !risk.empty())
+    print_err("warning: {}\n", with_remedy(risk));
+}
+
 struct InitFlags {
   StoreFlags store;
   StoreGuard guard;
@@ -67,7 +73,6 @@ struct InitFlags {
   std::filesystem::path network;
   std::string anchor;
   UnattendedSetup unattended;
-  const Program* program = nullptr;
 };
 
 Result<void> run_init(const InitFlags& flags) {
@@ -86,7 +91,6 @@ Result<void> run_init(const InitFlags& flags) {
   if (!flags.network.empty()) {
     ZEF_TRY_SET(session, wallet_app::WalletSession::open_newest({.genesis = flags.genesis, .network = flags.network}));
     if (flags.newcomer) ZEF_TRY(setup::check_epoch_is_current(*session));
-    if (flags.program->replaces_store) ZEF_TRY(setup::check_seated_keys_are_barred(session->network.newest()));
   }
   const ledger::StoreIdentity identity{protocol::network_id_of(genesis),
                                        protocol::ValidatorIndex(static_cast<std::uint16_t>(flags.validator))};
@@ -103,6 +107,7 @@ Result<void> run_init(const InitFlags& flags) {
       flags.newcomer ? fmt::format("validator {}", flags.validator) : genesis.validators[flags.validator].name;
   print_out("the store belongs to {} of network {}\n", name, identity.network.hex());
   print_out("its id is {}: pass it to every server as --store-id or ZEF_STORE_ID\n", id.hex());
+  if (!flags.anchor.empty()) warn_of_shared_volume(flags.anchor, flags.store.url);
   if (flags.published.urls.certified.empty()) return {};
   ZEF_TRY(check_public(flags.published.urls));
   StoreAccess access;
@@ -150,6 +155,7 @@ Result<void> run_enrol(const EnrolFlags& flags) {
   ZEF_TRY(flags.open(access));
   ZEF_TRY(enrol_store(flags.store.url, flags.url, flags.confirmed));
   print_out("the store is enrolled: pass the anchor's URL as --anchor or ZEF_ANCHOR, and never back the anchor up\n");
+  warn_of_shared_volume(flags.url, flags.store.url);
   return {};
 }
 
@@ -188,7 +194,6 @@ void add_store_commands(Program& program) {
       program, group, "init",
       "Check and initialise the store of a new validator. Run this once, and never for a key that has already voted",
       run_init);
-  flags.program = &program;
   app.add_option("--genesis", flags.genesis, "Genesis file of the network")->required();
   app.add_option("--validator", flags.validator, "Index of the validator in the committee, counting from 0")
       ->required();
@@ -229,9 +234,10 @@ void add_store_commands(Program& program) {
       .add_option("url", enrol.url,
                   "URL of the anchor: a directory, or a bucket under another account, that is never backed up")
       ->required();
-  enrolling.add_flag("--confirm-same-objects", enrol.confirmed.same_objects,
-                     "Add --store to an enrolment while the validator runs. It must be another path to the same "
-                     "objects, not a replica");
+  enrolling.add_flag(
+      "--confirm-same-objects", enrol.confirmed.same_objects,
+      "Add --store to an enrolment while the validator runs, or after a crash. It must be another path to the same "
+      "objects, not a replica");
   enrolling.add_flag(
       "--confirm-anchor-lost", enrol.confirmed.anchor_lost,
       "Replace the external anchor of an enrolled store. The store must be current, and the validator stopped");

@@ -44,8 +44,7 @@ Task<Result<std::optional<ledger::StoreId>>> admit_store(SignerProcess& process,
   const StoreGuard& guard = flags.guard;
   store::ObjectStore& store = process.store->store();
   ZEF_CO_TRY(co_await guard.admit(process.loop, store));
-  ZEF_CO_TRY_ASSIGN(const auto& index, co_await ledger::find_seat(store, network, key, flags.newcomer));
-  ZEF_CO_TRY(co_await ledger::check_identity(store, {network.id, index}));
+  ZEF_CO_TRY(co_await ledger::find_seat(store, network, key, flags.newcomer));
   guard.warn_unless_pinned();
   if (!guard.id.empty()) co_return guard.pinned();
   co_return co_await ledger::read_store_id(store);

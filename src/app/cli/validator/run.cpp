@@ -95,7 +95,7 @@ Result<SingleValidator::Options> single_options(const SingleFlags& flags, Proces
   options.on_demand.idle_time = std::chrono::seconds(flags.rest_after_s);
   options.on_demand.admit = [&flags, &process] { return flags.guard.admit(process.loop, *process.store); };
   options.on_demand.worker.check_anchor = [&flags, &process] {
-    return admit_anchored(process.loop, *process.store, "", flags.guard.wait_for_store);
+    return admit_anchored(process.loop, *process.store, flags.guard.wait_for_store);
   };
   if (flags.listen != "off") ZEF_TRY_SET(options.balancer.address, listen_address("--listen", flags.listen));
   if (!flags.tls_listen.empty())
@@ -174,6 +174,7 @@ Result<void> run_single(const SingleFlags& flags, const Startup& startup) {
   ZEF_TRY_ASSIGN(const auto& key, flags.key.open(process, std::move(secret), flags.guard.wait_for_store,
                                                  [&self] { return self->worker_id(); }));
   flags.guard.warn_unless_pinned();
+  flags.tuning.report_rollback_risk(process);
   flags.key.own.warn_of_unspendable_fees(genesis, key->public_key());
   ZEF_TRY_ASSIGN(auto& options, single_options(flags, process, http, std::move(page)));
   options.costs = {.prices = std::move(prices), .every = flags.prices.every};

@@ -1,13 +1,18 @@
 // `zef validator init`, `join` and `recover`: the flags and the output of the setup module.
+#include <unistd.h>
+
 #include <algorithm>
 #include <cctype>
+#include <iostream>
 
 #include "cli/commands.h"
 #include "cli/program.h"
+#include "daemon/anchor_setup.h"
 #include "files/files.h"
 #include "setup/init.h"
 #include "setup/join.h"
 #include "setup/recovery.h"
+#include "store/open_store.h"
 #include "terminal/configuration.h"
 
 namespace zef::cli {
@@ -35,6 +40,7 @@ Result<ValidatorDirectory> open_validator_directory(const std::filesystem::path&
 
 std::string how_to_start(const ValidatorDirectory& directory) {
   const std::string config = visible(shell_word(directory.config_path()));
+  if (directory.has_separate_signer()) return "start its signer, and then: zef validator --config " + config;
   if (directory.setting("signer").empty()) return "start it with: zef validator --config " + config;
   return fmt::format("start it with: zef signer --config {0}, and then: zef validator --config {0}", config);
 }
@@ -52,6 +58,7 @@ void print_next_steps(const ValidatorInitFlags& flags, const ValidatorDirectory&
   if (reconfig::reward_is_unspendable(descriptor))
     print_err("warning: {}. Create one with 'zef keys create', and run this command again with --reward-key\n",
               unspendable_reward(descriptor.name));
+  if (!result.rollback_risk.empty()) print_err("warning: {}\n", daemon::with_remedy(result.rollback_risk));
   if (descriptor.address.contains("://"))
     print_err("Set the port and the certificate for {} in {}, or put a proxy in front of the validator.\n",
               descriptor.address, visible(directory.config_path().string()));
@@ -65,7 +72,26 @@ void print_next_steps(const ValidatorInitFlags& flags, const ValidatorDirectory&
         "(docs/operate/signer.md).\n");
 }
 
-Result<void> run_validator_init(const ValidatorInitFlags& flags) {
+std::string ask_for_anchor() {
+  print_err(
+      "An external anchor keeps the key from signing twice if the store is ever restored from a backup. It is an "
+      "empty\n"
+      "directory on another disk, or an empty bucket under another account, and is never backed up.\n");
+  for (;;) {
+    print_err("URL of the anchor (Enter: none): ");
+    std::string url;
+    std::getline(std::cin, url);
+    url = trimmed(url);
+    if (url.starts_with('/')) url.insert(0, "file://");
+    const Result<void> valid = url.empty() ? Result<void>() : store::check_store_url(url);
+    if (valid) return url;
+    print_err("{}\n", visible(valid.error().message));
+  }
+}
+
+Result<void> run_validator_init(const ValidatorInitFlags& given) {
+  ValidatorInitFlags flags = given;
+  if (!flags.json && ::isatty(STDIN_FILENO) != 0 && ::isatty(STDERR_FILENO) != 0) flags.ask_for_anchor = ask_for_anchor;
   if (!flags.signer.empty()) ZEF_TRY(attributed_to("--signer", net::parse_address(flags.signer)));
   if (!is_present(flags.directory)) ZEF_TRY(files::make_directory(flags.directory));
   ZEF_TRY_ASSIGN(const auto& directory, open_validator_directory(flags.directory));
@@ -121,6 +147,12 @@ Result<void> recover_validator(const RecoverFlags& flags) {
                             .warning = [](const std::string& line) { print_err("warning: {}\n", visible(line)); }});
   if (!recovered) return fail(recovered.error().kind, visible(recovered.error().message));
   warn_of_overrides(directory);
+  print_err(
+      "warning: publishing does not carry over: if the validator published its books, run 'zef store publish' with new "
+      "buckets\n");
+  if (directory.has_separate_signer())
+    print_out("give the signer the new key and passphrase, and 'store', 'store-id' and 'newcomer' from {}\n",
+              visible(directory.config_path().string()));
   print_out("the validator is recovered: back up its new key and passphrase\nunless it is running, {}\n",
             how_to_start(directory));
   return {};
@@ -142,7 +174,8 @@ void add_validator_init(Program& program, CLI::App& group) {
                "URL of an empty object store (docs/operate/object-stores.md). Default: the subdirectory 'store'");
   add_nonempty(app, "--anchor", flags.anchor,
                "URL of an empty bucket or directory that is never backed up, with which the validator detects a "
-               "rolled-back store (docs/operate/rollback-protection.md). Default: no external anchor");
+               "rolled-back store (docs/operate/rollback-protection.md). Default: ask at a terminal, otherwise none");
+  daemon::add_rollback_risk_flag(app, flags.accept_rollback_risk);
   flags.key.add_to(app)->description(
       "Existing signing key: an encrypted key file, or the URI of a key in an HSM or a cloud KMS "
       "(docs/operate/signer.md). Default: generate a key file");

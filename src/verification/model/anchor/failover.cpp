@@ -25,34 +25,6 @@ void Steps::begin_failover(Small index, Small victim) const {
   step(next, "rescuer {} marks or finds {} Sealing", index, letter(victim));
 }
 
-// A reverted worker could still fill a missing slot, and the new owner would replay that. So a missing slot passes only
-// if the entry did not need it before it was read.
-void Steps::compare_hash(Small index) const {
-  State next = now_;
-  NewOwner& new_owner = next.rescuers[index];
-  const Small victim = new_owner.victim;
-  const int slot = new_owner.watermark.hashed - 1;
-  if (new_owner.phase == NewOwner::compare) {
-    const Slot stored = now_.store.slots[victim][static_cast<Small>(slot)];
-    const bool needed = std::exchange(new_owner.needed, false) && !broken(Rule::seal_accepts_missing_slot);
-    if (stored == Slot::free ? !needed : stored == new_owner.watermark.hash) {
-      new_owner.phase = NewOwner::list;
-      return step(next, "rescuer {} {} {}'s slot {}", index, stored == Slot::free ? "does not need" : "verifies",
-                  letter(victim), slot);
-    }
-    if (stored == Slot::free && !broken(Rule::seal_without_second_read)) {
-      new_owner.phase = NewOwner::read_again;
-      return step(next, "rescuer {} misses {}'s slot {}", index, letter(victim), slot);
-    }
-  } else if (!needs_slot(now_.store, victim, slot)) {
-    new_owner = {};
-    return step(next, "rescuer {} finds that the slot was garbage, and starts again", index);
-  }
-  new_owner = {};
-  raise_alarm(next, History::sealer);
-  step(next, "rescuer {} finds {}'s WAL stale", index, letter(victim));
-}
-
 void Steps::seal(Small index) const {
   State next = now_;
   NewOwner& new_owner = next.rescuers[index];
@@ -65,13 +37,7 @@ void Steps::seal(Small index) const {
       new_owner.watermark = watermark;
       new_owner.slot = std::max(new_owner.head.trim, broken(Rule::seal_ignores_watermark) ? Small{0} : watermark.slots);
       new_owner.phase = NewOwner::list;
-      if (watermark.hashed > 0 && !broken(Rule::seal_ignores_hash)) {
-        new_owner.phase = NewOwner::compare;
-        new_owner.needed = needs_slot(now_.store, victim, watermark.hashed - 1);
-      }
-      return step(next, "rescuer {} reads the map and {}'s watermark: {}", index, letter(victim), watermark.slots);
-    case NewOwner::compare:
-    case NewOwner::read_again: return compare_hash(index);
+      return step(next, "rescuer {} reads {}'s watermark: {}", index, letter(victim), watermark.slots);
     case NewOwner::list:
       for (Small later = slot; later <= slots_max && !broken(Rule::confirmed_count_ignored); ++later)
         if (slots[later] != Slot::free) new_owner.slot = later;

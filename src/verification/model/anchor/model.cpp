@@ -134,7 +134,6 @@ class Model {
       case History::collector: return "false alarm: the collector reports a stale map";
       case History::repair: return "false alarm: a repair replaces an intact entry";
       case History::fenced: return "false alarm: a worker is fenced by a watermark that it has written";
-      case History::sealer: return "false alarm: a sealer reports a stale WAL";
       case History::start: return "false alarm: a starting process refuses the store";
       case History::outdated: return "false alarm: a start on an old copy has outdated the right store";
       case History::needless_seal: return "false alarm: a process that cannot write the anchor seals a healthy worker";

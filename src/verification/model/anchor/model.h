@@ -50,10 +50,8 @@ enum class Rule : std::uint8_t {
   // Reverted processes
   foreign_watermark_accepted,  // a worker accepts a watermark beyond its own last write
   watermark_without_hash,      // a watermark holds only the number of slots
-  seal_ignores_hash,           // a sealer does not compare the stored slot with the watermark
+  replay_ignores_hash,         // replay does not compare the stored slot with the watermark
   close_drops_hash,            // a closed watermark has no hash
-  seal_accepts_missing_slot,   // a sealer continues if the hashed slot is missing, although the entry needs it
-  seal_without_second_read,    // a sealer reports a missing slot without reading the head and the map again
   hand_over_not_anchored,      // a receiver learns of a hand-over before the giver has anchored it
   // Start-up and outages of the anchor
   one_stale_object_tolerated,  // a process starts if only one object is stale, and its own shards are current

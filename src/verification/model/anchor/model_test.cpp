@@ -19,19 +19,12 @@ TEST(AnchorModel, rules_as_written_allow_no_double_vote_and_no_false_alarm) {
 }
 
 TEST(AnchorModel, each_broken_rule_has_a_counterexample_to_the_property_that_it_protects) {
-  constexpr Rule false_alarms[] = {Rule::later_start_refused,
-                                   Rule::empty_range_dropped,
-                                   Rule::zombie_reports_block,
-                                   Rule::replay_needs_trimmed,
-                                   Rule::lost_seal_stays,
-                                   Rule::map_before_owners,
-                                   Rule::zombie_repairs,
-                                   Rule::repair_ignores_watermark,
-                                   Rule::repair_without_cas,
-                                   Rule::seal_without_second_read,
-                                   Rule::one_stale_object_tolerated,
-                                   Rule::start_without_test_write,
-                                   Rule::pending_write_refused,
+  constexpr Rule false_alarms[] = {Rule::later_start_refused,      Rule::empty_range_dropped,
+                                   Rule::zombie_reports_block,     Rule::replay_needs_trimmed,
+                                   Rule::lost_seal_stays,          Rule::map_before_owners,
+                                   Rule::zombie_repairs,           Rule::repair_ignores_watermark,
+                                   Rule::repair_without_cas,       Rule::one_stale_object_tolerated,
+                                   Rule::start_without_test_write, Rule::pending_write_refused,
                                    Rule::upgrade_alarms_adoption};
   for (const Rule rule : all_rules()) {
     if (exposing_bounds(rule).empty()) continue;

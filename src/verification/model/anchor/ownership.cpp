@@ -70,6 +70,13 @@ void Steps::read_entry(Small self) const {
        receiving ? "receive" : "adopt");
 }
 
+bool Steps::has_foreign_slot(Small worker) const {
+  const Watermark& watermark = now_.anchor.watermarks[worker];
+  if (watermark.hashed == 0) return false;
+  const Slot stored = now_.store.slots[worker][watermark.hashed - 1U];
+  return stored != Slot::free && stored != watermark.hash;
+}
+
 void Steps::replay(Small self) const {
   State next = now_;
   Worker& worker = next.workers[self];
@@ -98,6 +105,11 @@ void Steps::replay(Small self) const {
   if (end == Slot::free && worker.vouched && !broken(Rule::lost_seal_stays)) end = Slot::seal;
   seek_range(worker, worker.range + 1);
   if (end != Slot::seal && !broken(Rule::seal_unchecked)) fail_adoption(worker);
+  if (has_foreign_slot(range.worker) && !broken(Rule::replay_ignores_hash)) {
+    next.workers[self] = now_.workers[self];
+    fail_adoption(worker);
+    return step(next, "{} finds that {}'s WAL differs from its watermark", letter(self), letter(range.worker));
+  }
   step(next, "{} {} {}'s SEAL", letter(self), end == Slot::seal ? "finds or rewrites" : "misses", letter(range.worker));
 }
 

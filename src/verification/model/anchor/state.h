@@ -120,17 +120,7 @@ struct History {
   Small faults = 0;
   bool damaged = false;           // alarms are justified
   bool copy_was_current = false;  // it lacked no anchored range or slot
-  enum Alarm : Small {
-    none,
-    blocked,
-    collector,
-    repair,
-    fenced,
-    sealer,
-    start,
-    outdated,
-    needless_seal
-  } false_alarm = none;
+  enum Alarm : Small { none, blocked, collector, repair, fenced, start, outdated, needless_seal } false_alarm = none;
 };
 
 // What a worker keeps when it gains or drops the shard.
@@ -192,8 +182,6 @@ struct NewOwner {
   enum Phase : Small {
     idle,
     read_watermark,
-    compare,
-    read_again,
     list,
     put_seal,
     close,
@@ -206,7 +194,6 @@ struct NewOwner {
   Small victim = 0;
   Head head;
   Watermark watermark;
-  bool needed = false;  // the entry needs the slot that the watermark has hashed
   Small slot = 0;
   Small epoch = 0;
   Small recipient = 0;

@@ -68,6 +68,7 @@ class Steps {
   [[nodiscard]] bool follows(const Owners& owners, const Group& entry) const;
   [[nodiscard]] bool change_owner(State& next, Range closed, Small recipient, Small from) const;
   void read_entry(Small self) const;
+  [[nodiscard]] bool has_foreign_slot(Small worker) const;
   void replay(Small self) const;
   void replay_slot(Small self) const;
   void take(Small self) const;
@@ -75,7 +76,6 @@ class Steps {
   void read_ids(Small self) const;
   // failover.cpp
   void begin_failover(Small index, Small victim) const;
-  void compare_hash(Small index) const;
   void seal(Small index) const;
   void reassign(Small index) const;
   // upkeep.cpp

@@ -1,0 +1,69 @@
+#include "ledger/seat.h"
+
+#include <gtest/gtest.h>
+
+#include "base/testing/manual_executor.h"
+#include "base/testing/seeded_rng.h"
+#include "ledger/epochs.h"
+#include "ledger/objects.h"
+#include "ledger/reserved_store.h"
+#include "protocol/testing/fixture.h"
+#include "store/memory_store.h"
+
+namespace zef::ledger {
+namespace {
+
+// Seat 0 has a founding key, and a second one from epoch 1 on. A third is about to replace that.
+struct StoreKey : ::testing::Test {
+  void SetUp() override {
+    founding = net.validator_key(0).public_key();
+    net.begin_epoch({0});
+    seated = net.network().newest().committee.validators()[0].public_key;
+    ASSERT_NE(seated, founding);
+    ASSERT_TRUE(executor.run_until(mark_newcomer_store(*store, protocol::Epoch(1))));
+  }
+  void initialise() {
+    ASSERT_TRUE(
+        executor.run_until(set_up_store(executor, *store, rng, {net.id(), protocol::ValidatorIndex(0)}, {"w0"})));
+    ASSERT_TRUE(executor.run_until(write_epochs(*store, net.network())));
+  }
+  bool accepts(const protocol::PublicKey& key) {
+    return executor.run_until(find_seat(*store, net.network(), key, true)).has_value();
+  }
+
+  zef::testing::ManualExecutor executor;
+  zef::testing::SeededRng rng{1};
+  std::shared_ptr<store::MemoryState> bucket = std::make_shared<store::MemoryState>();
+  std::unique_ptr<store::ObjectStore> store = store::make_memory_store(executor, bucket);
+  protocol::testing::TestNetwork net{{}};
+  protocol::PublicKey founding, seated, next = protocol::testing::test_key(900).public_key();
+};
+
+TEST_F(StoreKey, a_reserved_store_accepts_no_other_key) {
+  ASSERT_TRUE(executor.run_until(reserve_store(*store, rng, next)));
+  initialise();
+  EXPECT_TRUE(accepts(next));
+  for (const auto& key : {founding, seated, protocol::testing::test_key(901).public_key()}) EXPECT_FALSE(accepts(key));
+}
+
+TEST_F(StoreKey, a_new_store_refuses_every_seated_key_and_keeps_its_first) {
+  initialise();
+  EXPECT_FALSE(accepts(founding));
+  EXPECT_FALSE(accepts(seated));
+  EXPECT_TRUE(accepts(next));
+  ASSERT_TRUE(executor.run_until(bind_store(*store, next)));
+  EXPECT_FALSE(executor.run_until(bind_store(*store, seated)));
+  bucket->damage("key", to_bytes("rotten"));
+  EXPECT_TRUE(accepts(next));
+  EXPECT_TRUE(executor.run_until(bind_store(*store, next)));
+}
+
+TEST_F(StoreKey, a_store_that_an_earlier_release_has_used_keeps_the_key_of_its_first_epoch) {
+  initialise();
+  ASSERT_TRUE(bucket->put_if_absent(head_key({}), store::content({})));
+  EXPECT_TRUE(accepts(seated));
+  EXPECT_FALSE(accepts(founding));
+}
+
+}  // namespace
+}  // namespace zef::ledger
