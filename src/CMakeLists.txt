@@ -129,7 +129,7 @@ zef_module(terminal OPTIMIZE none USES base files codec crypto net config LIBRAR
 zef_module(wallet_app OPTIMIZE none USES base files codec crypto protocol net client wallet terminal)
 
 # Start-up of server processes: event loop, signals, store, keys, TLS, metrics, log shipping.
-zef_module(daemon OPTIMIZE none USES base files codec crypto protocol net http rest store costs health ledger books logs signer worker balancer
+zef_module(daemon OPTIMIZE none USES base files codec crypto protocol net http rest store costs ledger books logs signer worker balancer
   gateway controller client health metrics terminal)
 zef_version(zef_daemon)
 

@@ -18,7 +18,7 @@ known_directives = set(
     StateDirectory StateDirectoryMode ExecStart KillSignal TimeoutStopSec Restart RestartSec RestartPreventExitStatus
     LimitMEMLOCK LimitCORE LimitNOFILE NoNewPrivileges ProtectSystem ProtectHome ProtectKernelTunables
     ProtectKernelModules ProtectControlGroups PrivateTmp PrivateDevices InaccessiblePaths RestrictAddressFamilies
-    RestrictNamespaces LockPersonality SystemCallArchitectures CapabilityBoundingSet WantedBy""".split()
+    RestrictNamespaces LockPersonality SystemCallArchitectures CapabilityBoundingSet ReadWritePaths WantedBy""".split()
 )
 
 

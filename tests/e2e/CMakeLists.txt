@@ -46,7 +46,7 @@ zef_script_test(e2e/elastic/Operators elastic.py ARGUMENTS Operators LABELS e2e 
 zef_script_test(e2e/secrets secrets.py LABELS e2e TIMEOUT 600)
 zef_script_test(e2e/signer signer.py LABELS e2e TIMEOUT 300)
 zef_script_test(e2e/store_id store_id.py LABELS e2e TIMEOUT 300)
-zef_script_test(e2e/rollback rollback.py ARGUMENTS SomeObjects Restored LABELS e2e TIMEOUT 600)
+zef_script_test(e2e/rollback rollback.py ARGUMENTS SomeObjects Enrolment Restored LABELS e2e TIMEOUT 600)
 foreach(class IN ITEMS Flipped Deleted Older Records PackFiles EveryBackup)
   zef_script_test(e2e/rollback/${class} rollback.py ARGUMENTS ${class} LABELS e2e long TIMEOUT 900)
 endforeach()

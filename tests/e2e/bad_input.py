@@ -311,9 +311,11 @@ class Stores(Cases):
         pack = self.packs(store)[0]
         original = content(pack)
         key, offset, _ = packed_slots(pack)[1]
-        for place, words in ((offset + 20, [key]), (offset + 90, [key]), (3, [os.path.basename(pack)])):
+        for place, words in ((offset + 20, [key]), (offset + 90, [key])):
             self.change(pack, lambda _: original[:place] + bytes([original[place] ^ 1]) + original[place + 1:])
             self.worker_refuses_damage(store, "damaged", *words, advice="Do not restore")
+        self.change(pack, lambda _: bytes(3 * 4096) + original[3 * 4096:])  # the header, and the record that repeats it
+        self.worker_refuses_damage(store, "damaged", os.path.basename(pack), advice="Do not restore")
         self.change(pack, lambda _: original[:offset + 90])
         self.worker_refuses_damage(store, key, "missing")
         os.remove(pack)

@@ -47,9 +47,9 @@ class BeforeTheStart(Fixture):
         outcome = self.validator.doctor("--json")
         self.assertEqual(outcome.status, 0, outcome)
         results = {check["check"]: check["result"] for check in outcome.json["checks"]}
-        for check in ("files", "store", "credentials", "signature", "votes", "certificates"):
+        for check in ("files", "store", "credentials", "signature", "certificates"):
             self.assertEqual(results[check], "ok", outcome)
-        self.assertEqual(results["workers"], "warning")
+        self.assertEqual((results["workers"], results["votes"]), ("warning", "warning"))  # not started, and no anchor
         changed = files_below(self.validator.folder).items() ^ before.items()
         self.assertEqual([path for path, _ in changed if "~lock" not in path.parts], [])
 

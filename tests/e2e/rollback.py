@@ -4,6 +4,7 @@ import os
 import pathlib
 import shutil
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 
 from equivocator import PENDING, UNAVAILABLE, VOTED
 from rollback_damage import ALL, DAMAGES, GROUP, HISTORY, NOTHING, WORKER, DamagedStore, deleted, flip, flipped, older
@@ -223,6 +224,18 @@ class Records(OneWorker):
         )
         self.each_damage(anchor, ["anchor/owners"], serves, [older])
         self.each_damage(anchor, anchor.keys("anchor/watermarks/"), serves)
+
+
+class Enrolment(OneWorker):
+    def test_a_waiting_server_waits_for_the_enrolment_of_a_new_store(self):
+        validator, anchor = self.validator, self.validator.new_bucket()
+        validator.anchor = ("--anchor", anchor.url)
+        with ThreadPoolExecutor() as pool:
+            started = pool.submit(validator.start, ["w0"], "--wait-for-store")
+            wait_until(lambda: started.done() or "waiting for the anchor" in validator.logs(), "the worker waits")
+            validator.enrol(anchor.url)
+            started.result()
+        self.client.pay(0)
 
 
 class PackFiles(OneWorker):

@@ -16,6 +16,15 @@ ledger::AnchorPair pair_of(Executor& executor, store::ServerStore& server) {
   return {executor, server.without_companion(), server.companion()->store(), canonical_url(server.url())};
 }
 
+// `zef store init` enrols a store after it has initialised it.
+Task<Result<bool>> awaits_enrolment(store::ServerStore& server) {
+  if (server.companion() == nullptr) co_return false;
+  ZEF_CO_TRY_ASSIGN(const auto& owners, co_await ledger::read_owners_or_marker(server.without_companion()));
+  if (owners.value.is_marker()) co_return false;
+  ZEF_CO_TRY_ASSIGN(const bool used, co_await ledger::has_had_workers(server.store()));
+  co_return !used;
+}
+
 }  // namespace
 
 void add_anchor_option(CLI::App& app, std::string& url) {
@@ -61,14 +70,18 @@ Task<Result<void>> check_anchor(Executor& executor, store::ServerStore& server) 
 
 // A copy of the store includes an internal anchor, so only an external one can expose it.
 Task<Result<void>> admit_anchored(Executor& executor, store::ServerStore& server, bool waits) {
-  for (;;) {
+  for (bool was_refused = false;;) {
     std::optional<Result<void>> matches, current;
     co_await in_parallel(executor, server.companion() != nullptr ? 2 : 1, 2, [&](std::size_t i) {
       return i == 0 ? ledger::await_into(check_anchor(executor, server), matches)
                     : ledger::await_into(ledger::check_not_rolled_back(executor, server.store()), current);
     });
     const Result<void>& admitted = *matches && current ? *current : *matches;
-    if (admitted || !waits || !store::is_store_outage(admitted.error())) co_return admitted;
+    if (admitted || !waits) co_return admitted;
+    if (!store::is_store_outage(admitted.error()) && !(co_await awaits_enrolment(server)).value_or(false)) {
+      if (std::exchange(was_refused, true)) co_return admitted;
+      continue;  // the enrolment may have ended since the check
+    }
     log::warning("store", "waiting for the anchor: {}", admitted.error().message);
     co_await sleep_for(executor, std::chrono::seconds(5));
   }

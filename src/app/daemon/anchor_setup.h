@@ -26,7 +26,8 @@ void add_rollback_risk_flag(CLI::App& app, bool& accepted);
 // Checks that the attached anchor, or its absence, is what the store records. Errors: refused, and those of the stores.
 [[nodiscard]] Task<Result<void>> check_anchor(Executor& executor, store::ServerStore& server);
 
-// Before a server's first write: check_anchor, and that the store is no old copy. `waits`: retry an outage without a limit.
+// Before a server's first write: check_anchor, and that the store is no old copy. `waits`: wait without a limit
+// for the end of an outage, and for the enrolment of a new store.
 [[nodiscard]] Task<Result<void>> admit_anchored(Executor& executor, store::ServerStore& server, bool waits);
 
 // Upgrades the initialised store of a stopped validator to format 5, and enrols it (ledger::enrol). Idempotent.

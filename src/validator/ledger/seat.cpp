@@ -30,7 +30,7 @@ Task<Result<std::optional<protocol::PublicKey>>> read_bound_key(store::ObjectSto
 Result<void> check_same_key(const protocol::PublicKey& bound, const protocol::PublicKey& key) {
   if (bound == key || mutant("store_takes_any_key")) return {};
   return fail(ErrorKind::refused,
-              fmt::format("this store belongs to the key {}, so it lacks the votes of the key {}: check --key and "
+              fmt::format("this store belongs to the key {}, so the key {} could vote twice with it: check --key and "
                           "--store, which must be replaced together",
                           bound.hex(), key.hex()));
 }
