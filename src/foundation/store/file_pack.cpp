@@ -262,12 +262,20 @@ Bytes PackWriter::empty_pack(const PackNonce& nonce, std::uint32_t first) {
 }
 
 PackWriter::PackWriter(files::Descriptor file, const PackNonce& nonce, std::uint32_t first)
-    : file_(std::move(file)), nonce_(nonce), first_(first), next_(first), end_(pack_records_offset), allocated_(end_) {}
+    : file_(std::move(file)),
+      nonce_(nonce),
+      header_(encode_checked(PackHeader{.first = first, .nonce = nonce})),
+      next_(first),
+      end_(pack_records_offset),
+      allocated_(end_) {}
 
 std::optional<std::vector<crypto::Hash>> PackWriter::write(std::span<const Content> objects) {
   ZEF_CHECK(!objects.empty() && objects.size() <= pack_objects_max - next_);
-  if (!ends_as_committed()) {
-    restore_frame();
+  // Otherwise a wiped pack would make all its keys unusable, including that of the SEAL.
+  if (!holds_at(0, header_) && !write_at(file_, 0, header_)) return std::nullopt;
+  // If the disk has lost a write, readers stop at an earlier end marker, and would never find later records.
+  if (!holds_at(end_, end_marker_)) {
+    if (write_at(file_, end_, end_marker_)) (void)::fdatasync(file_.get());
     return std::nullopt;
   }
   std::uint64_t size = 0;
@@ -308,18 +316,10 @@ bool PackWriter::allocate_ahead(std::uint64_t bytes_per_object) {
   return true;
 }
 
-// If the disk has lost a write, readers stop at an earlier end marker, and would never find later records.
-bool PackWriter::ends_as_committed() const {
-  Bytes found(end_marker_.size());
+bool PackWriter::holds_at(std::uint64_t offset, const Bytes& expected) const {
+  Bytes found(expected.size());
   return found.empty() ||
-         (::pread(file_.get(), found.data(), found.size(), static_cast<off_t>(end_)) > 0 && found == end_marker_);
-}
-
-// Otherwise a wiped pack would make all its keys unusable, and the writer could not continue with files.
-void PackWriter::restore_frame() const {
-  if (write_at(file_, 0, encode_checked(PackHeader{.first = first_, .nonce = nonce_})) &&
-      write_at(file_, end_, end_marker_))
-    (void)::fdatasync(file_.get());
+         (::pread(file_.get(), found.data(), found.size(), static_cast<off_t>(offset)) > 0 && found == expected);
 }
 
 bool PackWriter::commit() {

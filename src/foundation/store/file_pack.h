@@ -126,12 +126,11 @@ class PackWriter {
 
  private:
   [[nodiscard]] bool allocate_ahead(std::uint64_t bytes_per_object);
-  [[nodiscard]] bool ends_as_committed() const;
-  void restore_frame() const;  // the header and the end marker
+  [[nodiscard]] bool holds_at(std::uint64_t offset, const Bytes& expected) const;
 
   files::Descriptor file_;
   PackNonce nonce_;
-  std::uint32_t first_;
+  Bytes header_;
   std::uint32_t next_;
   std::uint64_t end_;        // of the records
   std::uint64_t allocated_;  // the size of the file

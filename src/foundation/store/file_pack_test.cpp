@@ -333,13 +333,17 @@ TEST_F(FilePack, an_unreadable_pack_is_corrupt_for_its_own_keys_only) {
 }
 
 TEST_F(FilePack, a_writer_continues_after_its_pack_was_wiped) {
-  Client writer(path, without_sync());
-  ASSERT_TRUE(append_text(writer, 0));
-  set_pack_bytes("");
-  ASSERT_TRUE(append_text(writer, 1));
-  Client reader(path);
-  EXPECT_EQ(read(reader, 0), "corrupt");
-  EXPECT_EQ(read(reader, 1), text(1));
+  for (const bool keeps_end : {true, false}) {
+    std::filesystem::remove_all(path);
+    Client writer(path, without_sync());
+    ASSERT_TRUE(append_text(writer, 0));
+    set_pack_bytes(keeps_end ? pack_bytes().replace(0, record_at(1), record_at(1), '\0') : "");
+    ASSERT_TRUE(append_text(writer, 1));
+    Client reader(path);
+    EXPECT_EQ(read(reader, 0), "corrupt");
+    EXPECT_EQ(read(reader, 1), text(1));
+    EXPECT_TRUE(created(reader.create(key(2), "seal")));
+  }
 }
 
 TEST_F(FilePack, goes_with_its_last_object_but_not_under_its_writer) {
