@@ -87,7 +87,9 @@ class Committee(Operators):
                 done("epoch", *step, "next.json", *config(name))
         with self.subTest("the new key, which may have voted, gets no second store"):
             store = ("--store", f"file://{self.root}/other", *config("new"))
-            self.refused(4, "zef validator recover", "store", "init", "--validator", 3, "--newcomer", *store)
+            done("store", "init", "--validator", 3, "--newcomer", *store)
+            pin = ("--store-id", done("store", "id", *store).out.strip())
+            self.refused(4, "could vote twice", "worker", "--name", "w0", *store, *pin)
         with self.subTest("a validator that missed the epoch counts the new key"):
             for name in ("beta", "delta"):
                 self.servers[name].stop()

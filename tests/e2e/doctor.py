@@ -207,7 +207,8 @@ class Single(Fixture):
         self.assertEqual(validator.pay().status, 0)
         wait_until(lambda: validator.page("validator", "/readyz") == (200, "rests\n"), "it rests")
         status = done("status", "--once", "--json", *flags, "--network", validator.network).json
-        self.assertEqual((status["mode"], status["state"], status["findings"]), ("single", "rests", []))
+        causes = [finding["cause"] for finding in status["findings"]]
+        self.assertEqual((status["mode"], status["state"], causes), ("single", "rests", ["rollback_unprotected"]))
         self.assertRegex(validator.page("validator", "/metrics")[1], r"zef_validator_awake\S* 0")
         done("doctor", *flags, "--network", validator.network)
         validator.kill()

@@ -104,8 +104,9 @@ class Outages(unittest.TestCase):
     def assert_green(self, validator):
         name = validator.folder.name
         self.assertEqual(validator.pay().status, 0)
+        flags = ("--once", "--json", "--accept-rollback-risk")  # it has no anchor
         wait_until(
-            lambda: (status := validator.status("--once", "--json")).status == 0 and not status.json["findings"],
+            lambda: (status := validator.status(*flags)).status == 0 and not status.json["findings"],
             "status is clean",
         )
         wait_until(lambda: validator.doctor().status == 0, "the doctor finds nothing")

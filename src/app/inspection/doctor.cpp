@@ -244,6 +244,9 @@ void Doctor::check_objects() {
     const std::string key = line.substr(0, line.find(':')), what = line.substr(0, line.find(". "));
     if (key.ends_with("/head") && repairing)
       line = what + ". From store format 5 on, a failover or a restart of that worker replaces it";
+    else if (repairing && key.starts_with("books/"))
+      line =
+          what + ". If it was published, the workers are copying it back: run 'zef doctor' again. Otherwise restore it";
     else if (repairing && key.contains('/'))
       line = what + ". The workers are attempting a repair: run 'zef doctor' again";
     report_.add(health::failure(Cause::store_damaged, line));

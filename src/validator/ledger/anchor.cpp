@@ -104,8 +104,10 @@ Result<void> check_follows(const Owners& owners, protocol::ShardId shard, const 
 
 bool raise_owner(Owners& owners, protocol::ShardId shard, const ShardEntry& entry) {
   AnchoredOwner& anchored = owners.shards[shard.value()];
-  if (entry.lineage.empty() || mutant("owner_not_anchored")) return false;
-  const LineageEntry& range = entry.lineage.back();
+  const auto is_used = [](const LineageEntry& one) { return one.from != LineageEntry::unused; };
+  const auto last = std::ranges::find_if(entry.lineage.rbegin(), entry.lineage.rend(), is_used);
+  if (last == entry.lineage.rend() || mutant("owner_not_anchored")) return false;
+  const LineageEntry& range = *last;
   if (range.id == 0 || range.epoch <= anchored.epoch) return false;
   anchored = {range.epoch, range.worker, range.id};
   return true;

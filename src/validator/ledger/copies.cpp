@@ -28,11 +28,16 @@ Task<Result<void>> ensure_copy(store::ObjectStore& store, std::string key) {
   co_return Result<void>{};
 }
 
+Task<Result<std::optional<Bytes>>> read_copy(store::ObjectStore& store, std::string key) {
+  ZEF_CO_TRY_ASSIGN(const auto& got, co_await get_object(store, copy_key(key)));
+  auto copy = got ? decode_checksummed<ObjectCopy>(got->bytes) : std::nullopt;
+  co_return copy && copy->key == key ? std::optional(std::move(copy->bytes)) : std::nullopt;
+}
+
 Task<Result<std::optional<Bytes>>> get_copied(Executor* executor, store::ObjectStore& store, std::string key) {
-  ZEF_CO_TRY_ASSIGN(auto& read, co_await both(executor, get_object(store, copy_key(key)), get_object(store, key)));
-  auto& [copied, got] = read;
-  const auto copy = copied ? decode_checksummed<ObjectCopy>(copied->bytes) : std::nullopt;
-  if (copy && copy->key == key && (!got || got->bytes != copy->bytes) && !mutant("copy_ignored"))
+  ZEF_CO_TRY_ASSIGN(auto& read, co_await both(executor, read_copy(store, key), get_object(store, key)));
+  auto& [copy, got] = read;
+  if (copy && (!got || got->bytes != *copy) && !mutant("copy_ignored"))
     co_return corrupt_object(key, got ? "differs from " + copy_key(key) : "missing");
   co_return got ? std::optional(std::move(got->bytes)) : std::nullopt;
 }

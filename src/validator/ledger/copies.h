@@ -13,6 +13,8 @@ Task<Result<void>> write_copy(store::ObjectStore& store, std::string key, Bytes 
 // Copies the object, if it exists and has no copy yet.
 Task<Result<void>> ensure_copy(store::ObjectStore& store, std::string key);
 
+// The copy alone. Nothing if it is missing or damaged.
+Task<Result<std::optional<Bytes>>> read_copy(store::ObjectStore& store, std::string key);
 // Reads the object and its copy, in parallel if there is an executor. A missing or damaged copy is ignored.
 // Errors: corrupt (they differ), and those of the store.
 Task<Result<std::optional<Bytes>>> get_copied(Executor* executor, store::ObjectStore& store, std::string key);

@@ -52,17 +52,15 @@ Task<Result<OwnerChanges>> change_group(Executor& executor, store::ObjectStore& 
   }
 }
 
-Task<Result<void>> release_in_group(store::ObjectStore& store, Rng& rng, const WorkerIdentity& self, std::size_t group,
-                                    const std::vector<OwnedShard>& entries) {
+Task<Result<void>> mark_in_group(store::ObjectStore& store, Rng& rng, std::size_t group,
+                                 const std::vector<OwnedShard>& entries) {
   for (;;) {
     ZEF_CO_TRY_ASSIGN(auto& got, co_await read_group(store, group));
     bool changed = false;
-    for (const auto& [shard, unused] : entries) {
+    for (const auto& [shard, expected] : entries) {
       ShardEntry& entry = got.value.entries[shard.value() % group_size];
-      if (group_of(shard) != group || entry.owner != self.id || entry.epoch != unused.epoch) continue;
-      entry.lineage.pop_back();
-      entry.owner = {};
-      entry.assigned_to = self.name;
+      if (group_of(shard) != group || entry != expected) continue;
+      entry.lineage.back().from = LineageEntry::unused;
       changed = true;
     }
     if (!changed) co_return Result<void>{};
@@ -79,7 +77,8 @@ void give_entry(ShardEntry& entry, const WorkerId& next_owner, Slot closed_at, S
     LineageEntry& open = entry.lineage.back();
     ZEF_CHECK(open.worker == entry.owner && !open.to);  // decode_group has checked it
     open.to = std::max(open.from, closed_at);
-    if (open.empty() && (open.id == 0 || mutant("empty_range_dropped"))) entry.lineage.pop_back();
+    if (open.empty() && (open.id == 0 || open.from == LineageEntry::unused || mutant("empty_range_dropped")))
+      entry.lineage.pop_back();
   }
   entry.owner = next_owner;
   ++entry.epoch;
@@ -105,14 +104,13 @@ Task<Result<OwnerChanges>> change_owners(Executor& executor, store::ObjectStore&
   co_return out;
 }
 
-Task<Result<void>> release_entries(Executor& executor, store::ObjectStore& store, Rng& rng, WorkerIdentity self,
-                                   std::vector<OwnedShard> entries) {
+Task<Result<void>> mark_unused(Executor& executor, store::ObjectStore& store, Rng& rng,
+                               std::vector<OwnedShard> entries) {
   std::set<std::size_t> distinct;
   for (const OwnedShard& one : entries) distinct.insert(group_of(one.shard));
   const std::vector<std::size_t> groups(distinct.begin(), distinct.end());
-  co_return co_await run_until_error(executor, groups.size(), requests_in_flight, [&](std::size_t i) {
-    return release_in_group(store, rng, self, groups[i], entries);
-  });
+  co_return co_await run_until_error(executor, groups.size(), requests_in_flight,
+                                     [&](std::size_t i) { return mark_in_group(store, rng, groups[i], entries); });
 }
 
 Task<Result<std::vector<OwnedShard>>> read_entries(Executor& executor, store::ObjectStore& store,

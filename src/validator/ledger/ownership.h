@@ -42,10 +42,10 @@ using ChooseOwner = std::function<WorkerId(protocol::ShardId shard)>;
 Task<Result<std::vector<OwnedShard>>> fail_over(Executor& executor, store::ObjectStore& store, Rng& rng,
                                                 WorkerId sealer, WorkerId victim, ChooseOwner choose);
 
-// Takes the worker's open range out of each of these entries that it still owns at that epoch, and leaves the shard without
-// an owner for the next worker of its name. The worker must never anchor these ranges, nor log under them.
-Task<Result<void>> release_entries(Executor& executor, store::ObjectStore& store, Rng& rng, WorkerIdentity self,
-                                   std::vector<OwnedShard> entries);
+// Marks the open ranges of these entries as unused, if they have not changed. The owner must never anchor them, nor log
+// under them. No checkpoint shortens the lineage of a blocked shard, so it would otherwise grow with each start.
+Task<Result<void>> mark_unused(Executor& executor, store::ObjectStore& store, Rng& rng,
+                               std::vector<OwnedShard> entries);
 
 // The current entries of these shards, in the given order. With `blocked`, those of a damaged group are omitted.
 Task<Result<std::vector<OwnedShard>>> read_entries(Executor& executor, store::ObjectStore& store,

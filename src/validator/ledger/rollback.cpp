@@ -36,7 +36,8 @@ Result<void> compare_with_anchor(const Survey& survey, const Owners& owners, con
       if (slot == lost.end() || mutant("start_without_last_slot")) continue;
       const auto head = std::ranges::find(survey.owners, entry.owner, &WorkerHead::worker);
       if (slot->second >= std::max(head->trim, entry.lineage.back().from))
-        return stale_object(slot_key(entry.owner, slot->second), "missing, although the store confirmed it");
+        return stale_object(slot_key(entry.owner, slot->second),
+                            "missing, although the store confirmed it (if nothing else is lost, restore this object)");
     }
   }
   return {};

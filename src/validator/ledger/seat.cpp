@@ -21,10 +21,17 @@ const protocol::Network* first_epoch_of(const protocol::Network& network, const 
   return nullptr;
 }
 
-// Nothing if it is missing or damaged.
-Task<Result<std::optional<protocol::PublicKey>>> read_bound_key(store::ObjectStore& store) {
+struct BoundKey {
+  std::optional<protocol::PublicKey> key;
+  bool intact = false;  // otherwise `key` is from the copy
+};
+
+Task<Result<BoundKey>> read_bound_key(store::ObjectStore& store) {
   ZEF_CO_TRY_ASSIGN(const auto& got, co_await get_object(store, bound_key_key));
-  co_return got ? decode_checksummed<protocol::PublicKey>(got->bytes) : std::nullopt;
+  if (const auto key = got ? decode_checksummed<protocol::PublicKey>(got->bytes) : std::nullopt)
+    co_return BoundKey{key, true};
+  ZEF_CO_TRY_ASSIGN(const auto& copy, co_await read_copy(store, bound_key_key));
+  co_return BoundKey{copy ? decode_checksummed<protocol::PublicKey>(*copy) : std::nullopt};
 }
 
 Result<void> check_same_key(const protocol::PublicKey& bound, const protocol::PublicKey& key) {
@@ -35,18 +42,20 @@ Result<void> check_same_key(const protocol::PublicKey& bound, const protocol::Pu
                           bound.hex(), key.hex()));
 }
 
-// A key that is older than a newcomer's store may have voted with another one. Earlier releases accepted a key whose
-// epoch had just begun.
-Task<Result<void>> check_first_key(store::ObjectStore& store, const protocol::Network& network, protocol::PublicKey key,
+// For a store without a key. Returns whether it is to get this one.
+Task<Result<bool>> check_first_key(store::ObjectStore& store, const protocol::Network& network, protocol::PublicKey key,
                                    Executor* executor) {
-  ZEF_CO_TRY_ASSIGN(const auto& initialised_in, co_await read_copied<std::uint64_t>(executor, store, newcomer_key));
-  if (!initialised_in) co_return Result<void>{};
-  ZEF_CO_TRY(co_await load_epochs(store, network));
+  ZEF_CO_TRY_ASSIGN(const auto& read, co_await both(executor, read_copied<std::uint64_t>(executor, store, newcomer_key),
+                                                    has_had_workers(store)));
+  const auto& [initialised_in, used] = read;
+  if (initialised_in || used) ZEF_CO_TRY(co_await load_epochs(store, network));
   const protocol::Network* seated = first_epoch_of(network, key);
-  if (seated == nullptr || seated->epoch.value() > *initialised_in) co_return Result<void>{};
-  ZEF_CO_TRY_ASSIGN(const bool used, co_await has_had_workers(store));
-  if (used && seated->epoch.value() == *initialised_in && seated->epoch != protocol::first_epoch)
-    co_return Result<void>{};
+  const bool is_member = seated != nullptr && network.newest().committee.index_of(key);
+  const bool is_founder = seated != nullptr && seated->epoch == protocol::first_epoch;
+  if (!initialised_in) co_return !used || (is_founder && is_member);
+  if (seated == nullptr || seated->epoch.value() > *initialised_in) co_return !used || is_member;
+  // An older key may have voted with another store. Earlier releases accepted one whose epoch had just begun.
+  if (used && is_member && !is_founder && seated->epoch.value() == *initialised_in) co_return false;
   co_return fail(
       ErrorKind::refused,
       fmt::format("the key {} has had a seat since epoch {}, before this newcomer's store was initialised, so "
@@ -80,11 +89,14 @@ Task<Result<void>> mark_newcomer_store(store::ObjectStore& store, protocol::Epoc
 }
 
 Task<Result<void>> bind_store(store::ObjectStore& store, protocol::PublicKey key) {
-  return put_unless(store, bound_key_key, encode_checksummed(key), [key](ByteView present) -> Result<bool> {
+  const auto keep = [key](ByteView present) -> Result<bool> {
     const auto bound = decode_checksummed<protocol::PublicKey>(present);
     if (bound) ZEF_TRY(check_same_key(*bound, key));
     return bound.has_value();
-  });
+  };
+  const store::Content bytes = encode_checksummed(key);
+  ZEF_CO_TRY(co_await put_unless(store, bound_key_key, bytes, keep));
+  co_return co_await write_copy(store, bound_key_key, *bytes);
 }
 
 Task<Result<FoundSeat>> find_seat(store::ObjectStore& store, const protocol::Network& network, protocol::PublicKey key,
@@ -96,8 +108,12 @@ Task<Result<FoundSeat>> find_seat(store::ObjectStore& store, const protocol::Net
   ZEF_CO_TRY(identity);
   ZEF_CO_TRY(check_same_identity(*identity, {network.id, index}));
   ZEF_CO_TRY_ASSIGN(const auto& bound, co_await read_bound_key(store));
-  ZEF_CO_TRY(bound ? check_same_key(*bound, key) : co_await check_first_key(store, network, key, executor));
-  co_return FoundSeat{index, bound.has_value()};
+  if (bound.key) {
+    ZEF_CO_TRY(check_same_key(*bound.key, key));
+    co_return FoundSeat{index, !bound.intact};
+  }
+  ZEF_CO_TRY_ASSIGN(const bool binds, co_await check_first_key(store, network, key, executor));
+  co_return FoundSeat{index, binds};
 }
 
 Task<Result<std::optional<protocol::ValidatorIndex>>> current_seat(store::ObjectStore& store,
@@ -108,7 +124,7 @@ Task<Result<std::optional<protocol::ValidatorIndex>>> current_seat(store::Object
                                            ", not to that of --genesis: check --store and --genesis");
   ZEF_CO_TRY(co_await load_epochs(store, network));
   ZEF_CO_TRY_ASSIGN(const auto& bound, co_await read_bound_key(store));
-  if (bound) co_return network.newest().committee.index_of(*bound);
+  if (bound.key) co_return network.newest().committee.index_of(*bound.key);
   ZEF_CO_TRY_ASSIGN(const auto& initialised_in, co_await read_object<std::uint64_t>(store, newcomer_key));
   const protocol::Network* joined = network.find(protocol::Epoch(initialised_in ? *initialised_in + 1 : 0));
   const protocol::ValidatorInfo* seat = joined != nullptr ? joined->committee.find(identity.validator) : nullptr;

@@ -1,7 +1,8 @@
 // Which seat a key has, according to a validator's store, and whether the key may use that store (docs/reference/epoch-rules.md).
 //
-// Object `key`: the one public key that may use the store, with a checksum. It is written when a reserved store is
-// initialised, or else by the first key that uses the store, which also replaces a lost or damaged one.
+// Object `key`: the one public key that may use the store, with a checksum and a copy. It is written when a reserved store
+// is initialised, or else by the first key that uses the store. A store that an earlier release has used gets it only from
+// a key that is certain to be its own, because a wrong one would lock the right one out.
 // Object `newcomer`: the newest epoch (u64) when the store was initialised for a validator that joins later. It matters
 // only while the store has no key.
 //
@@ -26,7 +27,7 @@ Task<Result<void>> bind_store(store::ObjectStore& store, protocol::PublicKey key
 struct FoundSeat {
   // In the first committee that has the key; for a newcomer that none has yet, the store's.
   protocol::ValidatorIndex index;
-  bool is_bound = false;  // otherwise call bind_store() before the key votes
+  bool needs_binding = false;  // call bind_store() before the key votes
 };
 // Checks that the key may use this store. `newcomer`: it need not have a seat yet. `network` learns the store's epochs as
 // needed. An executor saves a round trip. Errors: refused (the store is not this key's, or the key has no seat).

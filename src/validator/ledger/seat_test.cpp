@@ -27,6 +27,10 @@ struct StoreKey : ::testing::Test {
         executor.run_until(set_up_store(executor, *store, rng, {net.id(), protocol::ValidatorIndex(0)}, {"w0"})));
     ASSERT_TRUE(executor.run_until(write_epochs(*store, net.network())));
   }
+  bool would_bind(const protocol::PublicKey& key) {
+    return executor.run_until(find_seat(*store, net.network(), key, true)).value().needs_binding;
+  }
+  void use() { ASSERT_TRUE(bucket->put_if_absent(head_key({}), store::content({}))); }
   bool accepts(const protocol::PublicKey& key) {
     return executor.run_until(find_seat(*store, net.network(), key, true)).has_value();
   }
@@ -53,16 +57,32 @@ TEST_F(StoreKey, a_new_store_refuses_every_seated_key_and_keeps_its_first) {
   EXPECT_TRUE(accepts(next));
   ASSERT_TRUE(executor.run_until(bind_store(*store, next)));
   EXPECT_FALSE(executor.run_until(bind_store(*store, seated)));
+  use();
   bucket->damage("key", to_bytes("rotten"));
-  EXPECT_TRUE(accepts(next));
+  EXPECT_FALSE(accepts(seated));
+  EXPECT_TRUE(would_bind(next));
   EXPECT_TRUE(executor.run_until(bind_store(*store, next)));
+  EXPECT_FALSE(would_bind(next));
 }
 
-TEST_F(StoreKey, a_store_that_an_earlier_release_has_used_keeps_the_key_of_its_first_epoch) {
+TEST_F(StoreKey, a_newcomers_store_of_an_earlier_release_takes_the_key_that_it_has_seen_join) {
   initialise();
-  ASSERT_TRUE(bucket->put_if_absent(head_key({}), store::content({})));
-  EXPECT_TRUE(accepts(seated));
+  use();
   EXPECT_FALSE(accepts(founding));
+  EXPECT_FALSE(would_bind(seated));
+  EXPECT_FALSE(would_bind(next));
+  net.begin_epoch({0});
+  EXPECT_FALSE(accepts(seated));
+  EXPECT_TRUE(would_bind(net.network().newest().committee.validators()[0].public_key));
+}
+
+TEST_F(StoreKey, a_wrong_key_cannot_lock_a_founder_out_of_the_store_of_an_earlier_release) {
+  bucket = std::make_shared<store::MemoryState>();
+  store = store::make_memory_store(executor, bucket);
+  ASSERT_TRUE(executor.run_until(set_up_store(executor, *store, rng, {net.id(), protocol::ValidatorIndex(1)}, {"w0"})));
+  use();
+  EXPECT_FALSE(would_bind(next));
+  EXPECT_TRUE(would_bind(net.validator_key(1).public_key()));
 }
 
 }  // namespace

@@ -17,7 +17,7 @@ Task<Result<EpochVote>> store_and_sign(EpochVoter voter, CastVote cast, protocol
                    fmt::format("the key {} has no vote in epoch {}: specify the validator's current signing key",
                                voter.key.public_key().hex(), newest.epoch.value()));
   ZEF_CO_TRY_ASSIGN(const FoundSeat found, co_await find_seat(voter.store, newest, voter.key.public_key(), false));
-  if (!found.is_bound) ZEF_CO_TRY(co_await bind_store(voter.store, voter.key.public_key()));
+  if (found.needs_binding) ZEF_CO_TRY(co_await bind_store(voter.store, voter.key.public_key()));
   const protocol::ValidatorIndex seat = found.index;
   if (auto kept = co_await cast_vote(voter.store, std::move(cast)); !kept)
     co_return fail(kept.error().kind, fmt::format("{}: {}", newest.committee.find(seat)->name, kept.error().message));

@@ -1,5 +1,7 @@
 #include "worker/anchoring.h"
 
+#include <iterator>
+
 #include "base/mutant.h"
 #include "ledger/objects.h"
 #include "ledger/ownership.h"
@@ -34,27 +36,15 @@ Task<Result<ledger::Anchored<ledger::Owners>>> Anchoring::read() {
 
 Task<Result<ledger::BlockedShards>> Anchoring::claim(ledger::Anchored<ledger::Owners> owners,
                                                      std::span<const ledger::OwnedShard> shards) {
-  if (released_) co_return fail(ErrorKind::unavailable, "this worker is stopping");
-  // A range that does not follow this version of the anchor is not claimed against a later one.
-  ledger::BlockedShards stale;
-  std::vector<ledger::OwnedShard> claimed;
-  for (const ledger::OwnedShard& one : shards) {
-    auto follows = ledger::check_follows(owners.value, one.shard, one.entry);
-    if (!follows && one.entry.range_id() != 0) {
-      stale.emplace(one.shard, std::move(follows.error()));
-    } else {
-      claimed_[one.shard.value()] = std::max(claimed_[one.shard.value()], one.entry.epoch);
-      claimed.push_back(one);
-    }
+  for (const auto& [shard, entry] : shards) {
+    claimed_[shard.value()] = std::max(claimed_[shard.value()], entry.epoch);
   }
   if (!watermark_.started() && std::ranges::any_of(shards, [](const auto& one) { return one.entry.range_id() != 0; })) {
     ZEF_CO_TRY(co_await ledger::patiently(&parts_.executor,
                                           [this] { return ledger::upgrade_head(parts_.store, rng_, parts_.self); }));
     start();
   }
-  ZEF_CO_TRY_ASSIGN(auto& blocked,
-                    co_await ledger::anchor_owners(parts_.executor, parts_.store, rng_, owners, claimed));
-  blocked.merge(stale);
+  ZEF_CO_TRY_ASSIGN(auto& blocked, co_await ledger::anchor_owners(parts_.executor, parts_.store, rng_, owners, shards));
   // An upgrade may have given these ranges ids, and anchored them, since the entries were read.
   std::vector<protocol::ShardId> suspects;
   for (const auto& [shard, entry] : shards)
@@ -71,20 +61,37 @@ Task<Result<ledger::BlockedShards>> Anchoring::claim(ledger::Anchored<ledger::Ow
   co_return std::move(blocked);
 }
 
-Task<Result<void>> Anchoring::release_unclaimed(ledger::WorkerIdentity self, ledger::BlockedShards shards) {
-  if (shards.empty() || mutant("blocked_lineage_grows")) co_return Result<void>{};
-  released_ = true;
-  std::vector<protocol::ShardId> ids;
-  for (const auto& [shard, why] : shards) ids.push_back(shard);
-  ZEF_CO_TRY_ASSIGN(auto& entries,
-                    co_await ledger::read_entries(parts_.executor, parts_.store, std::move(ids), &shards));
-  ZEF_CO_TRY_ASSIGN(const auto& owners, co_await read());  // an upgrade anchors ranges too
-  std::erase_if(entries, [&](const ledger::OwnedShard& one) {
-    const ledger::AnchoredOwner& anchored = owners.value.shards[one.shard.value()];
+Task<Result<void>> Anchoring::give_up(std::vector<ledger::OwnedShard> shards) {
+  const auto is_settled = [this](const ledger::OwnedShard& one) {
     return one.entry.epoch <= claimed_[one.shard.value()] ||
-           (anchored.worker == self.id && anchored.epoch == one.entry.epoch);
+           one.entry.lineage.back().from == ledger::LineageEntry::unused;
+  };
+  std::erase_if(shards, is_settled);
+  if (shards.empty() || mutant("blocked_lineage_grows")) co_return Result<void>{};
+  ZEF_CO_TRY_ASSIGN(const auto& owners, co_await read());  // an upgrade anchors ranges too
+  std::erase_if(shards, [&](const ledger::OwnedShard& one) {
+    const ledger::AnchoredOwner& anchored = owners.value.shards[one.shard.value()];
+    return is_settled(one) || (anchored.worker == parts_.self && anchored.epoch == one.entry.epoch);
   });
-  co_return co_await ledger::release_entries(parts_.executor, parts_.store, rng_, std::move(self), std::move(entries));
+  for (const auto& [shard, entry] : shards) given_up_[shard.value()] = std::max(given_up_[shard.value()], entry.epoch);
+  co_return co_await ledger::mark_unused(parts_.executor, parts_.store, rng_, std::move(shards));
+}
+
+Task<Result<void>> Anchoring::renew(std::vector<ledger::OwnedShard>& shards) {
+  std::vector<ledger::OwnerChange> changes;
+  const auto is_given_up = [this](const ledger::OwnedShard& one) {
+    return one.entry.epoch <= given_up_[one.shard.value()] ||
+           one.entry.lineage.back().from == ledger::LineageEntry::unused;
+  };
+  for (const ledger::OwnedShard& one : shards)
+    if (is_given_up(one))
+      changes.push_back({one.shard, parts_.self, one.entry.epoch, parts_.self, 0, parts_.log.slots_confirmed()});
+  if (changes.empty()) co_return Result<void>{};
+  ZEF_CO_TRY_ASSIGN(auto& changed,
+                    co_await ledger::change_owners(parts_.executor, parts_.store, rng_, std::move(changes)));
+  std::erase_if(shards, is_given_up);
+  std::ranges::move(changed.made, std::back_inserter(shards));
+  co_return Result<void>{};
 }
 
 }  // namespace zef::worker

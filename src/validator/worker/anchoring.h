@@ -19,9 +19,10 @@ class Anchoring {
   // Returns the shards that must not be served. `owners` may be of any age.
   Task<Result<ledger::BlockedShards>> claim(ledger::Anchored<ledger::Owners> owners,
                                             std::span<const ledger::OwnedShard> shards);
-  // Before the worker ends: removes its unclaimed ranges of these shards from the map, where no checkpoint would ever
-  // replace them. From then on every claim fails.
-  Task<Result<void>> release_unclaimed(ledger::WorkerIdentity self, ledger::BlockedShards shards);
+  // For shards that this worker owns, but has blocked: gives up the ranges that it has never claimed.
+  Task<Result<void>> give_up(std::vector<ledger::OwnedShard> shards);
+  // Before a claim: replaces each entry whose range was given up with one of the next epoch, or drops it if it has changed.
+  Task<Result<void>> renew(std::vector<ledger::OwnedShard>& shards);
 
   [[nodiscard]] ledger::WatermarkWriter& watermark() { return watermark_; }
 
@@ -31,8 +32,9 @@ class Anchoring {
   Parts parts_;
   Rng& rng_;
   ledger::WatermarkWriter watermark_;
-  std::array<std::uint64_t, protocol::shard_count> claimed_{};  // the highest shard epoch that may have been claimed
-  bool released_ = false;
+  // By shard: the highest shard epoch that may have been claimed, and that may have been given up.
+  std::array<std::uint64_t, protocol::shard_count> claimed_{};
+  std::array<std::uint64_t, protocol::shard_count> given_up_{};
 };
 
 }  // namespace zef::worker

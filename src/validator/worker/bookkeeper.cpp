@@ -249,11 +249,10 @@ Task<Result<BookLists>> Bookkeeper::write(std::size_t group, std::vector<Saved> 
     auto run = run_to_compact(lists);
     if (!run) break;
     if (const auto merged = co_await compact(group, *run, lists, next_number); !merged) {
-      if (ledger::is_damage(merged.error()) && !mutant("damaged_book_stops_compaction"))
-        for (const BookName& book : run->books) suspect(book.hash);
       // A failed compaction only slows lookups.
       log::warning("worker", "compaction of the books of group {} failed: {}", group, merged.error().message);
-      break;
+      if (!ledger::is_damage(merged.error()) || mutant("damaged_book_stops_compaction")) break;
+      for (const BookName& book : run->books) suspect(book.hash);  // the next run is another one
     }
   }
   co_return lists;

@@ -145,15 +145,22 @@ Task<Result<void>> Moves::adopt(std::vector<ledger::OwnedShard> owned) {
                     co_await ledger::both(&parts_.executor, parts_.anchoring.read(), load_and_replay(owned, blocked)));
   auto& [owners, arriving] = read;
   for (const auto& [shard, entry] : owned)  // a stale entry is the better explanation of a missing object
-    if (auto follows = ledger::check_follows(owners.value, shard, entry); !follows && blocked.contains(shard))
+    if (auto follows = ledger::check_follows(owners.value, shard, entry);
+        !follows && (blocked.contains(shard) || entry.range_id() != 0))
       blocked.insert_or_assign(shard, std::move(follows.error()));
-  std::erase_if(owned, [&](const ledger::OwnedShard& one) { return blocked.contains(one.shard); });
+  const auto is_blocked = [&](const ledger::OwnedShard& one) { return blocked.contains(one.shard); };
+  std::vector<ledger::OwnedShard> unusable;
+  std::ranges::copy_if(owned, std::back_inserter(unusable), is_blocked);
+  std::erase_if(owned, is_blocked);
+  ZEF_CO_TRY(co_await parts_.anchoring.renew(owned));
   ZEF_CO_TRY_ASSIGN(auto& refused, co_await parts_.anchoring.claim(std::move(owners), owned));
   blocked.merge(refused);
   for (const ledger::OwnedShard& one : owned)
     if (!blocked.contains(one.shard)) arrive(one, std::move(arriving.at(one.shard)));
   handlers_.on_arrived();
-  co_return co_await note_blocked(std::move(blocked));
+  ZEF_CO_TRY(co_await note_blocked(std::move(blocked)));
+  (void)co_await parts_.anchoring.give_up(std::move(unusable));  // the next attempt repeats it
+  co_return Result<void>{};
 }
 
 Task<Result<void>> Moves::note_blocked(ledger::BlockedShards blocked) {

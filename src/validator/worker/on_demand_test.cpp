@@ -152,7 +152,7 @@ TEST_F(DamageAtRest, does_not_lengthen_the_lineage_with_each_wake) {
   const auto lineage = entry().lineage;
   validator.bucket()->damage(key, to_bytes("rotten"));
   for (int i = 0; i < 3; ++i) short_life();
-  EXPECT_EQ(entry().lineage.size(), lineage.size());
+  EXPECT_EQ(entry().lineage.size(), lineage.size() + 1);
   validator.bucket()->damage(key, intact);
   const auto answer = ask(*launch(), SubmitOrder{Chain(net, 1).order(pay(net.uid(5), 7))});
   EXPECT_TRUE(std::holds_alternative<PreviousRequestPending>(std::get<Refused>(answer.value()).why));

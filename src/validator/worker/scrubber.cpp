@@ -40,7 +40,7 @@ void Scrubber::scrub_soon() {
 }
 
 void Scrubber::scrub_all_soon() {
-  all_tables_ = true;
+  everything_ = true;
   scrub_soon();
 }
 
@@ -245,15 +245,15 @@ Task<Result<void>> Scrubber::repair_objects(std::vector<ledger::OwnedShard> own)
     ZEF_CO_TRY_ASSIGN(const auto& again, co_await scrub(std::move(entries)));
     if (!again.blocked.empty()) unrepaired_ = again.blocked.begin()->second.message;
   }
-  ZEF_CO_TRY(co_await scrub_tables(true));
-  ZEF_CO_TRY(co_await scrub_books(report));
+  const bool all = std::exchange(everything_, false);
+  ZEF_CO_TRY(co_await scrub_tables(true, all));
+  ZEF_CO_TRY(co_await scrub_books(report, all));
   if (const std::string left = damage(); !left.empty()) log::error("worker", "cannot repair {}", left);
   co_return Result<void>{};
 }
 
 // A new suspect is read at once, and a damaged one in every full scrub.
-Task<Result<void>> Scrubber::scrub_tables(bool full) {
-  const bool all = full && std::exchange(all_tables_, false);
+Task<Result<void>> Scrubber::scrub_tables(bool full, bool all) {
   if (!full)  // what a successor has deleted is no damage
     ZEF_CO_TRY(co_await ledger::allowing_damage(ledger::check_active(parts_.store, parts_.self)));
   const auto tables_of = [this](ShardId id) {
@@ -284,13 +284,15 @@ Task<Result<void>> Scrubber::scrub_tables(bool full) {
 }
 
 // A damaged book is read every time.
-Task<Result<void>> Scrubber::scrub_books(const ScrubReport& report) {
+Task<Result<void>> Scrubber::scrub_books(const ScrubReport& report, bool all) {
   std::set<protocol::Hash> cleared = parts_.books.suspects();
   std::map<std::string, std::string> damaged;
   for (const auto& [key, book] : report.books) {
-    const bool due = !finishing_ && schedule_.is_due(codec::Reader(book.hash.view()).fixed<std::uint64_t>(),
-                                                     ScrubSchedule::book_cycle);
+    const auto random = codec::Reader(book.hash.view()).fixed<std::uint64_t>();
+    const bool due = !finishing_ && (all || schedule_.is_due(random, ScrubSchedule::book_cycle));
     if (!due && !cleared.contains(book.hash)) continue;
+    if (wanted_groups_.any())  // all books can take hours
+      ZEF_CO_TRY(co_await pass(std::exchange(wanted_groups_, {}), false));
     auto read = co_await scrub_book(parts_.executor, parts_.store, key, book);
     if (!read && !ledger::is_damage(read.error())) co_return read;
     if (read || co_await repair_book(key, book)) continue;

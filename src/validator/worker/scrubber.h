@@ -39,7 +39,7 @@ class Scrubber {
   Scrubber(Parts parts, Duration period, bool rests);
 
   void scrub_soon();
-  void scrub_all_soon();  // with every table
+  void scrub_all_soon();  // with every table and book
   // Checks the groups in which the directory differs from what this worker serves.
   void compare_with_directory();
   void check_group_soon(std::size_t group);
@@ -59,10 +59,10 @@ class Scrubber {
   Task<Result<bool>> repair_group(std::size_t group, std::vector<ledger::OwnedShard>& own);
   Task<Result<void>> save_in_full(std::vector<protocol::ShardId> shards);
   Task<Result<void>> repair_objects(std::vector<ledger::OwnedShard> own);
-  Task<Result<void>> scrub_books(const ScrubReport& report);
+  Task<Result<void>> scrub_books(const ScrubReport& report, bool all);
   Task<bool> repair_book(std::string key, ledger::BookName book);
   Task<Result<void>> finish_upgrade();
-  Task<Result<void>> scrub_tables(bool full);
+  Task<Result<void>> scrub_tables(bool full, bool all = false);
   [[nodiscard]] std::optional<ledger::ShardGroup> last_good_copy(std::size_t group) const;
   [[nodiscard]] bool still_serves(const ledger::OwnedShard& one) const;
 
@@ -76,7 +76,7 @@ class Scrubber {
   std::string unrepaired_;
   std::map<std::string, std::string> damaged_books_;       // by key
   std::map<tables::TableId, std::string> suspect_tables_;  // with the damage, once a scrub has confirmed it
-  bool all_tables_ = false;                                // in the next scrub
+  bool everything_ = false;                                // in the next scrub
   Event wanted_;
   Event finished_;
   TaskScope scope_;  // last: its task uses everything above

@@ -132,6 +132,26 @@ TEST_F(Repair, after_a_crash_a_damaged_checkpoint_blocks_only_the_shards_in_it) 
   EXPECT_GT(validator.find(home)->shard_count(), 512 - ledger::group_size);
 }
 
+TEST_F(Repair, a_blocked_shard_keeps_its_lineage_short_and_its_later_votes) {
+  crash_all();
+  const std::string key = checkpoint();
+  const Bytes intact = get(key);
+  const std::size_t ranges = entry().lineage.size();
+  rot(key);
+  for (int i = 0; i < 4; ++i) {
+    crash_all();
+    validator.start_all();
+  }
+  EXPECT_EQ(entry().lineage.size(), ranges + 1);
+  put(key, intact);
+  pass(2);
+  expect_vote_remembered();
+  ASSERT_TRUE(std::holds_alternative<protocol::SignedAccountState>(
+      validator.ask(protocol::SubmitProof{alice.proof(protocol::testing::pay(net.uid(1), 5))})));
+  ASSERT_TRUE(votes(6));
+  expect_whole_after_a_crash();
+}
+
 TEST_F(Repair, the_collector_keeps_what_the_right_version_of_a_stale_group_needs) {
   crash_all();
   const Bytes right = get(group);

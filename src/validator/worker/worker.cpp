@@ -154,10 +154,7 @@ Task<Result<void>> Worker::start() {
                    self_, shards_, *log_, *tick_, delivery_, *checkpointer_, books_, epochs_, *anchoring_},
       Moves::Handlers{.on_arrived = [this] { schedule_tick(); }, .on_sealed = stopper()}, options_.moves);
   ZEF_CO_TRY(co_await moves_->adopt(owned));
-  if (shards_.size() == 0 && !blocked().empty()) {
-    (void)co_await anchoring_->release_unclaimed(self_, blocked());
-    co_return std::unexpected(blocked().begin()->second);
-  }
+  if (shards_.size() == 0 && !blocked().empty()) co_return std::unexpected(blocked().begin()->second);
   std::erase_if(taken_at_, [this](const auto& taken) { return !serves(taken.first); });
   release();                                                 // starts the watermark's first read beside the first write
   if (!options_.single) ZEF_CO_TRY(co_await log_->drain());  // its first response waits for these records anyway
@@ -357,7 +354,6 @@ Task<Result<void>> Worker::rest(Duration publication_time_max) {
   release();
   co_await save_for_successor();  // first: a platform may end the process before the public bucket responds
   co_await scrubber_->finish();
-  if (!stopped_) (void)co_await anchoring_->release_unclaimed(self_, blocked());
   if (!stopped_) co_await publication_->flush(publication_time_max);
   co_return Result<void>{};
 }

@@ -71,7 +71,7 @@ Task<Result<std::vector<ledger::OwnedShard>>> Worker::take_over(ledger::FoundSea
           {world_.executor, world_.client_transport, world_.internal_transport, health_, options_.predecessor_wait},
           {network_.id, index}, self_, std::move(running));
     };
-  if (!seat.is_bound) ZEF_CO_TRY(co_await ledger::bind_store(world_.store, key_.public_key()));
+  if (seat.needs_binding) ZEF_CO_TRY(co_await ledger::bind_store(world_.store, key_.public_key()));
   ZEF_CO_TRY(co_await books_.declare_format(index));
   plan.anchored = books_.format() >= ledger::StoreFormat::anchored;
   if (options_.watermark.wait && !plan.anchored) {

@@ -203,7 +203,7 @@ constexpr Mutant unit_mutant_table[] = {
      {},
      "worker/Repair.is_not_needed_for_the_old_slots_of_a_worker_without_shards"},
     {"blocked_lineage_grows",
-     "each wake adds a range to a blocked shard",
+     "each start adds a range to a blocked shard",
      {},
      "worker/DamageAtRest.does_not_lengthen_the_lineage_with_each_wake"},
     {"rester_never_scrubs",

@@ -72,6 +72,7 @@ struct InitFlags {
   bool newcomer = false;
   std::filesystem::path network;
   std::string anchor;
+  bool accept_rollback_risk = false;
   UnattendedSetup unattended;
 };
 
@@ -107,7 +108,7 @@ Result<void> run_init(const InitFlags& flags) {
       flags.newcomer ? fmt::format("validator {}", flags.validator) : genesis.validators[flags.validator].name;
   print_out("the store belongs to {} of network {}\n", name, identity.network.hex());
   print_out("its id is {}: pass it to every server as --store-id or ZEF_STORE_ID\n", id.hex());
-  if (!flags.anchor.empty()) warn_of_shared_volume(flags.anchor, flags.store.url);
+  if (!flags.anchor.empty() && !flags.accept_rollback_risk) warn_of_shared_volume(flags.anchor, flags.store.url);
   if (flags.published.urls.certified.empty()) return {};
   ZEF_TRY(check_public(flags.published.urls));
   StoreAccess access;
@@ -148,6 +149,7 @@ Result<void> run_upgrade(const UpgradeFlags& flags) {
 struct EnrolFlags : UpgradeFlags {
   std::string url;
   ledger::Confirmed confirmed;
+  bool accept_rollback_risk = false;
 };
 
 Result<void> run_enrol(const EnrolFlags& flags) {
@@ -155,7 +157,7 @@ Result<void> run_enrol(const EnrolFlags& flags) {
   ZEF_TRY(flags.open(access));
   ZEF_TRY(enrol_store(flags.store.url, flags.url, flags.confirmed));
   print_out("the store is enrolled: pass the anchor's URL as --anchor or ZEF_ANCHOR, and never back the anchor up\n");
-  warn_of_shared_volume(flags.url, flags.store.url);
+  if (!flags.accept_rollback_risk) warn_of_shared_volume(flags.url, flags.store.url);
   return {};
 }
 
@@ -213,6 +215,7 @@ void add_store_commands(Program& program) {
                  "store is only checked against that id");
   app.add_option("--anchor", flags.anchor,
                  "URL of an external anchor in which to enrol the new store (docs/operate/rollback-protection.md)");
+  add_rollback_risk_flag(app, flags.accept_rollback_risk);
   flags.published.add_to(app);
   flags.store.add_to(app);
   flags.guard.add_pin_to(app);
@@ -241,6 +244,7 @@ void add_store_commands(Program& program) {
   enrolling.add_flag(
       "--confirm-anchor-lost", enrol.confirmed.anchor_lost,
       "Replace the external anchor of an enrolled store. The store must be current, and the validator stopped");
+  add_rollback_risk_flag(enrolling, enrol.accept_rollback_risk);
   enrol.add_to(enrolling);
 
   auto [publishing, publish] = add_command(
