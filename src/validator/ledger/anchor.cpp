@@ -104,12 +104,8 @@ Result<void> check_follows(const Owners& owners, protocol::ShardId shard, const 
 
 bool raise_owner(Owners& owners, protocol::ShardId shard, const ShardEntry& entry) {
   AnchoredOwner& anchored = owners.shards[shard.value()];
-  const auto is_used = [](const LineageEntry& one) { return one.from != LineageEntry::unused; };
-  const auto last = std::ranges::find_if(entry.lineage.rbegin(), entry.lineage.rend(), is_used);
-  if (last == entry.lineage.rend() || mutant("owner_not_anchored")) return false;
-  const LineageEntry& range = *last;
-  if (range.id == 0 || range.epoch <= anchored.epoch) return false;
-  anchored = {range.epoch, range.worker, range.id};
+  if (entry.range_id() == 0 || entry.epoch <= anchored.epoch || mutant("owner_not_anchored")) return false;
+  anchored = {entry.epoch, entry.owner, entry.range_id()};
   return true;
 }
 

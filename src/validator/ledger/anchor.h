@@ -89,7 +89,7 @@ Task<Result<ComparedWal>> compare_wal(store::ObjectStore& store, WorkerId worker
 
 // Checks that the entry descends from the anchored owner (A2). Errors: corrupt.
 [[nodiscard]] Result<void> check_follows(const Owners& owners, protocol::ShardId shard, const ShardEntry& entry);
-// Records the entry's last used range, unless it is recorded already or the entry predates format 5. Returns whether it did.
+// Records the entry's owner, unless it is recorded already or the entry predates format 5. Returns whether it did.
 bool raise_owner(Owners& owners, protocol::ShardId shard, const ShardEntry& entry);
 
 // Anchors the owners of these entries (A4), and returns the shards that fail check_follows. `owners` may be of any age.

@@ -52,7 +52,7 @@ Task<Result<OwnerChanges>> change_group(Executor& executor, store::ObjectStore& 
   }
 }
 
-Task<Result<void>> mark_in_group(store::ObjectStore& store, Rng& rng, std::size_t group,
+Task<Result<void>> mark_in_group(store::ObjectStore& store, Rng& rng, const Owners& owners, std::size_t group,
                                  const std::vector<OwnedShard>& entries) {
   for (;;) {
     ZEF_CO_TRY_ASSIGN(auto& got, co_await read_group(store, group));
@@ -60,6 +60,9 @@ Task<Result<void>> mark_in_group(store::ObjectStore& store, Rng& rng, std::size_
     for (const auto& [shard, expected] : entries) {
       ShardEntry& entry = got.value.entries[shard.value() % group_size];
       if (group_of(shard) != group || entry != expected) continue;
+      std::erase_if(entry.lineage, [&](const LineageEntry& range) {
+        return range.to == LineageEntry::unused && range.epoch != owners.shards[shard.value()].epoch;
+      });
       entry.lineage.back().from = LineageEntry::unused;
       changed = true;
     }
@@ -77,8 +80,7 @@ void give_entry(ShardEntry& entry, const WorkerId& next_owner, Slot closed_at, S
     LineageEntry& open = entry.lineage.back();
     ZEF_CHECK(open.worker == entry.owner && !open.to);  // decode_group has checked it
     open.to = std::max(open.from, closed_at);
-    if (open.empty() && (open.id == 0 || open.from == LineageEntry::unused || mutant("empty_range_dropped")))
-      entry.lineage.pop_back();
+    if (open.empty() && (open.id == 0 || mutant("empty_range_dropped"))) entry.lineage.pop_back();
   }
   entry.owner = next_owner;
   ++entry.epoch;
@@ -104,13 +106,14 @@ Task<Result<OwnerChanges>> change_owners(Executor& executor, store::ObjectStore&
   co_return out;
 }
 
-Task<Result<void>> mark_unused(Executor& executor, store::ObjectStore& store, Rng& rng,
+Task<Result<void>> mark_unused(Executor& executor, store::ObjectStore& store, Rng& rng, const Owners& owners,
                                std::vector<OwnedShard> entries) {
   std::set<std::size_t> distinct;
   for (const OwnedShard& one : entries) distinct.insert(group_of(one.shard));
   const std::vector<std::size_t> groups(distinct.begin(), distinct.end());
-  co_return co_await run_until_error(executor, groups.size(), requests_in_flight,
-                                     [&](std::size_t i) { return mark_in_group(store, rng, groups[i], entries); });
+  co_return co_await run_until_error(executor, groups.size(), requests_in_flight, [&](std::size_t i) {
+    return mark_in_group(store, rng, owners, groups[i], entries);
+  });
 }
 
 Task<Result<std::vector<OwnedShard>>> read_entries(Executor& executor, store::ObjectStore& store,

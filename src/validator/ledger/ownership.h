@@ -11,7 +11,7 @@
 #include <functional>
 #include <vector>
 
-#include "ledger/takeover.h"
+#include "ledger/anchor.h"
 
 namespace zef::ledger {
 
@@ -42,9 +42,9 @@ using ChooseOwner = std::function<WorkerId(protocol::ShardId shard)>;
 Task<Result<std::vector<OwnedShard>>> fail_over(Executor& executor, store::ObjectStore& store, Rng& rng,
                                                 WorkerId sealer, WorkerId victim, ChooseOwner choose);
 
-// Marks the open ranges of these entries as unused, if they have not changed. The owner must never anchor them, nor log
-// under them. No checkpoint shortens the lineage of a blocked shard, so it would otherwise grow with each start.
-Task<Result<void>> mark_unused(Executor& executor, store::ObjectStore& store, Rng& rng,
+// Marks the open ranges of these entries as unused, if they have not changed, and drops earlier unused ranges that `owners`
+// does not name. No checkpoint shortens the lineage of a blocked shard, so it would otherwise grow with each start.
+Task<Result<void>> mark_unused(Executor& executor, store::ObjectStore& store, Rng& rng, const Owners& owners,
                                std::vector<OwnedShard> entries);
 
 // The current entries of these shards, in the given order. With `blocked`, those of a damaged group are omitted.

@@ -14,10 +14,8 @@
 #include <utility>
 
 #include "base/check.h"
-#include "base/concurrent.h"
 #include "base/log.h"
 #include "base/mutant.h"
-#include "ledger/anchor.h"
 #include "ledger/follow.h"
 #include "ledger/objects.h"
 #include "ledger/read_ahead.h"
@@ -66,7 +64,6 @@ class Replay {
 
  private:
   void sort_logs();
-  Task<Result<void>> read_anchored_log(Executor& executor, store::ObjectStore& store, const LogReplay& log);
   Task<Result<void>> read_log(Executor& executor, store::ObjectStore& store, const LogReplay& log);
   Task<Result<void>> read_slots(Executor& executor, store::ObjectStore& store, const LogReplay& log,
                                 const WorkerHead& head, Slot& slot);
@@ -228,19 +225,6 @@ Task<Result<void>> check_seal(store::ObjectStore& store, const WorkerHead& head,
   }
 }
 
-// A2. A worker that was reverted with its memory writes other slots than it has anchored, and may have saved them in a
-// checkpoint. It can still fill a missing slot after the first comparison.
-Task<Result<void>> Replay::read_anchored_log(Executor& executor, store::ObjectStore& store, const LogReplay& log) {
-  const auto compare = [&] { return compare_wal(store, log.worker); };
-  Concurrent first(executor, patiently(&executor, compare));
-  ZEF_CO_TRY(co_await read_log(executor, store, log));
-  Result<ComparedWal> compared = co_await first.result();
-  if (compared && compared->slot_is_missing) compared = co_await patiently(&executor, compare);
-  if (compared) co_return Result<void>{};
-  for (const auto& [owned, span] : spans_in(log)) ZEF_CO_TRY(block(blocked_, owned->shard, compared.error()));
-  co_return Result<void>{};
-}
-
 // A damaged slot blocks the shards that need it. Reading continues with the next range that starts after it.
 Task<Result<void>> Replay::read_log(Executor& executor, store::ObjectStore& store, const LogReplay& log) {
   ZEF_CO_TRY_ASSIGN(const auto& read, co_await allowing_damage(read_head_patiently(&executor, store, log.worker)));
@@ -301,7 +285,7 @@ Task<Result<void>> Replay::read_slots(Executor& executor, store::ObjectStore& st
 
 Task<Result<std::uint64_t>> Replay::run(Executor& executor, store::ObjectStore& store) {
   for (const LogReplay& log : logs_) {
-    ZEF_CO_TRY(co_await read_anchored_log(executor, store, log));
+    ZEF_CO_TRY(co_await read_log(executor, store, log));
     ZEF_CO_TRY(end_log(log));
   }
   for (const ShardReplay& shard : shards_) ZEF_CHECK(shard.current == shard.spans.size());

@@ -71,4 +71,39 @@ Task<Result<void>> check_not_rolled_back(Executor& executor, store::ObjectStore&
   co_return current ? current : refuse_stale(current.error());
 }
 
+std::vector<WalComparison::Wal> WalComparison::wals_of(std::span<const OwnedShard> shards) {
+  std::vector<Wal> wals;
+  for (const auto& [shard, entry] : shards) {
+    for (const LineageEntry& range : entry.lineage) {
+      if (!range.to || (range.empty() && mutant("empty_range_not_compared"))) continue;
+      const auto found = std::ranges::find(wals, range.worker, &Wal::worker);
+      Wal& wal = found != wals.end() ? *found : wals.emplace_back(Wal{.worker = range.worker});
+      wal.shards.push_back(shard);
+      wal.is_replayed |= !range.empty();
+    }
+  }
+  return wals;
+}
+
+WalComparison::WalComparison(Executor& executor, store::ObjectStore& store, std::span<const OwnedShard> shards)
+    : executor_(executor),
+      store_(store),
+      wals_(wals_of(shards)),
+      first_(executor, gather_results<Result<ComparedWal>>(executor, wals_.size(), requests_in_flight,
+                                                           std::bind_front(&WalComparison::compare, this))) {}
+
+Task<Result<ComparedWal>> WalComparison::compare(std::size_t wal) {
+  return patiently(&executor_, [this, wal] { return compare_wal(store_, wals_[wal].worker); });
+}
+
+Task<Result<void>> WalComparison::finish(BlockedShards& blocked) {
+  std::vector<Result<ComparedWal>> compared = co_await first_.result();
+  for (std::size_t i = 0; i < wals_.size(); ++i) {
+    if (compared[i] && compared[i]->slot_is_missing && wals_[i].is_replayed) compared[i] = co_await compare(i);
+    if (compared[i]) continue;
+    for (const protocol::ShardId shard : wals_[i].shards) ZEF_CO_TRY(block(&blocked, shard, compared[i].error()));
+  }
+  co_return Result<void>{};
+}
+
 }  // namespace zef::ledger

@@ -2,6 +2,7 @@
 
 #include <fmt/core.h>
 
+#include "base/log.h"
 #include "base/mutant.h"
 #include "ledger/checksummed.h"
 #include "ledger/copies.h"
@@ -55,7 +56,13 @@ Task<Result<bool>> check_first_key(store::ObjectStore& store, const protocol::Ne
   if (!initialised_in) co_return !used || (is_founder && is_member);
   if (seated == nullptr || seated->epoch.value() > *initialised_in) co_return !used || is_member;
   // An older key may have voted with another store. Earlier releases accepted one whose epoch had just begun.
-  if (used && is_member && !is_founder && seated->epoch.value() == *initialised_in) co_return false;
+  if (used && is_member && !is_founder && seated->epoch.value() == *initialised_in) {
+    log::warning("ledger",
+                 "the key {} had its seat before this newcomer's store was initialised: if it has ever voted with "
+                 "another store, stop now and use the new key",
+                 key.hex());
+    co_return false;
+  }
   co_return fail(
       ErrorKind::refused,
       fmt::format("the key {} has had a seat since epoch {}, before this newcomer's store was initialised, so "

@@ -26,7 +26,7 @@ struct LineageEntry {
   // From format 5 on; stored after the group's other fields, and set by replace_group.
   std::uint64_t id = 0;        // random; a checkpoint keeps it
   std::uint64_t revision = 0;  // of the group, when the range was created; 0 once a checkpoint has cut it
-  // `from` of an open range whose owner has blocked the shard. It is never anchored, and the next owner drops it.
+  // `from` of a range whose owner has blocked the shard, and logs nothing under it.
   static constexpr Slot unused = ~Slot{0};
   // Format 5 keeps an empty range, because the anchor may name it.
   [[nodiscard]] bool empty() const { return to == from; }

@@ -68,13 +68,10 @@ Task<Result<void>> Anchoring::give_up(std::vector<ledger::OwnedShard> shards) {
   };
   std::erase_if(shards, is_settled);
   if (shards.empty() || mutant("blocked_lineage_grows")) co_return Result<void>{};
-  ZEF_CO_TRY_ASSIGN(const auto& owners, co_await read());  // an upgrade anchors ranges too
-  std::erase_if(shards, [&](const ledger::OwnedShard& one) {
-    const ledger::AnchoredOwner& anchored = owners.value.shards[one.shard.value()];
-    return is_settled(one) || (anchored.worker == parts_.self && anchored.epoch == one.entry.epoch);
-  });
+  ZEF_CO_TRY_ASSIGN(const auto& owners, co_await read());  // an upgrade or an enrolment anchors unused ranges too
+  std::erase_if(shards, is_settled);
   for (const auto& [shard, entry] : shards) given_up_[shard.value()] = std::max(given_up_[shard.value()], entry.epoch);
-  co_return co_await ledger::mark_unused(parts_.executor, parts_.store, rng_, std::move(shards));
+  co_return co_await ledger::mark_unused(parts_.executor, parts_.store, rng_, owners.value, std::move(shards));
 }
 
 Task<Result<void>> Anchoring::renew(std::vector<ledger::OwnedShard>& shards) {

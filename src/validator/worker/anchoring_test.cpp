@@ -143,6 +143,22 @@ TEST_F(Anchor, a_copy_that_lacks_one_slot_of_one_worker_is_refused) {
   EXPECT_FALSE(run(ledger::check_not_rolled_back(executor, joined))) << "a controller was still running";
 }
 
+TEST_F(Anchor, the_checkpoint_of_a_reverted_worker_is_not_served) {
+  validator.start(home);
+  ASSERT_TRUE(votes(5));
+  stop(home);
+  const ledger::WorkerId worker = entry().owner;
+  auto found = run(ledger::read_watermark(joined, worker)).value();
+  ASSERT_EQ(entry().lineage.back().from, found.value.slots) << "nothing is replayed";
+  found.value.prefix.value().hash.bytes[0] ^= 1U;
+  ASSERT_TRUE(
+      run(ledger::write_object(joined, ledger::watermark_key(worker), ledger::encode_watermark(found.value), found.tag))
+          .value());
+  const auto started = validator.try_start(home);
+  ASSERT_FALSE(started);
+  EXPECT_THAT(started.error().message, ::testing::HasSubstr("differs from the slot"));
+}
+
 TEST_F(Anchor, a_watermark_of_release_0_4_is_read_and_closed) {
   validator.start(home);
   ASSERT_TRUE(votes(5));

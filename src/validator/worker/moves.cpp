@@ -7,6 +7,7 @@
 #include "base/mutant.h"
 #include "ledger/fencing.h"
 #include "ledger/objects.h"
+#include "ledger/rollback.h"
 #include "worker/tick.h"
 
 namespace zef::worker {
@@ -122,11 +123,13 @@ void Moves::arrive(const ledger::OwnedShard& one, Arrival arrival) {
 
 Task<Result<Moves::Arriving>> Moves::load_and_replay(const std::vector<ledger::OwnedShard>& shards,
                                                      ledger::BlockedShards& blocked) {
+  ledger::WalComparison wals(parts_.executor, parts_.store, shards);
   ZEF_CO_TRY_ASSIGN(auto& arriving, co_await load(shards, &blocked));
   const auto deliver = std::bind_front(&Moves::replay, this, std::ref(arriving));
   ZEF_CO_TRY_ASSIGN(const auto count,
                     co_await ledger::replay_lineage(parts_.executor, parts_.store, shards, deliver, {&blocked}));
   replayed_ += count;
+  ZEF_CO_TRY(co_await wals.finish(blocked));
   for (auto& [shard, why] : blocked)
     if (why.message.contains("unknown epoch"))
       why.message =

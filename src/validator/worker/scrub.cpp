@@ -7,6 +7,7 @@
 #include "ledger/fencing.h"
 #include "ledger/ownership.h"
 #include "ledger/public_urls.h"
+#include "ledger/rollback.h"
 #include "shard/shard.h"
 #include "tables/scrub.h"
 #include "worker/slices.h"
@@ -96,8 +97,10 @@ Task<Result<ScrubReport>> scrub_shards(Executor& executor, store::ObjectStore& s
                          [&](const auto& one) { return ledger::group_of(one.shard) == group; });
     ZEF_CO_TRY(co_await ledger::load_checkpoints(executor, store, part, load, discard, list, &report.blocked));
   }
+  ledger::WalComparison wals(executor, store, shards);
   ZEF_CO_TRY(co_await ledger::replay_lineage(executor, store, std::move(shards), replay,
                                              {&report.blocked, std::move(open_ends)}));
+  ZEF_CO_TRY(co_await wals.finish(report.blocked));
   co_return report;
 }
 

@@ -141,8 +141,11 @@ TEST_F(Repair, a_blocked_shard_keeps_its_lineage_short_and_its_later_votes) {
   for (int i = 0; i < 4; ++i) {
     crash_all();
     validator.start_all();
+    if (i > 0) continue;
+    const std::vector<ledger::OwnedShard> unused{{shard, entry()}};  // as an upgrade would
+    ASSERT_TRUE(run(ledger::anchor_owners(executor, joined, rng, run(ledger::read_owners(joined)).value(), unused)));
   }
-  EXPECT_EQ(entry().lineage.size(), ranges + 1);
+  EXPECT_EQ(entry().lineage.size(), ranges + 2);
   put(key, intact);
   pass(2);
   expect_vote_remembered();

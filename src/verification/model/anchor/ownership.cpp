@@ -105,11 +105,6 @@ void Steps::replay(Small self) const {
   if (end == Slot::free && worker.vouched && !broken(Rule::lost_seal_stays)) end = Slot::seal;
   seek_range(worker, worker.range + 1);
   if (end != Slot::seal && !broken(Rule::seal_unchecked)) fail_adoption(worker);
-  if (has_foreign_slot(range.worker) && !broken(Rule::replay_ignores_hash)) {
-    next.workers[self] = now_.workers[self];
-    fail_adoption(worker);
-    return step(next, "{} finds that {}'s WAL differs from its watermark", letter(self), letter(range.worker));
-  }
   step(next, "{} {} {}'s SEAL", letter(self), end == Slot::seal ? "finds or rewrites" : "misses", letter(range.worker));
 }
 
@@ -170,6 +165,12 @@ void Steps::claim(Small self) const {
     else
       fail_adoption(worker);
     return step(next, "{} finds that its entry does not follow the anchor", letter(self));
+  }
+  const auto differs = [&](const Range& range) { return has_foreign_slot(range.worker); };
+  if (!worker.receiving && worker.slot == 0 && !broken(Rule::replay_ignores_hash) &&
+      std::ranges::any_of(worker.entry.lineage().first(worker.entry.size - 1U), differs)) {
+    fail_adoption(worker);
+    return step(next, "{} finds that a WAL differs from its watermark", letter(self));
   }
   const Rule omission = worker.receiving  ? Rule::move_not_anchored
                         : worker.slot > 0 ? Rule::cancel_not_anchored
