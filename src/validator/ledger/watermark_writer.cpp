@@ -40,6 +40,15 @@ RecordNumber WatermarkWriter::releasable() {
   return releasable_;
 }
 
+Task<bool> WatermarkWriter::await_releasable(RecordNumber records, MonotonicTime deadline) {
+  constexpr Duration poll_period = std::chrono::milliseconds(5);
+  while (releasable() < records) {
+    if (parts_.executor.now() >= deadline) co_return false;
+    co_await sleep_for(parts_.executor, poll_period);
+  }
+  co_return true;
+}
+
 std::string WatermarkWriter::error() const {
   const Duration waited = parts_.executor.now() - updating_since_.value_or(parts_.executor.now());
   if (waited < options_.lease / 3) return "";

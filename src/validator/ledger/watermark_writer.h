@@ -35,6 +35,8 @@ class WatermarkWriter {
   // Output that depends on the records below this number may leave. Also starts the request that is due, so call it
   // whenever the WAL has grown.
   [[nodiscard]] RecordNumber releasable();
+  // Waits until releasable() reaches `records`. Returns false if the deadline comes first.
+  Task<bool> await_releasable(RecordNumber records, MonotonicTime deadline);
   // The slots that a sealer is sure to know of, even if the head is lost.
   [[nodiscard]] Slot slots() const { return started_ ? slots_ : parts_.log.slots_confirmed(); }
   // Why the anchor does not take the watermark; empty if it does.

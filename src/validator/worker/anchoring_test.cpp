@@ -252,6 +252,22 @@ TEST_F(Anchor, with_anchor_wait_no_shard_leaves_before_its_watermark) {
   EXPECT_TRUE(votes(5));
 }
 
+TEST_F(Anchor, with_anchor_wait_no_checkpoint_is_published_before_its_watermark) {
+  validator.options().watermark.wait = true;
+  validator.options().checkpoints.every = std::chrono::seconds(1);
+  validator.start_all();
+  pass(5);
+  const ledger::Slot anchored = run(ledger::read_watermark(joined, entry().owner))->value.slots;
+  cut_off_anchor();
+  EXPECT_FALSE(votes_soon(validator.find(home)->client_address(), 5));
+  ASSERT_GT(validator.find(home)->slots_confirmed(), anchored);
+  pass(15);
+  EXPECT_LE(entry().lineage.back().from, anchored);
+  anchor.fail_all(std::nullopt);
+  pass(15);
+  EXPECT_GT(entry().lineage.back().from, anchored);
+}
+
 TEST_F(Anchor, a_closed_watermark_fences_a_zombie_whose_seal_was_rolled_back) {
   const net::Address zombie = validator.start(home).client_address();
   pass(1);

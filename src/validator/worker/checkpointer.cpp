@@ -321,6 +321,7 @@ Task<Result<void>> Checkpointer::save(std::size_t group) {
   const ledger::Slot slots = parts_.log.slots_confirmed();
   const std::uint64_t logged = parts_.log.metrics().bytes;
   ZEF_CO_TRY_ASSIGN(auto& taken, co_await take_group(group));
+  const ledger::RecordNumber records = parts_.log.confirmed();
 
   ZEF_CO_TRY_ASSIGN(const auto& books, co_await write_books(group, taken));
   if (books) std::erase_if(taken, [&](const Taken& it) { return !books->contains(it.shard); });
@@ -346,6 +347,7 @@ Task<Result<void>> Checkpointer::save(std::size_t group) {
     metrics_.bytes += bytes->size();
     ZEF_CO_TRY(co_await ledger::put_checkpoint(parts_.executor, parts_.store, group, *object, bytes));
   }
+  ZEF_CO_TRY(co_await await_anchor(records));
   auto published = co_await publish(group, std::move(taken), object, books);
   if (!published) co_return published;
   saved_up_to_[group] = up_to;
@@ -353,6 +355,14 @@ Task<Result<void>> Checkpointer::save(std::size_t group) {
   saved_bytes_[group] = logged;
   drop_sparse_objects(group);
   co_return published;
+}
+
+// A5: a checkpoint is output too. One that a reverted worker published would outlive the slots that expose the revert.
+Task<Result<void>> Checkpointer::await_anchor(ledger::RecordNumber records) {
+  constexpr Duration wait_max = std::chrono::seconds(10);
+  if (parts_.watermark == nullptr || mutant("checkpoint_not_anchored")) co_return Result<void>{};
+  if (co_await parts_.watermark->await_releasable(records, parts_.executor.now() + wait_max)) co_return Result<void>{};
+  co_return fail(ErrorKind::unavailable, "the anchor has not confirmed this worker's watermark");
 }
 
 // Returns nullopt if the store's format has no books.

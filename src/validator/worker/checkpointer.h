@@ -18,6 +18,7 @@
 
 #include "base/task.h"
 #include "ledger/checkpoint.h"
+#include "ledger/watermark_writer.h"
 #include "worker/bookkeeper.h"
 #include "worker/shard_table.h"
 
@@ -45,6 +46,7 @@ class Checkpointer {
     std::function<bool()> note_confirmed;
     Bookkeeper* books = nullptr;                                 // nullptr: index history by WAL position
     std::function<void(std::size_t group)> on_unexpected_map{};  // the group is damaged, or names another owner
+    ledger::WatermarkWriter* watermark = nullptr;
   };
   struct Metrics {
     std::uint64_t objects = 0, whole_shards = 0, changed_shards = 0, bytes = 0, failures = 0;
@@ -132,6 +134,7 @@ class Checkpointer {
   OwnedShard* find(const Taken& taken) { return parts_.shards.find(taken.shard, taken.epoch); }
   [[nodiscard]] ledger::LogPosition position_of(ledger::RecordNumber end) const;
   Task<Result<std::vector<Taken>>> take_group(std::size_t group);
+  Task<Result<void>> await_anchor(ledger::RecordNumber records);
   Task<Result<void>> publish(std::size_t group, std::vector<Taken> taken, std::optional<ledger::CheckpointName> object,
                              const std::optional<ledger::BookLists>& books);
   Task<Result<std::optional<ledger::BookLists>>> write_books(std::size_t group, const std::vector<Taken>& taken);

@@ -67,7 +67,6 @@ Task<Result<void>> Moves::give(std::vector<ShardId> shards, WorkerId to) {
 }
 
 Task<Result<void>> Moves::hand_over(const std::vector<ShardId>& shards, WorkerId to) {
-  constexpr Duration anchor_poll_period = std::chrono::milliseconds(5);
   ZEF_CO_TRY_ASSIGN(const auto& head, co_await ledger::read_head(parts_.store, to));
   const auto address = net::parse_address(head.value.internal_address);
   if (!std::holds_alternative<ledger::Active>(head.value.state) || !address)
@@ -91,12 +90,10 @@ Task<Result<void>> Moves::hand_over(const std::vector<ShardId>& shards, WorkerId
   const MonotonicTime cancel_at = parts_.executor.now() + options_.cancel_after;
   const HandedOver handed{parts_.self.id, move, parts_.log.slots_confirmed(), {frozen.begin(), frozen.end()}};
   // A5: a hand-over is output too. Unless it is anchored, a revert of this worker's memory could undo it unnoticed.
-  const auto may_leave = [&] {
-    return parts_.anchoring.watermark().releasable() >= records || mutant("hand_over_not_anchored");
-  };
-  while (!may_leave() && parts_.executor.now() < cancel_at) co_await sleep_for(parts_.executor, anchor_poll_period);
+  const bool may_leave =
+      mutant("hand_over_not_anchored") || co_await parts_.anchoring.watermark().await_releasable(records, cancel_at);
   // Whatever it answers, the map decides.
-  if (may_leave()) (void)co_await receiver.call(codec::encode(PeerRequest(handed)), options_.cancel_after);
+  if (may_leave) (void)co_await receiver.call(codec::encode(PeerRequest(handed)), options_.cancel_after);
   co_await settle(frozen, handed.end, cancel_at);
   co_return Result<void>{};
 }

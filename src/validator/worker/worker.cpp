@@ -136,10 +136,10 @@ Task<Result<void>> Worker::start() {
     release();
     return !stopped_;
   };
-  checkpointer_ =
-      std::make_unique<Checkpointer>(Checkpointer::Parts{world_.executor, world_.store, world_.rng, self_.id, shards_,
-                                                         *log_, note_confirmed, &books_, check_group},
-                                     options_.checkpoints);
+  checkpointer_ = std::make_unique<Checkpointer>(
+      Checkpointer::Parts{world_.executor, world_.store, world_.rng, self_.id, shards_, *log_, note_confirmed, &books_,
+                          check_group, &anchoring_->watermark()},
+      options_.checkpoints);
 
   log_->on_confirmed([this](ledger::RecordNumber) {
     health_.wrote();

@@ -52,6 +52,7 @@ enum class Rule : std::uint8_t {
   watermark_without_hash,      // a watermark holds only the number of slots
   replay_ignores_hash,         // replay does not compare the stored slot with the watermark
   close_drops_hash,            // a closed watermark has no hash
+  checkpoint_not_anchored,     // a checkpoint is published before its slots are anchored
   hand_over_not_anchored,      // a receiver learns of a hand-over before the giver has anchored it
   // Start-up and outages of the anchor
   one_stale_object_tolerated,  // a process starts if only one object is stale, and its own shards are current

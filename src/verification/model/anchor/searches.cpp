@@ -53,6 +53,7 @@ constexpr NamedRule named_rules[] = {
     {Rule::watermark_without_hash, "watermark_without_hash", "process,rescuers=0,slots=2"},
     {Rule::replay_ignores_hash, "replay_ignores_hash", "process,slots=2"},
     {Rule::close_drops_hash, "close_drops_hash", "process,slots=2"},
+    {Rule::checkpoint_not_anchored, "checkpoint_not_anchored", "process,slots=2,checkpoints=1,collector"},
     {Rule::hand_over_not_anchored, "hand_over_not_anchored", "process,rescuers=0,slots=2,moves"},
     {Rule::one_stale_object_tolerated, "one_stale_object_tolerated", "copy,slots=0"},
     {Rule::start_without_test_write, "start_without_test_write", "none,read_only"},
