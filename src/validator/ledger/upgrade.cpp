@@ -32,6 +32,18 @@ Task<Result<ShardGroup>> upgrade_group(store::ObjectStore& store, Rng& rng, std:
   }
 }
 
+// Returns whether `owners` has changed.
+bool raise_owners(Owners& owners, std::span<const ShardGroup> groups) {
+  bool changed = false;
+  for (const ShardGroup& group : groups) {
+    for (std::size_t i = 0; i < group_size; ++i) {
+      const protocol::ShardId shard = shard_in(group.group, i);
+      if (check_follows(owners, shard, group.entries[i])) changed |= raise_owner(owners, shard, group.entries[i]);
+    }
+  }
+  return changed;
+}
+
 }  // namespace
 
 Task<Result<void>> upgrade_store(Executor& executor, store::ObjectStore& store, Rng& rng) {
@@ -46,19 +58,19 @@ Task<Result<void>> upgrade_store(Executor& executor, store::ObjectStore& store, 
 }
 
 Task<Result<void>> finish_upgrade(Executor& executor, store::ObjectStore& store, Rng& rng) {
-  ZEF_CO_TRY_ASSIGN(const auto& owners, co_await read_owners_or_marker(store));  // A1: before the map
-  for (const char* key : {newcomer_key, public_urls_key}) ZEF_CO_TRY(co_await ensure_copy(store, key));
-  ZEF_CO_TRY_ASSIGN(auto& groups,
-                    co_await gather<ShardGroup>(executor, group_count, group_count,
-                                                [&](std::size_t group) { return upgrade_group(store, rng, group); }));
-  if (owners.value.enrolment) co_return Result<void>{};
-  // A validator that is stopped or at rest is protected from now on, not from its next start.
-  std::vector<OwnedShard> entries;
-  for (ShardGroup& group : groups)
-    for (std::size_t i = 0; i < group_size; ++i)
-      entries.push_back({shard_in(group.group, i), std::move(group.entries[i])});
-  ZEF_CO_TRY(co_await anchor_owners(executor, store, rng, owners, entries));
-  co_return Result<void>{};
+  // After a conflict the map is read again too, because a worker may have dropped an unused range.
+  for (RetryBudget retries(&executor);;) {
+    ZEF_CO_TRY_ASSIGN(auto& owners, co_await read_owners_or_marker(store));  // A1: before the map
+    for (const char* key : {newcomer_key, public_urls_key}) ZEF_CO_TRY(co_await ensure_copy(store, key));
+    ZEF_CO_TRY_ASSIGN(const auto& groups,
+                      co_await gather<ShardGroup>(executor, group_count, group_count,
+                                                  [&](std::size_t group) { return upgrade_group(store, rng, group); }));
+    // A validator that is stopped or at rest is protected from now on, not from its next start.
+    if (owners.value.enrolment || !raise_owners(owners.value, groups)) co_return Result<void>{};
+    const auto written = co_await write_owners(store, rng, std::move(owners));
+    if (written && *written) co_return Result<void>{};
+    if (!written) ZEF_CO_TRY(co_await retries.retry(written.error()));
+  }
 }
 
 Task<Result<bool>> is_upgrade_unfinished(Executor& executor, store::ObjectStore& store) {

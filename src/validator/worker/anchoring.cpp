@@ -18,6 +18,10 @@ bool is_upgrade_of(const ledger::ShardEntry& upgraded, const ledger::ShardEntry&
          });
 }
 
+bool has_closed_unused_range(const ledger::OwnedShard& one) {
+  return std::ranges::count(one.entry.lineage, ledger::LineageEntry::unused, &ledger::LineageEntry::to) > 0;
+}
+
 }  // namespace
 
 Anchoring::Anchoring(Parts parts, Rng& rng, ledger::WatermarkWriter::Options options, bool anchored)
@@ -32,6 +36,18 @@ void Anchoring::start() {
 
 Task<Result<ledger::Anchored<ledger::Owners>>> Anchoring::read() {
   return ledger::patiently(&parts_.executor, [this] { return ledger::read_owners(parts_.store); });
+}
+
+// Rewrites `owners` unchanged. An upgrade that has read an older map then fails its compare-and-set, and cannot anchor a
+// range that this worker is about to drop.
+Task<Result<ledger::Anchored<ledger::Owners>>> Anchoring::read_and_fence_upgrades() {
+  for (ledger::RetryBudget retries(&parts_.executor);;) {
+    ZEF_CO_TRY_ASSIGN(auto& owners, co_await read());
+    if (owners.value.enrolment) co_return std::move(owners);  // an upgrade leaves an external anchor alone
+    const auto written = co_await ledger::write_owners(parts_.store, rng_, owners);
+    if (written && *written) co_return std::move(owners);
+    if (!written) ZEF_CO_TRY(co_await retries.retry(written.error()));
+  }
 }
 
 Task<Result<ledger::BlockedShards>> Anchoring::claim(ledger::Anchored<ledger::Owners> owners,
@@ -68,7 +84,9 @@ Task<Result<void>> Anchoring::give_up(std::vector<ledger::OwnedShard> shards) {
   };
   std::erase_if(shards, is_settled);
   if (shards.empty() || mutant("blocked_lineage_grows")) co_return Result<void>{};
-  ZEF_CO_TRY_ASSIGN(const auto& owners, co_await read());  // an upgrade or an enrolment anchors unused ranges too
+  const bool drops_ranges = std::ranges::any_of(shards, has_closed_unused_range) && !mutant("upgrade_not_fenced");
+  // An upgrade or an enrolment anchors unused ranges too.
+  ZEF_CO_TRY_ASSIGN(const auto& owners, co_await (drops_ranges ? read_and_fence_upgrades() : read()));
   std::erase_if(shards, is_settled);
   for (const auto& [shard, entry] : shards) given_up_[shard.value()] = std::max(given_up_[shard.value()], entry.epoch);
   co_return co_await ledger::mark_unused(parts_.executor, parts_.store, rng_, owners.value, std::move(shards));

@@ -28,6 +28,7 @@ class Anchoring {
 
  private:
   void start();
+  Task<Result<ledger::Anchored<ledger::Owners>>> read_and_fence_upgrades();
 
   Parts parts_;
   Rng& rng_;

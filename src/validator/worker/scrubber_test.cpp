@@ -166,6 +166,45 @@ TEST_F(Repair, the_collector_keeps_what_the_right_version_of_a_stale_group_needs
   expect_whole_after_a_crash();
 }
 
+// Holds conditional writes until `released` is set.
+struct HoldingStore final : store::ForwardingStore {
+  HoldingStore(Executor& executor, store::ObjectStore& inner) : ForwardingStore(inner), released(executor) {}
+  Task<store::StoreResult<store::PutIfMatch>> put_if_match(std::string key, store::Content bytes,
+                                                           store::Tag tag) override {
+    holds = true;
+    co_await released.wait();
+    co_return co_await ForwardingStore::put_if_match(std::move(key), std::move(bytes), std::move(tag));
+  }
+  Event released;
+  bool holds = false;
+};
+
+struct InternalAnchor : Repair {
+  void SetUp() override {}
+};
+
+TEST_F(InternalAnchor, a_slow_upgrade_does_not_anchor_a_range_that_was_dropped_meanwhile) {
+  validator.start(home);
+  ASSERT_TRUE(votes(5));
+  stop(home);
+  const std::string key = checkpoint();
+  const Bytes intact = get(key);
+  rot(key);
+  validator.start(home);
+  HoldingStore slow(executor, *plain);
+  std::optional<Result<void>> upgraded;
+  TaskScope scope;
+  scope.spawn(ledger::await_into(ledger::finish_upgrade(executor, slow, rng), upgraded));
+  executor.run_while_not([&] { return slow.holds; });
+  validator.start(home);
+  slow.released.set();
+  executor.run_while_not([&] { return upgraded.has_value(); });
+  ASSERT_TRUE(upgraded.value());
+  put(key, intact);
+  validator.start(home);
+  expect_vote_remembered();
+}
+
 struct StoreUpgrade : testing::TwoWorkers {};
 
 TEST_F(StoreUpgrade, a_group_from_before_it_stays_blocked_through_restarts_and_another_upgrade) {
