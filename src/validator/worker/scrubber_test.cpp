@@ -180,23 +180,27 @@ struct HoldingStore final : store::ForwardingStore {
 };
 
 struct InternalAnchor : Repair {
-  void SetUp() override {}
+  void SetUp() override { ASSERT_TRUE(run(ledger::upgrade_store(executor, *plain, rng))); }
 };
 
+// With all its shards blocked, the worker claims nothing, which would also change `owners`.
 TEST_F(InternalAnchor, a_slow_upgrade_does_not_anchor_a_range_that_was_dropped_meanwhile) {
+  validator.options().checkpoints.every = Duration::zero();
   validator.start(home);
   ASSERT_TRUE(votes(5));
-  stop(home);
-  const std::string key = checkpoint();
+  const std::string key = ledger::slot_key(entry().owner, validator.find(home)->slots_confirmed() - 1);
   const Bytes intact = get(key);
-  rot(key);
-  validator.start(home);
+  pass(10);
+  ASSERT_EQ(run(ledger::read_watermark(*plain, entry().owner))->value.slots, validator.find(home)->slots_confirmed());
+  validator.crash(home);
+  lose(key);
+  ASSERT_FALSE(validator.try_start(home));
   HoldingStore slow(executor, *plain);
   std::optional<Result<void>> upgraded;
   TaskScope scope;
   scope.spawn(ledger::await_into(ledger::finish_upgrade(executor, slow, rng), upgraded));
   executor.run_while_not([&] { return slow.holds; });
-  validator.start(home);
+  ASSERT_FALSE(validator.try_start(home));
   slow.released.set();
   executor.run_while_not([&] { return upgraded.has_value(); });
   ASSERT_TRUE(upgraded.value());
