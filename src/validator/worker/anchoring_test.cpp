@@ -133,7 +133,7 @@ TEST_F(Anchor, a_restored_backup_is_refused_unchanged_and_the_right_store_still_
 TEST_F(Anchor, a_copy_that_lacks_one_slot_of_one_worker_is_refused) {
   validator.start_all();
   const Backup old = back_up();
-  const ledger::WorkerId worker = entry().owner;
+  const ledger::WorkerId worker = entry().owner, heir = validator.find(other)->id();
   ASSERT_TRUE(votes(5));
   pass(6);
   crash_all();
@@ -141,6 +141,8 @@ TEST_F(Anchor, a_copy_that_lacks_one_slot_of_one_worker_is_refused) {
   EXPECT_FALSE(run(ledger::check_not_rolled_back(executor, joined)));
   ASSERT_TRUE(run(ledger::seal_worker({&executor, joined, rng, {}}, worker)));
   EXPECT_FALSE(run(ledger::check_not_rolled_back(executor, joined))) << "a controller was still running";
+  fail_over(worker, heir);
+  EXPECT_FALSE(run(ledger::check_not_rolled_back(executor, joined))) << "and has finished the failover";
 }
 
 TEST_F(Anchor, the_checkpoint_of_a_reverted_worker_is_not_served) {

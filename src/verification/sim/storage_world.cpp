@@ -165,6 +165,8 @@ class StorageWorld {
     const auto owners = stored(ledger::owners_key);
     storage_->roll_back();
     pass(rng_.between(milliseconds(300), seconds(3)));
+    // A controller may outlive a restore, but not the change back to the right store's URL.
+    validator_.controllers()->crash(0, milliseconds(100), false);
     stop_all();
     const bool refused = stored(ledger::owners_key) == owners;
     journal_.count(refused ? "storage: old copies refused" : "storage: current copies served");
