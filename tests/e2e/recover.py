@@ -248,7 +248,9 @@ class Changes(Committee):
         adopt("alpha/recovery-1/proposal.json")
         self.assertRegex(run.finish(), "(?s)keep the old key.*zef store publish.*give the signer the new key")
         self.recover(*new).finish()
-        self.assertEqual((settings().keys() & {"key", "passphrase-file"}, list(Path("alpha").rglob("validator.key"))), (set(), []))
+        self.assertEqual(
+            (settings().keys() & {"key", "passphrase-file"}, list(Path("alpha").rglob("validator.key"))), (set(), [])
+        )
         old_key = ("--key", "signer/validator.key", *key[2:])
         self.refused(4, "belongs to the key", "signer", "--config", config, *old_key)
         self.serve("signer", "--config", config, *key)

@@ -119,7 +119,9 @@ class Setup(Case):
             ours, theirs = os.openpty()
             os.write(ours, typed.encode())
             command = [zef, "validator", "init", name, "--name", name, "--address", "127.0.0.1:1", *flags]
-            subprocess.run(command, stdin=theirs, stderr=theirs, stdout=subprocess.DEVNULL, check=True, timeout=patience)
+            subprocess.run(
+                command, stdin=theirs, stderr=theirs, stdout=subprocess.DEVNULL, check=True, timeout=patience
+            )
             shown = os.read(ours, 65536).decode()
             os.close(ours)
             os.close(theirs)
@@ -149,7 +151,9 @@ class Setup(Case):
             checks = done("doctor", *config, "--json", *flags).json["checks"]
             server.stop()
             doctor = "".join(check["message"] for check in checks if check.get("cause") == "rollback_unprotected")
-            return gauge, [re.findall("no external anchor|own device", text) for text in (server.errors(), status, doctor)]
+            return gauge, [
+                re.findall("no external anchor|own device", text) for text in (server.errors(), status, doctor)
+            ]
 
         self.assertEqual(reports(), ("1", [["no external anchor"]] * 3))
         self.assertEqual(reports("--accept-rollback-risk"), ("0", [[]] * 3))
