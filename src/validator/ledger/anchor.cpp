@@ -79,7 +79,11 @@ Task<Result<ComparedWal>> compare_wal(store::ObjectStore& store, WorkerId worker
   const Slot slot = watermark.prefix->slots - 1;
   ZEF_CO_TRY_ASSIGN(const auto& got, co_await allowing_damage(get_object(store, slot_key(worker, slot))));
   if (got && *got && segment_hash((*got)->bytes) == watermark.prefix->hash) co_return ComparedWal{watermark};
-  if (!got || !*got || !decode_slot_of(worker, slot, (*got)->bytes)) co_return ComparedWal{watermark, true};
+  if (!got || !*got) co_return ComparedWal{watermark, true};
+  // A slow sealer may put its SEAL into a slot that has been trimmed since it started.
+  const auto decoded = decode_slot_of(worker, slot, (*got)->bytes);
+  if (!decoded || (std::holds_alternative<Seal>(*decoded) && !mutant("late_seal_alarms")))
+    co_return ComparedWal{watermark, true};
   co_return stale_object(slot_key(worker, slot), "differs from the slot that its worker has anchored");
 }
 

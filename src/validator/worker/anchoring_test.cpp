@@ -161,6 +161,19 @@ TEST_F(Anchor, the_checkpoint_of_a_reverted_worker_is_not_served) {
   EXPECT_THAT(started.error().message, ::testing::HasSubstr("differs from the slot"));
 }
 
+TEST_F(Anchor, a_late_seal_in_a_slot_that_no_shard_needs_is_no_alarm) {
+  validator.start(home);
+  ASSERT_TRUE(votes(5));
+  pass(6);
+  stop(home);
+  const ledger::WorkerId worker = entry().owner;
+  const ledger::Slot hashed = run(ledger::read_watermark(joined, worker))->value.prefix.value().slots - 1;
+  put(ledger::slot_key(worker, hashed), ledger::encode_seal({worker, ledger::WorkerId{}, hashed}));
+  EXPECT_TRUE(run(ledger::check_not_rolled_back(executor, joined)));
+  ASSERT_TRUE(validator.try_start(home));
+  expect_vote_remembered();
+}
+
 TEST_F(Anchor, a_watermark_of_release_0_4_is_read_and_closed) {
   validator.start(home);
   ASSERT_TRUE(votes(5));

@@ -74,7 +74,7 @@ bool Steps::has_foreign_slot(Small worker) const {
   const Watermark& watermark = now_.anchor.watermarks[worker];
   if (watermark.hashed == 0) return false;
   const Slot stored = now_.store.slots[worker][watermark.hashed - 1U];
-  return stored != Slot::free && stored != watermark.hash;
+  return is_segment(stored) && stored != watermark.hash;
 }
 
 void Steps::replay(Small self) const {

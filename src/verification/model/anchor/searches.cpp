@@ -27,7 +27,7 @@ constexpr NamedRule named_rules[] = {
     {Rule::cancel_not_anchored, "cancel_not_anchored", "group,rescuers=0,changes=2,slots=2,moves"},
     {Rule::epoch_served_twice, "epoch_served_twice", "group,rescuers=0,slots=2,moves"},
     {Rule::zombie_reports_block, "zombie_reports_block", "none,workers=3,victims=2,changes=2,slots=0"},
-    {Rule::seal_ignores_watermark, "seal_ignores_watermark", "rollback,slots=2"},
+    {Rule::seal_ignores_watermark, "seal_ignores_watermark", "rollback"},
     {Rule::watermark_left_open, "watermark_left_open", "rollback"},
     {Rule::close_without_cas, "close_without_cas", "rollback"},
     {Rule::closed_watermark_ignored, "closed_watermark_ignored", "rollback"},
