@@ -382,6 +382,7 @@ void Validator::fail_over_worker(std::size_t victim, std::size_t new_owner) {
   WorkerProcess* next = slots_[new_owner].process.get();
   if (dead == nullptr || next == nullptr || !dead->serving || !next->serving) return;
   failed_over_ = true;
+  if (tidied_up_) tidy_up();  // a fault that was scheduled before the faults stopped
   rescuers_.spawn(fail_over_shards(supervisor_, *rescuers_store_, rng_, dead->worker.id(), next->worker.id()));
 }
 
