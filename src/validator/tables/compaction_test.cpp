@@ -101,6 +101,18 @@ TEST_F(TableMerges, lookups_and_scans_agree_with_a_map) {
   EXPECT_THAT(sizes, ::testing::ElementsAre(1, 2));
 }
 
+TEST_F(TableMerges, a_scan_caches_its_blocks_only_on_request) {
+  ASSERT_TRUE(add(100));
+  Reader caching(executor, store, 1U << 20);
+  for (const bool offers : {false, true}) {
+    Scan all(caching, id, {}, *tables, {.offers_blocks = offers});
+    ASSERT_TRUE(executor.run_until(all.run([](RowView) { return true; })));
+    for (const auto& [key, value] : model)
+      if (key.starts_with(shard::key_prefix(shard::RowKind::account)))
+        EXPECT_EQ(caching.find_cached(id, *tables, key), offers ? std::optional(value) : std::nullopt);
+  }
+}
+
 TEST_F(TableMerges, keys_sort_like_their_uids) {
   for (int i = 0; i < 1000; ++i) {
     const std::string one = any_key(), other = any_key();

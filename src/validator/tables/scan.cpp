@@ -46,6 +46,8 @@ Task<Result<void>> Scan::read(Cursor& cursor) {
   } else {
     const std::size_t end = cursor.table->run_end(cursor.next, range_.read_bytes);
     ZEF_CO_TRY_SET(cursor.blocks, co_await reader_.blocks(shard_, *cursor.table, cursor.next, end));
+    for (std::size_t i = 0; range_.offers_blocks && i < cursor.blocks.size(); ++i)
+      reader_.offer({shard_, cursor.table->name()}, cursor.next + i, *cursor.blocks[i]);
     std::ranges::reverse(cursor.blocks);
   }
   co_await sleep_for(reader_.executor(), Duration::zero());  // cached blocks would never let other work run

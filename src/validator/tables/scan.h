@@ -14,6 +14,7 @@ struct ScanRange {
   std::size_t read_bytes = 512U << 10;  // per GET; 0: single blocks, through the cache
   // Lets the scan skip blocks of the last table, which hide no older row. It may still visit rows that are not wanted.
   std::function<bool(shard::RowSummary)> wants_block{};
+  bool offers_blocks = false;  // to the cache, as the rows are about to be requested
 };
 
 class Scan {

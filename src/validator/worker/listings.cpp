@@ -110,7 +110,8 @@ Task<Result<ListingPage>> Listings::scan(const shard::Shard& shard, const SweepL
       {.prefix = shard::key_prefix(shard::RowKind::account),
        .from = query.after ? shard::key_after(shard::row_key({shard::RowKind::account, &*query.after})) : "",
        .read_bytes = read_bytes,
-       .wants_block = [&](shard::RowSummary block) { return may_list(query, block); }});
+       .wants_block = [&](shard::RowSummary block) { return may_list(query, block); },
+       .offers_blocks = true});
   ListingPage page;
   std::size_t bytes = 0, working_seen = 0;
   ZEF_CO_TRY(co_await scan.run([&](tables::RowView row) {
