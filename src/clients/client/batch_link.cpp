@@ -18,7 +18,10 @@ constexpr std::size_t single_pages_max = 16;  // a balancer serves four at a tim
 
 // The encoding of Query(QueryBatch) with these of its queries.
 Bytes encode_part(const Batch& batch, std::span<const std::size_t> positions) {
+  std::size_t size = 8;
+  for (const std::size_t position : positions) size += batch.encoded[position].size();
   Bytes bytes;
+  bytes.reserve(size);
   {
     codec::Writer writer(bytes);
     writer.length(Query(std::in_place_type<QueryBatch>).index());

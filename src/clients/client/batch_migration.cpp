@@ -111,6 +111,8 @@ Task<std::vector<BatchedQuery>> BatchMigration::collect_standings(ShardId shard,
   const Batch batch(shard, std::exchange(queries, {}));
   const Committee& committee = quorum_.network().in(left).committee;
   std::vector<PlainStandings> found(accounts.size());
+  for (PlainStandings& it : found) it.all.reserve(committee.size());
+  queries.reserve(accounts.size());
   const auto asking = std::make_shared<Broadcast>(quorum_.executor());
   const std::vector<BatchLink*> members = links_.members(left);
   std::set<const BatchLink*> finished;

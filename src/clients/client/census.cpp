@@ -60,7 +60,8 @@ Task<std::optional<ListingPage>> ask_page(Taking& taking, ValidatorConnection& v
 }
 
 // Each attempt waits longer, as the validator may be busy, or may have to read a large table.
-Task<void> list_shard(Taking& taking, ValidatorConnection& validator, ShardId shard, std::set<Uid>& its, bool& silent) {
+Task<void> list_shard(Taking& taking, ValidatorConnection& validator, ShardId shard, std::vector<Uid>& its,
+                      bool& silent) {
   Executor& executor = taking.quorum.executor();
   std::optional<Uid> after;
   for (int attempt = 0; !silent;) {
@@ -75,7 +76,7 @@ Task<void> list_shard(Taking& taking, ValidatorConnection& validator, ShardId sh
       continue;
     }
     taking.counts[&validator] += page->accounts.size();
-    if (!taking.counts_only) its.insert(page->accounts.begin(), page->accounts.end());
+    if (!taking.counts_only) its.insert(its.end(), page->accounts.begin(), page->accounts.end());
     if (!page->more_after) co_return;
     after = page->more_after;
     attempt = 0;
@@ -83,14 +84,15 @@ Task<void> list_shard(Taking& taking, ValidatorConnection& validator, ShardId sh
 }
 
 Task<std::optional<std::set<Uid>>> list_shards(Taking& taking, ValidatorConnection& validator) {
-  std::set<Uid> its;
+  std::vector<Uid> its;
   bool silent = false;
   co_await in_parallel(
       taking.quorum.executor(), taking.scope.end - taking.scope.first, taking.scope.shards_at_once, [&](std::size_t i) {
         return list_shard(taking, validator, ShardId(static_cast<std::uint16_t>(taking.scope.first + i)), its, silent);
       });
   if (silent) co_return std::nullopt;
-  co_return its;
+  std::ranges::sort(its);
+  co_return std::set<Uid>(its.begin(), its.end());
 }
 
 Task<void> list(Taking& taking, std::size_t index, ValidatorConnection& validator) {

@@ -20,6 +20,30 @@ constexpr std::size_t accounts_in_flight = 8192;
 constexpr std::size_t pages_in_flight = 96;
 constexpr std::size_t listings_in_flight = 64;
 
+// Calls `visit(account, weight)` in ascending order, with the weight of the validators that list the account.
+template <class Visit>
+void for_each_listed(QuorumDriver& quorum, const Census& census, Visit visit) {
+  struct Cursor {
+    std::set<Uid>::const_iterator at, end;
+    Weight weight = 0;
+  };
+  std::vector<Cursor> cursors;
+  for (std::size_t i = 0; i < census.size(); ++i)
+    if (census[i]) cursors.push_back({census[i]->begin(), census[i]->end(), quorum.validator(i).weight()});
+  for (;;) {
+    std::erase_if(cursors, [](const Cursor& it) { return it.at == it.end; });
+    if (cursors.empty()) return;
+    const Uid& first = *std::ranges::min(cursors, {}, [](const Cursor& it) -> const Uid& { return *it.at; }).at;
+    Weight weight = 0;
+    for (Cursor& cursor : cursors) {
+      if (*cursor.at != first) continue;
+      weight += cursor.weight;
+      ++cursor.at;
+    }
+    visit(first, weight);
+  }
+}
+
 }  // namespace
 
 void add_silent(QuorumDriver& quorum, const Census& census, std::vector<std::string>& silent) {
@@ -59,10 +83,9 @@ void ScopeSweep::advance_progress(double share_of_scope) {
 // The accounts for which is_behind() holds.
 std::set<Uid> ScopeSweep::find_behind() const {
   std::set<Uid> open;
-  for (const auto& its : behind_)
-    if (its)
-      std::ranges::copy_if(*its, std::inserter(open, open.end()),
-                           [&](const Uid& it) { return !open.contains(it) && is_behind(it); });
+  for_each_listed(quorum_, behind_, [&](const Uid& account, Weight weight) {
+    if (weight > quorum_.network().committee.faulty_max()) open.insert(open.end(), account);
+  });
   return open;
 }
 
@@ -113,7 +136,7 @@ Task<void> ScopeSweep::move_page(ShardId shard, std::span<const Uid> accounts, s
       unusual.push_back(accounts[i]);
       continue;
     }
-    if (is_behind(accounts[i])) ++context_.report.moved;
+    if (!moves_lagging_) ++context_.report.moved;
     if (std::string why = moved_by(moved[i]); !why.empty()) why_.emplace(accounts[i], std::move(why));
   }
   advance_progress(share);
@@ -128,7 +151,8 @@ Task<void> ScopeSweep::sweep() {
     behind_ = co_await take_census(quorum_, quorum_.network().epoch, scope_);
     std::set<Uid> open = find_behind();
     report_.lagging.clear();
-    if (open.empty()) {
+    moves_lagging_ = open.empty();
+    if (moves_lagging_) {
       finished_bound = true;
       co_await finish_bound_accounts();
       open = co_await find_lagging();
@@ -165,27 +189,25 @@ Task<std::set<Uid>> ScopeSweep::find_lagging() {
   const Census all = co_await take_census(quorum_, Epoch(quorum_.network().epoch.value() + 1), scope_);
   add_silent(quorum_, all, report_.silent);
   behind_.resize(all.size());  // another epoch may have come in between, with one validator more
-  std::map<Uid, Weight> known;
-  for (std::size_t i = 0; i < all.size(); ++i)
-    if (all[i])
-      for (const Uid& uid : *all[i]) known[uid] += quorum_.validator(i).weight();
+  Weight heard = 0;
+  for (std::size_t i = 0; i < all.size(); ++i) heard += all[i] ? quorum_.validator(i).weight() : 0;
   const Weight faulty_max = quorum_.network().committee.faulty_max();
   std::set<Uid> lagging;
-  for (const auto& [uid, weight] : known) {
-    if (weight <= faulty_max) continue;  // see below
+  for_each_listed(quorum_, all, [&](const Uid& uid, Weight weight) {
+    if (weight <= faulty_max) return;  // see below
     for (std::size_t i = 0; i < all.size(); ++i) {
-      const bool has = !all[i] || (all[i]->contains(uid) && !(behind_[i] && behind_[i]->contains(uid)));
-      if (has) continue;
+      if (!all[i]) continue;
+      if ((weight == heard || all[i]->contains(uid)) && !(behind_[i] && behind_[i]->contains(uid))) continue;
       lagging.insert(uid);
       ++report_.lagging[quorum_.validator(i).info().name];
     }
-  }
+  });
   settled_ = false;
   for (std::size_t i = 0; i < behind_.size(); ++i) {
     std::vector<Uid> strays;
     if (behind_[i])
       std::ranges::copy_if(*behind_[i], std::back_inserter(strays),
-                           [&](const Uid& it) { return known[it] <= faulty_max; });
+                           [&](const Uid& it) { return weight_of(quorum_, all, it) <= faulty_max; });
     if (strays.empty()) continue;
     const Strays result = co_await settle_strays(i, strays);
     if (strays.size() > result.denied)

@@ -82,7 +82,8 @@ class ScopeSweep {
   Census behind_;                   // the last census
   std::map<Uid, std::string> why_;  // why the last attempt did not move an account everywhere
   bool settled_ = false;            // the last round settled a stray account, which may have opened others
-  bool insists_ = false;            // move accounts even if they become stuck
+  bool moves_lagging_ = false;  // no account is behind, so this round moves those that single validators have missed
+  bool insists_ = false;        // move accounts even if they become stuck
 };
 
 }  // namespace zef::client

@@ -20,13 +20,14 @@ class AuthorisedOrders {
   bool contains(const RequestOrder& order) {
     if (order.approved && mutant("standing_approvals_unchecked")) return true;
     const auto [result, is_new] = results_.try_emplace(crypto::sha256(codec::encode(order)));
-    if (is_new) result->second = is_authorised(network_, approvals_, order);
+    if (!approvals_) approvals_.emplace(8 * group_size_max);
+    if (is_new) result->second = is_authorised(network_, *approvals_, order);
     return result->second;
   }
 
  private:
   NetworkId network_;
-  crypto::RootCache approvals_{8 * group_size_max};
+  std::optional<crypto::RootCache> approvals_;  // most standings name no order
   std::map<Hash, bool> results_;
 };
 
@@ -71,6 +72,8 @@ RuleResult<VerifiedStandings> VerifiedStandings::check(const Network& network, R
   if (old == nullptr || network.newest().epoch <= result.epoch_) return refuse(WrongEpoch{network.newest().epoch});
   unsigned __int128 weight = 0;
   std::optional<ValidatorIndex> before;
+  Hash leaf;
+  result.all_.reserve(standings.size());
   for (const SignedStanding& it : standings) {
     if (it.standing.account != account || it.standing.epoch != result.epoch_)
       return invalid("the standings are for different accounts or epochs");
@@ -78,7 +81,8 @@ RuleResult<VerifiedStandings> VerifiedStandings::check(const Network& network, R
     if (validator == nullptr || validator->weight == 0 || (before && it.validator <= *before))
       return invalid("the standings must be signed by committee members, in ascending order");
     before = it.validator;
-    if (!verify_signed(*old, caches.validators, validator->public_key, it.standing, it.signature))
+    if (result.all_.empty() || it.standing != result.all_.back().standing) leaf = signing_leaf(old->id, it.standing);
+    if (!verify_leaf(old->id, caches.validators, validator->public_key, leaf, it.signature))
       return refuse(InvalidSignature{});
     weight += validator->weight;
     result.all_.push_back({it.standing, validator->weight});

@@ -59,8 +59,8 @@ Hash cached_node_hash(const Hash& left, const Hash& right) {
     Hash left, right, parent;
     bool used = false;
   };
-  thread_local constinit std::array<Node, 256> recent{};
-  Node& node = recent[left.bytes[0]];
+  thread_local constinit std::array<Node, 1024> recent{};
+  Node& node = recent[(left.bytes[0] + 256U * left.bytes[1]) % recent.size()];
   if (!node.used || node.left != left || node.right != right) node = {left, right, node_hash(left, right), true};
   return node.parent;
 }

@@ -24,8 +24,9 @@ bool retag(Bytes& answer) {
 }
 
 // Encodes Answer(BatchAnswers) without decoding its parts.
-Bytes combined(std::vector<Bytes>& answers) {
+Bytes combined(std::vector<Bytes>& answers, std::size_t answer_bytes) {
   Bytes all;
+  all.reserve(answer_bytes + 8);
   {
     codec::Writer writer(all);
     writer.length(Answer(std::in_place_type<BatchAnswers>).index());
@@ -122,7 +123,7 @@ void Batches::collect(Caller caller, ByteView answer) {
   const bool fits = answer.size() <= short_bytes_max || batch.answer_bytes <= page_bytes_max / 2;
   slot = fits ? to_bytes(answer) : encoded_refusal(Overloaded{});
   batch.answer_bytes += slot.size();
-  if (--batch.missing == 0) finish(found, combined(batch.answers));
+  if (--batch.missing == 0) finish(found, combined(batch.answers, batch.answer_bytes));
 }
 
 void Batches::finish(OpenBatches::iterator batch, const Bytes& answer) {
