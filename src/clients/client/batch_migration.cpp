@@ -18,6 +18,12 @@ struct PlainStandings {
   std::optional<Standing> agreed;  // by a quorum
 };
 
+// The standings of one page.
+struct Collection {
+  std::vector<PlainStandings> found;
+  std::set<const BatchLink*> finished{}, heard{};
+};
+
 // A member gives no standing for an epoch until it knows the next one.
 bool lacks_next_epoch(const std::vector<BatchedAnswer>& answers, Epoch left) {
   return std::ranges::any_of(answers, [&](const BatchedAnswer& answer) {
@@ -27,8 +33,8 @@ bool lacks_next_epoch(const std::vector<BatchedAnswer>& answers, Epoch left) {
   });
 }
 
-Task<bool> ask_member(QuorumDriver& quorum, BatchLink& member, const Batch& batch, Epoch left,
-                      std::vector<PlainStandings>& found, std::set<const BatchLink*>& finished) {
+Task<bool> ask_member(QuorumDriver& quorum, BatchLink& member, const Batch& batch, Epoch left, Collection& collection) {
+  auto& [found, finished, heard] = collection;
   const Committee& committee = quorum.network().in(left).committee;
   auto answers = co_await member.ask(batch);
   Backoff delays(quorum.options().retry_delay_min, quorum.options().retry_delay_max);
@@ -39,6 +45,7 @@ Task<bool> ask_member(QuorumDriver& quorum, BatchLink& member, const Batch& batc
     answers = co_await member.ask(batch);
   }
   finished.insert(&member);
+  if (answers && !lacks_next_epoch(*answers, left)) heard.insert(&member);
   for (std::size_t i = 0; answers && i < found.size(); ++i) {
     const auto& asked = std::get<AskStanding>(batch.queries[i]);
     auto* given = std::get_if<SignedStanding>(&(*answers)[i]);
@@ -110,20 +117,22 @@ Task<std::vector<BatchedQuery>> BatchMigration::collect_standings(ShardId shard,
   for (const Uid& account : accounts) queries.emplace_back(AskStanding{account, left, {}});
   const Batch batch(shard, std::exchange(queries, {}));
   const Committee& committee = quorum_.network().in(left).committee;
-  std::vector<PlainStandings> found(accounts.size());
+  Collection collection{std::vector<PlainStandings>(accounts.size())};
+  std::vector<PlainStandings>& found = collection.found;
   for (PlainStandings& it : found) it.all.reserve(committee.size());
   queries.reserve(accounts.size());
   const auto asking = std::make_shared<Broadcast>(quorum_.executor());
   const std::vector<BatchLink*> members = links_.members(left);
-  std::set<const BatchLink*> finished;
   TaskScope scope;
   for (BatchLink* member : members)
-    asking->start(scope, member->validator(), ask_member(quorum_, *member, batch, left, found, finished));
+    asking->start(scope, member->validator(), ask_member(quorum_, *member, batch, left, collection));
   co_await asking->wait_for_weight(
       committee.quorum(), quorum_.executor().now() + batch_time_max, quorum_.options().standing_time,
       [&] { return std::ranges::all_of(found, [](const PlainStandings& it) { return it.agreed.has_value(); }); });
   // E12: an outgoing member lists its open votes only once it has given their standings, which any client may request.
-  co_await wait_for_stragglers(*asking, members, finished);
+  co_await wait_for_stragglers(*asking, members, collection.finished);
+  for (const BatchLink* member : members)
+    if (!collection.heard.contains(member)) missed_.insert(&member->validator());
   for (std::size_t i = 0; i < accounts.size(); ++i) {
     if (!found[i].agreed) continue;
     ShowStandings shown{accounts[i], {}};

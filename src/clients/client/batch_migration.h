@@ -16,6 +16,8 @@ class BatchMigration {
 
   // `accounts` ascend and belong to the shard. Returns how many validators have moved each, or 0 if it needs more care.
   [[nodiscard]] Task<std::vector<std::size_t>> migrate(ShardId shard, std::span<const Uid> accounts);
+  // Whether the standings of some page lacked this member's.
+  [[nodiscard]] bool has_missed(const ValidatorConnection& member) const { return missed_.contains(&member); }
 
  private:
   struct Page;
@@ -29,6 +31,7 @@ class BatchMigration {
   QuorumDriver& quorum_;
   BatchLinks links_;
   std::map<const BatchLink*, HistoryUpload> uploads_;
+  std::set<const ValidatorConnection*> missed_;
   std::set<const BatchLink*> late_;  // missed the last wait, so the next one is short
 };
 

@@ -110,13 +110,7 @@ Task<Census> list_all(Taking taking, std::vector<std::optional<std::uint64_t>>* 
   QuorumDriver& quorum = taking.quorum;
   std::vector<ValidatorConnection*> validators;
   for (std::size_t i = 0; i < quorum.size(); ++i) validators.push_back(&quorum.validator(i));
-  if (taking.listing == list_bound && taking.epoch > first_epoch) {
-    QuorumDriver& before = quorum.in(Epoch(taking.epoch.value() - 1));
-    for (std::size_t i = 0; i < before.size(); ++i)
-      if (before.validator(i).weight() > 0 &&
-          !quorum.network().committee.is_member(before.validator(i).info().public_key))
-        validators.push_back(&before.validator(i));
-  }
+  if (taking.listing == list_bound) std::ranges::copy(outgoing_members(quorum), std::back_inserter(validators));
   taking.began = quorum.executor().now();
   taking.census.resize(validators.size());
   co_await in_parallel(quorum.executor(), taking.census.size(), taking.census.size(),
@@ -127,6 +121,17 @@ Task<Census> list_all(Taking taking, std::vector<std::optional<std::uint64_t>>* 
 }
 
 }  // namespace
+
+std::vector<ValidatorConnection*> outgoing_members(QuorumDriver& quorum) {
+  std::vector<ValidatorConnection*> members;
+  if (quorum.network().epoch == first_epoch) return members;
+  QuorumDriver& before = quorum.in(Epoch(quorum.network().epoch.value() - 1));
+  for (std::size_t i = 0; i < before.size(); ++i)
+    if (before.validator(i).weight() > 0 &&
+        !quorum.network().committee.is_member(before.validator(i).info().public_key))
+      members.push_back(&before.validator(i));
+  return members;
+}
 
 std::vector<CensusScope> split_shards(std::uint64_t accounts, std::uint64_t accounts_max) {
   const std::uint64_t parts =

@@ -32,6 +32,8 @@ inline constexpr std::uint64_t census_accounts_max = 50'000;
 // The sizes of the lists of take_census(), in constant memory.
 [[nodiscard]] Task<std::vector<std::optional<std::uint64_t>>> count_accounts(QuorumDriver& quorum, Epoch before);
 
+// The members of the previous committee that have no seat in the newest.
+[[nodiscard]] std::vector<ValidatorConnection*> outgoing_members(QuorumDriver& quorum);
 // Accounts with a bound (E5) or a disclosed order (E12) in the newest epoch. The lists of members that have just left
 // follow those of the committee. A validator of an earlier release may list none.
 [[nodiscard]] Task<Census> take_census_of_bound(QuorumDriver& quorum, CensusScope scope = {});

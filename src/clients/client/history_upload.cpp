@@ -6,7 +6,8 @@
 namespace zef::client {
 namespace {
 
-constexpr int submissions_max = 4;  // of one page, while the validator asks for epochs or testimonies
+constexpr int submissions_max = 4;    // of one page, while the validator asks for epochs or testimonies
+constexpr int useless_pages_max = 2;  // from one source, in one upload
 constexpr Duration avoided_min = std::chrono::seconds(10);
 constexpr Duration avoided_max = std::chrono::minutes(5);
 
@@ -30,6 +31,7 @@ struct HistoryUpload::Page {
   std::vector<HistoryGoal*> goals{};
   std::vector<Proof> proofs{};
   std::vector<HistoryGoal*> owners{};  // of each proof
+  bool failed = false;
 };
 
 HistoryUpload::HistoryUpload(BatchLinks& links, ValidatorConnection& target,
@@ -56,19 +58,27 @@ Task<Result<void>> HistoryUpload::read_states(ShardId shard, std::span<HistoryGo
 // Every page advances an account or rules out a source for it, so this ends.
 Task<Result<void>> HistoryUpload::upload(ShardId shard, std::span<HistoryGoal> goals) {
   std::vector<std::vector<bool>> tried(sources_.size(), std::vector<bool>(goals.size()));
+  std::vector<int> useless_pages(sources_.size());
   while (auto page = next_page(goals, tried)) {
     std::vector<SequenceNumber> before;
     for (const HistoryGoal* goal : page->goals) before.push_back(goal->known->state.next);
     co_await read(shard, *page);
     if (!page->proofs.empty()) ZEF_CO_TRY(co_await submit(shard, *page));
-    // A source may skip any account when it runs out of budget, so only an empty page shows that it lacks them.
-    std::vector<bool>& ruled_out = tried[static_cast<std::size_t>(page->source - sources_.data())];
+    // A source may skip any account when it runs out of budget, so only an empty page shows that it lacks them. One that
+    // keeps sending useless proofs would be asked once for each account, and so counts as failed.
+    const auto number = static_cast<std::size_t>(page->source - sources_.data());
+    const auto has_advanced = [&](std::size_t i) { return page->goals[i]->known->state.next > before[i]; };
+    bool is_useful = false;
+    for (std::size_t i = 0; i < before.size(); ++i) is_useful |= has_advanced(i);
+    if (!page->owners.empty() && !is_useful) page->failed = ++useless_pages[number] >= useless_pages_max;
     for (std::size_t i = 0; i < before.size(); ++i) {
       HistoryGoal* goal = page->goals[i];
-      if (goal->known->state.next > before[i])
+      const bool was_supplied = std::ranges::binary_search(page->owners, goal);
+      if (has_advanced(i))
         goal->advanced = true;
-      else if (page->owners.empty() || std::ranges::binary_search(page->owners, goal))
-        ruled_out[static_cast<std::size_t>(goal - goals.data())] = true;
+      else if (page->failed || page->owners.empty() || was_supplied)
+        tried[number][static_cast<std::size_t>(goal - goals.data())] = true;
+      if (page->failed && !was_supplied) goal->unanswered.push_back(page->source->history);
     }
   }
   co_return Result<void>{};
@@ -104,6 +114,7 @@ Task<void> HistoryUpload::read(ShardId shard, Page& page) {
   if (!proofs || executor.now() - began > links_.quorum().options().query_time_max)
     avoid(*page.source, proofs ? "it is slow" : proofs.error().message);
   if (!proofs) {
+    page.failed = true;
     source_error_ = std::move(proofs.error());
     co_return;
   }
@@ -175,7 +186,7 @@ void HistoryUpload::avoid(Source& source, const std::string& why) {
   source.avoided_until = now + source.avoided_for;
 }
 
-Task<bool> HistoryUpload::wait_for_openings() {
+Task<std::optional<std::uint64_t>> HistoryUpload::wait_for_openings() {
   Executor& executor = links_.quorum().executor();
   const DriverOptions& options = links_.quorum().options();
   const bool is_member = links_.quorum().network().committee.is_member(target_.validator().info().public_key);
@@ -187,10 +198,10 @@ Task<bool> HistoryUpload::wait_for_openings() {
       least = totals->effects_waiting;
       shrunk = executor.now();
     }
-    if (least == 0) co_return true;
+    if (least == 0) break;
     co_await sleep_for(executor, std::chrono::milliseconds(50));
   }
-  co_return least&& is_member;
+  co_return least;
 }
 
 std::vector<HistorySource*> peers_of(BatchLinks& links, Epoch epoch, const ValidatorConnection& target) {

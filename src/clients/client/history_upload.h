@@ -18,6 +18,7 @@ struct HistoryGoal {
       known{};                       // the validator's last response, unverified; nothing: it lacks the account
   std::optional<Refusal> refusal{};  // of the last proof that did not advance it
   bool advanced = false;
+  std::vector<const HistorySource*> unanswered{};  // sources that failed, and so may have more
 
   [[nodiscard]] bool is_open() const { return known && (known->state.owner || known->state.closed); }
   [[nodiscard]] bool is_reached() const { return is_open() && known->state.next >= end; }
@@ -34,9 +35,9 @@ class HistoryUpload {
   [[nodiscard]] Task<Result<void>> read_states(ShardId shard, std::span<HistoryGoal> goals);
   // After read_states(): advances the open accounts until they reach their goals, or no source has more.
   [[nodiscard]] Task<Result<void>> upload(ShardId shard, std::span<HistoryGoal> goals);
-  // Waits for as long as the validator's backlog of effects keeps shrinking, since those open accounts. False: it does not
-  // respond, or effects are stuck. A member always has some in flight, so only a newcomer's must all arrive.
-  [[nodiscard]] Task<bool> wait_for_openings();
+  // Waits for as long as the validator's backlog of effects keeps shrinking, since those open accounts. Returns the least
+  // backlog, or nothing if it does not respond. A busy member always has some effects in flight.
+  [[nodiscard]] Task<std::optional<std::uint64_t>> wait_for_openings();
 
   [[nodiscard]] std::uint64_t proofs() const { return proofs_; }  // submitted so far
   // The last failure of any source.

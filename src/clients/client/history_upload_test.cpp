@@ -1,5 +1,7 @@
 // Catch-ups and sweeps in batches, among accounts with a history and peers that lie, stall or are of an earlier release.
-#include <gtest/gtest.h>
+#include "client/history_upload.h"
+
+#include <gmock/gmock.h>
 
 #include "client/newcomer_catch_up.h"
 #include "client/sweeper.h"
@@ -112,6 +114,72 @@ TEST_F(UsedAccounts, a_catch_up_fails_while_openings_are_stuck_at_the_newcomer) 
   newcomer().hold_effects(false);
   EXPECT_TRUE(catch_up(3).left.empty());
   EXPECT_EQ(newcomer().digests(), net[2].digests());
+}
+
+TEST_F(UsedAccounts, a_catch_up_fails_while_openings_are_stuck_at_a_member) {
+  announce(net.change({3}));
+  newcomer().hold_effects(true);
+  EXPECT_THAT(try_catch_up(3).error().message, ::testing::HasSubstr("has not finished opening"));
+}
+
+TEST_F(UsedAccounts, a_claim_is_not_dismissed_while_the_members_that_could_prove_it_fail) {
+  net.set_away(1, true);
+  execute(chains.back().next(Skip{}));
+  net.executor.advance(std::chrono::minutes(2));  // until the driver has given up on validator 1
+  net.set_away(1, false);
+  const auto lacks_last = [&](const Query& query) {
+    const auto* asked = std::get_if<QueryHistories>(&query);
+    return asked != nullptr && std::ranges::any_of(asked->accounts, [&](const HistoryCursor& it) {
+             return it.account == chains.back().account() && it.from == SequenceNumber(1);
+           });
+  };
+  net[0].intercept([&](const Query& query) -> std::optional<Answer> {
+    if (std::holds_alternative<QueryHistories>(query)) return net[1].answer(query);
+    if (!std::holds_alternative<QueryAccount>(query)) return std::nullopt;
+    auto stale = std::get<SignedAccountState>(*net[1].answer(query));
+    return SignedAccountState{stale.state, ValidatorIndex(0),
+                              net.network.sign(stale.state, net.network.validator_key(0))};
+  });
+  for (const std::size_t honest : {2, 3})
+    net[honest].intercept([&](const Query& query) -> std::optional<Answer> {
+      if (lacks_last(query)) return Refused{Unavailable{}};
+      return std::holds_alternative<QueryHistories>(query) ? net[1].answer(query) : std::nullopt;
+    });
+  (void)net.change({3});
+  EXPECT_THAT(try_catch_up(3).error().message, ::testing::HasSubstr("too few validators supply the history"));
+}
+
+TEST_F(UsedAccounts, a_source_with_useless_proofs_is_not_asked_once_for_each_account) {
+  struct Forger : HistorySource {
+    Proof model;
+    std::size_t reads = 0;
+    Task<Result<std::vector<Proof>>> read(ShardId, std::vector<HistoryCursor> cursors) override {
+      ++reads;
+      Request& request = std::get<Confirm>(model.certificate.value.kind).request;
+      model.account = request.account = cursors.front().account;
+      co_return std::vector{model};
+    }
+  } forger;
+  forger.model = net.network.proof(Chain(net.network, 1).next(Skip{}));
+  std::vector<HistoryGoal> goals;
+  for (std::uint64_t i = 2; i < 8; ++i) goals.push_back({Uid::genesis(i), SequenceNumber(5)});
+  for (HistoryGoal& goal : goals)
+    goal.known = std::get<SignedAccountState>(*net[3].answer(QueryAccount{goal.account, {}}));
+  BatchLinks links(*driver);
+  HistoryUpload upload(links, driver->validator(3), {}, {&forger});
+  net[3].set_early(true);  // takes accounts of any shard
+  ASSERT_TRUE(net.run(upload.upload(ShardId(0), goals)));
+  EXPECT_EQ(forger.reads, 2U);
+  EXPECT_EQ(goals.back().unanswered.size(), 1U);
+}
+
+TEST_F(UsedAccounts, a_sweep_names_an_outgoing_member_that_it_has_not_heard) {
+  announce(net.change({3}));
+  net.set_away(3, true);
+  EXPECT_EQ(sweep().unheard.size(), 1U);
+  net.set_away(3, false);
+  net.executor.advance(std::chrono::minutes(2));
+  EXPECT_TRUE(sweep().unheard.empty());
 }
 
 TEST_F(UsedAccounts, a_sweep_names_a_member_that_fails_only_its_last_census) {

@@ -64,22 +64,50 @@ class NewcomerCatchUp {
   // Each generation opens the next, so no list of the accounts that were compared is needed.
   Task<Outcome<CatchUpReport>> run() {
     for (std::size_t depth = 1;; ++depth) {
-      if (!co_await upload_.wait_for_openings())
-        co_return failed(
-            FailureKind::unavailable,
-            fmt::format("{} does not list its accounts, or has not finished opening them: start it and check with "
-                        "'zef epoch ready', or run 'zef doctor'",
-                        newcomer_.info().name));
+      const auto backlog = co_await upload_.wait_for_openings();
+      const bool is_member = quorum_.network().committee.is_member(newcomer_.info().public_key);
+      if (!backlog || (*backlog > 0 && !is_member)) co_return failed(FailureKind::unavailable, lacks_accounts());
       const auto before = std::pair(report_.brought, upload_.proofs());  // a retried page may not count as brought
       co_await in_parallel(quorum_.executor(), shard_count, shards_in_flight,
                            [&](std::size_t i) { return catch_up_generation(depth, spread_shard(i)); });
       if (failure_) co_return failed(FailureKind::unavailable, std::move(*failure_));
       report_.proofs = upload_.proofs();
-      if (deepest_ <= depth && before == std::pair(report_.brought, report_.proofs)) co_return std::move(report_);
+      if (deepest_ > depth || before != std::pair(report_.brought, report_.proofs)) continue;
+      if (*backlog > 0)  // it may just be busy
+        co_await in_parallel(quorum_.executor(), shard_count, shards_in_flight,
+                             [&](std::size_t i) { return find_unopened(spread_shard(i)); });
+      if (failure_) co_return failed(FailureKind::unavailable, std::move(*failure_));
+      co_return std::move(report_);
     }
   }
 
  private:
+  [[nodiscard]] std::string lacks_accounts() const {
+    return fmt::format(
+        "{} does not list its accounts, or has not finished opening them: start it and check with 'zef epoch ready', "
+        "or run 'zef doctor'",
+        newcomer_.info().name);
+  }
+
+  // Fails the catch-up if the validator lacks an account that an honest member lists.
+  Task<void> find_unopened(ShardId shard) {
+    if (failure_) co_return;
+    const Epoch all(quorum_.network().epoch.value() + 1);
+    const CensusScope scope{shard.value(), shard.value() + std::size_t{1}};
+    const Census census = co_await take_census(quorum_, all, scope);
+    const auto own = co_await list_accounts(quorum_, newcomer_, all, scope);
+    std::set<Uid> missing;
+    for (const auto& listed : census)
+      if (listed && own) std::ranges::set_difference(*listed, *own, std::inserter(missing, missing.end()));
+    std::vector<HistoryGoal> goals;
+    for (const Uid& account : missing)
+      if (weight_of(quorum_, census, account) > quorum_.network().committee.faulty_max())
+        goals.push_back({account, {}});
+    if (!goals.empty()) co_await sleep_for(quorum_.executor(), quorum_.options().effect_time_max);  // opened just now
+    if (!own || !co_await upload_.read_states(shard, goals) || !std::ranges::all_of(goals, &HistoryGoal::is_open))
+      failure_ = lacks_accounts();
+  }
+
   Task<void> catch_up_generation(std::size_t depth, ShardId shard) {
     if (failure_) co_return;
     std::vector<Uid> accounts;
@@ -133,6 +161,15 @@ class NewcomerCatchUp {
     return goal;
   }
 
+  // What a quorum has executed, honest members of more than f weight have. If less weight failed, one of them was asked.
+  [[nodiscard]] bool may_be_withheld(const HistoryGoal& goal) {
+    if (goal.is_reached() || goal.unanswered.empty()) return false;
+    Weight failed = 0;
+    for (const BatchLink* member : links_.members(quorum_.network().epoch))
+      failed += std::ranges::count(goal.unanswered, member) > 0 ? member->validator().weight() : 0;
+    return failed > quorum_.network().committee.faulty_max();
+  }
+
   // A claim that no source can prove costs a search of all books, so that member's claims are ignored for a while.
   [[nodiscard]] bool is_level(const HistoryGoal& goal, const Reports& reports) {
     const auto& its = goal.known;
@@ -155,16 +192,25 @@ class NewcomerCatchUp {
     for (std::size_t i = 0; i < goals.size(); ++i) goals[i].end = goal_of(reports[i]);
     ZEF_CO_TRY(co_await upload_.upload(shard, goals));
     std::vector<const HistoryGoal*> differing;
+    bool is_decided = true;
     for (std::size_t i = 0; i < goals.size(); ++i) {
-      if (is_level(goals[i], reports[i]))
+      if (may_be_withheld(goals[i]))
+        is_decided = false;
+      else if (is_level(goals[i], reports[i]))
         failures_ = 0;
       else
         differing.push_back(&goals[i]);
       report_.brought += goals[i].advanced ? 1 : 0;
     }
-    report_.compared += goals.size();
     co_await in_parallel(quorum_.executor(), differing.size(), single_accounts_max,
                          [&](std::size_t i) { return catch_up_singly(*differing[i]); });
+    if (!is_decided) {
+      const auto& why = upload_.source_error();
+      co_return fail(ErrorKind::unavailable,
+                     fmt::format("too few validators supply the history{}: check the committee, then run this again",
+                                 why ? " (" + why->message + ")" : ""));
+    }
+    report_.compared += goals.size();
     co_return Result<void>{};
   }
 

@@ -41,6 +41,8 @@ struct SweepReport {
   bool awaits_old_members = false;  // silent previous members may be able to free some stuck accounts
   double share_done = 0;            // of the first pass over the shards, which does nearly all of the work
   bool active_done = false;         // in a large network: the accounts that were active at the start have been swept
+  // Outgoing members that did not give all their standings or list their open votes. They may be lost, so this is no failure.
+  std::set<std::string> unheard{};
 };
 
 struct SweepContext;

@@ -101,7 +101,8 @@ Result<ExitCode> sweep(const SweepFlags& flags) {
                 {"unfinished", json_of_left(report.unfinished)},
                 {"stuck", json_of_left(report.stuck)},
                 {"lagging", report.lagging},
-                {"silent", report.silent}});
+                {"silent", report.silent},
+                {"unheard", report.unheard}});
   } else {
     print_out("{} accounts migrated to epoch {}\n", grouped(report.moved), epoch);
     if (report.ended > 0) print_out("{} undecided swaps and settlements ended\n", grouped(report.ended));
@@ -114,6 +115,11 @@ Result<ExitCode> sweep(const SweepFlags& flags) {
     for (const auto& [name, count] : report.lagging)
       print_out("{} has {} accounts that are not in epoch {} yet\n", visible(name), grouped(count), epoch);
     for (const std::string& name : report.silent) print_out("{} did not report which accounts remain\n", visible(name));
+    for (const std::string& name : report.unheard)
+      print_out(
+          "the old validator {} did not report all of its votes: a request that only it has voted for stays open until "
+          "its owner runs 'zef wallet sync'\n",
+          visible(name));
     if (is_done(report))
       print_retired_keys(session->network.newest());
     else if (report.awaits_old_members)
