@@ -23,6 +23,7 @@ constexpr Duration visit_wait_max = std::chrono::seconds(30);  // for a wake, a 
 // Platforms allow 10 s to stop.
 constexpr Duration last_visits_time_max = std::chrono::seconds(2);
 constexpr Duration stop_publication_time_max = std::chrono::seconds(3);
+constexpr Duration stop_work_time_max = std::chrono::seconds(5);  // the seal must follow
 constexpr Duration rest_publication_time_max = std::chrono::seconds(8);
 
 // For the faults that are kept between activations.
@@ -216,7 +217,8 @@ Task<Result<void>> OnDemand::wake_serve_and_rest() {
   co_await stay_awake();
   if (fenced_) co_return std::unexpected(*fenced_);
   set_state(State::falling_asleep);
-  co_return co_await unless_fenced(worker_->rest(stopping_ ? stop_publication_time_max : rest_publication_time_max));
+  co_return co_await unless_fenced(
+      worker_->rest(stopping_ ? stop_publication_time_max : rest_publication_time_max, work_ends_));
 }
 
 Task<> OnDemand::live() {
@@ -268,6 +270,7 @@ Task<> OnDemand::live() {
 
 Task<Result<void>> OnDemand::stop() {
   stopping_ = true;
+  work_ends_ = world_.executor.now() + stop_work_time_max;
   interrupt_.set();
   if (state_ == State::resting || state_ == State::backing_off || !admitted_.is_set()) {
     set_state(State::stopped);

@@ -111,6 +111,7 @@ class OnDemand {
   std::vector<Fault> last_faults_;
   Result<void> last_end_;
   bool stopping_ = false;
+  MonotonicTime work_ends_ = MonotonicTime::max();  // while it stops
   // When the process was last seen running, and how many pauses it has noticed.
   MonotonicTime seen_;
   WallTime seen_wall_;

@@ -29,7 +29,7 @@ struct OnDemandTest : ::testing::Test {
     Instance(OnDemandTest& test, OnDemand::Options options, std::size_t key)
         : store(std::make_unique<store::FaultyStore>(
                     store::make_memory_store(test.executor, test.validator.bucket()), test.executor, test.rng,
-                    store::FaultPlan{.delay_min = round_trip, .delay_max = round_trip}),
+                    store::FaultPlan{.delay_min = test.delay, .delay_max = test.delay}),
                 test.executor),
           transport(test.validator.transport().transport()),
           life({test.executor, test.rng, store, *transport, *transport}, test.net.genesis(),
@@ -81,7 +81,23 @@ struct OnDemandTest : ::testing::Test {
   zef::testing::SeededRng rng{11};
   OnDemand::Options options{.worker = {}, .idle_time = seconds(5), .admit = {}};
   Chain alice{net, 0};
+  Duration delay = round_trip;  // of the store, for the next instance
 };
+
+TEST_F(OnDemandTest, seals_its_wal_in_time_when_the_final_checkpoint_takes_too_long) {
+  delay = milliseconds(450);  // the seal takes six round trips
+  const auto instance = launch();
+  execute(*instance);
+  const MonotonicTime began = executor.now();
+  ASSERT_TRUE(executor.run_until(instance->life.stop()));
+  EXPECT_LT(executor.now() - began, seconds(8));
+  EXPECT_TRUE(std::holds_alternative<ledger::Sealed>(validator.map().workers.at(0).state));
+
+  delay = round_trip;
+  const auto next = launch();
+  execute(*next);
+  EXPECT_GT(next->life.worker()->replayed_records(), 0U);
+}
 
 TEST_F(OnDemandTest, takes_nothing_before_the_first_query_and_then_all_shards_of_any_name) {
   validator.start_all();

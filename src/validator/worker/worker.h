@@ -147,7 +147,8 @@ class Worker {
   // The drain of a single worker, whose caller has stopped its clients: delivers fee totals and effects, saves all
   // groups, and publishes what the catalogs lack, for at most `publication_time_max`. The caller then destroys the
   // worker and seals its log, which has at least slots_confirmed() slots.
-  Task<Result<void>> rest(Duration publication_time_max);
+  // What is not saved and published by `deadline` is left to the next worker.
+  Task<Result<void>> rest(Duration publication_time_max, MonotonicTime deadline = MonotonicTime::max());
   [[nodiscard]] ledger::Slot slots_confirmed() const { return log_ ? log_->slots_confirmed() : 0; }
   [[nodiscard]] ledger::Footprint footprint() const { return {self_.id, slots_confirmed(), taken_at_}; }
   // Whether a single worker is collecting garbage, scrubbing or publishing after its start.
