@@ -5,25 +5,29 @@
 namespace zef::net {
 
 void HttpClients::add(Id id, const std::string& peer) {
-  const std::string& address = connections_.emplace(id, Entry{.address = crowd_of(peer)}).first->second.address;
-  Source& source = sources_[address];
+  const auto found = sources_.try_emplace(crowd_of(peer)).first;
+  auto& [address, source] = *found;
   by_connections_.erase({source.all.size(), address});
   source.all.insert(id);
   by_connections_.emplace(source.all.size(), address);
-  set_waiting(id, true);
+  const auto join = [id](Waits& waits) { return waits.waiting.insert(waits.waiting.end(), id); };
+  connections_.emplace(id, Entry{.source = found, .in_all = join(waits_), .in_source = join(source.waits)});
 }
 
 void HttpClients::remove(Id id) {
-  set_waiting(id, false);
-  set_bytes(id, 0);
-  const auto entry = connections_.extract(id);
-  if (!entry) return;
-  const std::string& address = entry.mapped().address;
-  Source& source = sources_.at(address);
+  const auto removed = connections_.extract(id);
+  if (!removed) return;
+  Entry& entry = removed.mapped();
+  auto& [address, source] = *entry.source;
+  entry.bytes = 0;
+  rank(id, entry);
+  changed_.erase(id);
+  waits_.of(entry.waiting).erase(entry.in_all);
+  source.waits.of(entry.waiting).erase(entry.in_source);
   by_connections_.erase({source.all.size(), address});
   source.all.erase(id);
   if (source.all.empty())
-    sources_.erase(address);
+    sources_.erase(entry.source);
   else
     by_connections_.emplace(source.all.size(), address);
 }
@@ -32,23 +36,27 @@ void HttpClients::set_waiting(Id id, bool waiting) {
   const auto found = connections_.find(id);
   if (found == connections_.end()) return;
   Entry& entry = found->second;
-  const std::uint64_t before = std::exchange(entry.waiting_since, waiting ? ++waits_ : 0);
-  for (Ranked* ranked : {&waiting_, &sources_.at(entry.address).waiting}) {
-    ranked->erase({before, id});
-    if (waiting) ranked->emplace(entry.waiting_since, id);
-  }
+  waits_.move(entry.in_all, entry.waiting, waiting);
+  entry.source->second.waits.move(entry.in_source, entry.waiting, waiting);
+  entry.waiting = waiting;
 }
 
 void HttpClients::set_bytes(Id id, std::uint64_t bytes) {
   const auto found = connections_.find(id);
-  if (found == connections_.end() || found->second.bytes == bytes) return;
-  Entry& entry = found->second;
-  Source& source = sources_.at(entry.address);
-  by_bytes_.erase({source.bytes, entry.address});
-  source.sizes.erase({entry.bytes, id});
-  source.bytes += bytes - std::exchange(entry.bytes, bytes);
-  if (bytes > 0) source.sizes.emplace(bytes, id);
-  if (source.bytes > 0) by_bytes_.emplace(source.bytes, entry.address);
+  if (found == connections_.end()) return;
+  found->second.bytes = bytes;
+  if (!std::exchange(found->second.changed, true)) changed_.insert(id);
+}
+
+void HttpClients::rank(Id id, Entry& entry) {
+  entry.changed = false;
+  if (entry.bytes == entry.ranked_bytes) return;
+  auto& [address, source] = *entry.source;
+  by_bytes_.erase({source.bytes, address});
+  source.sizes.erase({entry.ranked_bytes, id});
+  source.bytes += entry.bytes - std::exchange(entry.ranked_bytes, entry.bytes);
+  if (entry.bytes > 0) source.sizes.emplace(entry.bytes, id);
+  if (source.bytes > 0) by_bytes_.emplace(source.bytes, address);
 }
 
 std::optional<HttpClients::Id> HttpClients::who_gives_way_to(const std::string& peer) const {
@@ -56,14 +64,13 @@ std::optional<HttpClients::Id> HttpClients::who_gives_way_to(const std::string& 
   const auto own = sources_.find(crowd_of(peer));
   const std::size_t own_count = own == sources_.end() ? 0 : own->second.all.size();
   const Source& largest = sources_.at(by_connections_.rbegin()->second);
-  if (largest.all.size() >= own_count + 2)
-    return largest.waiting.empty() ? *largest.all.begin() : largest.waiting.begin()->second;
-  if (own_count > 0)
-    return own->second.waiting.empty() ? std::nullopt : std::optional(own->second.waiting.begin()->second);
-  return waiting_.empty() ? std::nullopt : std::optional(waiting_.begin()->second);  // each address has one
+  if (largest.all.size() >= own_count + 2) return largest.waits.longest().value_or(*largest.all.begin());
+  if (own_count > 0) return own->second.waits.longest();
+  return waits_.longest();  // each address has one
 }
 
-std::optional<HttpClients::Id> HttpClients::who_holds_most() const {
+std::optional<HttpClients::Id> HttpClients::who_holds_most() {
+  for (const Id id : std::exchange(changed_, {})) rank(id, connections_.at(id));
   if (by_bytes_.empty()) return std::nullopt;
   return sources_.at(by_bytes_.rbegin()->second).sizes.rbegin()->second;
 }

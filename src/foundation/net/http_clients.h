@@ -2,14 +2,16 @@
 // gives way, so one address cannot keep others out, and clients that keep the server waiting go first. Addresses are
 // counted as in crowds.h.
 //
-// Pure; one thread. Each call takes logarithmic time.
+// Pure; one thread. The calls that every request makes take constant time, and the others logarithmic time, amortised.
 #pragma once
 
 #include <cstdint>
+#include <list>
 #include <map>
 #include <optional>
 #include <set>
 #include <string>
+#include <unordered_map>
 #include <utility>
 
 namespace zef::net {
@@ -31,28 +33,44 @@ class HttpClients {
   // Nothing: the new connection has to be refused.
   [[nodiscard]] std::optional<Id> who_gives_way_to(const std::string& peer) const;
   // The largest connection of the address that holds the most; nothing if no connection holds anything.
-  [[nodiscard]] std::optional<Id> who_holds_most() const;
+  [[nodiscard]] std::optional<Id> who_holds_most();
 
  private:
-  using Ranked = std::set<std::pair<std::uint64_t, Id>>;
+  // Connections by the start of their wait. Moving one allocates nothing.
+  struct Waits {
+    std::list<Id> waiting, working;
+    using Place = std::list<Id>::iterator;
+    [[nodiscard]] std::list<Id>& of(bool is_waiting) { return is_waiting ? waiting : working; }
+    void move(Place place, bool was_waiting, bool is_waiting) {
+      of(is_waiting).splice(of(is_waiting).end(), of(was_waiting), place);
+    }
+    [[nodiscard]] std::optional<Id> longest() const {
+      return waiting.empty() ? std::nullopt : std::optional(waiting.front());
+    }
+  };
   struct Source {
     std::set<Id> all;
-    Ranked waiting;  // by the start of the wait
-    Ranked sizes;
+    Waits waits;
+    std::set<std::pair<std::uint64_t, Id>> sizes;
     std::uint64_t bytes = 0;
   };
+  using Sources = std::map<std::string, Source>;
   struct Entry {
-    std::string address;
-    std::uint64_t waiting_since = 0;  // in calls of set_waiting(); 0: it is not waiting
+    Sources::iterator source;
+    Waits::Place in_all, in_source;
+    bool waiting = true;
+    bool changed = false;  // it is in changed_
     std::uint64_t bytes = 0;
+    std::uint64_t ranked_bytes = 0;  // in its source's sizes
   };
+  void rank(Id id, Entry& entry);
 
-  std::map<Id, Entry> connections_;
-  std::map<std::string, Source> sources_;
+  std::unordered_map<Id, Entry> connections_;
+  Sources sources_;
   std::set<std::pair<std::uint64_t, std::string>> by_connections_;
   std::set<std::pair<std::uint64_t, std::string>> by_bytes_;
-  Ranked waiting_;
-  std::uint64_t waits_ = 0;
+  Waits waits_;
+  std::set<Id> changed_;  // sizes change with every request, and are ranked only when memory runs out
 };
 
 }  // namespace zef::net

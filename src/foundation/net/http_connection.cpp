@@ -2,16 +2,15 @@
 
 #include <bit>
 #include <exception>
-#include <sstream>
 
 #include "base/log.h"
 #include "net/http_request_parser.h"
+#include "net/http_response.h"
 #include "net/http_socket.h"
 // Beast after Asio, which this module compiles once.
 #include <boost/asio/write.hpp>
 #include <boost/beast/core/flat_buffer.hpp>
 #include <boost/beast/core/read_size.hpp>
-#include <boost/beast/http.hpp>
 
 namespace zef::net {
 
@@ -24,36 +23,9 @@ constexpr Duration linger_max = std::chrono::seconds(2);
 constexpr Duration overload_retry_delay = std::chrono::seconds(5);
 // Of input that is not parsed yet, unless heads may be longer. A chunk's first line and the trailers are parsed whole.
 constexpr std::size_t unparsed_bytes_max = 64U << 10;
+constexpr std::size_t first_read_bytes = 1U << 10;     // enough for most requests
 constexpr std::size_t long_read_bytes = 32U << 10;     // at a time, once a request has shown to be long
 constexpr std::size_t short_request_bytes = 4U << 10;  // also the most that a client may send during a stream
-
-void fill(http::fields& fields, const Page& page) {
-  fields.set(http::field::content_type, page.content_type);
-  fields.set(http::field::cache_control, "no-store");
-  fields.set("X-Content-Type-Options", "nosniff");
-  fields.set("Content-Security-Policy", "default-src 'none'; style-src 'unsafe-inline'; frame-ancestors 'none'");
-  for (const auto& [name, value] : page.headers) fields.set(name, value);
-}
-
-// Nothing if HTTP cannot express the page. Beast throws on a field of 64 KiB, a status above 999, or a body with 204.
-std::optional<http::response<http::string_body>> response_of(Page page, unsigned version, bool keep_alive) try {
-  const auto breaks_line = [](const auto& field) { return field.second.find_first_of("\r\n") != std::string::npos; };
-  if (std::ranges::any_of(page.headers, breaks_line)) {
-    log::error("net", "an HTTP response cannot be sent: a header field contains a line break");
-    return std::nullopt;
-  }
-  http::response<http::string_body> response;
-  response.result(page.status);
-  response.version(version);
-  fill(response, page);
-  response.keep_alive(keep_alive);
-  response.body() = std::move(page.body);
-  response.prepare_payload();
-  return response;
-} catch (const std::exception& problem) {
-  log::error("net", "an HTTP response cannot be sent: {}", problem.what());
-  return std::nullopt;
-}
 
 // Operations in progress keep it alive, and so does its wait for a turn.
 class Visitor final : public HttpConnection, public std::enable_shared_from_this<Visitor> {
@@ -66,6 +38,8 @@ class Visitor final : public HttpConnection, public std::enable_shared_from_this
         admitted_(admitted),
         stream_(std::move(socket), options_.door.tls ? options_.door.tls->current().get() : nullptr),
         buffer_(std::max<std::size_t>(unparsed_bytes_max, options_.head_bytes_max)) {
+    ErrorCode ignored;  // the first read reports it
+    stream_.plain().socket().non_blocking(true, ignored);
     shared_->open.emplace(id_, this);
     if (admitted_) shared_->clients.add(id_, peer_);
   }
@@ -83,6 +57,7 @@ class Visitor final : public HttpConnection, public std::enable_shared_from_this
     if (self) shared_->turns.remove(turn_);
     closed_ = true;
     forget();
+    shared_->loop.cancel(timer_);
     stream_.plain().close();
   }
 
@@ -96,35 +71,20 @@ class Visitor final : public HttpConnection, public std::enable_shared_from_this
     }
     keep_alive_ &= shared_->listening;
     if (wants_events_ && (page.status == 503 || page.status == 504)) page = retry_later(page);
-    response_ = response_of(std::move(page), version_, keep_alive_);
-    if (!response_) response_ = response_of(plain_refusal(500, "the response cannot be sent"), version_, keep_alive_);
-    if (!response_) return close();
-    serializer_.emplace(*response_);
-    serializer_->split(head_only_);
-    const auto written = [self = shared_from_this()](const ErrorCode& error, std::size_t) {
-      self->serializer_.reset();
-      self->response_.reset();
-      if (error || self->closed_) return self->close();
-      if (self->keep_alive_) return self->read();
-      self->finish();
-    };
-    wait_for_client();
-    if (head_only_)
-      http::async_write_header(stream_, *serializer_, written);
-    else
-      http::async_write(stream_, *serializer_, written);
+    const ResponseForm form{.version = version_, .keep_alive = keep_alive_, .head_only = head_only_};
+    auto text = encode_response(page, form);
+    if (!text) text = encode_response(plain_refusal(500, "the response cannot be sent"), form);
+    if (!text || !stream_.seal(*text)) return close();
+    send_response(std::move(*text));
   }
 
   // ---- streamed responses
 
   void begin(const Page& page) {
     working_ = false;
-    auto head = response_of(page, version_, false);
+    const auto head = encode_response(page, {.version = version_, .head_only = true, .streamed = true});
     if (closed_ || !head) return close();
-    head->content_length(boost::none);
-    std::ostringstream text;
-    text << head->base();
-    queue(std::move(text).str());
+    queue(*head);
     push(page.body);
     watch();
   }
@@ -142,7 +102,25 @@ class Visitor final : public HttpConnection, public std::enable_shared_from_this
 
   void wait_for_client() {
     shared_->clients.set_waiting(id_, true);
-    stream_.plain().expires_after(admitted_ ? options_.idle_max : linger_max);
+    close_after(admitted_ ? options_.idle_max : linger_max);
+  }
+  // Each request postpones the deadline, so the timer is moved only when it fires too early.
+  void close_after(Duration time) {
+    deadline_ = shared_->loop.now() + time;
+    if (deadline_ < timer_due_) arm_timer();
+  }
+  void arm_timer() {
+    Loop& loop = shared_->loop;
+    loop.cancel(timer_);
+    timer_due_ = deadline_;
+    timer_ = loop.after(deadline_ - loop.now(), [weak = weak_from_this()] {
+      if (const auto self = weak.lock()) self->on_timer();
+    });
+  }
+  void on_timer() {
+    timer_due_ = MonotonicTime::max();
+    if (shared_->loop.now() >= deadline_) return close();
+    if (deadline_ < MonotonicTime::max()) arm_timer();
   }
   void count(std::uint64_t bytes) {
     shared_->held_bytes += bytes - std::exchange(held_, bytes);
@@ -169,19 +147,39 @@ class Visitor final : public HttpConnection, public std::enable_shared_from_this
     shared_->open.erase(id_);
   }
 
+  // ---- responses
+
+  // Most responses fit into the socket's buffer, and need no asynchronous operation.
+  void send_response(std::string bytes) {
+    auto& socket = stream_.plain().socket();
+    ErrorCode blocked;  // other errors recur below
+    const std::size_t sent = socket.write_some(asio::buffer(bytes), blocked);
+    if (sent == bytes.size()) return on_response_sent();
+    sending_ = std::move(bytes);
+    wait_for_client();
+    asio::async_write(socket, asio::buffer(sending_) + sent,
+                      [self = shared_from_this()](const ErrorCode& error, std::size_t) {
+                        std::string().swap(self->sending_);
+                        if (error || self->closed_) return self->close();
+                        self->on_response_sent();
+                      });
+  }
+  void on_response_sent() { keep_alive_ ? read() : finish(); }
+
   // ---- requests
 
   void read() {
     parser_.emplace(options_.head_bytes_max, options_.body_bytes_max);
     request_bytes_ = 0;
     head_only_ = keep_alive_ = wants_events_ = false;
-    if (buffer_.size() == 0) buffer_.shrink_to_fit();
+    if (buffer_.size() == 0 && buffer_.capacity() > first_read_bytes) buffer_.shrink_to_fit();
     wait_for_client();
     parse();
   }
   void read_more() {
     // Doubling keeps the copying linear while a long line arrives in small pieces.
-    const std::size_t wanted = request_bytes_ > short_request_bytes ? long_read_bytes : 2 * buffer_.size() + 512;
+    const std::size_t wanted =
+        request_bytes_ > short_request_bytes ? long_read_bytes : std::max(2 * buffer_.size(), first_read_bytes);
     if (buffer_.capacity() < wanted) buffer_.reserve(std::min(std::bit_ceil(wanted), buffer_.max_size()));
     if (!hold(parser_->memory())) return refuse(503, "too many long requests are in progress: try again later");
     const std::size_t room = beast::read_size(buffer_, long_read_bytes);
@@ -226,7 +224,7 @@ class Visitor final : public HttpConnection, public std::enable_shared_from_this
   void wait_for_turn() {
     if (!hold(parser_->memory())) return refuse(503, "too many long requests are in progress: try again later");
     shared_->clients.set_waiting(id_, false);
-    stream_.plain().expires_never();  // the handler bounds the time that it takes
+    deadline_ = MonotonicTime::max();  // the handler bounds the time that it takes
     turn_ = shared_->turns.add(id_, request_bytes_);
     queued_ = shared_from_this();
     serve_turns_soon(shared_);
@@ -261,7 +259,7 @@ class Visitor final : public HttpConnection, public std::enable_shared_from_this
     if (closed_) return;
     count(0);
     shared_->clients.set_waiting(id_, true);
-    stream_.plain().expires_after(linger_max);
+    close_after(linger_max);
     stream_.end([self = shared_from_this()](const ErrorCode&, std::size_t) {
       ErrorCode ignored;
       self->stream_.plain().socket().shutdown(Tcp::socket::shutdown_send, ignored);
@@ -320,8 +318,9 @@ class Visitor final : public HttpConnection, public std::enable_shared_from_this
   HttpSocket stream_;
   beast::flat_buffer buffer_;
   std::optional<HttpRequestParser> parser_;
-  std::optional<http::response<http::string_body>> response_;
-  std::optional<http::response_serializer<http::string_body>> serializer_;
+  MonotonicTime deadline_ = MonotonicTime::max();  // for the client to send or to read
+  MonotonicTime timer_due_ = MonotonicTime::max();
+  TimerId timer_ = TimerId::none;
   std::shared_ptr<Visitor> queued_;  // itself, while it waits for turn_
   HttpTurns::Turn turn_;
   std::uint64_t held_ = 0;           // its part of HttpShared::held_bytes
@@ -333,9 +332,9 @@ class Visitor final : public HttpConnection, public std::enable_shared_from_this
   bool head_only_ = false;
   bool keep_alive_ = false;
   bool wants_events_ = false;
+  std::string sending_;
   // Of a streamed response:
   std::string waiting_;
-  std::string sending_;
   bool finishing_ = false;
   bool watching_ = false;
   std::array<char, 1024> unread_{};

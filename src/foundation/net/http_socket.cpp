@@ -48,6 +48,18 @@ void HttpSocket::encrypt(ByteView record, Done done) {
   send_output(written ? ErrorCode() : asio::error::connection_aborted, written ? record.size() : 0, std::move(done));
 }
 
+bool HttpSocket::seal(std::string& bytes) {
+  if (!tls_) return true;
+  Bytes records;
+  for (std::size_t at = 0; at < bytes.size(); at += record_bytes_max) {
+    if (!established_ || !tls_->write(as_bytes(std::string_view(bytes).substr(at, record_bytes_max)))) return false;
+    tls_->take_output(records);
+  }
+  tls_->release_buffers();
+  bytes = as_text(records);
+  return true;
+}
+
 void HttpSocket::end(Done done) {
   if (!established_) return done({}, 0);
   tls_->shutdown();

@@ -40,6 +40,8 @@ class HttpSocket {
       writing_.emplace_back(*it);
     write_some(std::forward<Handler>(handler));
   }
+  // Turns plain text into what must be written to plain().socket(). Returns false if TLS has failed.
+  [[nodiscard]] bool seal(std::string& bytes);
   // Sends the TLS close notification, if there is TLS.
   void end(Done done);
 
