@@ -199,6 +199,7 @@ class Attempt : public std::enable_shared_from_this<Attempt> {
     auto session = tls_ ? std::make_unique<TlsSession>(*tls_, TlsSession::Role::client,
                                                        address_.tls ? address_.host : std::string())
                         : nullptr;
+    if (session && address_.tls) session->resume(name_);
     core_ = std::make_shared<ConnectionCore>(loop_, std::move(socket_), limits_, std::move(session), name_);
     if (!tls_) return end(std::make_unique<AsioConnection>(std::exchange(core_, nullptr)));
     core_->handshake(std::max(deadline_ - loop_.now(), Duration::zero()), [weak = weak_from_this()](Result<void> done) {

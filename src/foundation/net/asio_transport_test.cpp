@@ -22,6 +22,7 @@
 #include "net/frame_parser.h"
 #include "net/rpc.h"
 #include "net/testing/loop_runner.h"
+#include "net/tls.h"
 
 namespace zef::net {
 namespace {
@@ -872,6 +873,30 @@ TEST_F(PublicTlsTest, anybody_gets_in_who_trusts_the_certificate) {
   client.connection->send(as_bytes("hello"));
   ASSERT_TRUE(turn_until(loop, [&] { return !ends.empty() && !ends[0]->frames.empty(); }));
   EXPECT_EQ(as_text(ends[0]->frames[0]), "hello");
+}
+
+TEST_F(PublicTlsTest, a_client_resumes_its_session_with_the_same_server_only) {
+  const auto files = make_node_certificate(directory.path() / "ours", "localhost").value();
+  const auto servers = TlsContext::load(PublicTlsFiles{files.certificate, files.key}).value();
+  const auto clients = TlsContext::for_clients();
+  const auto is_resumed = [&](const std::string& name) {
+    TlsSession ours(*clients, TlsSession::Role::client, "localhost"), theirs(*servers, TlsSession::Role::server);
+    ours.resume(name);
+    for (int flight = 0; flight < 4; ++flight) {
+      TlsSession& from = flight % 2 == 0 ? ours : theirs;
+      Bytes bytes;
+      EXPECT_TRUE(from.handshake());
+      from.take_output(bytes);
+      (flight % 2 == 0 ? theirs : ours).feed(bytes);
+    }
+    std::array<std::uint8_t, 1> unused{};
+    EXPECT_EQ(ours.read(unused), 0U);  // the ticket; the connection then breaks
+    return ours.is_resumed();
+  };
+  EXPECT_FALSE(is_resumed("first"));
+  EXPECT_FALSE(is_resumed("second"));
+  EXPECT_TRUE(is_resumed("first"));
+  EXPECT_TRUE(is_resumed("first"));
 }
 
 TEST_F(PublicTlsTest, a_certificate_of_another_host_is_refused) {

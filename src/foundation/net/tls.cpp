@@ -13,6 +13,7 @@
 #include <cerrno>
 #include <climits>
 #include <cstring>
+#include <map>
 
 #include "base/check.h"
 #include "files/private_file.h"
@@ -78,6 +79,21 @@ SSL_CTX* new_context(int oldest_version) {
   return raw;
 }
 
+// A client context's application data: the newest session of each server. A ticket is used once.
+using Tickets = std::map<std::string, std::unique_ptr<SSL_SESSION, decltype(&SSL_SESSION_free)>>;
+
+Tickets* tickets_of(const SSL_CTX* context) { return static_cast<Tickets*>(SSL_CTX_get_app_data(context)); }
+
+// Keeps a copy, since OpenSSL invalidates the session of a connection that breaks.
+int keep_ticket(SSL* ssl, SSL_SESSION* session) {
+  constexpr std::size_t servers_max = 1024;
+  Tickets* const tickets = tickets_of(SSL_get_SSL_CTX(ssl));
+  const auto* const server = static_cast<const std::string*>(SSL_get_app_data(ssl));
+  if (tickets != nullptr && server != nullptr && tickets->size() < servers_max)
+    tickets->insert_or_assign(*server, Tickets::mapped_type(SSL_SESSION_dup(session), SSL_SESSION_free));
+  return 0;
+}
+
 }  // namespace
 
 Result<std::shared_ptr<TlsContext>> TlsContext::load(const TlsFiles& files) {
@@ -106,10 +122,17 @@ std::shared_ptr<TlsContext> TlsContext::for_clients() {
   std::shared_ptr<TlsContext> context(new TlsContext(new_context(TLS1_2_VERSION)));  // load balancers may end at 1.2
   SSL_CTX_set_verify(context->context_, SSL_VERIFY_PEER, nullptr);
   SSL_CTX_set_default_verify_paths(context->context_);
+  SSL_CTX_set_session_cache_mode(context->context_, SSL_SESS_CACHE_CLIENT | SSL_SESS_CACHE_NO_INTERNAL);
+  SSL_CTX_sess_set_new_cb(context->context_, keep_ticket);
+  SSL_CTX_set_app_data(context->context_, new Tickets());
   return context;
 }
 
-TlsContext::~TlsContext() { SSL_CTX_free(context_); }
+TlsContext::~TlsContext() {
+  delete tickets_of(context_);
+  SSL_CTX_set_app_data(context_, nullptr);  // sessions may keep the context
+  SSL_CTX_free(context_);
+}
 
 ssl_st* TlsContext::new_server_session() const {
   SSL* const session = SSL_new(context_);
@@ -135,6 +158,15 @@ TlsSession::TlsSession(const TlsContext& context, Role role, const std::string& 
 }
 
 TlsSession::~TlsSession() { SSL_free(ssl_); }
+
+void TlsSession::resume(std::string server) {
+  server_ = std::move(server);
+  SSL_set_app_data(ssl_, &server_);
+  if (Tickets* const tickets = tickets_of(SSL_get_SSL_CTX(ssl_)))
+    if (const auto ticket = tickets->extract(server_)) SSL_set_session(ssl_, ticket.mapped().get());
+}
+
+bool TlsSession::is_resumed() const { return SSL_session_reused(ssl_) == 1; }
 
 void TlsSession::feed(ByteView cipher) {
   if (cipher.empty()) return;

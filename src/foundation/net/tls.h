@@ -49,6 +49,10 @@ class TlsSession {
   TlsSession(const TlsSession&) = delete;
   TlsSession& operator=(const TlsSession&) = delete;
 
+  // For a client of public servers, before the handshake: resumes the last session with `server`, and keeps its next ticket.
+  void resume(std::string server);
+  [[nodiscard]] bool is_resumed() const;
+
   void feed(ByteView cipher);
   // True when done; refused when a certificate or the peer's bytes are wrong.
   [[nodiscard]] Result<bool> handshake();
@@ -69,6 +73,7 @@ class TlsSession {
   [[nodiscard]] Error explain() const;
   ssl_st* ssl_;
   bool wants_host_;
+  std::string server_;  // see resume()
 };
 
 }  // namespace zef::net
