@@ -1,5 +1,5 @@
 // How clients reach validators: "host:port", "tls://host:port", and "https://host[:port][/path]" or "http://...", where
-// each query is one `POST /v1/queries` below that URL. SSL_CERT_FILE names the CA certificates to trust in place of the
+// queries are POST requests below that URL. SSL_CERT_FILE names the CA certificates to trust in place of the
 // system's.
 //
 // Connections ride out a balancer that drains or restarts: when one breaks, the transport connects again and resends

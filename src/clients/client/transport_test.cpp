@@ -8,7 +8,7 @@
 #include "net/memory_network.h"
 #include "net/rpc.h"
 #include "net/testing/loop_runner.h"
-#include "protocol/messages.h"
+#include "protocol/batch_request.h"
 
 namespace zef::client {
 namespace {
@@ -107,6 +107,64 @@ TEST(OverHttp, posts_below_the_path_and_fails_only_the_query_that_a_platform_ref
   EXPECT_EQ(as_text(**good), "/zef/v1/queries good");
   EXPECT_EQ(**bad, codec::encode(
                        protocol::Answer(protocol::Refused{protocol::Unavailable{url + " returned HTTP status 502"}})));
+}
+
+// The server echoes each query, but leaves the last one of a batch request for a single request.
+struct SharedRequests : ::testing::Test {
+  void on_request(const net::HttpRequest& request, std::unique_ptr<net::HttpAnswer> answer) {
+    targets.push_back(request.target);
+    net::Page page{.content_type = request.header("accept"), .body = request.body};
+    if (request.target != "/v1/batch") return answer->send(std::move(page));
+    if (batch_status != 200) return answer->send({.status = batch_status});
+    auto batch = codec::decode<protocol::EncodedBatch>(as_bytes(request.body)).value();
+    batch.items.back().clear();
+    page.body = as_text(codec::encode(batch));
+    answer->send(std::move(page));
+  }
+  // Returns how many of them got their own response.
+  int read_accounts(int count) {
+    int ended = 0, echoed = 0;
+    for (int i = 0; i < count; ++i) {
+      const Bytes query = codec::encode(protocol::Query(protocol::QueryAccount{protocol::Uid::genesis(i), {}}));
+      caller.call(query, 1min, [&, query](const Result<Bytes>& response) {
+        ++ended;
+        echoed += response && *response == query ? 1 : 0;
+      });
+    }
+    EXPECT_TRUE(net::testing::turn_until(loop, [&] { return ended == count; }));
+    return echoed;
+  }
+
+  net::Loop loop;
+  unsigned batch_status = 200;
+  std::vector<std::string> targets;
+  std::unique_ptr<net::HttpServer> server =
+      net::HttpServer::serve(loop, {"127.0.0.1", 0},
+                             {.on_request = std::bind_front(&SharedRequests::on_request, this), .refuse = {}},
+                             {.body_bytes_max = 1000})
+          .value();
+  std::unique_ptr<net::Transport> transport = make_transport(loop);
+  net::RpcClient caller{loop, *transport,
+                        net::parse_public_address("http://" + net::to_string(server->address())).value()};
+};
+
+TEST_F(SharedRequests, concurrent_reads_share_one) {
+  EXPECT_EQ(read_accounts(17), 17);
+  EXPECT_THAT(targets, ::testing::UnorderedElementsAre("/v1/batch", "/v1/queries", "/v1/queries"));
+}
+
+TEST_F(SharedRequests, an_earlier_gateway_is_asked_for_one_only_once) {
+  batch_status = 404;
+  EXPECT_EQ(read_accounts(3) + read_accounts(3), 6);
+  EXPECT_EQ(std::ranges::count(targets, "/v1/batch"), 1);
+}
+
+TEST_F(SharedRequests, an_overloaded_platform_gets_no_single_requests_instead) {
+  batch_status = 503;
+  EXPECT_EQ(read_accounts(3), 0);
+  batch_status = 200;
+  EXPECT_EQ(read_accounts(3), 3);
+  EXPECT_THAT(targets, ::testing::ElementsAre("/v1/batch", "/v1/batch", "/v1/queries"));
 }
 
 }  // namespace

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/log_digest.h"
+#include "gateway/batch_requests.h"
 #include "gateway/events.h"
 #include "gateway/routes.h"
 #include "gateway/upstream.h"
@@ -48,9 +49,11 @@ struct Gateway::State {
                  {.queries_max = options.queries_max, .response_time_max = options.answer_time_max}),
         events(l, [this](const Query& query) { return decoded(upstream.poll(codec::encode(query))); },
                {.period = options.events_period, .streams_max = options.events_max}),
-        operator_view(l, options.operator_view) {
+        operator_view(l, options.operator_view),
+        batches(l, [this](const std::string& peer, Bytes query) { return upstream.ask(peer, std::move(query)); }) {
     for (const Route& route : routes())
       add_endpoint(route.endpoint, std::bind_front(&State::on_query, this, std::cref(route)));
+    add_endpoint(batch_endpoint(), std::bind_front(&State::on_batch, this));
     add_endpoint(events_endpoint(), std::bind_front(&State::on_events, this));
     router.add({.method = "GET",
                 .path = "/v1/operator",
@@ -71,6 +74,7 @@ struct Gateway::State {
   Events events;
   OperatorView operator_view;
   std::unique_ptr<net::HttpServer> server;
+  BatchRequests batches;
   TaskScope scope;  // last: what runs in it uses all of the above
 
   using Handler = rest::Router::Handler;
@@ -119,12 +123,25 @@ struct Gateway::State {
     const MonotonicTime began = loop.now();
     const auto reported = co_await upstream.ask(std::move(peer), std::move(query));
     if (!std::holds_alternative<AwaitReceived>(request.query)) metrics.latency.add(loop.now() - began);
-    if (reported) co_return reply.send(page_of(request, *reported));
+    reply.send(reported ? rest::Response(page_of(request, *reported)) : unanswered(reported.error()));
+  }
+
+  void on_batch(const rest::Request& request, rest::Reply reply) {
+    auto queries = batch_in(request);
+    if (!queries) return reply.send(std::unexpected(std::move(queries.error())));
+    batches.serve(request.peer, std::move(*queries),
+                  [this, reply = std::move(reply), form = form_wanted(request),
+                   began = loop.now()](const Result<EncodedBatch>& responses) mutable {
+                    metrics.latency.add(loop.now() - began);
+                    reply.send(responses ? rest::Response(page_of(*responses, form)) : unanswered(responses.error()));
+                  });
+  }
+
+  rest::Response unanswered(const Error& why) {
     ++metrics.unanswered;
-    digest.warning("the validator does not respond", {{"why", reported.error().message}});
-    reply.send(reported.error().kind == ErrorKind::invalid_input
-                   ? rest::problem(413, "TooLong", "the query is too long for the validator")
-                   : no_answer());
+    digest.warning("the validator does not respond", {{"why", why.message}});
+    if (why.kind != ErrorKind::invalid_input) return no_answer();
+    return rest::problem(413, "TooLong", "the query is too long for the validator");
   }
 
   Task<std::optional<Answer>> ask(const std::string& peer, const Query& query) {

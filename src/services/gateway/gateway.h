@@ -26,7 +26,7 @@ struct Options {
   PageOptions page;
   OperatorOptions operator_view{};
   Duration answer_time_max = std::chrono::seconds(20);  // a balancer holds a query for 15 s during a failover
-  std::size_t connections_max = 8192;
+  std::size_t connections_max = 16'384;
   std::size_t queries_max = 4096;  // in flight; beyond, the heaviest clients get 503
   std::size_t events_max = 5000;   // streams of events
   Duration events_period = std::chrono::seconds(1);

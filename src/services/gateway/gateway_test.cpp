@@ -65,6 +65,23 @@ TEST_F(GatewayTest, queries_reach_the_validator_and_the_operators_view_is_closed
   EXPECT_THAT(ask(get("/"))->page->body, HasSubstr("openapi.json"));
 }
 
+TEST_F(GatewayTest, each_query_of_a_batch_request_counts_against_the_limit) {
+  Gateway small(loop_, balancer_.transport(),
+                {.address = {}, .balancers = {balancer_.address()}, .version = "1", .page = {}, .queries_max = 4});
+  const auto post = [&](std::size_t count) {
+    const std::string read = to_hex(codec::encode(Query(QueryAccount{})));
+    const codec::Json body{{"items", std::vector(count, read)}};
+    auto recorded = rest::testing::dispatch(small.router(), rest::testing::post("/v1/batch", body.dump()));
+    EXPECT_TRUE(net::testing::turn_until(loop_, [&] { return recorded->page.has_value(); }));
+    return recorded;
+  };
+  const codec::Json items = post(16)->json()["items"];
+  EXPECT_EQ(items.size(), 16U);
+  EXPECT_EQ(std::count(items.begin(), items.end(), to_hex(codec::encode(balancer_.answer))), 4);
+  EXPECT_EQ(post(17)->status(), 400U);
+  EXPECT_EQ(post(0)->status(), 400U);
+}
+
 TEST_F(GatewayTest, a_checked_address_is_verified_against_the_validators_network) {
   const NetworkId network = NetworkId::from(Bytes(32, 1)).value();
   balancer_.answer = NetworkInfo{network, ValidatorIndex(0), "1"};

@@ -262,6 +262,31 @@ rest::Endpoint events_endpoint() {
           }};
 }
 
+rest::Endpoint batch_endpoint() {
+  return post("/v1/batch",
+              "Sends up to 16 short queries of a payment, each in BCS. An empty response means: send that query alone",
+              schema_of<EncodedBatch>, schema_of<EncodedBatch>);
+}
+
+Form form_wanted(const rest::Request& request) {
+  return request.header("accept").contains(bcs_type) ? Form::bcs : Form::json;
+}
+
+std::expected<EncodedBatch, Problem> batch_in(const rest::Request& request) {
+  constexpr std::size_t batch_bytes_max = 256U << 10;
+  if (request.body.size() <= batch_bytes_max) return body_as<EncodedBatch>(request);
+  return rest::problem(413, "TooLong", "a batch request is for short queries: send long ones to /v1/queries");
+}
+
+net::Page page_of(const EncodedBatch& responses, Form form) {
+  if (form == Form::bcs)
+    return {.content_type = std::string(bcs_type), .body = std::string(as_text(codec::encode(responses)))};
+  net::Page page{.content_type = std::string(json_type), .body = {}};
+  codec::write_json(page.body, responses);
+  page.body += '\n';
+  return page;
+}
+
 std::expected<Uid, Problem> account_in(const rest::Request& request) {
   if (auto account = Uid::parse(request.argument)) return std::move(*account);
   return bad_request(fmt::format("'{}' is not an account: accounts are written like 3 or 3/0/17", request.argument));
@@ -272,7 +297,7 @@ std::expected<RoutedQuery, Problem> understand(const Route& route, const rest::R
   return RoutedQuery{.query = std::move(understood),
                      .route = &route,
                      .path = request.target.substr(0, request.target.find('?')),
-                     .form = request.header("accept").contains(bcs_type) ? Form::bcs : Form::json,
+                     .form = form_wanted(request),
                      .known_tag = request.header("if-none-match")};
 }
 

@@ -10,7 +10,7 @@
 #include <expected>
 #include <span>
 
-#include "protocol/messages.h"
+#include "protocol/batch_request.h"
 #include "rest/endpoint.h"
 #include "rest/request.h"
 
@@ -26,6 +26,7 @@ struct Route {
 };
 [[nodiscard]] std::span<const Route> routes();
 [[nodiscard]] rest::Endpoint events_endpoint();
+[[nodiscard]] rest::Endpoint batch_endpoint();
 
 enum class Form { json, bcs };
 
@@ -37,6 +38,10 @@ struct RoutedQuery {
   std::string known_tag;  // If-None-Match
 };
 [[nodiscard]] std::expected<RoutedQuery, Problem> understand(const Route& route, const rest::Request& request);
+
+[[nodiscard]] Form form_wanted(const rest::Request& request);
+[[nodiscard]] std::expected<protocol::EncodedBatch, Problem> batch_in(const rest::Request& request);
+[[nodiscard]] net::Page page_of(const protocol::EncodedBatch& responses, Form form);
 
 // `answer`: BCS(Answer).
 [[nodiscard]] net::Page page_of(const RoutedQuery& query, ByteView answer);
