@@ -3,6 +3,7 @@
 //   PICTURES=DIRECTORY   inspect() writes screenshots there, at 375 and 1,280 pixels, light and dark
 //   WEB_FROM_SOURCE=1    scripts and styles come from the checkout, so that a change needs no build
 import assert from "node:assert/strict";
+import { Buffer } from "node:buffer";
 import { existsSync, readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -126,4 +127,11 @@ export async function inspect(page, name) {
     assert.deepEqual(violations, [], `${name}, ${colorScheme}`);
   }
   await page.setViewportSize(viewport);
+}
+
+/** Responds to a batch request that each of its queries must be sent alone. */
+export function splitBatch(route) {
+  const [count] = route.request().postDataBuffer();
+  const headers = { "Content-Type": "application/octet-stream", "Access-Control-Allow-Origin": "*" };
+  return route.fulfill({ headers, body: Buffer.from([count, ...Array(count).fill(0)]) });
 }

@@ -5,7 +5,7 @@ import { readFile } from "node:fs/promises";
 import { promisify } from "node:util";
 
 import { Client, decode, keysOf, Network, newPhrase, types } from "../../sdk/js/src/index.js";
-import { appears, fill, openBrowser, press, until } from "./browser.mjs";
+import { appears, fill, openBrowser, press, splitBatch, until } from "./browser.mjs";
 
 const { genesis, validators } = JSON.parse(process.env.ZEF_NETWORK);
 const gateways = validators.map((it) => it.gateway);
@@ -138,6 +138,11 @@ export async function signAndSend(page, button = "Sign and send") {
 /** Passes the page's queries through `handle(query, route)`. Returns the function that ends this. */
 export async function intercept(page, handle) {
   const handler = (route) => handle(decode(types.Query, new Uint8Array(route.request().postDataBuffer())), route);
+  const split = (route) => splitBatch(route);
   await page.context().route("**/v1/queries", handler);
-  return () => page.context().unroute("**/v1/queries", handler);
+  await page.context().route("**/v1/batch", split);
+  return async () => {
+    await page.context().unroute("**/v1/batch", split);
+    await page.context().unroute("**/v1/queries", handler);
+  };
 }

@@ -5,7 +5,7 @@ import { execFile } from "node:child_process";
 import { readFile } from "node:fs/promises";
 import { promisify } from "node:util";
 import { addressOf, decode, encode, Network, types } from "../../sdk/js/src/index.js";
-import { appears, fill, inspect, openBrowser, press, source, until } from "./browser.mjs";
+import { appears, fill, inspect, openBrowser, press, source, splitBatch, until } from "./browser.mjs";
 
 const net = JSON.parse(process.env.ZEF_NETWORK);
 const proxy = process.env.ZEF_PROXY;
@@ -29,13 +29,15 @@ async function signIn(page, secret = token) {
 }
 
 /** Lets `change` rewrite one gateway's responses. */
-const tamper = (page, gateway, change) =>
-  page.route(`${gateway}/v1/queries`, async (route) => {
+async function tamper(page, gateway, change) {
+  await page.route(`${gateway}/v1/batch`, splitBatch);
+  await page.route(`${gateway}/v1/queries`, async (route) => {
     const response = await route.fetch();
     const answer = decode(types.Answer, new Uint8Array(await response.body()));
     change(answer);
     await route.fulfill({ response, body: Buffer.from(encode(types.Answer, answer)) });
   });
+}
 
 async function searches(page) {
   await page.goto(home);
@@ -111,7 +113,7 @@ async function survivesFaultyValidators(page) {
   await appears(page, ".stat:has-text('Throughput') strong", /^0\s/);
   assert.match(await page.innerText("#executed"), /^\d$/);
 
-  await page.route(`${gateways[1]}/v1/queries`, () => {}); // it hangs
+  await page.route(`${gateways[1]}/v1/{queries,batch}`, () => {}); // it hangs
   await restart("");
   await appears(page, "main", "A quorum is responding");
   await appears(page, ".stat", "3 of 4");

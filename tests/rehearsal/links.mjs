@@ -12,6 +12,7 @@ import process from "node:process";
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
 
+import { list, rawBytes } from "../../sdk/js/src/bcs.js";
 import { decode, encode, types } from "../../sdk/js/src/index.js";
 import { epochOf } from "../../sdk/js/src/network.js";
 import { record } from "./history.mjs";
@@ -29,20 +30,28 @@ const headerReaders = {
   http(bytes, at) {
     const start = bytes.indexOf("\r\n\r\n", at) + 4;
     if (start < 4) return null;
-    const length = /^content-length: *(\d+)/im.exec(bytes.toString("latin1", at, start))?.[1] ?? 0;
-    return { id: 0, start, end: start + Number(length) };
+    const head = bytes.toString("latin1", at, start);
+    return { id: 0, head, start, end: start + Number(/^content-length: *(\d+)/im.exec(head)?.[1] ?? 0) };
   },
 };
 
+/** The queries or responses in a body, by id. `exchange` remembers whether the last HTTP request was a batch. */
+function messagesIn({ id, head = "" }, body, exchange) {
+  if (head.startsWith("POST ")) exchange.isBatch = head.startsWith("POST /v1/batch ");
+  if (!exchange.isBatch) return [[id, body]];
+  return /^(POST|HTTP\/1.1 200) /.test(head) ? decode(list(rawBytes), body).entries() : [];
+}
+
 /** Returns a function that takes the chunks of a stream, and reports its messages that start with the tag. */
-function tap(protocol, tag, report) {
+function tap(protocol, exchange, tag, report) {
   if (!protocol) return () => {};
   let rest = Buffer.alloc(0);
   return (chunk) => {
     const bytes = rest.length ? Buffer.concat([rest, chunk]) : chunk;
     let at = 0;
     for (let it; (it = headerReaders[protocol](bytes, at)) && it.end <= bytes.length; at = it.end)
-      if (it.start < it.end && bytes[it.start] === tag) report(it.id, bytes.subarray(it.start, it.end));
+      for (const [id, message] of messagesIn(it, bytes.subarray(it.start, it.end), exchange))
+        if (message[0] === tag) report(id, message);
     rest = bytes.subarray(at);
   };
 }
@@ -72,8 +81,9 @@ function carry({ validator, protocol, inner }, client) {
   const inward = delayLine(validator, performance.now() + 2 * oneWayMs); // after TCP's handshake
   const outward = delayLine(validator, 0);
   const arrivals = new Map();
-  const seeQueries = tap(protocol, submitOrderTag, (id) => arrivals.set(id, Date.now()));
-  const seeResponses = tap(protocol, votedTag, (id, message) => {
+  const exchange = { isBatch: false };
+  const seeQueries = tap(protocol, exchange, submitOrderTag, (id) => arrivals.set(id, Date.now()));
+  const seeResponses = tap(protocol, exchange, votedTag, (id, message) => {
     recordVote(validator, message, (Date.now() - arrivals.get(id)) / 1000);
     arrivals.delete(id);
   });

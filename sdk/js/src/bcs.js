@@ -123,17 +123,19 @@ export const fixed = (length) => ({
 });
 
 /**
- * A string that is stored as bytes with their length.
- * @param {(text: string) => Uint8Array} toBytes @param {(bytes: Uint8Array) => string} toText @returns {Type<string>}
+ * A value that is stored as bytes with their length.
+ * @template T @param {(value: T) => Uint8Array} toBytes @param {(bytes: Uint8Array) => T} toValue @returns {Type<T>}
  */
-const sized = (toBytes, toText) => ({
+const sized = (toBytes, toValue) => ({
   write(writer, value) {
     const raw = toBytes(value);
     writer.uleb(raw.length);
     writer.raw(raw);
   },
-  read: (reader) => toText(reader.raw(reader.uleb())),
+  read: (reader) => toValue(reader.raw(reader.uleb())),
 });
+const same = (/** @type {Uint8Array} */ raw) => raw;
+export const rawBytes = sized(same, same);
 export const bytes = sized(fromHex, toHex);
 export const text = sized(utf8, (raw) => new TextDecoder().decode(raw));
 
@@ -177,7 +179,12 @@ export const struct = (fields) => ({
   write(writer, value) {
     for (const name in fields) fields[name].write(writer, value[name]);
   },
-  read: (reader) => Object.fromEntries(Object.entries(fields).map(([name, type]) => [name, type.read(reader)])),
+  read(reader) {
+    /** @type {Record<string, any>} */
+    const value = {};
+    for (const name in fields) value[name] = fields[name].read(reader);
+    return value;
+  },
 });
 
 /** @param {Record<string, Type<any>>} alternatives in the order of the protocol @returns {Type<any>} */

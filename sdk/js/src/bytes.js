@@ -1,8 +1,18 @@
 // @ts-check
 // Bytes as hexadecimal text, which is what keys, hashes and signatures are in this library.
 
+const hexOfByte = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, "0"));
+const encoder = new TextEncoder();
+
 /** @param {Uint8Array} bytes @returns {string} */
-export const toHex = (bytes) => Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
+export function toHex(bytes) {
+  let text = "";
+  for (const byte of bytes) text += hexOfByte[byte];
+  return text;
+}
+
+/** @param {number} code of a hexadecimal digit in either case */
+const digitOf = (code) => (code & 15) + 9 * (code >> 6);
 
 /** @param {number} length in bytes */
 export const randomHex = (length) => toHex(crypto.getRandomValues(new Uint8Array(length)));
@@ -12,7 +22,8 @@ export function fromHex(text, length) {
   if (!/^([0-9a-fA-F]{2})*$/.test(text) || (length !== undefined && text.length !== 2 * length))
     throw new RangeError(`'${text.slice(0, 80)}' is not ${length === undefined ? "" : `${length} bytes in `}hexadecimal`);
   const bytes = new Uint8Array(text.length / 2);
-  for (let i = 0; i < bytes.length; ++i) bytes[i] = parseInt(text.slice(2 * i, 2 * i + 2), 16);
+  for (let i = 0; i < bytes.length; ++i)
+    bytes[i] = 16 * digitOf(text.charCodeAt(2 * i)) + digitOf(text.charCodeAt(2 * i + 1));
   return bytes;
 }
 
@@ -31,7 +42,7 @@ export function joinAll(parts) {
 }
 
 /** @param {string} text @returns {Uint8Array<ArrayBuffer>} */
-export const utf8 = (text) => new Uint8Array(new TextEncoder().encode(text));
+export const utf8 = (text) => new Uint8Array(encoder.encode(text));
 
 /** A pasted public key in lower case, without the spaces and quotes around it. Anything else is unchanged. @param {string} key */
 export const trimKey = (key) =>

@@ -504,11 +504,13 @@ export class Client extends Reader {
 
   /** @param {any} proof a verified one */
   async #execute(proof) {
+    let isOver = false; // later responses are not verified
     const submit = async (/** @type {number} */ validator) => {
       const answer = await this.askWithPast(validator, { SubmitProof: { proof } });
-      return (await acknowledges(this.network, validator, proof, answer)) || answer;
+      return (!isOver && (await acknowledges(this.network, validator, proof, answer))) || answer;
     };
     await this.again((attempt) => this.agree(submit, attempt)).finally(() => this.#quotes.drop(proof.account));
+    isOver = true;
   }
 
   /**

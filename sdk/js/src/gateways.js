@@ -5,12 +5,13 @@
 import { decode, encode, hexOf } from "./bcs.js";
 import { Busy, isTransientStatus } from "./busy.js";
 import { isTransient, Refused, Unavailable } from "./errors.js";
+import { GatewayLink } from "./gateway_link.js";
 import { StragglerWait, stragglerWaitMs } from "./stragglers.js";
 import { Answer, Query, Request } from "./types.js";
-import { joinAll } from "./bytes.js";
 
-const binary = "application/octet-stream";
-const answerMost = 4 << 20; // bytes, as in a frame of the protocol
+export { urlAt } from "./gateway_link.js";
+
+const sharedKinds = ["SubmitOrder", "SubmitProof", "QueryAccount", "AskEpochs"]; // what a batch request takes
 const patience = 500; // with one validator, before the next is asked as well
 
 /** @param {number} ms */
@@ -30,28 +31,6 @@ function signal() {
   return [new Promise((resolve) => (fire = resolve)), fire];
 }
 
-/** A path of the API, below the gateway's own path if it has one. @param {string} gateway @param {string} path */
-export function urlAt(gateway, path) {
-  const url = new URL(gateway);
-  return new URL(`${url.pathname.replace(/\/+$/, "")}/${path}`.replace(/^\/+/, "/"), url);
-}
-
-/** The whole body, unless it has no end. @param {Response} response */
-async function bytesOf(response) {
-  const reader = response.body?.getReader();
-  const parts = [];
-  for (let length = 0; reader;) {
-    const { done, value } = await reader.read();
-    if (done) break;
-    parts.push(value);
-    length += value.length;
-    if (length <= answerMost) continue;
-    await reader.cancel();
-    throw new Unavailable("the gateway's response is too long");
-  }
-  return joinAll(parts);
-}
-
 /**
  * `timeout`: milliseconds to wait for a response. `tries`: attempts to reach a quorum. `retired`: by validator index, the
  * gateways of replaced validators that still run; they are asked about their own epochs, and for hints (sources.js).
@@ -61,12 +40,10 @@ async function bytesOf(response) {
 export class Gateways {
   #turn = 0;
   #closed = false;
-  /** @type {Set<AbortController>} */
-  #inFlight = new Set();
+  /** @type {Map<string, GatewayLink>} by URL */
+  #links = new Map();
   /** @type {Map<string, Busy>} by URL */
   #busy = new Map();
-  /** @type {Set<string>} gateways of earlier releases, which refuse a query without a Content-Type */
-  #needContentType = new Set();
   /** @type {Set<string>} the gateways of late validators (stragglers.js) */
   late = new Set();
 
@@ -126,45 +103,19 @@ export class Gateways {
       busy.refused();
       throw new Unavailable(`the gateway of validator ${validator} has asked for a pause`);
     }
-    const control = new AbortController();
-    const timer = setTimeout(() => control.abort(new DOMException("the gateway did not respond", "TimeoutError")), timeout);
-    this.#inFlight.add(control);
-    try {
-      const response = await this.#fetch(gateway, encode(Query, query), control.signal);
-      if (response.headers.get("content-type") === binary) {
-        const answer = decode(Answer, await bytesOf(response));
-        const why = answer.Refused?.why ?? {};
-        if (isTransient(why)) busy.refused(why.Overloaded?.retry_after_ms);
-        else busy.served();
-        return answer;
-      }
-      control.abort(); // releases the connection, whose body may never end
-      const { status } = response;
-      if (isTransientStatus(status)) busy.paused(response.headers.get("retry-after"));
-      throw Object.assign(new Unavailable(`the gateway of validator ${validator} returned HTTP status ${status}`), { status });
-    } finally {
-      clearTimeout(timer);
-      this.#inFlight.delete(control);
+    const link = this.#links.get(gateway) ?? new GatewayLink(gateway);
+    this.#links.set(gateway, link);
+    const mayShare = sharedKinds.some((kind) => kind in query);
+    const { status, retryAfter, body } = await link.send(encode(Query, query), mayShare, timeout);
+    if (body) {
+      const answer = decode(Answer, body);
+      const why = answer.Refused?.why ?? {};
+      if (isTransient(why)) busy.refused(why.Overloaded?.retry_after_ms);
+      else busy.served();
+      return answer;
     }
-  }
-
-  /**
-   * Omits the Content-Type where the gateway allows, which saves a browser the CORS preflight.
-   * @param {string} gateway @param {Uint8Array<ArrayBuffer>} body @param {AbortSignal} signal @returns {Promise<Response>}
-   */
-  async #fetch(gateway, body, signal) {
-    const isTyped = this.#needContentType.has(gateway);
-    const response = await fetch(urlAt(gateway, "v1/queries"), {
-      method: "POST",
-      headers: isTyped ? { "Content-Type": binary, Accept: binary } : { Accept: binary },
-      body,
-      redirect: "error", // a gateway may not send us elsewhere
-      signal,
-    });
-    if (isTyped || response.status !== 415) return response;
-    this.#needContentType.add(gateway);
-    await response.body?.cancel();
-    return this.#fetch(gateway, body, signal);
+    if (isTransientStatus(status)) busy.paused(retryAfter);
+    throw Object.assign(new Unavailable(`the gateway of validator ${validator} returned HTTP status ${status}`), { status });
   }
 
   /** @param {string} gateway */
@@ -195,7 +146,7 @@ export class Gateways {
   /** Cancels the queries in flight, which would keep a Node process alive, and sends no more. */
   close() {
     this.#closed = true;
-    for (const control of this.#inFlight) control.abort(closedError());
+    for (const link of this.#links.values()) link.close(closedError());
   }
 
   /**

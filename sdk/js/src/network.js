@@ -3,13 +3,17 @@
 
 import { decode, encode, hexOf } from "./bcs.js";
 import { fromHex, join, toHex, utf8 } from "./bytes.js";
+import { nodeModule } from "./node.js";
 import { AccountState, Adopt, Genesis, NewEpoch, Request, Standing, Testimony, Value } from "./types.js";
 import { verify } from "./verify.js";
 
 const version = utf8("zefchain/1");
 
-/** @param {Uint8Array<ArrayBuffer>} bytes */
-export const sha256 = async (bytes) => new Uint8Array(await crypto.subtle.digest("SHA-256", bytes));
+const hashAtOnce = nodeModule("node:crypto")?.hash;
+
+/** @param {Uint8Array<ArrayBuffer>} bytes @returns {Promise<Uint8Array<ArrayBuffer>>} */
+export const sha256 = async (bytes) =>
+  hashAtOnce ? fromHex(hashAtOnce("sha256", bytes)) : new Uint8Array(await crypto.subtle.digest("SHA-256", bytes));
 
 /** What stands for a value in a signature. @param {Uint8Array} id the network's @param {string} domain @param {Uint8Array} value */
 export const signedMessage = (id, domain, value) => join(version, id, utf8(`${domain}::`), value);

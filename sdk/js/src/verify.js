@@ -3,6 +3,7 @@
 // validators reject, and one such signature among the votes invalidates a certificate.
 
 import { fromHex, toHex } from "./bytes.js";
+import { nodeModule } from "./node.js";
 
 // All that encodes such a point, or would if encodings were not exact; without the sign, which is the last bit.
 const small = new Set([
@@ -41,10 +42,42 @@ export function isUsableKey(publicKey) {
   return power((product + p) % p, (p - 1n) / 2n) === 1n;
 }
 
-/** @param {string} publicKey @param {Uint8Array<ArrayBuffer>} message @param {string} signature */
+const nodeCrypto = nodeModule("node:crypto");
+const cachedMax = 256;
+
+/** @typedef {(message: Uint8Array<ArrayBuffer>, signature: Uint8Array<ArrayBuffer>) => boolean | Promise<boolean>} Verifier */
+/** @type {Map<string, Verifier>} by public key */
+const verifiers = new Map();
+/** @type {Map<string, boolean | Promise<boolean>>} a validator signs many responses under one Merkle root */
+const results = new Map();
+
+/** @template T @param {Map<string, T>} cache @param {string} name @param {() => T} make */
+function cached(cache, name, make) {
+  const known = cache.get(name);
+  if (known !== undefined) return known;
+  const made = make();
+  if (cache.size === cachedMax) cache.clear();
+  cache.set(name, made);
+  return made;
+}
+
+/** @param {string} publicKey @returns {Verifier} */
+function verifierOf(publicKey) {
+  const raw = fromHex(publicKey, 32);
+  if (isSmall(raw)) return () => false;
+  if (nodeCrypto) {
+    const x = btoa(String.fromCharCode(...raw)).replaceAll("+", "-").replaceAll("/", "_").replace("=", "");
+    const key = nodeCrypto.createPublicKey({ format: "jwk", key: { kty: "OKP", crv: "Ed25519", x } });
+    return (message, signature) => nodeCrypto.verify(null, message, key, signature);
+  }
+  const importing = crypto.subtle.importKey("raw", raw, "Ed25519", false, ["verify"]);
+  return async (message, signature) => crypto.subtle.verify("Ed25519", await importing, signature, message);
+}
+
+/** @param {string} publicKey @param {Uint8Array<ArrayBuffer>} message @param {string} signature @returns {Promise<boolean>} */
 export async function verify(publicKey, message, signature) {
-  const [key, signed] = [fromHex(publicKey, 32), fromHex(signature, 64)];
-  if (isSmall(key) || isSmall(signed.subarray(0, 32))) return false;
-  const imported = await crypto.subtle.importKey("raw", key, "Ed25519", false, ["verify"]);
-  return crypto.subtle.verify("Ed25519", imported, signed, message);
+  return cached(results, `${publicKey} ${signature} ${toHex(message)}`, () => {
+    const signed = fromHex(signature, 64);
+    return !isSmall(signed.subarray(0, 32)) && cached(verifiers, publicKey, () => verifierOf(publicKey))(message, signed);
+  });
 }

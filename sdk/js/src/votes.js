@@ -60,6 +60,7 @@ export class Voting {
     const { account, sequence_number } = this.order.request;
     if (answer?.Refused?.why.PreviousRequestPending?.pending.sequence_number >= sequence_number)
       this.client.rivals.add(account);
+    if (this.members.weigh(this.signatures, Boolean) >= this.members.committee.quorum) return answer;
     const signature = await this.client.network.signatureOf(answer?.Voted?.vote, this.value, validator);
     this.signatures[validator] ??= signature;
     return answer;

@@ -7,6 +7,7 @@ import { readFile, writeFile } from "node:fs/promises";
 import { createServer } from "node:http";
 import { test } from "node:test";
 
+import { list, rawBytes } from "../src/bcs.js";
 import { fromHex } from "../src/bytes.js";
 import {
   Client,
@@ -149,9 +150,14 @@ test("a real network", { skip: given === null }, async (t) => {
         headers: { "Content-Type": "application/octet-stream", Accept: "application/octet-stream" },
         body: Buffer.concat(chunks),
       });
-      const answer = decode(types.Answer, new Uint8Array(await said.arrayBuffer()));
-      if (answer.SignedAccountState) answer.SignedAccountState.state.balance += 1000n;
-      response.setHeader("Content-Type", "application/octet-stream").end(encode(types.Answer, answer));
+      const forge = (bytes) => {
+        const answer = decode(types.Answer, bytes);
+        if (answer.SignedAccountState) answer.SignedAccountState.state.balance += 1000n;
+        return encode(types.Answer, answer);
+      };
+      const [body, Batch] = [new Uint8Array(await said.arrayBuffer()), list(rawBytes)];
+      const forged = request.url === "/v1/batch" ? encode(Batch, decode(Batch, body).map(forge)) : forge(body);
+      response.setHeader("Content-Type", "application/octet-stream").end(forged);
     });
     await new Promise((resolve) => void liar.listen(0, "127.0.0.1", () => resolve(undefined)));
     const address = /** @type {import("node:net").AddressInfo} */ (liar.address());

@@ -1,0 +1,144 @@
+// @ts-check
+// The requests to one gateway. Short queries that are made in the same task share a batch request, and so a connection.
+
+import { decode, encode, list, rawBytes } from "./bcs.js";
+import { isTransientStatus } from "./busy.js";
+import { Http } from "./http.js";
+
+const queriesMax = 16; // in one batch request
+const queryBytesMax = 4096; // of a query that may share one
+const batchPauseMs = 600_000; // without batch requests, for a gateway that refused one
+const Batch = list(rawBytes, 1, queriesMax);
+
+/**
+ * @typedef {import("./http.js").Reply} Reply
+ * @typedef {{ query: Uint8Array<ArrayBuffer>, resolve: (reply: Reply) => void, reject: (why: unknown) => void,
+ *             onEnd?: () => void }} Call
+ */
+
+/** A path of the API, below the gateway's own path if it has one. @param {string} gateway @param {string} path */
+export function urlAt(gateway, path) {
+  const url = new URL(gateway);
+  return new URL(`${url.pathname.replace(/\/+$/, "")}/${path}`.replace(/^\/+/, "/"), url);
+}
+
+/** Runs `work` after all pending promise reactions. A timer would wait a second in a hidden tab. @param {() => void} work */
+function afterTask(work) {
+  const { setImmediate } = /** @type {any} */ (globalThis);
+  if (setImmediate) return void setImmediate(work);
+  const { port1, port2 } = new MessageChannel();
+  port1.onmessage = () => {
+    port1.close();
+    work();
+  };
+  port2.postMessage(null);
+}
+
+/** The responses in a batch response; null if it is none. @param {Reply} reply @param {number} count */
+function partsOf({ status, body }, count) {
+  try {
+    const parts = status === 200 && body ? decode(Batch, body) : null;
+    return parts?.length === count ? parts : null;
+  } catch {
+    return null;
+  }
+}
+
+export class GatewayLink {
+  #http = new Http();
+  #singleUrl;
+  #batchUrl;
+  /** @type {Set<Call>} without a reply yet */
+  #open = new Set();
+  /** @type {Call[]} for the next batch request */
+  #waiting = [];
+  #batchesFrom = 0;
+  #needsContentType = false; // as the gateways of earlier releases do
+
+  /** @param {string} gateway its URL */
+  constructor(gateway) {
+    this.#singleUrl = urlAt(gateway, "v1/queries");
+    this.#batchUrl = urlAt(gateway, "v1/batch");
+  }
+
+  /**
+   * @param {Uint8Array<ArrayBuffer>} query @param {boolean} mayShare whether batch requests take its kind
+   * @param {number} timeout @returns {Promise<Reply>}
+   */
+  send(query, mayShare, timeout) {
+    return new Promise((resolve, reject) => {
+      /** @template T @param {(value: T) => void} settle */
+      const ending = (settle) => (/** @type {T} */ value) => {
+        if (!this.#open.delete(call)) return;
+        clearTimeout(timer);
+        settle(value);
+        call.onEnd?.();
+      };
+      /** @type {Call} */
+      const call = { query, resolve: ending(resolve), reject: ending(reject) };
+      const timer = setTimeout(
+        () => call.reject(new DOMException("the gateway did not respond", "TimeoutError")),
+        timeout,
+      );
+      this.#open.add(call);
+      if (!mayShare || query.length > queryBytesMax || performance.now() < this.#batchesFrom) this.#sendAlone(call);
+      else if (this.#waiting.push(call) === 1) afterTask(() => this.#flush());
+    });
+  }
+
+  /** Rejects the open calls, and closes the connections. @param {unknown} why */
+  close(why) {
+    for (const call of this.#open) call.reject(why);
+    this.#http.close();
+  }
+
+  #flush() {
+    const waiting = this.#waiting.splice(0).filter((it) => this.#open.has(it));
+    while (waiting.length > 1) this.#sendTogether(waiting.splice(0, queriesMax));
+    if (waiting.length > 0) this.#sendAlone(waiting[0]);
+  }
+
+  /** @param {Call} call */
+  #sendAlone(call) {
+    if (!this.#open.has(call)) return;
+    const isTyped = this.#needsContentType;
+    this.#post([call], this.#singleUrl, call.query, isTyped, (reply) => {
+      if (isTyped || reply.status !== 415) return call.resolve(reply);
+      this.#needsContentType = true;
+      this.#sendAlone(call);
+    });
+  }
+
+  /** An empty response means that the query must be sent alone. @param {Call[]} calls */
+  #sendTogether(calls) {
+    const queries = calls.map((it) => it.query);
+    this.#post(calls, this.#batchUrl, encode(Batch, queries), false, (reply) => {
+      const parts = partsOf(reply, calls.length);
+      const isBusy = !parts && isTransientStatus(reply.status);
+      if (!parts && !isBusy) this.#batchesFrom = performance.now() + batchPauseMs;
+      for (const [i, call] of calls.entries()) {
+        if (isBusy) call.resolve({ ...reply, body: null });
+        else if (parts?.[i].length) call.resolve({ ...reply, body: parts[i] });
+        else this.#sendAlone(call);
+      }
+    });
+  }
+
+  /**
+   * The request is cancelled once none of its calls waits any longer.
+   * @param {Call[]} calls @param {URL} url @param {Uint8Array<ArrayBuffer>} body @param {boolean} isTyped
+   * @param {(reply: Reply) => void} onReply
+   */
+  #post(calls, url, body, isTyped, onReply) {
+    const { reply, cancel } = this.#http.post(url, body, isTyped);
+    let waiting = calls.length;
+    for (const call of calls) call.onEnd = () => --waiting === 0 && cancel();
+    reply.then(
+      (it) => {
+        waiting = Infinity;
+        onReply(it);
+      },
+      (why) => calls.forEach((call) => call.reject(why)),
+    );
+  }
+}

@@ -1,0 +1,76 @@
+// Requests to one gateway, through Node's HTTP client and through fetch.
+import assert from "node:assert/strict";
+import { Buffer } from "node:buffer";
+import { once } from "node:events";
+import { createServer } from "node:http";
+import { test } from "node:test";
+
+import { decode, encode, list, rawBytes } from "../src/bcs.js";
+import { GatewayLink } from "../src/gateway_link.js";
+
+const Batch = list(rawBytes);
+const binary = { "Content-Type": "application/octet-stream" };
+const echo = (_, body, response) => response.writeHead(200, binary).end(body);
+
+async function gatewayWith(t, respond) {
+  const requests = [];
+  const server = createServer(async (request, response) => {
+    requests.push(request);
+    respond(request.url, Buffer.concat(await request.toArray()), response);
+  });
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const link = new GatewayLink(`http://127.0.0.1:${server.address().port}`);
+  t.after(() => (link.close(), server.close().closeAllConnections()));
+  const ask = (count, timeout = 60_000) =>
+    Promise.all(Array.from({ length: count }, (_, i) => link.send(Uint8Array.of(i), true, timeout)));
+  const bodies = async (count) => (await ask(count)).map((it) => it.body[0]);
+  return { ask, bodies, requests, paths: () => requests.map((it) => it.url.slice(4)).sort() };
+}
+
+for (const usesFetch of [false, true]) {
+  const each = (name, body) =>
+    test(`${name} (${usesFetch ? "a wrapped fetch" : "Node's client"})`, async (t) => {
+      if (usesFetch) t.mock.method(globalThis, "fetch");
+      await body(t);
+    });
+
+  each("concurrent queries share a request, and one without a response is sent alone", async (t) => {
+    const gateway = await gatewayWith(t, (path, body, response) =>
+      echo(path, path === "/v1/batch" ? encode(Batch, decode(Batch, body).with(1, new Uint8Array())) : body, response),
+    );
+    assert.deepEqual(await gateway.bodies(17), [...Array(17).keys()]);
+    assert.deepEqual(gateway.paths(), ["batch", "queries", "queries"]);
+    assert.equal("user-agent" in gateway.requests[0].headers, usesFetch);
+  });
+
+  each("an earlier gateway gets one batch request only", async (t) => {
+    const gateway = await gatewayWith(t, (path, body, response) =>
+      path === "/v1/batch" ? response.writeHead(404).end() : echo(path, body, response),
+    );
+    for (let round = 0; round < 2; ++round) assert.deepEqual(await gateway.bodies(2), [0, 1]);
+    assert.deepEqual(gateway.paths(), ["batch", ...Array(4).fill("queries")]);
+  });
+
+  each("an overloaded platform gets no single requests instead", async (t) => {
+    const gateway = await gatewayWith(t, (_, __, response) => response.writeHead(503, { "Retry-After": "7" }).end());
+    assert.deepEqual(await gateway.ask(2), Array(2).fill({ status: 503, retryAfter: "7", body: null }));
+    assert.deepEqual(gateway.paths(), ["batch"]);
+  });
+
+  each("a request ends when its last query times out", async (t) => {
+    let closed;
+    const hasClosed = new Promise((resolve) => (closed = resolve));
+    const gateway = await gatewayWith(t, (_, __, response) => response.on("close", closed));
+    await assert.rejects(gateway.ask(2, 1000), { name: "TimeoutError" });
+    if (gateway.requests.length > 0) await hasClosed;
+  });
+}
+
+test("a query is repeated once if the server has closed an idle connection", async (t) => {
+  const gateway = await gatewayWith(t, (path, body, response) =>
+    gateway.requests.length === 1 ? echo(path, body, response) : response.destroy(),
+  );
+  assert.deepEqual(await gateway.bodies(1), [0]);
+  await assert.rejects(gateway.ask(1), { code: "ECONNRESET" });
+  assert.equal(gateway.requests.length, 3);
+});
