@@ -114,10 +114,42 @@ std::string_view json_name_of(ErrorKind kind) {
 
 namespace {
 
+void describe_program(CLI::App& app) {
+  app.name("zef");
+  app.description("The reference validator and wallet for Zefchain, a Byzantine fault-tolerant payment network");
+  app.option_defaults()->always_capture_default();  // every command inherits it
+  app.require_subcommand(1);
+}
+
+int run_parsed(Program& program, const Configuration& configuration, bool json) {
+  const CLI::App& command = innermost(program.app);
+  if (!program.chosen) return usage_error(command, "a command is required", json);
+  if (const auto flag = misplaced_flag(command)) return usage_error(command, unknown_flag(command, *flag), json);
+  if (const auto paths = check_paths(command); !paths) return print_error(paths.error(), json);
+  // Before the command, so that none begins something that it cannot verify.
+  const auto& path = crypto::chosen_verify_path();
+  const auto code = path ? program.chosen() : std::unexpected(path.error());
+  return code ? static_cast<int>(*code) : print_error(configuration.with_origins(code.error()), json);
+}
+
+// Registering all commands takes longer than a payment. A command that reads no configuration file needs only its own
+// group, unless there is help or an error to print. Returns whether the arguments were parsed.
+bool parse_in_own_group(Program& program, int argc, const char* const* argv) try {
+  const std::string_view first = argc > 1 ? argv[1] : "";
+  if (first != "wallet" && first != "version") return false;
+  describe_program(program.app);
+  first == "wallet" ? add_wallet_commands(program) : add_shell_commands(program);
+  program.app.parse(argc, argv);
+  return true;
+} catch (const CLI::ParseError&) {
+  return false;
+}
+
 // Runs the command that the arguments name, and returns its exit status.
 int run_command(int argc, const char* const* argv, AddDrills add_drills) {
   const Arguments words = arguments_of(argc, argv);
   const bool json = asks_for_json(words);
+  if (Program part; parse_in_own_group(part, argc, argv)) return run_parsed(part, {}, json);
   Program program;
   const auto configuration = add_commands(program, add_drills);
   try {
@@ -134,24 +166,14 @@ int run_command(int argc, const char* const* argv, AddDrills add_drills) {
     return usage_error(*app, what, json);
   }
   if (configuration->error) return print_error(*configuration->error, json);
-  const CLI::App& command = innermost(program.app);
-  if (!program.chosen) return usage_error(command, "a command is required", json);
-  if (const auto flag = misplaced_flag(command)) return usage_error(command, unknown_flag(command, *flag), json);
-  if (const auto paths = check_paths(command); !paths) return print_error(paths.error(), json);
-  // Before the command, so that none begins something that it cannot verify.
-  const auto& path = crypto::chosen_verify_path();
-  const auto code = path ? program.chosen() : std::unexpected(path.error());
-  return code ? static_cast<int>(*code) : print_error(configuration->with_origins(code.error()), json);
+  return run_parsed(program, *configuration, json);
 }
 
 }  // namespace
 
 std::shared_ptr<const Configuration> add_commands(Program& program, AddDrills add_drills) {
   CLI::App& app = program.app;
-  app.name("zef");
-  app.description("The reference validator and wallet for Zefchain, a Byzantine fault-tolerant payment network");
-  app.option_defaults()->always_capture_default();  // every command inherits it
-  app.require_subcommand(1);
+  describe_program(app);
   add_net_commands(program);
   add_validator_command(program);
   add_relay_command(program);
