@@ -73,10 +73,12 @@ def call(place, method, target, body=None, headers=None):
 
 
 class ShopCase(unittest.TestCase):
+    accounts = 4
+
     def setUp(self):
         self.folder = temporary_folder()
         self.addCleanup(remove, self.folder)
-        self.net = Network(self.folder, "--accounts", "4", "--workers", "1")
+        self.net = Network(self.folder, "--accounts", str(self.accounts), "--workers", "1")
         self.addCleanup(self.net.kill)
         self.tokens = {name: os.urandom(32).hex() for name in ("shop", "poor", "looks")}
         rights = [
@@ -121,6 +123,34 @@ class ShopCase(unittest.TestCase):
         self.addCleanup(receiver.server_close)
         self.addCleanup(receiver.shutdown)
         return ("--webhook", f"http://127.0.0.1:{receiver.server_port}/", "--webhook-secret-file", self.path("secret"))
+
+
+class ManyAccounts(ShopCase):
+    accounts = 300
+
+    def test_each_payment_is_reported_once_across_a_crash_and_invoices_settle_and_expire(self):
+        def pay(to, memo):
+            payment = {"from": "0", "to": to, "amount": 10, "memo": memo}
+            self.assertLess(self.ask("POST", "/v1/payments", payment, Idempotency_Key=memo)[0], 300)
+
+        def paid():
+            events = self.ask("GET", "/v1/events")[1]["events"]
+            return sorted(it["data"]["account"] for it in events if it["type"] == "payment.received")
+
+        self.serve()
+        self.ask("POST", "/v1/invoices", {"reference": "sale", "account": "250", "amount": 10})
+        self.ask("POST", "/v1/invoices", {"reference": "unpaid", "account": "251", "amount": 10, "expires_in": 1})
+        pay("250", "sale")
+        pay("299", "deposit")
+        wait_until(lambda: paid() == ["250", "299"], "both payments are reported")
+        self.assertTrue(self.ask("GET", "/v1/invoices/sale")[1]["settled"])
+        wait_until(lambda: self.ask("GET", "/v1/invoices/unpaid")[1]["status"] == "expired", "the invoice expires")
+        self.server.kill()
+        done("wallet", "transfer", "1", "299", "7", "--dir", self.net.dir)
+        self.serve()
+        pay("100", "later")
+        wait_until(lambda: paid() == ["100", "250", "299", "299"], "the later payments are reported")
+        wait_until(lambda: call(self.place, "GET", "/readyz")[0] == 200, "the shop is ready")
 
 
 class Shop(ShopCase):

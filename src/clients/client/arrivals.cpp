@@ -7,6 +7,7 @@
 
 #include "base/mutant.h"
 #include "base/parallel.h"
+#include "client/account_probes.h"
 #include "client/credit_alerts.h"
 #include "client/proofs.h"
 #include "codec/json.h"
@@ -109,7 +110,15 @@ std::map<CreditId, std::uint64_t> ranks_of(const CreditsRead& read) {
 }  // namespace
 
 Arrivals::Arrivals(QuorumDriver& quorum, std::vector<Uid> accounts) : quorum_(quorum), epoch_(quorum.network().epoch) {
-  for (Uid& account : accounts) followed_.push_back({std::move(account), StartingPoint{}, {}});
+  for (Uid& account : accounts) {
+    places_.emplace(account, followed_.size());
+    followed_.push_back({std::move(account), StartingPoint{}, {}});
+  }
+}
+
+Arrivals::Followed* Arrivals::find(const Uid& account) {
+  const auto place = places_.find(account);
+  return place == places_.end() ? nullptr : &followed_[place->second];
 }
 
 Result<void> Arrivals::resume(std::string_view text, Others others) {
@@ -124,8 +133,9 @@ Result<void> Arrivals::resume(std::string_view text, Others others) {
     if (then != nullptr && lists != 0 && lists != then->committee.size())
       return fail(ErrorKind::invalid_input,
                   "the saved position does not match the network's committee: name a new file");
-    const auto followed = std::ranges::find(followed_, saved.account, &Followed::account);
-    if (followed == followed_.end()) continue;
+    Followed* const followed = find(saved.account);
+    if (followed == nullptr) continue;
+    changed_.insert(followed);
     followed->start = saved.start;
     if (saved.start) continue;
     const auto known = codec::decode<KnownCredits::Saved>(saved.known);
@@ -137,10 +147,22 @@ Result<void> Arrivals::resume(std::string_view text, Others others) {
 }
 
 std::string Arrivals::state() const {
+  std::vector<const Followed*> all;
+  for (const Followed& followed : followed_) all.push_back(&followed);
+  return state_of(all);
+}
+
+std::optional<std::string> Arrivals::changes() const {
+  constexpr std::size_t changed_max = 256;
+  if (changed_.size() > changed_max) return std::nullopt;
+  return state_of({changed_.begin(), changed_.end()});
+}
+
+std::string Arrivals::state_of(const std::vector<const Followed*>& accounts) const {
   SavedState state{std::string(format_3), quorum_.network().id, epoch_, {}};
-  for (const Followed& followed : followed_)
+  for (const Followed* it : accounts)
     state.accounts.push_back(
-        {followed.account, followed.start, followed.progress.positions, codec::encode(followed.progress.known.save())});
+        {it->account, it->start, it->progress.positions, codec::encode(it->progress.known.save())});
   return codec::to_json(state).dump() + "\n";
 }
 
@@ -149,30 +171,114 @@ Task<Outcome<std::vector<Arrival>>> Arrivals::next() {
   if (!co_await meet_committee())
     co_return failed(FailureKind::unavailable,
                      "no validator of the newest epoch responds: check that the network runs");
-  std::vector<Arrival> arrivals;
-  bool answered = true;
-  complete_ = true;  // until follow() finds otherwise
-  CreditReader reader(quorum_, epoch_, quorum_.options().straggler_time, alerts_.get());
-  const ItemFlow flow = [&](std::size_t i) { return follow(followed_[i], reader, arrivals, answered); };
-  co_await in_parallel(quorum_.executor(), followed_.size(), accounts_at_once, flow);
-  complete_ &= answered;
-  if (!answered) next_look_ = {};  // the committee may have been replaced
+  const MonotonicTime needed = std::exchange(scanned_at_, std::nullopt).value_or(MonotonicTime::max());
+  std::vector<Followed*> unread;
+  for (Followed& followed : followed_)
+    if (followed.read_at < needed || !is_current(followed)) unread.push_back(&followed);
+  auto [arrivals, answered, complete] = co_await read(std::move(unread));
+  complete_ = complete && answered;
   if (arrivals.empty() && !answered)
     co_return failed(FailureKind::unavailable, "no quorum of validators responds: check that the network runs");
-  co_return arrivals;
+  co_return std::move(arrivals);
+}
+
+Task<Arrivals::Reading> Arrivals::read(std::vector<Followed*> accounts) {
+  Reading reading;
+  CreditReader reader(quorum_, epoch_, quorum_.options().straggler_time, alerts_.get());
+  const ItemFlow flow = [&](std::size_t i) { return follow(*accounts[i], reader, reading); };
+  co_await in_parallel(quorum_.executor(), accounts.size(), accounts_at_once, flow);
+  if (!reading.answered) next_look_ = {};  // the committee may have been replaced
+  co_return reading;
+}
+
+// Whether its positions say all that there is to know about the account.
+bool Arrivals::is_current(const Followed& followed) const {
+  return !followed.start && followed.handed_over >= epoch_ &&
+         followed.progress.positions.size() == quorum_.in(epoch_).size();
+}
+
+void Arrivals::add_due(Followed& followed, bool is_urgent) {
+  if (std::exchange(followed.is_due, true)) {
+    if (!is_urgent) return;
+    std::erase(due_, &followed);
+  }
+  due_.insert(is_urgent ? due_.begin() : due_.end(), &followed);
+}
+
+void Arrivals::expect(std::vector<Uid> accounts) {
+  expected_.clear();
+  for (const Uid& account : accounts)
+    if (Followed* followed = find(account)) expected_.push_back(followed);
+  if (alerts_) poll_likeliest();
+}
+
+Task<bool> Arrivals::scan(std::function<void(const Uid&, SequenceNumber)> on_probed) {
+  constexpr std::size_t in_turn_per_step = 96, expected_per_step = 32;
+  constexpr Duration step_time = std::chrono::milliseconds(100);
+  Executor& executor = quorum_.executor();
+  const MonotonicTime began = executor.now();
+  const Epoch epoch = epoch_;
+  scanned_at_.reset();
+  if (quorum_.network().epoch < epoch) co_return false;
+  for (std::size_t at = 0, expected_at = 0; at < followed_.size();) {
+    std::vector<Followed*> step;
+    while (at < followed_.size() && step.size() < in_turn_per_step) step.push_back(&followed_[at++]);
+    for (std::size_t i = 0; i < std::min(expected_per_step, expected_.size()); ++i)
+      step.push_back(expected_[expected_at++ % expected_.size()]);
+    std::vector<AccountProbe> probes;
+    for (const Followed* followed : step)
+      probes.emplace_back(followed->account, followed->progress.positions).positions.resize(quorum_.in(epoch).size());
+    const MonotonicTime asked = executor.now();
+    if (!co_await probe_accounts(quorum_.in(epoch), probes) || epoch_ != epoch) {
+      next_look_ = {};
+      co_return false;
+    }
+    for (std::size_t i = 0; i < step.size(); ++i) {
+      if (probes[i].has_credits || !is_current(*step[i]))
+        add_due(*step[i], false);
+      else
+        step[i]->read_at = asked;
+      on_probed(step[i]->account, probes[i].next);
+    }
+    if (at < followed_.size() && executor.now() < asked + step_time)
+      co_await sleep_for(executor, asked + step_time - executor.now());
+  }
+  scanned_at_ = began;
+  co_return true;
+}
+
+Task<std::vector<Arrival>> Arrivals::next_due() {
+  if (!co_await meet_committee()) co_return std::vector<Arrival>();
+  std::vector<Followed*> accounts;
+  for (; !due_.empty() && accounts.size() < accounts_at_once; due_.pop_front())
+    accounts.emplace_back(due_.front())->is_due = false;
+  co_return std::move((co_await read(std::move(accounts))).arrivals);
+}
+
+void Arrivals::poll_likeliest() {
+  std::vector<const Followed*> likeliest;
+  std::set<Uid> accounts;
+  const auto add = [&](const Followed& followed) {
+    if (!followed.start && followed.progress.positions.size() == quorum_.in(epoch_).size() &&
+        accounts.insert(followed.account).second)
+      likeliest.push_back(&followed);
+  };
+  for (std::size_t i = 0; i < expected_.size() && accounts.size() < CreditAlerts::accounts_max; ++i) add(*expected_[i]);
+  for (std::size_t i = 0; i < followed_.size() && accounts.size() < CreditAlerts::accounts_max; ++i) add(followed_[i]);
+  alerts_->keep_only(accounts);
+  for (const Followed* followed : likeliest) alerts_->follow(followed->account, followed->progress.positions);
 }
 
 Task<bool> Arrivals::wait(Duration limit) {
-  constexpr Duration alerted_limit_max = std::chrono::seconds(5);
   if (limit > alerted_limit_max || quorum_.network().epoch < epoch_) {
     co_await sleep_for(quorum_.executor(), limit);
     co_return false;
   }
   if (!alerts_) alerts_ = std::make_shared<CreditAlerts>(quorum_, epoch_, on_announced_);
-  for (const Followed& followed : followed_)
-    if (!followed.start && followed.progress.positions.size() == quorum_.in(epoch_).size())
-      alerts_->follow(followed.account, followed.progress.positions);
-  co_return co_await alerts_->wait(limit);
+  poll_likeliest();
+  const bool alerted = co_await alerts_->wait(limit);
+  for (const Uid& account : alerts_->take_alerted()) add_due(*find(account), true);
+  co_return alerted;
 }
 
 std::vector<Arrival> Arrivals::unreported(const Request& request) {
@@ -180,9 +286,8 @@ std::vector<Arrival> Arrivals::unreported(const Request& request) {
   const CreditId id{request.account, request.sequence_number};
   for (const Effect& effect : effects_of(request, hash_of(quorum_.network().id, request))) {
     const auto* credit = std::get_if<Credit>(&effect);
-    const auto to =
-        credit != nullptr ? std::ranges::find(followed_, credit->recipient, &Followed::account) : followed_.end();
-    if (to == followed_.end() || to->start || to->progress.known.contains(id)) continue;
+    Followed* const to = credit != nullptr ? find(credit->recipient) : nullptr;
+    if (to == nullptr || to->start || to->progress.known.contains(id)) continue;
     arrivals.push_back({to->account, {id.first, id.second, credit->amount}, payments_of(&request, to->account)});
     if (mutant("receipt_moves_watermark")) to->progress.known = KnownCredits({{id}, {}, {}});
   }
@@ -213,6 +318,7 @@ Task<bool> Arrivals::meet_committee() {
     return true;
   };
   for (Followed& followed : followed_) {
+    if (now.epoch != epoch_) changed_.insert(&followed);
     followed.progress.positions.resize(now.committee.size());
     if (followed.start) followed.start->places.resize(now.committee.size());
     if (now.epoch != epoch_) followed.progress.known.forget_validators();
@@ -226,21 +332,24 @@ Task<bool> Arrivals::meet_committee() {
   co_return true;
 }
 
-Task<void> Arrivals::follow(Followed& followed, CreditReader& reader, std::vector<Arrival>& arrivals, bool& answered) {
+Task<void> Arrivals::follow(Followed& followed, CreditReader& reader, Reading& reading) {
   ArrivalProgress& progress = followed.progress;
+  const MonotonicTime began = quorum_.executor().now();
+  bool answered = true, complete = true;
   if (followed.handed_over < epoch_) {  // before the sweep, only replaced members may list a payment
     const auto state = co_await quorum_.read_account(followed.account, Fresh::credits);
     if (state || state.error().kind == FailureKind::not_found)
       followed.handed_over = epoch_;
     else
-      complete_ = false;
+      complete = false;
   }
   if (followed.start) {
     auto started = co_await read_old_credits(quorum_, epoch_, followed.account, *followed.start, &reader);
     if (!started) {
-      answered = false;
+      reading.answered = false;
       co_return;
     }
+    changed_.insert(&followed);
     progress = std::move(*started);
     followed.start.reset();
   }
@@ -254,21 +363,26 @@ Task<void> Arrivals::follow(Followed& followed, CreditReader& reader, std::vecto
       progress.known.add(id);
       std::uint64_t& rank = sender_ranks[id.first];
       rank = std::max(rank, ranks[id]);
-      arrivals.push_back({followed.account, certified.credit,
-                          payments_of(vouched_request(certified.proof, id.second), followed.account), rank});
+      changed_.insert(&followed);
+      reading.arrivals.push_back({followed.account, certified.credit,
+                                  payments_of(vouched_request(certified.proof, id.second), followed.account), rank});
     }
     Weight unverified = 0;
     for (std::size_t i = 0; i < read.lists.size(); ++i) {
-      progress.positions[i] = read.lists[i].position;
+      if (std::exchange(progress.positions[i], read.lists[i].position) != read.lists[i].position)
+        changed_.insert(&followed);
       if (read.lists[i].unverified) unverified += committee.find(ValidatorIndex(static_cast<std::uint16_t>(i)))->weight;
       for (const CreditId& id : read.lists[i].passed)
         progress.known.passed(id, ValidatorIndex(static_cast<std::uint16_t>(i)), committee);
     }
     if (read.answered < committee.quorum()) answered = false;
     if (read.more && reads < reads_max) continue;
-    if (read.more || unverified > committee.faulty_max()) complete_ = false;
+    if (read.more || unverified > committee.faulty_max()) complete = false;
     break;
   }
+  if (answered && complete) followed.read_at = began;
+  reading.answered &= answered;
+  reading.complete &= complete;
 }
 
 }  // namespace zef::client

@@ -7,7 +7,10 @@
 // Thread rule: the executor's thread. Tasks must not outlive this, nor this the driver.
 #pragma once
 
+#include <deque>
+#include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -39,7 +42,8 @@ class Arrivals {
   // Returns new credits, up to about 100,000 per account. unavailable: there are none, and no quorum responds.
   [[nodiscard]] Task<Outcome<std::vector<Arrival>>> next();
   // The pause between calls of next(). Returns true as soon as validators announce a credit to one of the first 16 accounts,
-  // and false after `limit`. A limit above 5 s is a plain pause, so that validators can scale to zero.
+  // or of those that expect() names, and false after `limit`. A limit above 5 s is a plain pause, so that validators can
+  // scale to zero.
   [[nodiscard]] Task<bool> wait(Duration limit);
   // Before the first wait(): `callback` receives announced credits, which an honest validator has applied.
   void on_announced(std::function<void(const Uid& account, const CreditId&)> callback) {
@@ -52,23 +56,59 @@ class Arrivals {
   // Whether any account is known to have received a credit, reported or not.
   [[nodiscard]] bool knows_credits() const;
 
+  // ---- For many accounts, so that the work follows those that change.
+
+  static constexpr std::size_t few_accounts_max = 16;
+  static constexpr Duration alerted_limit_max = std::chrono::seconds(5);  // see wait()
+  // Names the accounts that are likely to be paid soon, the likeliest first. scan() probes them more often.
+  void expect(std::vector<Uid> accounts);
+  // Probes all accounts, about 1,000 a second, while wait() and next_due() may be called. The following next() skips those
+  // that are unchanged or were read since the scan began, and complete() refers to that moment. `on_probed` receives a
+  // sequence number that no quorum had executed. False: no quorum responds, or the epoch has changed.
+  [[nodiscard]] Task<bool> scan(std::function<void(const Uid&, SequenceNumber)> on_probed);
+  // Whether credits were announced or found by a scan that next_due() has yet to read.
+  [[nodiscard]] bool has_due() const { return !due_.empty(); }
+  // Reads a few of those accounts, the announced ones first. It must not overlap next().
+  [[nodiscard]] Task<std::vector<Arrival>> next_due();
+  // Like state(), but only of the accounts that changed since forget_changes(). It is resumed after the state of that
+  // moment. Nothing: they are too many.
+  [[nodiscard]] std::optional<std::string> changes() const;
+  void forget_changes() { changed_.clear(); }
+
  private:
   struct Followed {
     Uid account;
     std::optional<StartingPoint> start;  // until the old credits have been read; `progress` is unused until then
     ArrivalProgress progress;
     Epoch handed_over = first_epoch;  // this epoch's committee has the credits that its predecessor executed
+    MonotonicTime read_at = MonotonicTime::min();  // no credit that a quorum had executed by then is missing
+    bool is_due = false;
   };
+  [[nodiscard]] Followed* find(const Uid& account);
+  [[nodiscard]] bool is_current(const Followed& followed) const;
+  void add_due(Followed& followed, bool is_urgent);
+  void poll_likeliest();
+  [[nodiscard]] std::string state_of(const std::vector<const Followed*>& accounts) const;
 
   // Switches to the newest committee. False: the state that was resumed knows a later one.
   Task<bool> meet_committee();
-  // Clears `answered` if no quorum responds.
-  Task<void> follow(Followed& followed, CreditReader& reader, std::vector<Arrival>& arrivals, bool& answered);
+  struct Reading {
+    std::vector<Arrival> arrivals;
+    bool answered = true;  // by a quorum, about every account
+    bool complete = true;
+  };
+  Task<Reading> read(std::vector<Followed*> accounts);
+  Task<void> follow(Followed& followed, CreditReader& reader, Reading& reading);
 
   QuorumDriver& quorum_;
   Epoch epoch_;  // of the committee that the positions in `followed_` belong to
   MonotonicTime next_look_{};
   std::vector<Followed> followed_;
+  std::map<Uid, std::size_t> places_;  // in followed_
+  std::set<const Followed*> changed_;
+  std::vector<Followed*> expected_;
+  std::deque<Followed*> due_;
+  std::optional<MonotonicTime> scanned_at_;  // the start of the scan that has ended since the last next()
   bool complete_ = false;
   std::function<void(const Uid&, const CreditId&)> on_announced_;
   std::shared_ptr<CreditAlerts> alerts_;

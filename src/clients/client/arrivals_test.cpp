@@ -84,6 +84,82 @@ TEST_F(Following, a_hung_validator_delays_one_account_and_not_each_of_many) {
   EXPECT_FALSE(arrivals.complete());
 }
 
+struct ManyFollowed : ::testing::Test {
+  static constexpr std::size_t count = 200;
+  ManyFollowed() {
+    EXPECT_TRUE(net.run(arrivals.next()));
+    base = arrivals.state();
+    arrivals.forget_changes();
+    net[3].intercept([this](const Query& query) -> std::optional<Answer> {
+      lists_read += std::holds_alternative<QueryReceived>(query) ? 1 : 0;
+      return std::nullopt;
+    });
+  }
+  static std::vector<Uid> all() {
+    std::vector<Uid> accounts;
+    for (std::size_t i = 4; i < count; ++i) accounts.push_back(Uid::genesis(i));
+    return accounts;
+  }
+  void pay(std::uint64_t recipient) {
+    const auto driver = net.driver();
+    const auto account = net.account(*driver, 5);
+    EXPECT_TRUE(net.run(account->refresh()));
+    EXPECT_TRUE(net.run(account->transfer(to(Uid::genesis(recipient), 10))));
+    static_cast<void>(net.run(driver->finish_background(std::chrono::seconds(10))));
+  }
+  bool scan() {
+    return net.run(arrivals.scan([this](const Uid& account, SequenceNumber next) { nexts[account] = next.value(); }));
+  }
+
+  LocalNetwork net{{.accounts = count}};
+  std::unique_ptr<QuorumDriver> quorum = net.driver();
+  Arrivals arrivals{*quorum, all()};
+  std::string base;
+  std::map<Uid, std::uint64_t> nexts;
+  std::size_t lists_read = 0;
+};
+
+TEST_F(ManyFollowed, only_an_account_that_changed_is_read_and_saved) {
+  pay(150);
+  ASSERT_TRUE(scan());
+  EXPECT_EQ(nexts.at(Uid::genesis(5)), 1U);
+  EXPECT_EQ(nexts.at(Uid::genesis(150)), 0U);
+  EXPECT_EQ(net.run(arrivals.next_due()).size(), 1U);
+  EXPECT_TRUE(net.run(arrivals.next()).value().empty());
+  EXPECT_TRUE(arrivals.complete());
+  EXPECT_EQ(lists_read, 1U);
+
+  const std::string changes = arrivals.changes().value();
+  EXPECT_LT(changes.size(), base.size() / 20);
+  Arrivals resumed(*quorum, all());
+  ASSERT_TRUE(resumed.resume(base) && resumed.resume(changes));
+  EXPECT_EQ(resumed.state(), arrivals.state());
+}
+
+TEST_F(ManyFollowed, a_liar_and_a_laggard_cannot_hide_a_payment_from_a_scan) {
+  net.set_away(1, true);
+  pay(150);
+  net.set_away(1, false);
+  net[0].intercept([this](const Query& query) { return net[1].answer(query); });
+  net[2].set_delays([] { return std::chrono::seconds(1); });
+  ASSERT_TRUE(scan());
+  EXPECT_EQ(nexts.at(Uid::genesis(5)), 1U);
+  EXPECT_EQ(net.run(arrivals.next()).value().size(), 1U);
+}
+
+TEST_F(ManyFollowed, a_payment_to_an_expected_account_is_announced) {
+  EXPECT_FALSE(net.run(arrivals.wait(std::chrono::seconds(1))));
+  arrivals.expect({Uid::genesis(150)});
+  pay(150);
+  EXPECT_TRUE(net.run(arrivals.wait(std::chrono::seconds(2))));
+  EXPECT_EQ(net.run(arrivals.next_due()).at(0).account, Uid::genesis(150));
+}
+
+TEST_F(ManyFollowed, a_scan_without_a_quorum_fails) {
+  for (const std::size_t away : {0, 1}) net.set_away(away, true);
+  EXPECT_FALSE(scan());
+}
+
 TEST_F(Following, tells_each_payment_once_from_now_on) {
   pay(0, 1);
   Arrivals arrivals(*quorum, {shop});

@@ -14,7 +14,11 @@ constexpr Duration failed_poll_gap_max = std::chrono::seconds(30);
 void CreditAlerts::follow(const Uid& account, const std::vector<std::uint64_t>& positions) {
   if (watched_.size() == accounts_max || !watched_.try_emplace(account).second) return;
   for (std::size_t i = 0; i < members_.size(); ++i)
-    if (members_.validator(i).weight() > 0) scope_.spawn(poll(account, i, positions.at(i)));
+    if (members_.validator(i).weight() > 0) watched_.at(account).polls.spawn(poll(account, i, positions.at(i)));
+}
+
+void CreditAlerts::keep_only(const std::set<Uid>& accounts) {
+  std::erase_if(watched_, [&](const auto& it) { return !accounts.contains(it.first); });
 }
 
 Task<void> CreditAlerts::poll(Uid account, std::size_t validator, std::uint64_t from) {
@@ -53,6 +57,7 @@ void CreditAlerts::note(const Uid& account, std::size_t validator, const Receive
   for (const std::size_t index : watched.grown) grown += members_.validator(index).weight();
   if (grown <= faulty_max) return;
   watched.grown.clear();
+  alerted_.insert(account);
   alert_.set();
 }
 

@@ -20,6 +20,10 @@ class CreditAlerts {
 
   // `positions`: how far each validator's list was read. Idempotent.
   void follow(const Uid& account, const std::vector<std::uint64_t>& positions);
+  // Stops following all other accounts.
+  void keep_only(const std::set<Uid>& accounts);
+  // The accounts with an alert since the last call.
+  [[nodiscard]] std::set<Uid> take_alerted() { return std::exchange(alerted_, {}); }
   // Whether there was an alert since the last call, or is one within `limit`.
   [[nodiscard]] Task<bool> wait(Duration limit);
   [[nodiscard]] Task<Outcome<Proof>> fetch_proof(CreditId id);
@@ -30,6 +34,7 @@ class CreditAlerts {
     std::map<std::size_t, CreditId> last;  // the credit that each validator announced last
     std::optional<CreditId> announced;
     std::shared_ptr<Concurrent<Outcome<Proof>>> proof;  // of `announced`
+    TaskScope polls;
   };
   Task<void> poll(Uid account, std::size_t validator, std::uint64_t from);
   void note(const Uid& account, std::size_t validator, const ReceivedPage& page);
@@ -37,9 +42,9 @@ class CreditAlerts {
   QuorumDriver& quorum_;
   QuorumDriver& members_;
   OnCredit on_credit_;
-  std::map<Uid, Watched> watched_;
+  std::set<Uid> alerted_;
   Event alert_{quorum_.executor()};
-  TaskScope scope_;
+  std::map<Uid, Watched> watched_;  // last: its tasks use all of the above
 };
 
 }  // namespace zef::client

@@ -28,11 +28,12 @@ constexpr int reads_per_owner_check = 2;  // validators sign each response to su
 Task<Result<void>> Incoming::start() {
   ZEF_CO_TRY(accounts_.load());
   ZEF_CO_TRY_SET(saved_state_, file_.arrivals_state());
+  ZEF_CO_TRY_SET(saved_changes_, file_.arrivals_changes());
   ZEF_CO_TRY(follow_served_accounts());
   if (saved_state_.empty()) {
     ZEF_CO_TRY(co_await find_starting_point());
   } else {
-    co_await read();
+    co_await read(false);
   }
   if (arrivals_->complete()) co_await accounts_.check_all();
   scope_.spawn(follow());
@@ -54,7 +55,9 @@ Result<void> Incoming::follow_served_accounts() {
   auto arrivals = std::make_unique<client::Arrivals>(*session_.quorum, std::move(served));
   if (const std::string state = arrivals_ ? arrivals_->state() : saved_state_; !state.empty())
     ZEF_TRY(arrivals->resume(state, client::Arrivals::Others::are_told_whole));
+  if (!arrivals_ && !saved_changes_.empty()) ZEF_TRY(arrivals->resume(saved_changes_));
   arrivals_ = std::move(arrivals);
+  may_save_changes_ = false;
   arrivals_->on_announced(std::bind_front(&Incoming::check_early, this));
   followed_ = accounts_.all().size();
   stale_history_.insert(never_synchronised_.begin(), never_synchronised_.end());
@@ -99,35 +102,84 @@ bool Incoming::network_reachable() const {
   return caught_up_ && incomplete_reads_ <= incomplete_reads_max && lag() < incoming_lag_max;
 }
 
-Task<> Incoming::read() {
+void Incoming::expect_invoiced() {
+  if (!has_many_accounts()) return;
+  if (auto accounts = file_.invoiced_accounts()) arrivals_->expect(std::move(*accounts));  // it only saves time
+}
+
+// In the ledger's order, so that the same payment settles an invoice before and after a restore.
+void Incoming::add_unsaved(std::vector<client::Arrival> found) {
+  std::ranges::sort(found, {}, [](const client::Arrival& it) {
+    return std::tie(it.rank, it.credit.sender, it.credit.sequence_number, it.account);
+  });
+  std::ranges::move(found, std::back_inserter(unsaved_));
+}
+
+void Incoming::note_stored(const Result<void>& stored) {
+  storage_works_ = stored.has_value();
+  if (!stored)
+    digest_.warning("cannot store incoming payments; they will be reported later", {{"why", stored.error().message}});
+}
+
+Task<> Incoming::read_due() {
+  add_unsaved(co_await arrivals_->next_due());
+  if (unsaved_.empty()) co_return;
+  note_stored(co_await verify_and_store(std::nullopt));
+  on_read_();
+  expect_invoiced();
+}
+
+Task<> Incoming::read_due_for(Duration time) {
+  for (const MonotonicTime end = session_.loop.now() + time; session_.loop.now() < end;) {
+    const Duration left = arrivals_->has_due() ? Duration::zero() : end - session_.loop.now();
+    if (interval_ > client::Arrivals::alerted_limit_max)
+      co_await sleep_for(session_.loop, left);
+    else
+      static_cast<void>(co_await arrivals_->wait(left));
+    if (arrivals_->has_due()) co_await read_due();
+  }
+}
+
+Task<bool> Incoming::scan() {
+  constexpr Duration look_period = std::chrono::milliseconds(50);
+  expect_invoiced();
+  Concurrent scanning(session_.loop, arrivals_->scan(std::bind_front(&ServedAccounts::note_next, &accounts_)));
+  while (!scanning.done()) co_await read_due_for(look_period);
+  if (!co_await scanning.result()) {
+    co_await read_due();  // which looks for a new committee
+    co_return false;
+  }
+  // Announcements may never cease, so this is bounded.
+  for (std::size_t left = followed_ / 8; left > 0 && arrivals_->has_due(); --left) co_await read_due_for(look_period);
+  co_return true;
+}
+
+Task<> Incoming::read(bool may_scan) {
   const MonotonicTime started = session_.loop.now();
   const WallTime started_wall = session_.loop.wall_now();
   if (const auto followed = follow_served_accounts(); !followed)
     digest_.warning("cannot follow the wallet's new accounts; retrying", {{"why", followed.error().message}});
   const auto positions = file_.refund_positions();
-  auto found = co_await arrivals_->next();
-  if (found) {
-    // In the ledger's order, so that the same payment settles an invoice before and after a restore.
-    std::ranges::sort(*found, {}, [](const client::Arrival& it) {
-      return std::tie(it.rank, it.credit.sender, it.credit.sequence_number, it.account);
-    });
-    std::ranges::move(*found, std::back_inserter(unsaved_));
-  } else {
-    digest_.warning("incoming payments will be reported later", {{"why", found.error().message}});
+  if (may_scan && has_many_accounts() && !co_await scan()) {
+    digest_.warning("incoming payments will be reported later",
+                    {{"why", "no quorum responds, or the epoch has changed"}});
+    ++incomplete_reads_;
+    co_return;
   }
+  if (auto found = co_await arrivals_->next())
+    add_unsaved(std::move(*found));
+  else
+    digest_.warning("incoming payments will be reported later", {{"why", found.error().message}});
   const auto stored = co_await verify_and_store(started_wall);
   if (stored && complete_ && positions && *positions != watermarks_ && file_.raise_refund_watermarks(*positions))
     watermarks_ = *positions;
   incomplete_reads_ = complete_ ? 0 : incomplete_reads_ + 1;
-  storage_works_ = stored.has_value();
-  if (!stored)
-    digest_.warning("cannot store incoming payments; they will be reported later", {{"why", stored.error().message}});
-  else if (complete_)
-    read_until_ = started;
+  note_stored(stored);
+  if (stored && complete_) read_until_ = started;
   on_read_();
 }
 
-Task<Result<void>> Incoming::verify_and_store(WallTime started) {
+Task<Result<void>> Incoming::verify_and_store(std::optional<WallTime> started) {
   Clearances clearances;
   for (const client::Arrival& arrival : unsaved_) clearances.emplace(arrival.account, Clearance::unverified);
   ZEF_CO_TRY_ASSIGN(const auto& held, file_.held_accounts());
@@ -141,9 +193,12 @@ Task<Result<void>> Incoming::verify_and_store(WallTime started) {
     return verify(account, clearance);
   };
   co_await in_parallel(session_.loop, clearances.size(), verifications_at_once, flow);
+  if (!started) co_return store(clearances);
   complete_ = arrivals_->complete() &&
               std::ranges::count(clearances, Clearance::unverified, &Clearances::value_type::second) == 0;
-  co_return store(started, clearances);
+  ZEF_CO_TRY(store(clearances));
+  caught_up_ |= complete_;
+  co_return arrivals_->complete() ? file_.expire(*started, session_.loop.wall_now()) : Result<void>();
 }
 
 bool Incoming::has_held(const Uid& account) {
@@ -183,7 +238,7 @@ Task<client::Outcome<protocol::Request>> Incoming::accept_receipt(std::string te
   // Earlier transfers count first.
   std::erase_if(arrivals,
                 [&](const client::Arrival& it) { return !paid.contains(it.account) || has_held(it.account); });
-  ZEF_CO_TRY(wallet::or_storage(file_.add(arrivals, saved_state_, session_.loop.wall_now())));
+  ZEF_CO_TRY(wallet::or_storage(file_.add(arrivals, {}, session_.loop.wall_now())));
   on_read_();
   co_return receipt->request;
 }
@@ -210,31 +265,38 @@ Task<> Incoming::verify(Uid account, Clearance& clearance) {
                     {{"account", account.text()}, {"why", custody.error().message}});
 }
 
-Result<void> Incoming::store(WallTime started, const Clearances& clearances) {
-  const WallTime now = session_.loop.wall_now();
+Result<void> Incoming::store(const Clearances& clearances) {
   // Payments from before the start look the same whether the shop was down or a lost state file has numbered them.
   if (!caught_up_ && !clearances.empty()) ZEF_TRY(file_.skip_event_ids());
-  if (std::string state = arrivals_->state(); state != saved_state_ || !clearances.empty()) {
-    ZEF_TRY(file_.add(unsaved_, state, now, clearances));
-    saved_state_ = std::move(state);
+  std::string changes = may_save_changes_ && has_many_accounts() ? arrivals_->changes().value_or("") : "";
+  std::string state = changes.empty() ? arrivals_->state() : "";
+  if (changes != saved_changes_ || (changes.empty() && state != saved_state_) || !clearances.empty()) {
+    ZEF_TRY(file_.add(unsaved_, state, session_.loop.wall_now(), clearances, changes));
     for (const client::Arrival& arrival : std::exchange(unsaved_, {})) stale_history_.insert(arrival.account);
     history_changed_.set();
   }
-  caught_up_ |= complete_;
-  return arrivals_->complete() ? file_.expire(started, now) : Result<void>();
+  saved_changes_ = std::move(changes);
+  if (state.empty()) return {};
+  saved_state_ = std::move(state);
+  arrivals_->forget_changes();
+  may_save_changes_ = true;
+  return {};
 }
 
 Task<> Incoming::watch_owners() {
   while (true) {
     co_await sleep_for(session_.loop, reads_per_owner_check * interval_);
-    co_await accounts_.check_all();
+    co_await (has_many_accounts() ? accounts_.check_changed() : accounts_.check_all());
   }
 }
 
 Task<> Incoming::follow() {
   while (true) {
-    static_cast<void>(co_await arrivals_->wait(interval_));
-    co_await read();
+    if (has_many_accounts())
+      co_await read_due_for(interval_);
+    else
+      static_cast<void>(co_await arrivals_->wait(interval_));
+    co_await read(true);
   }
 }
 

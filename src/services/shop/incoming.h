@@ -4,6 +4,8 @@
 // A payment counts only if its account is verified after the payment was read (ServedAccounts::verify). Until then the
 // state file holds it, so that one account does not delay the others, and a lost account settles no invoice.
 //
+// Many accounts are scanned for changes, and only those that changed are read. Those with open invoices come first.
+//
 // The ledger has no timestamps. So an invoice expires only after a complete read that started after its deadline, and a
 // payment that was made in time is never late because the shop or the network was unavailable.
 //
@@ -38,6 +40,9 @@ class Incoming {
   // invalid: it proves no payment to a served account.
   [[nodiscard]] Task<client::Outcome<protocol::Request>> accept_receipt(std::string text);
 
+  // Call this when an invoice was added.
+  void expect_invoiced();
+
   // Whether all payments that were made before start() are stored.
   [[nodiscard]] bool caught_up() const { return caught_up_; }
   [[nodiscard]] bool network_reachable() const;
@@ -56,10 +61,17 @@ class Incoming {
   Result<void> follow_served_accounts();
   Task<Result<void>> exclude_earlier_refunds();
   Task<Result<void>> find_starting_point();
-  Task<> read();
-  Task<Result<void>> verify_and_store(WallTime started);
+  [[nodiscard]] bool has_many_accounts() const { return followed_ > client::Arrivals::few_accounts_max; }
+  Task<> read(bool may_scan);
+  Task<bool> scan();
+  Task<> read_due_for(Duration time);
+  Task<> read_due();
+  void add_unsaved(std::vector<client::Arrival> found);
+  void note_stored(const Result<void>& stored);
+  // `started`: when the read of all accounts began; nothing if only some were read.
+  Task<Result<void>> verify_and_store(std::optional<WallTime> started);
   Task<> verify(protocol::Uid account, Clearance& clearance);
-  Result<void> store(WallTime started, const Clearances& clearances);
+  Result<void> store(const Clearances& clearances);
   Task<> follow();
   Task<> watch_owners();
   Task<> keep_history();
@@ -74,6 +86,8 @@ class Incoming {
   std::unique_ptr<client::Arrivals> arrivals_;
   std::size_t followed_ = 0;  // accounts
   std::string saved_state_;
+  std::string saved_changes_;
+  bool may_save_changes_ = false;         // arrivals_ counts its changes from saved_state_
   ShopFile::Positions watermarks_;        // as last saved
   std::vector<client::Arrival> unsaved_;  // as on a full disk
   bool complete_ = false;                 // the last read missed no payment, and left none unverified

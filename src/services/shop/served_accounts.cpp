@@ -76,14 +76,29 @@ Task<> ServedAccounts::check(Uid account) {
   if (!holding) co_return;
   record(account, holding->custody);
   // Other members make the refunds of a shared account. The next check retries a failure.
-  if (holding->custody == Custody::shared) static_cast<void>(co_await refunds_.update(account, holding->next));
+  if (holding->custody == Custody::shared && !co_await refunds_.update(account, holding->next)) co_return;
+  checked_at_[account] = holding->next;
+}
+
+Task<> ServedAccounts::check_each(std::vector<Uid> accounts) {
+  const ItemFlow flow = [&](std::size_t i) { return check(accounts[i]); };
+  co_await in_parallel(session_.loop, accounts.size(), custody_checks_at_once, flow);
 }
 
 Task<> ServedAccounts::check_all() {
   std::vector<Uid> accounts;
   for (const auto& [account, custody] : accounts_) accounts.push_back(account);
-  const ItemFlow flow = [&](std::size_t i) { return check(accounts[i]); };
-  co_await in_parallel(session_.loop, accounts.size(), custody_checks_at_once, flow);
+  return check_each(std::move(accounts));
+}
+
+void ServedAccounts::note_next(const Uid& account, protocol::SequenceNumber next) {
+  const auto checked = checked_at_.find(account);
+  if (checked == checked_at_.end() || checked->second != next) changed_.insert(account);
+}
+
+Task<> ServedAccounts::check_changed() {
+  const std::set<Uid> accounts = std::exchange(changed_, {});
+  return check_each({accounts.begin(), accounts.end()});
 }
 
 Task<client::Outcome<Custody>> ServedAccounts::verify(Uid account) {

@@ -31,12 +31,17 @@ class ServedAccounts {
   // An account whose check fails keeps its last custody.
   [[nodiscard]] Task<> check(protocol::Uid account);
   [[nodiscard]] Task<> check_all();
+  // Only an operation changes an owner. check_changed() checks the accounts that may have executed one since their last
+  // check, according to note_next().
+  void note_next(const protocol::Uid& account, protocol::SequenceNumber next);
+  [[nodiscard]] Task<> check_changed();
   // Must precede counting any payment to a served account: checks the account, and indexes all of its refunds.
   [[nodiscard]] Task<client::Outcome<Custody>> verify(protocol::Uid account);
 
  private:
   void record(const protocol::Uid& account, Custody custody);
   Result<void> save();
+  Task<> check_each(std::vector<protocol::Uid> accounts);
 
   wallet::Session& session_;
   ShopFile& file_;
@@ -44,6 +49,8 @@ class ServedAccounts {
   std::set<protocol::Uid> ignored_;
   CustodyCheck check_{session_};
   std::map<protocol::Uid, Custody> accounts_;
+  std::map<protocol::Uid, protocol::SequenceNumber> checked_at_;
+  std::set<protocol::Uid> changed_;
   std::string saved_;  // the list as the state file has it
 };
 

@@ -36,7 +36,10 @@ class Shop final : public Service {
     add_deferred_change(endpoints.receipt, [this](const rest::Request& request, Reply reply) {
       scope_.spawn(accept_receipt(request.body, std::move(reply)));
     });
-    add_deferred_change(endpoints.add_invoice, std::bind_front(&InvoiceApi::create, &invoices_));
+    add_deferred_change(endpoints.add_invoice, [this](const rest::Request& request, Reply reply) {
+      invoices_.create(request, std::move(reply));
+      incoming_.expect_invoiced();
+    });
     add_query(endpoints.invoices, std::bind_front(&InvoiceApi::list, &invoices_));
     add_query(endpoints.invoice, std::bind_front(&InvoiceApi::get, &invoices_));
     add_query(endpoints.qr_code, std::bind_front(&InvoiceApi::qr_code, &invoices_));

@@ -117,10 +117,13 @@ class ShopFile {
   // ---- incoming payments
   // Where client::Arrivals resumes; empty at first.
   [[nodiscard]] Result<std::string> arrivals_state() { return setting("arrivals"); }
+  [[nodiscard]] Result<std::string> arrivals_changes() { return setting("arrivals changes"); }  // since that state
+  // The accounts of the newest open invoices, each once.
+  [[nodiscard]] Result<std::vector<protocol::Uid>> invoiced_accounts();
   // Each transfer becomes one payment.received, however often it is added. `clearances` also applies to the transfers
-  // that are held already. Arrivals of an account that it lacks count at once.
+  // that are held already. Arrivals of an account that it lacks count at once. An empty `state` keeps the saved one.
   [[nodiscard]] Result<void> add(const std::vector<client::Arrival>& arrivals, const std::string& state, WallTime now,
-                                 const Clearances& clearances = {});
+                                 const Clearances& clearances = {}, const std::string& changes = {});
   [[nodiscard]] Result<std::vector<HeldAccount>> held_accounts();
   [[nodiscard]] Result<IncomingPayment> payment(const std::string& id);
   // Those that `count_earlier` would assign to the invoice, oldest first.

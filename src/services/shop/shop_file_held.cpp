@@ -41,7 +41,7 @@ Json withheld_data(const client::Arrival& arrival) {
 }  // namespace
 
 Result<void> ShopFile::add(const std::vector<client::Arrival>& arrivals, const std::string& state, WallTime now,
-                           const Clearances& clearances) {
+                           const Clearances& clearances, const std::string& changes) {
   return in_transaction(*database_, [&]() -> Result<void> {
     for (const auto& [account, clearance] : clearances)
       if (clearance == Clearance::cleared) ZEF_TRY(release_held(account, now));
@@ -53,7 +53,8 @@ Result<void> ShopFile::add(const std::vector<client::Arrival>& arrivals, const s
     }
     for (const auto& [account, clearance] : clearances)
       if (clearance == Clearance::lost) ZEF_TRY(withhold(account, now));
-    return set("arrivals", state);
+    if (!state.empty()) ZEF_TRY(set("arrivals", state));
+    return state.empty() && changes.empty() ? Result<void>() : set("arrivals changes", changes);
   });
 }
 

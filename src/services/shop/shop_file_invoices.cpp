@@ -156,6 +156,17 @@ Result<std::vector<Invoice>> ShopFile::invoices(std::optional<InvoiceStatus> sta
                         std::bind_front(&ShopFile::invoice_of, this), page.below, page.limit);
 }
 
+Result<std::vector<protocol::Uid>> ShopFile::invoiced_accounts() {
+  const auto read = [](const Statement& row) -> Result<protocol::Uid> {
+    if (auto account = protocol::Uid::parse(row.text(0))) return std::move(*account);
+    return damaged_row("invoice");
+  };
+  return database_->all(
+      "SELECT account FROM (SELECT account, number FROM invoices WHERE status = 'open' ORDER BY number DESC LIMIT 256)"
+      " GROUP BY account ORDER BY max(number) DESC",
+      read);
+}
+
 Result<void> ShopFile::save(const Invoice& invoice) {
   return database_->run("UPDATE invoices SET paid = ?, status = ?, paid_late = ? WHERE number = ?",
                         codec::to_decimal(invoice.paid), name_of(invoice.status), invoice.paid_late, invoice.number);
