@@ -199,9 +199,12 @@ class Shop(ShopCase):
         done("wallet", "backup", customer, "--dir", self.net.dir)
         invoice = {"reference": "r", "account": "0", "amount": 1000, "count_earlier": True}
 
+        def unmatched():  # the shop also serves the customer's account, and so lists the returns to it
+            return [it for it in self.ask("GET", "/v1/unmatched-payments")[1]["payments"] if it["account"] == "0"]
+
         def pay_unmatched():
             done("wallet", "transfer", 1, 0, 1000, "--memo", "r", "--dir", self.net.dir, "--wallet", customer)
-            return wait_until(lambda: self.ask("GET", "/v1/unmatched-payments")[1]["payments"], "it arrives")[0]["id"]
+            return wait_until(unmatched, "it arrives")[0]["id"]
 
         self.serve()
         payment = pay_unmatched()
