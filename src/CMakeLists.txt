@@ -156,7 +156,7 @@ zef_program(zef NAME zef MODULE cli)
 target_link_options(zef PRIVATE "LINKER:-Map=${PROJECT_BINARY_DIR}/zef.map")  # for tests/build/inline_copies.py
 
 # `zef bench` and `zef drill`, with the S3 server and the untrusted clients that they need. They are a program of their own.
-zef_module(drills OPTIMIZE none HOT "/(bench_load|core_cost|large_state|made_transfers|scale_cost|scale_cluster)\\.cpp$"
+zef_module(drills OPTIMIZE none HOT "/(bench_load|core_cost|large_state|made_transfers|scale_cost|scale_cluster|https_wallets)\\.cpp$"
   USES base files codec crypto protocol shard net http rest store costs ledger tables books audit signer worker controller client wallet
   terminal daemon localnet demo cli)
 zef_program(zef_run_drills NAME zef-drills MODULE drills)

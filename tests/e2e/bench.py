@@ -41,6 +41,12 @@ class Bench(unittest.TestCase):
         self.assertGreater(result["ticks_per_transfer_and_validator"], 0)
         self.assertGreater(result["peer_messages_per_transfer_and_validator"], 0)
 
+    def test_wallets_pay_over_https_with_real_and_with_prepared_votes(self):
+        for flags in ("--rate 40", "--alone"):
+            result = json.loads(self.bench(f"wallets --wallets 40 --seconds 2 --json {flags}").stdout)
+            self.assertGreater(result["payments_per_second"], 0)
+            self.assertGreater(result["cpu_us_per_payment_and_validator"], result["gateway_cpu_us"])
+
     def test_scale_counts_the_work_of_a_transfer_and_is_plotted(self):
         output = self.bench("scale --workers 1,2 --in-flight 256 --validators 4,7 --rounds 8 --json").stdout
         report = json.loads(output)

@@ -256,6 +256,7 @@ void add_bench_command(Program& program) {
   add_bench_cost_command(program, app);
   add_bench_history_command(program, app);
   add_bench_scale_command(program, app);
+  add_bench_wallets_command(program, app);
 }
 
 }  // namespace zef::drills

@@ -12,12 +12,13 @@ void add_drills(terminal::Program& program);
 void add_bench_command(terminal::Program& program);
 // Its subcommands: the CPU cost of one transfer in one worker (core_cost.h); the object store requests per operation;
 // a worker's memory and restart time as history grows; the cost of a transfer as workers and validators are added;
-// the cost of cold accounts.
+// the cost of cold accounts; payments of many wallets over HTTPS.
 void add_bench_accounts_command(terminal::Program& program, CLI::App& bench);
 void add_bench_core_command(terminal::Program& program, CLI::App& bench);
 void add_bench_cost_command(terminal::Program& program, CLI::App& bench);
 void add_bench_history_command(terminal::Program& program, CLI::App& bench);
 void add_bench_scale_command(terminal::Program& program, CLI::App& bench);
+void add_bench_wallets_command(terminal::Program& program, CLI::App& bench);
 
 // `zef drill`: injects failures into a local network under steady load, and reports what the clients observed
 // (docs/operate/drills.md).

@@ -49,8 +49,8 @@ std::vector<char*> pointers_to(std::vector<std::string>& words) {
 }
 
 // In the child, after fork: only calls that are safe there.
-[[noreturn]] void become(pid_t parent, char* const* arguments, char* const* environment, int input, int output,
-                         int log) {
+[[noreturn]] void become(pid_t parent, const char* program, char* const* arguments, char* const* environment, int input,
+                         int output, int log) {
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
   if (::getppid() != parent) ::_exit(1);  // it ended before the line above
   ::setpgid(0, 0);
@@ -60,8 +60,8 @@ std::vector<char*> pointers_to(std::vector<std::string>& words) {
   if (::dup2(input, STDIN_FILENO) < 0 || ::dup2(output, STDOUT_FILENO) < 0 || ::dup2(log, STDERR_FILENO) < 0)
     ::_exit(1);
   ::close_range(3, ~0U, 0);
-  ::execve("/proc/self/exe", arguments, environment);
-  constexpr char failed[] = "zef: cannot execute /proc/self/exe\n";
+  ::execve(program, arguments, environment);
+  constexpr char failed[] = "zef: cannot execute the program of a child process\n";
   [[maybe_unused]] const auto written = ::write(STDERR_FILENO, failed, sizeof failed - 1);
   ::_exit(1);
 }
@@ -69,7 +69,7 @@ std::vector<char*> pointers_to(std::vector<std::string>& words) {
 }  // namespace
 
 Result<ChildProcess> ChildProcess::spawn(const std::vector<std::string>& arguments, const std::filesystem::path& log,
-                                         const std::vector<std::string>& settings) {
+                                         const std::vector<std::string>& settings, const std::string& program) {
   const files::Descriptor log_file(::open(log.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0640));
   if (!log_file.valid()) return io_error("open " + log.string());
   struct stat status{};
@@ -87,7 +87,9 @@ Result<ChildProcess> ChildProcess::spawn(const std::vector<std::string>& argumen
 
   const pid_t parent = ::getpid();
   const pid_t pid = ::fork();
-  if (pid == 0) become(parent, pointers.data(), environment.data(), input.get(), its_output.get(), log_file.get());
+  if (pid == 0)
+    become(parent, program.empty() ? "/proc/self/exe" : program.c_str(), pointers.data(), environment.data(),
+           input.get(), its_output.get(), log_file.get());
   if (pid < 0) return io_error("start a child process");
   ::fcntl(output.get(), F_SETFL, O_NONBLOCK);
   return ChildProcess(pid, std::move(output), log, static_cast<std::uint64_t>(status.st_size));

@@ -35,7 +35,8 @@ class ChildProcess {
   // validator: those are meant for another one.
   [[nodiscard]] static Result<ChildProcess> spawn(const std::vector<std::string>& arguments,
                                                   const std::filesystem::path& log,
-                                                  const std::vector<std::string>& settings = {});
+                                                  const std::vector<std::string>& settings = {},
+                                                  const std::string& program = {});
   ChildProcess(ChildProcess&& other) noexcept;
   ChildProcess& operator=(ChildProcess&&) = delete;
   ~ChildProcess();  // kills (-9) and reaps what still runs

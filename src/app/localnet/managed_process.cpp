@@ -33,7 +33,7 @@ void ManagedProcess::launch() {
   ready_ = dying_ = false;
   launched_ = loop_.now();
   ++launches_;
-  auto child = ChildProcess::spawn(plan.arguments, plan.log);
+  auto child = ChildProcess::spawn(plan.arguments, plan.log, {}, plan.program);
   if (child) {
     child_.emplace(std::move(*child));
     return on_launch_();

@@ -69,6 +69,8 @@ struct LocalNetworkOptions {
   std::vector<std::string> worker_flags;
   std::vector<std::string> controller_flags;
   Duration restart_delay = std::chrono::milliseconds(100);
+  std::vector<std::string> gateway_flags{};
+  std::string program{};  // of the validators' processes; empty: this one
 };
 
 // The complete settings, as stored in net.json.

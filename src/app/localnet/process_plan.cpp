@@ -42,7 +42,7 @@ struct Planner {
 
   [[nodiscard]] ProcessPlan plan(ProcessKind kind, const std::string& name,
                                  std::initializer_list<Words> arguments) const {
-    ProcessPlan made{kind, name, directory.log_path(index, name)};
+    ProcessPlan made{kind, name, directory.log_path(index, name), {}, options.program};
     for (const Words& part : arguments) made.arguments.insert(made.arguments.end(), part.begin(), part.end());
     return made;
   }
@@ -90,7 +90,8 @@ struct Planner {
                  Words{"--operator-token-file", directory.operator_token_path().string()},
                  {"--log-level", options.log_level, "--genesis", directory.genesis_path().string()},
                  ports.faucet_url.empty() ? Words() : Words{"--faucet", ports.faucet_url},
-                 others});
+                 others,
+                 options.gateway_flags});
   }
 
   [[nodiscard]] ProcessPlan worker(std::size_t number) const {

@@ -24,6 +24,7 @@ struct ProcessPlan {
   std::string name;  // "w0", "balancer"
   std::filesystem::path log;
   std::vector<std::string> arguments;
+  std::string program{};  // empty: this one
 };
 
 // In the order in which they are started; with as many workers as there may be.

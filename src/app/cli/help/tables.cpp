@@ -136,6 +136,7 @@ constexpr std::pair<std::string_view, std::string_view> example_table[] = {
     {"zef drill epoch", "--accounts 1000"},
     {"zef bench", "--validators 4 --seconds 10"},
     {"zef bench core", "--accounts 1000"},
+    {"zef bench wallets", "--alone --wallets 10000 --rate 500"},
     {"zef bench scale", "--workers 1,8 --in-flight 500"},
     {"zef bench cost", "--seconds 30"},
     {"zef bench accounts", "--accounts 1000000"},
