@@ -5,28 +5,50 @@
 // alternative, fixed bytes are hexadecimal text, and an account is text like "3/0/17". Numbers of 64 bits and more are
 // BigInt; where they are written, whole numbers that JavaScript holds exactly and decimal text will do.
 
-import { fromHex, joinAll, toHex, utf8 } from "./bytes.js";
+import { fromHex, toHex, utf8 } from "./bytes.js";
 
 /**
  * @template T
  * @typedef {{ write(writer: Writer, value: T): void, read(reader: Reader): T }} Type
  */
 
+/** @type {Uint8Array<ArrayBuffer> | null} an unused writer's buffer, as large ones are slow to allocate */
+let spare = null;
+const spareBytes = 4096;
+
 export class Writer {
-  /** @type {Uint8Array[]} */
-  parts = [];
+  #buffer = spare ?? new Uint8Array(spareBytes);
+  #length = 0;
+  constructor() {
+    spare = null;
+  }
+  /** @param {number} count */
+  #reserve(count) {
+    if (this.#length + count <= this.#buffer.length) return;
+    const larger = new Uint8Array(2 * (this.#length + count));
+    larger.set(this.#buffer);
+    this.#buffer = larger;
+  }
+  /** @param {number} value its lowest 8 bits */
+  byte(value) {
+    this.#reserve(1);
+    this.#buffer[this.#length++] = value;
+  }
   /** @param {Uint8Array} bytes */
   raw(bytes) {
-    this.parts.push(bytes);
+    this.#reserve(bytes.length);
+    this.#buffer.set(bytes, this.#length);
+    this.#length += bytes.length;
   }
   /** @param {number} value */
   uleb(value) {
-    const bytes = [];
-    for (; value >= 128; value = Math.floor(value / 128)) bytes.push((value % 128) + 128);
-    this.raw(Uint8Array.of(...bytes, value));
+    for (; value >= 128; value = Math.floor(value / 128)) this.byte((value % 128) + 128);
+    this.byte(value);
   }
+  /** Ends the writing. */
   bytes() {
-    return joinAll(this.parts);
+    if (this.#buffer.length === spareBytes) spare = this.#buffer;
+    return this.#buffer.slice(0, this.#length);
   }
 }
 
@@ -36,16 +58,25 @@ export class Reader {
   constructor(bytes) {
     this.all = bytes;
   }
+  /** Returns where they start. @param {number} count */
+  #skip(count) {
+    if (count > this.all.length - this.at) throw new RangeError("invalid BCS: the input ends inside a value");
+    return (this.at += count) - count;
+  }
   /** @param {number} count */
   raw(count) {
-    if (count > this.all.length - this.at) throw new RangeError("invalid BCS: the input ends inside a value");
-    this.at += count;
-    return this.all.subarray(this.at - count, this.at);
+    return this.all.subarray(this.#skip(count), this.at);
+  }
+  /** An unsigned number. @param {number} count of its bytes, at most 4 */
+  word(count) {
+    let value = 0;
+    for (let start = this.#skip(count), at = this.at - 1; at >= start; --at) value = 256 * value + this.all[at];
+    return value;
   }
   uleb() {
     let value = 0;
     for (let shift = 0; shift < 35; shift += 7) {
-      const byte = this.raw(1)[0];
+      const byte = this.word(1);
       value += (byte % 128) * 2 ** shift;
       if (byte >= 128) continue;
       if ((byte === 0 && shift > 0) || value >= 2 ** 31) break;
@@ -89,14 +120,16 @@ function integer(bits, signed = false) {
   return {
     write(writer, value) {
       let rest = BigInt.asUintN(bits, whole(value, bits, signed));
-      const bytes = new Uint8Array(bits / 8);
-      for (let i = 0; i < bytes.length; ++i, rest >>= 8n) bytes[i] = Number(rest & 255n);
-      writer.raw(bytes);
+      for (let left = bits; left > 0; left -= 32, rest >>= 32n) {
+        const word = Number(rest & 0xffffffffn);
+        for (let shift = 0; shift < Math.min(left, 32); shift += 8) writer.byte(word >>> shift);
+      }
     },
     read(reader) {
-      const value = reader.raw(bits / 8).reduceRight((sum, byte) => (sum << 8n) + BigInt(byte), 0n);
-      if (signed) return BigInt.asIntN(bits, value);
-      return bits <= 32 ? Number(value) : value;
+      if (bits <= 32) return reader.word(bits / 8);
+      let value = 0n;
+      for (let shift = 0n; shift < bits; shift += 32n) value += BigInt(reader.word(4)) << shift;
+      return signed ? BigInt.asIntN(bits, value) : value;
     },
   };
 }
@@ -108,9 +141,9 @@ export const i128 = integer(128, true);
 
 /** @type {Type<boolean>} */
 export const bool = {
-  write: (writer, value) => writer.raw(Uint8Array.of(value ? 1 : 0)),
+  write: (writer, value) => writer.byte(value ? 1 : 0),
   read(reader) {
-    const byte = reader.raw(1)[0];
+    const byte = reader.word(1);
     if (byte > 1) throw new RangeError("invalid BCS: a boolean is neither 0 nor 1");
     return byte === 1;
   },

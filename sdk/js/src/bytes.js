@@ -19,7 +19,7 @@ export const randomHex = (length) => toHex(crypto.getRandomValues(new Uint8Array
 
 /** @param {string} text @param {number} [length] how many bytes it must be @returns {Uint8Array<ArrayBuffer>} */
 export function fromHex(text, length) {
-  if (!/^([0-9a-fA-F]{2})*$/.test(text) || (length !== undefined && text.length !== 2 * length))
+  if (text.length % 2 !== 0 || /[^0-9a-fA-F]/.test(text) || (length !== undefined && text.length !== 2 * length))
     throw new RangeError(`'${text.slice(0, 80)}' is not ${length === undefined ? "" : `${length} bytes in `}hexadecimal`);
   const bytes = new Uint8Array(text.length / 2);
   for (let i = 0; i < bytes.length; ++i)

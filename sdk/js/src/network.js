@@ -12,8 +12,13 @@ const version = utf8("zefchain/1");
 const hashAtOnce = nodeModule("node:crypto")?.hash;
 
 /** @param {Uint8Array<ArrayBuffer>} bytes @returns {Promise<Uint8Array<ArrayBuffer>>} */
-export const sha256 = async (bytes) =>
-  hashAtOnce ? fromHex(hashAtOnce("sha256", bytes)) : new Uint8Array(await crypto.subtle.digest("SHA-256", bytes));
+export async function sha256(bytes) {
+  if (!hashAtOnce) return new Uint8Array(await crypto.subtle.digest("SHA-256", bytes));
+  const text = hashAtOnce("sha256", bytes, "latin1"); // quicker than a Buffer
+  const hash = new Uint8Array(32);
+  for (let i = 0; i < hash.length; ++i) hash[i] = text.charCodeAt(i);
+  return hash;
+}
 
 /** What stands for a value in a signature. @param {Uint8Array} id the network's @param {string} domain @param {Uint8Array} value */
 export const signedMessage = (id, domain, value) => join(version, id, utf8(`${domain}::`), value);
@@ -220,6 +225,15 @@ export class Network {
   }
 }
 
+const node = Uint8Array.of(1, ...new Uint8Array(64));
+
+/** sha256() copies its input before it returns, so one buffer serves all calls. @param {Uint8Array} left @param {Uint8Array} right */
+function nodeHash(left, right) {
+  node.set(left, 1);
+  node.set(right, 33);
+  return sha256(node);
+}
+
 /** @param {Uint8Array} message */
 const leafOf = (message) => sha256(join(Uint8Array.of(0), message));
 
@@ -236,10 +250,10 @@ export async function rootOf(leaf, { index, size, path }) {
     if (last === 0) return null;
     const beside = fromHex(hash, 32);
     if (i % 2 === 1 || i === last) {
-      root = await sha256(join(Uint8Array.of(1), beside, root));
+      root = await nodeHash(beside, root);
       for (; i % 2 === 0 && i > 0; i /= 2) last = Math.floor(last / 2);
     } else {
-      root = await sha256(join(Uint8Array.of(1), root, beside));
+      root = await nodeHash(root, beside);
     }
     i = Math.floor(i / 2);
     last = Math.floor(last / 2);

@@ -36,7 +36,8 @@ class Visitor final : public HttpConnection, public std::enable_shared_from_this
         id_(++shared_->last_id),
         peer_(std::move(peer)),
         admitted_(admitted),
-        stream_(std::move(socket), options_.door.tls ? options_.door.tls->current().get() : nullptr),
+        stream_(std::move(socket), options_.door.tls ? options_.door.tls->current().get() : nullptr,
+                /*has_time_limit=*/false),
         buffer_(std::max<std::size_t>(unparsed_bytes_max, options_.head_bytes_max)) {
     ErrorCode ignored;  // the first read reports it
     stream_.plain().socket().non_blocking(true, ignored);

@@ -5,17 +5,24 @@
 
 namespace zef::net {
 
-HttpSocket::HttpSocket(Protocol::socket socket, const TlsContext* tls)
+HttpSocket::HttpSocket(Protocol::socket socket, const TlsContext* tls, bool has_time_limit)
     : plain_(std::move(socket)),
-      tls_(tls == nullptr ? nullptr : std::make_unique<TlsSession>(*tls, TlsSession::Role::server)) {}
+      tls_(tls == nullptr ? nullptr : std::make_unique<TlsSession>(*tls, TlsSession::Role::server)),
+      has_time_limit_(has_time_limit) {}
+
+template <class Handler>
+void HttpSocket::read_plain(asio::mutable_buffer into, Handler handler) {
+  if (has_time_limit_) return plain_.async_read_some(into, std::move(handler));
+  plain_.socket().async_read_some(into, std::move(handler));
+}
 
 void HttpSocket::read(asio::mutable_buffer into, Done done) {
-  if (!tls_) return plain_.async_read_some(into, std::move(done));
+  if (!tls_) return read_plain(into, std::move(done));
   if (may_have_more_)
     return asio::post(get_executor(),
                       [this, into, done = std::move(done)]() mutable { decrypt(into, std::move(done)); });
   // The caller's buffer also receives the ciphertext, so that an idle connection has none of its own.
-  plain_.async_read_some(into, [this, into, done = std::move(done)](const ErrorCode& error, std::size_t size) mutable {
+  read_plain(into, [this, into, done = std::move(done)](const ErrorCode& error, std::size_t size) mutable {
     if (error) return done(error, 0);
     tls_->feed({static_cast<const std::uint8_t*>(into.data()), size});
     decrypt(into, std::move(done));

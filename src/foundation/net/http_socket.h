@@ -25,8 +25,8 @@ class HttpSocket {
   using executor_type = Plain::executor_type;
   using Done = std::move_only_function<void(const ErrorCode&, std::size_t)>;
 
-  // `tls`: nullptr for a connection in clear.
-  HttpSocket(Protocol::socket socket, const TlsContext* tls);
+  // `tls`: nullptr for a connection in clear. Reads are quicker if they need not obey the time limit of plain().
+  HttpSocket(Protocol::socket socket, const TlsContext* tls, bool has_time_limit = true);
 
   executor_type get_executor() { return plain_.get_executor(); }
   // With TLS it also completes with no bytes, after a step of the handshake or a part of a record, so that the caller can
@@ -84,6 +84,8 @@ class HttpSocket {
  private:
   static constexpr std::size_t record_bytes_max = 16U << 10;
 
+  template <class Handler>
+  void read_plain(asio::mutable_buffer into, Handler handler);
   void write_some(Done done);
   void decrypt(asio::mutable_buffer into, Done done);
   void encrypt(ByteView record, Done done);
@@ -92,6 +94,7 @@ class HttpSocket {
   Plain plain_;
   std::unique_ptr<TlsSession> tls_;
   std::vector<asio::const_buffer> writing_;  // of the write in progress
+  bool has_time_limit_;
   bool established_ = false;
   bool may_have_more_ = false;  // the session has to be asked before the socket is
 };

@@ -158,7 +158,7 @@ std::vector<Parameter> page_parameters(std::string_view from) {
 std::string tag_of(const SignedAccountState& answer) {
   AccountState state = answer.state;
   state.nonce = {};
-  return fmt::format("W/\"{}\"", crypto::sha256(codec::encode(state)).hex().substr(0, 32));
+  return "W/\"" + to_hex(crypto::sha256(codec::encode(state)).view().first(16)) + '"';
 }
 
 struct StatusOf {

@@ -11,6 +11,7 @@ namespace {
 
 net::Page for_origins(net::Page page, bool any_origin) {
   if (!any_origin) return page;
+  page.headers.reserve(page.headers.size() + 2);
   page.headers.emplace_back("Access-Control-Allow-Origin", "*");
   page.headers.emplace_back("Access-Control-Expose-Headers", "ETag, Link, Retry-After");
   return page;
