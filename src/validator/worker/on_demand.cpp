@@ -177,14 +177,19 @@ void OnDemand::fence(Error why) {
   interrupt_.set();
 }
 
-// A fenced worker may never finish the step, which is then dropped.
-Task<Result<void>> OnDemand::unless_fenced(Task<Result<void>> step) {
+// A fenced worker may never finish the step, which is then dropped. So is an optional one when a stop runs out of time.
+Task<Result<void>> OnDemand::unless_fenced(Task<Result<void>> step, bool is_optional) {
   std::optional<Result<void>> outcome;
   TaskScope scope;
   scope.spawn(run_step(std::move(step), outcome, interrupt_));
   while (!outcome && !fenced_) {
     interrupt_.reset();
-    co_await interrupt_.wait();
+    if (!is_optional || !stopping_) {
+      co_await interrupt_.wait();
+    } else if (!co_await interrupt_.wait_for(std::max(work_ends_ - world_.executor.now(), Duration::zero()))) {
+      log::warning("worker", "there was no time to save and publish everything, which is left to the next worker");
+      co_return Result<void>{};
+    }
   }
   if (fenced_) co_return std::unexpected(*fenced_);
   co_return std::move(*outcome);
@@ -217,8 +222,9 @@ Task<Result<void>> OnDemand::wake_serve_and_rest() {
   co_await stay_awake();
   if (fenced_) co_return std::unexpected(*fenced_);
   set_state(State::falling_asleep);
+  ZEF_CO_TRY(co_await unless_fenced(worker_->rest()));
   co_return co_await unless_fenced(
-      worker_->rest(stopping_ ? stop_publication_time_max : rest_publication_time_max, work_ends_));
+      worker_->save_and_publish(stopping_ ? stop_publication_time_max : rest_publication_time_max), true);
 }
 
 Task<> OnDemand::live() {

@@ -83,7 +83,7 @@ class OnDemand {
   Task<> live();
   Task<Result<void>> wake_serve_and_rest();
   Task<> stay_awake();
-  Task<Result<void>> unless_fenced(Task<Result<void>> step);
+  Task<Result<void>> unless_fenced(Task<Result<void>> step, bool is_optional = false);
   Task<> run_check(Duration fresh_for, std::shared_ptr<std::optional<Health>> outcome);
   void look_for_pause();
   Task<> check_head();

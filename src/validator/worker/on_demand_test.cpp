@@ -99,6 +99,16 @@ TEST_F(OnDemandTest, seals_its_wal_in_time_when_the_final_checkpoint_takes_too_l
   EXPECT_GT(next->life.worker()->replayed_records(), 0U);
 }
 
+TEST_F(OnDemandTest, a_stop_also_cuts_short_a_rest_that_has_begun) {
+  delay = milliseconds(450);
+  const auto instance = launch();
+  execute(*instance);
+  while (instance->life.state() != OnDemand::State::falling_asleep) executor.advance(milliseconds(10));
+  const MonotonicTime began = executor.now();
+  ASSERT_TRUE(executor.run_until(instance->life.stop()));
+  EXPECT_LT(executor.now() - began, seconds(8));
+}
+
 TEST_F(OnDemandTest, takes_nothing_before_the_first_query_and_then_all_shards_of_any_name) {
   validator.start_all();
   const auto instance = launch();

@@ -64,7 +64,8 @@ struct PublicationAcrossActivations : ::testing::Test {
     validator.start("w0");
   }
   void rest(Duration limit = 3s) {
-    ASSERT_TRUE(executor.run_until(validator.find("w0")->rest(limit)));
+    ASSERT_TRUE(executor.run_until(validator.find("w0")->rest()));
+    ASSERT_TRUE(executor.run_until(validator.find("w0")->save_and_publish(limit)));
     validator.crash("w0");
   }
   void all_pay() {

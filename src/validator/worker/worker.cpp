@@ -1,6 +1,5 @@
 #include "worker/worker.h"
 
-#include "base/concurrent.h"
 #include "base/log.h"
 #include "base/mutant.h"
 #include "crypto/keys.h"
@@ -345,7 +344,7 @@ Task<Result<void>> Worker::drain() {
   co_return co_await ledger::seal_self(world_.store, world_.rng, self_, slots_confirmed());
 }
 
-Task<Result<void>> Worker::rest(Duration publication_time_max, MonotonicTime deadline) {
+Task<Result<void>> Worker::rest() {
   cooler_->stop();
   serving_ = false;
   pacer_.stop_waiting();
@@ -361,16 +360,13 @@ Task<Result<void>> Worker::rest(Duration publication_time_max, MonotonicTime dea
   }
   ZEF_CO_TRY(co_await log_->drain());
   release();
-  const auto time_left = [&] { return std::max(deadline - world_.executor.now(), Duration::zero()); };
-  // First: a platform may end the process before the public bucket responds.
-  if (deadline == MonotonicTime::max()) {
-    co_await save_for_successor();
-  } else if (TaskScope saving; !co_await spawn_and_wait(world_.executor, saving, save_for_successor(), time_left())) {
-    log::warning("worker", "there was no time for the final checkpoint, so the next worker will replay the WAL");
-    co_return Result<void>{};
-  }
+  co_return Result<void>{};
+}
+
+Task<Result<void>> Worker::save_and_publish(Duration publication_time_max) {
+  co_await save_for_successor();  // first: a platform may end the process before the public bucket responds
   co_await scrubber_->finish();
-  if (!stopped_) co_await publication_->flush(std::min(publication_time_max, time_left()));
+  if (!stopped_) co_await publication_->flush(publication_time_max);
   co_return Result<void>{};
 }
 

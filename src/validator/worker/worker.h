@@ -144,11 +144,12 @@ class Worker {
   // Moves all shards to other workers, if any. Then refuses new queries, completes those in flight, and flushes and
   // seals the WAL.
   Task<Result<void>> drain();
-  // The drain of a single worker, whose caller has stopped its clients: delivers fee totals and effects, saves all
-  // groups, and publishes what the catalogs lack, for at most `publication_time_max`. The caller then destroys the
-  // worker and seals its log, which has at least slots_confirmed() slots.
-  // What is not saved and published by `deadline` is left to the next worker.
-  Task<Result<void>> rest(Duration publication_time_max, MonotonicTime deadline = MonotonicTime::max());
+  // The drain of a single worker, whose caller has stopped its clients: delivers fee totals and effects, and ends the
+  // WAL. The caller then destroys the worker and seals its log, which has at least slots_confirmed() slots.
+  Task<Result<void>> rest();
+  // After rest(), and optional: saves all groups, and publishes what the catalogs lack, for at most
+  // `publication_time_max`. It may be cancelled.
+  Task<Result<void>> save_and_publish(Duration publication_time_max);
   [[nodiscard]] ledger::Slot slots_confirmed() const { return log_ ? log_->slots_confirmed() : 0; }
   [[nodiscard]] ledger::Footprint footprint() const { return {self_.id, slots_confirmed(), taken_at_}; }
   // Whether a single worker is collecting garbage, scrubbing or publishing after its start.
