@@ -96,6 +96,12 @@ class NewcomerCatchUp {
     const CensusScope scope{shard.value(), shard.value() + std::size_t{1}};
     const Census census = co_await take_census(quorum_, all, scope);
     const auto own = co_await list_accounts(quorum_, newcomer_, all, scope);
+    Weight heard = 0;
+    for (std::size_t i = 0; i < census.size(); ++i) heard += census[i] ? quorum_.validator(i).weight() : 0;
+    if (own && heard < quorum_.network().committee.quorum()) {
+      failure_ = "too few validators list their accounts: check the committee, then run this again";
+      co_return;
+    }
     std::set<Uid> missing;
     for (const auto& listed : census)
       if (listed && own) std::ranges::set_difference(*listed, *own, std::inserter(missing, missing.end()));
