@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "base/parallel.h"
+#include "client/credit_reader.h"
 #include "client/quorum_impl.h"
 
 namespace zef::client {
@@ -15,27 +15,27 @@ struct ProbeResponse {
 };
 using ProbeResponses = std::vector<ProbeResponse>;
 
-Task<void> probe_one(ValidatorConnection& validator, const AccountProbe& probe, ProbeResponses& responses,
-                     Duration timeout, bool& responds) {
-  const auto answer = co_await validator.ask(QueryAccount{probe.account, {}}, timeout);
+// The probes of one call.
+struct Probing {
+  Weight quorum;
+  std::vector<ProbeResponses> responses;
+  std::vector<Weight> heard = std::vector<Weight>(responses.size());
+  std::size_t with_quorum = 0;
+};
+
+Task<bool> probe_one(ValidatorConnection& validator, const AccountProbe& probe, Probing& probing, std::size_t place) {
+  const auto answer = co_await validator.ask(QueryAccount{probe.account, {}}, credit_answer_time_max);
   const auto* known = answer ? std::get_if<SignedAccountState>(&*answer) : nullptr;
   const auto* refused = answer ? std::get_if<Refused>(&*answer) : nullptr;
-  if (known != nullptr)
-    responses.push_back(
-        {validator.weight(), known->state.received > probe.positions.at(validator.index().value()), known->state.next});
-  else if (refused != nullptr && holds_any<NotFound, InactiveAccount>(refused->why))
-    responses.push_back({validator.weight()});
-  else if (!answer)
-    responds = false;
-}
-
-Task<bool> probe_all(QuorumDriver& members, ValidatorConnection& validator, std::span<const AccountProbe> probes,
-                     std::vector<ProbeResponses>& responses) {
-  bool responds = true;
-  co_await in_parallel(members.executor(), probes.size(), probes.size(), [&](std::size_t i) {
-    return probe_one(validator, probes[i], responses[i], members.options().query_time_max, responds);
-  });
-  co_return responds;
+  if (known == nullptr && (refused == nullptr || !holds_any<NotFound, InactiveAccount>(refused->why))) co_return false;
+  ProbeResponse& response = probing.responses[place].emplace_back(validator.weight());
+  if (known != nullptr) {
+    response.has_credits = known->state.received > probe.positions.at(validator.index().value());
+    response.next = known->state.next;
+  }
+  const Weight before = std::exchange(probing.heard[place], probing.heard[place] + response.weight);
+  if (before < probing.quorum && probing.heard[place] >= probing.quorum) ++probing.with_quorum;
+  co_return true;
 }
 
 void judge_probe(AccountProbe& probe, ProbeResponses& responses, Weight quorum) {
@@ -53,17 +53,22 @@ void judge_probe(AccountProbe& probe, ProbeResponses& responses, Weight quorum) 
 }  // namespace
 
 Task<bool> probe_accounts(QuorumDriver& members, std::span<AccountProbe> probes) {
-  const Weight quorum = members.network().committee.quorum();
-  std::vector<ProbeResponses> responses(probes.size());
-  const auto asking = std::make_shared<Broadcast>(members.executor());
+  Executor& executor = members.executor();
+  Probing probing{members.network().committee.quorum(), std::vector<ProbeResponses>(probes.size())};
+  const auto asking = std::make_shared<Broadcast>(executor);
   TaskScope scope;
   for (std::size_t i = 0; i < members.size(); ++i)
-    if (ValidatorConnection& validator = members.validator(i); validator.weight() > 0)
-      asking->start(scope, validator, probe_all(members, validator, probes, responses));
-  co_await asking->wait_for_weight(quorum, members.executor().now() + members.options().query_time_max);
-  if (asking->weight() < quorum) co_return false;
-  co_await asking->wait_for_stragglers(members.options().straggler_time);  // the quorum may include a liar
-  for (std::size_t i = 0; i < probes.size(); ++i) judge_probe(probes[i], responses[i], quorum);
+    for (std::size_t place = 0; place < probes.size() && members.validator(i).weight() > 0; ++place)
+      asking->start(scope, probe_one(members.validator(i), probes[place], probing, place));
+  co_await asking->wait(executor.now() + credit_answer_time_max, [&] { return probing.with_quorum == probes.size(); });
+  if (probing.with_quorum == 0) co_return false;
+  const auto judge_all = [&] {
+    for (std::size_t i = 0; i < probes.size(); ++i) judge_probe(probes[i], probing.responses[i], probing.quorum);
+  };
+  judge_all();
+  if (std::ranges::none_of(probes, &AccountProbe::has_credits)) co_return true;
+  co_await asking->wait(executor.now() + members.options().straggler_time);  // the quorum may include a liar
+  judge_all();
   co_return true;
 }
 

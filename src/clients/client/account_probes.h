@@ -16,7 +16,7 @@ struct AccountProbe {
   SequenceNumber next{};    // no quorum has executed this number
 };
 
-// False: no quorum of that committee responds.
+// False: no quorum of that committee responds about any account.
 [[nodiscard]] Task<bool> probe_accounts(QuorumDriver& members, std::span<AccountProbe> probes);
 
 }  // namespace zef::client

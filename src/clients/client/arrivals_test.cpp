@@ -155,6 +155,19 @@ TEST_F(ManyFollowed, a_payment_to_an_expected_account_is_announced) {
   EXPECT_EQ(net.run(arrivals.next_due()).at(0).account, Uid::genesis(150));
 }
 
+TEST_F(ManyFollowed, validators_that_fail_for_different_accounts_do_not_stop_a_scan) {
+  pay(150);
+  for (const std::size_t i : {0, 1})
+    net[i].intercept([i](const Query& query) -> std::optional<Answer> {
+      const auto* read = std::get_if<QueryAccount>(&query);
+      if (read == nullptr || read->account != Uid::genesis(30 + i)) return std::nullopt;
+      return Refused{Unavailable{}};
+    });
+  ASSERT_TRUE(scan());
+  EXPECT_EQ(net.run(arrivals.next()).value().size(), 1U);
+  EXPECT_EQ(lists_read, 1U);
+}
+
 TEST_F(ManyFollowed, a_scan_without_a_quorum_fails) {
   for (const std::size_t away : {0, 1}) net.set_away(away, true);
   EXPECT_FALSE(scan());
