@@ -7,7 +7,8 @@ import { Http } from "./http.js";
 
 const queriesMax = 16; // in one batch request
 const queryBytesMax = 4096; // of a query that may share one
-const batchPauseMs = 600_000; // without batch requests, for a gateway that refused one
+// Without batch requests: briefly after one has failed, as a proxy may block them, and long after one was refused.
+const [batchPauseMinMs, batchPauseMaxMs] = [5000, 600_000];
 const Batch = list(rawBytes, 1, queriesMax);
 
 /**
@@ -53,6 +54,7 @@ export class GatewayLink {
   /** @type {Call[]} for the next batch request */
   #waiting = [];
   #batchesFrom = 0;
+  #batchPauseMs = batchPauseMinMs;
   #needsContentType = false; // as the gateways of earlier releases do
 
   /** @param {string} gateway its URL */
@@ -102,43 +104,45 @@ export class GatewayLink {
   #sendAlone(call) {
     if (!this.#open.has(call)) return;
     const isTyped = this.#needsContentType;
-    this.#post([call], this.#singleUrl, call.query, isTyped, (reply) => {
+    this.#post([call], this.#singleUrl, call.query, isTyped).then((reply) => {
       if (isTyped || reply.status !== 415) return call.resolve(reply);
       this.#needsContentType = true;
       this.#sendAlone(call);
-    });
+    }, call.reject);
   }
 
   /** An empty response means that the query must be sent alone. @param {Call[]} calls */
-  #sendTogether(calls) {
+  async #sendTogether(calls) {
     const queries = calls.map((it) => it.query);
-    this.#post(calls, this.#batchUrl, encode(Batch, queries), false, (reply) => {
-      const parts = partsOf(reply, calls.length);
-      const isBusy = !parts && isTransientStatus(reply.status);
-      if (!parts && !isBusy) this.#batchesFrom = performance.now() + batchPauseMs;
-      for (const [i, call] of calls.entries()) {
-        if (isBusy) call.resolve({ ...reply, body: null });
-        else if (parts?.[i].length) call.resolve({ ...reply, body: parts[i] });
-        else this.#sendAlone(call);
-      }
-    });
+    const reply = await this.#post(calls, this.#batchUrl, encode(Batch, queries), false).catch(() => null);
+    const parts = reply && partsOf(reply, calls.length);
+    const isBusy = reply && isTransientStatus(reply.status);
+    if (parts) this.#batchPauseMs = batchPauseMinMs;
+    else this.#pauseBatches(!!reply && !isBusy);
+    for (const [i, call] of calls.entries()) {
+      if (isBusy) call.resolve({ ...reply, body: null });
+      else if (reply && parts?.[i].length) call.resolve({ ...reply, body: parts[i] });
+      else this.#sendAlone(call);
+    }
+  }
+
+  /** @param {boolean} wasRefused */
+  #pauseBatches(wasRefused) {
+    if (performance.now() < this.#batchesFrom) return; // requests that were in flight together count once
+    this.#batchesFrom = performance.now() + (wasRefused ? batchPauseMaxMs : this.#batchPauseMs);
+    this.#batchPauseMs = Math.min(2 * this.#batchPauseMs, batchPauseMaxMs);
   }
 
   /**
    * The request is cancelled once none of its calls waits any longer.
    * @param {Call[]} calls @param {URL} url @param {Uint8Array<ArrayBuffer>} body @param {boolean} isTyped
-   * @param {(reply: Reply) => void} onReply
    */
-  #post(calls, url, body, isTyped, onReply) {
+  async #post(calls, url, body, isTyped) {
     const { reply, cancel } = this.#http.post(url, body, isTyped);
     let waiting = calls.length;
     for (const call of calls) call.onEnd = () => --waiting === 0 && cancel();
-    reply.then(
-      (it) => {
-        waiting = Infinity;
-        onReply(it);
-      },
-      (why) => calls.forEach((call) => call.reject(why)),
-    );
+    const received = await reply;
+    waiting = Infinity;
+    return received;
   }
 }

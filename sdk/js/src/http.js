@@ -27,9 +27,10 @@ function isDefaultAgent(dispatcher) {
 /** Whether the program has replaced fetch or its dispatcher, for example to use a proxy or to record requests. */
 function isFetchCustomised() {
   const { process, [Symbol.for("undici.globalDispatcher.1")]: dispatcher } = /** @type {any} */ (globalThis);
-  if (process.env.NODE_USE_ENV_PROXY || process.execArgv.includes("--use-env-proxy")) return true;
+  if (process.env.NODE_USE_ENV_PROXY || `${process.execArgv} ${process.env.NODE_OPTIONS}`.includes("--use-env-proxy"))
+    return true;
   if (dispatcher && !isDefaultAgent(dispatcher)) return true;
-  return fetch.name !== "fetch" || !/fetchImpl|undici/i.test(String(fetch));
+  return !String(fetch).includes("require('internal/deps/undici/undici')"); // only Node's own code can load that
 }
 
 /** @param {URL} url @param {Record<string, string>} headers @param {Uint8Array<ArrayBuffer>} body @returns {Post} */

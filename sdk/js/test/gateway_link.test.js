@@ -51,11 +51,24 @@ for (const usesFetch of [false, true]) {
     assert.deepEqual(gateway.paths(), ["batch", ...Array(4).fill("queries")]);
   });
 
-  each("an overloaded platform gets no single requests instead", async (t) => {
+  each("after a busy status, only the next attempt is sent alone", async (t) => {
     const gateway = await gatewayWith(t, (_, __, response) => response.writeHead(503, { "Retry-After": "7" }).end());
     assert.deepEqual(await gateway.ask(2), Array(2).fill({ status: 503, retryAfter: "7", body: null }));
     assert.deepEqual(gateway.paths(), ["batch"]);
+    await gateway.ask(2);
+    assert.deepEqual(gateway.paths(), ["batch", "queries", "queries"]);
   });
+
+  for (const [how, block] of Object.entries({
+    redirects: (response) => response.writeHead(302, { Location: "/" }).end(),
+    drops: (response) => response.destroy(),
+  }))
+    each(`a proxy that ${how} batch requests fails no query`, async (t) => {
+      const gateway = await gatewayWith(t, (path, body, response) =>
+        path === "/v1/batch" ? block(response) : echo(path, body, response),
+      );
+      assert.deepEqual(await gateway.bodies(2), [0, 1]);
+    });
 
   each("a request ends when its last query times out", async (t) => {
     let closed;

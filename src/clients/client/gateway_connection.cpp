@@ -17,7 +17,9 @@ namespace {
 constexpr const char* binary = "application/octet-stream";
 constexpr std::uint32_t retry_after_ms = 500;
 constexpr Duration retry_after_max = std::chrono::minutes(1);
-constexpr Duration batch_pause = std::chrono::minutes(10);  // without batch requests, for a gateway that refused one
+// Without batch requests: briefly after one has failed, as a proxy may block them, and long after one was refused.
+constexpr Duration batch_pause_min = std::chrono::seconds(5);
+constexpr Duration batch_pause_max = std::chrono::minutes(10);
 constexpr std::size_t open_queries_max = 16384;
 
 struct Call {
@@ -85,20 +87,29 @@ class HttpEnd final : public RelayedEnd {
     protocol::EncodedBatch batch;
     for (const Call& call : calls) batch.items.push_back(*call.query);
     const http::Outcome outcome = co_await post("/v1/batch", std::make_shared<const Bytes>(codec::encode(batch)));
-    if (!outcome || is_transient_status(outcome->status)) {
+    const bool is_busy = outcome && is_transient_status(outcome->status);
+    const auto responses = codec::decode<protocol::EncodedBatch>(outcome ? ByteView(outcome->body) : ByteView());
+    const bool is_batch = responses && outcome->status == 200 && responses->items.size() == calls.size();
+    if (is_batch)
+      batch_pause_ = batch_pause_min;
+    else
+      pause_batches(outcome && !is_busy);
+    if (is_busy || (!outcome && outcome.error().kind != http::FailureKind::unknown)) {
       for (const Call& call : calls) fail_call(call, outcome);
       co_return;
     }
-    const auto responses = codec::decode<protocol::EncodedBatch>(outcome->body);
-    const bool is_batch =
-        outcome->status == 200 && is_binary(*outcome) && responses && responses->items.size() == calls.size();
-    if (!is_batch) batches_from_ = executor().now() + batch_pause;
     for (std::size_t i = 0; i < calls.size(); ++i) {
       if (is_batch && !responses->items[i].empty())
         complete(calls[i], responses->items[i]);
       else
         posts_.spawn(post_alone(std::move(calls[i])));
     }
+  }
+
+  void pause_batches(bool was_refused) {
+    if (executor().now() < batches_from_) return;  // requests that were in flight together count once
+    batches_from_ = executor().now() + (was_refused ? batch_pause_max : batch_pause_);
+    batch_pause_ = std::min(2 * batch_pause_, batch_pause_max);
   }
 
   // A response comes from the gateway itself, or from a platform in front of it. Until its Retry-After has passed, further
@@ -147,6 +158,7 @@ class HttpEnd final : public RelayedEnd {
   MonotonicTime paused_until_ = MonotonicTime::min();
   protocol::Refusal pause_reason_;
   MonotonicTime batches_from_ = MonotonicTime::min();
+  Duration batch_pause_ = batch_pause_min;
   std::vector<Call> waiting_;  // for the next batch request
   std::size_t queries_ = 0;    // without a response
   std::uint64_t bytes_ = 0;    // of those

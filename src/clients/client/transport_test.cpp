@@ -115,6 +115,7 @@ struct SharedRequests : ::testing::Test {
     targets.push_back(request.target);
     net::Page page{.content_type = request.header("accept"), .body = request.body};
     if (request.target != "/v1/batch") return answer->send(std::move(page));
+    if (batch_status == 0) return;  // closes the connection
     if (batch_status != 200) return answer->send({.status = batch_status});
     auto batch = codec::decode<protocol::EncodedBatch>(as_bytes(request.body)).value();
     batch.items.back().clear();
@@ -159,12 +160,16 @@ TEST_F(SharedRequests, an_earlier_gateway_is_asked_for_one_only_once) {
   EXPECT_EQ(std::ranges::count(targets, "/v1/batch"), 1);
 }
 
-TEST_F(SharedRequests, an_overloaded_platform_gets_no_single_requests_instead) {
-  batch_status = 503;
-  EXPECT_EQ(read_accounts(3), 0);
-  batch_status = 200;
-  EXPECT_EQ(read_accounts(3), 3);
-  EXPECT_THAT(targets, ::testing::ElementsAre("/v1/batch", "/v1/batch", "/v1/queries"));
+TEST_F(SharedRequests, after_a_busy_status_only_the_next_attempt_is_sent_alone) {
+  batch_status = 502;
+  EXPECT_EQ(read_accounts(2), 0);
+  EXPECT_EQ(read_accounts(2), 2);
+  EXPECT_THAT(targets, ::testing::ElementsAre("/v1/batch", "/v1/queries", "/v1/queries"));
+}
+
+TEST_F(SharedRequests, a_proxy_that_drops_them_fails_no_query) {
+  batch_status = 0;
+  EXPECT_EQ(read_accounts(2), 2);
 }
 
 }  // namespace
