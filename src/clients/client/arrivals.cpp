@@ -234,10 +234,9 @@ Task<bool> Arrivals::scan(std::function<void(const Uid&, SequenceNumber)> on_pro
       co_return false;
     }
     for (std::size_t i = 0; i < step.size(); ++i) {
-      if (probes[i].has_credits || !is_current(*step[i]))
-        add_due(*step[i], false);
-      else
-        step[i]->read_at = asked;
+      const bool is_unchanged = !probes[i].has_credits && is_current(*step[i]);
+      step[i]->read_at = is_unchanged ? asked : MonotonicTime::min();
+      if (!is_unchanged) add_due(*step[i], false);
       on_probed(step[i]->account, probes[i].next);
     }
     if (at < followed_.size() && executor.now() < asked + step_time)
