@@ -288,9 +288,11 @@ Task<void> ScopeSweep::finish_bound_accounts() {
   report_.awaits_old_members = false;
   const Census bound = co_await take_census_of_bound(quorum_, scope_);
   add_silent(quorum_, bound, report_.silent);
-  for (std::size_t at = quorum_.size(); const ValidatorConnection* member : outgoing_members(quorum_))
-    if (at >= bound.size() || !bound[at++] || context_.batches.has_missed(*member))
+  for (std::size_t at = quorum_.size(); const ValidatorConnection* member : outgoing_members(quorum_)) {
+    if (at >= bound.size() || !bound[at] || context_.batches.has_missed(*member))
       context_.report.unheard.insert(member->info().name);
+    ++at;
+  }
   const std::uint64_t finished_before = context_.report.finished;
   std::set<Uid> tried;
   for (const auto& listed : bound) {
