@@ -36,9 +36,9 @@ function afterTask(work) {
 }
 
 /** The responses in a batch response; null if it is none. @param {Reply} reply @param {number} count */
-function partsOf({ status, body }, count) {
+function partsOf({ body }, count) {
   try {
-    const parts = status === 200 && body ? decode(Batch, body) : null;
+    const parts = body ? decode(Batch, body) : null;
     return parts?.length === count ? parts : null;
   } catch {
     return null;
@@ -116,7 +116,7 @@ export class GatewayLink {
     const queries = calls.map((it) => it.query);
     const reply = await this.#post(calls, this.#batchUrl, encode(Batch, queries), false).catch(() => null);
     const parts = reply && partsOf(reply, calls.length);
-    const isBusy = reply && isTransientStatus(reply.status);
+    const isBusy = reply && !parts && isTransientStatus(reply.status);
     if (parts) this.#batchPauseMs = batchPauseMinMs;
     else this.#pauseBatches(!!reply && !isBusy);
     for (const [i, call] of calls.entries()) {

@@ -87,9 +87,9 @@ class HttpEnd final : public RelayedEnd {
     protocol::EncodedBatch batch;
     for (const Call& call : calls) batch.items.push_back(*call.query);
     const http::Outcome outcome = co_await post("/v1/batch", std::make_shared<const Bytes>(codec::encode(batch)));
-    const bool is_busy = outcome && is_transient_status(outcome->status);
     const auto responses = codec::decode<protocol::EncodedBatch>(outcome ? ByteView(outcome->body) : ByteView());
-    const bool is_batch = responses && outcome->status == 200 && responses->items.size() == calls.size();
+    const bool is_batch = responses && is_binary(*outcome) && responses->items.size() == calls.size();
+    const bool is_busy = !is_batch && outcome && is_transient_status(outcome->status);
     if (is_batch)
       batch_pause_ = batch_pause_min;
     else

@@ -7,6 +7,7 @@
 #include <functional>
 #include <memory>
 
+#include "base/result.h"
 #include "base/task.h"
 #include "protocol/batch_request.h"
 

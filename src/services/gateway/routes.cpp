@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 
+#include "balancer/route.h"
 #include "base/result.h"
 #include "base/text.h"
 #include "codec/json_text.h"
@@ -177,6 +178,12 @@ struct StatusOf {
   unsigned operator()(const auto&) const { return 409; }  // it does not fit the state of the account or instance
 };
 
+bool is_transient_refusal(const Bytes& response) {
+  if (!balancer::is_refusal(response)) return false;
+  const auto answer = codec::decode<Answer>(response);
+  return answer && std::visit(StatusOf(), std::get<Refused>(*answer).why) == 503;
+}
+
 // Where the next page of a list is.
 std::optional<std::string> next_page(const RoutedQuery& query, const Answer& answer) {
   const auto link = [&](std::uint64_t from, std::uint32_t limit) {
@@ -278,10 +285,17 @@ std::expected<EncodedBatch, Problem> batch_in(const rest::Request& request) {
   return rest::problem(413, "TooLong", "a batch request is for short queries: send long ones to /v1/queries");
 }
 
+// A platform retries a request with status 503 at another instance, so a batch of such refusals has it too.
 net::Page page_of(const EncodedBatch& responses, Form form) {
-  if (form == Form::bcs)
-    return {.content_type = std::string(bcs_type), .body = std::string(as_text(codec::encode(responses)))};
-  net::Page page{.content_type = std::string(json_type), .body = {}};
+  net::Page page{.content_type = std::string(form == Form::bcs ? bcs_type : json_type), .body = {}};
+  if (std::ranges::all_of(responses.items, is_transient_refusal)) {
+    page.status = 503;
+    page.headers.emplace_back("Retry-After", "1");
+  }
+  if (form == Form::bcs) {
+    page.body = as_text(codec::encode(responses));
+    return page;
+  }
   codec::write_json(page.body, responses);
   page.body += '\n';
   return page;
