@@ -27,9 +27,9 @@ class Machine:
 
     def __init__(self, directory, history, accounts):
         self.dir, self.history = directory, history
-        # A command that takes longer has hung. The longest, a recovery, sweeps every account: 22 minutes per million on
-        # two shared cores (docs/reference/benchmarks.md). This allows twice that, and ten minutes for everything else.
-        self.command_seconds_max = 600 + 2 * 22 * 60 * accounts // 1_000_000
+        # A command that takes longer has hung. The longest, the final export, takes up to 20 minutes per million
+        # accounts on two shared cores. This allows twice that, and ten minutes for everything else.
+        self.command_seconds_max = 600 + 2 * 20 * 60 * accounts // 1_000_000
         (directory / "logs").mkdir()
         inherited = {name: value for name, value in ENVIRONMENT.items() if not name.startswith("ZEF_")}
         self.environment = inherited | {"HISTORY": str(history.path), "TMPDIR": str(directory)}
