@@ -38,9 +38,9 @@ async function startNetwork() {
   const links = [];
   for (const validator of [0, 1, 2, 3]) {
     const tls = `--certificate ${dir}/certificate --certificate-key ${dir}/key`;
-    const { url } = await start(zef, `gateway --dir ${dir}/net --validator ${validator} ${tls}`);
+    const { client } = await start(zef, `gateway --dir ${dir}/net --validator ${validator} ${tls}`);
     const probe = createServer();
-    links.push({ inner: Number(new URL(url).port), outer: await listen(probe) });
+    links.push({ inner: Number(client.split(":").at(-1)), outer: await listen(probe) });
     await once(probe.close(), "close");
   }
   await start(process.execPath, `${source}/tests/rehearsal/links.mjs ${JSON.stringify(links)}`);
