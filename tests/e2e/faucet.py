@@ -1,5 +1,6 @@
 """`zef faucet` gives test money once to everybody who asks, and forgets nothing when it is killed."""
 import hashlib
+import itertools
 import os
 import unittest
 import urllib.parse
@@ -8,11 +9,12 @@ from shop import call
 from support import Network, Server, done, remove, run, temporary_folder, wait_until
 
 
+def solves(number, challenge, target, bits):
+    return int.from_bytes(hashlib.sha256(f"{challenge}:{target}:{number}".encode()).digest()) >> (256 - bits) == 0
+
+
 def solve(challenge, target, bits):
-    number = 0
-    while int.from_bytes(hashlib.sha256(f"{challenge}:{target}:{number}".encode()).digest()) >> (256 - bits):
-        number += 1
-    return str(number)
+    return str(next(it for it in itertools.count() if solves(it, challenge, target, bits)))
 
 
 class Faucet(unittest.TestCase):
@@ -107,7 +109,9 @@ class Faucet(unittest.TestCase):
     def test_what_is_wrong_is_told(self):
         self.serve()
         puzzle = self.ask("GET", "/v1/challenge")[1]["challenge"]
-        good = {"challenge": puzzle, "solution": solve(puzzle, "9/9", 8), "account": "9/9"}
+        # One solution in 256 is also valid for another account.
+        number = next(it for it in itertools.count() if solves(it, puzzle, "9/9", 8) and not solves(it, puzzle, "1", 8))
+        good = {"challenge": puzzle, "solution": str(number), "account": "9/9"}
         for change, title in (
             ({}, "NotOpen"),
             ({"account": "1"}, "NotSolved"),
@@ -118,7 +122,7 @@ class Faucet(unittest.TestCase):
             ({"more": 1}, "BadRequest"),
         ):
             status, problem = self.ask("POST", "/v1/grants", {**good, **change})
-            self.assertEqual((400 <= status < 500, problem["title"]), (True, title), problem)
+            self.assertEqual((400 <= status < 500, problem.get("title")), (True, title), problem)
         self.assertEqual(self.ask("GET", "/")[0], 404)
         self.server.kill()
         other = run("faucet", "--dir", self.net.dir, "--account", "77")
