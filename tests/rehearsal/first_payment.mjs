@@ -20,9 +20,11 @@ const median = (values) => values.toSorted((a, b) => a - b)[values.length >> 1];
 
 /** Returns the server's first line. */
 async function start(program, words) {
-  const child = spawn(program, words.split(" "), { stdio: ["pipe", "pipe", "ignore"] });
+  const env = { ...process.env, HISTORY: `${dir}/history.jsonl` };
+  const child = spawn(program, words.split(" "), { stdio: ["pipe", "pipe", "ignore"], env });
   children.push(child);
-  return JSON.parse((await once(createInterface({ input: child.stdout }), "line"))[0]);
+  for await (const line of createInterface({ input: child.stdout })) return JSON.parse(line);
+  throw new Error(`${program} ${words} ended without a ready line`);
 }
 
 async function listen(server) {
