@@ -80,8 +80,10 @@ std::expected<std::size_t, Problem> Router::find(Request& request) const {
   for (std::size_t i = 0; i < endpoints_.size(); ++i) {
     const Endpoint& endpoint = endpoints_[i];
     if (endpoint.path != longest) continue;
-    allowed += fmt::format("{}{}", allowed.empty() ? "" : ", ", endpoint.method);
-    if (endpoint.method != (is_get(request) ? "GET" : request.method)) continue;
+    if (endpoint.method != (is_get(request) ? std::string_view("GET") : request.method)) {
+      allowed.append(allowed.empty() ? "" : ", ").append(endpoint.method);
+      continue;
+    }
     for (const auto& entry : request.parameters) {
       const auto is_it = [&](const Parameter& it) { return it.in == "query" && it.name == entry.first; };
       if (endpoint.strict && std::ranges::none_of(endpoint.parameters, is_it))
