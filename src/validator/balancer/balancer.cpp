@@ -231,9 +231,11 @@ struct Balancer::State {
     }
     worker->admitted.take(call.client, weight);
     held_bytes += body.size();
+    // A batch yields to payments, so a busy worker may well take longer for it.
+    const Duration time_max = route->is_batch ? options.hold_time_max : options.answer_time_max;
     // The worker's entry stays as long as it has admitted queries.
     worker->client->call_tagged(
-        call.tag(), body, options.answer_time_max,
+        call.tag(), body, time_max,
         [this, call, weight, kept = to_bytes(body), asked = executor.now(), worker](Result<Bytes> answer) mutable {
           worker->admitted.release(call.client, weight);
           held_bytes -= kept.size();
@@ -289,9 +291,10 @@ struct Balancer::State {
   // The response for the client after an attempt. Nothing: retry.
   std::optional<Bytes> final_answer(const Route& route, MonotonicTime asked, Result<Bytes> answer) {
     if (answer && !asks_for_another_try(*answer)) return std::move(*answer);
-    // A history query that timed out would time out again.
+    // The worker still has a long query that timed out, so a retry would only double its work.
     const auto* shard = std::get_if<ToShard>(&route);
-    if (answer || !shard || !shard->is_history || executor.now() - asked < options.answer_time_max) return std::nullopt;
+    const bool is_long = shard != nullptr && (shard->is_history || shard->is_batch);
+    if (answer || !is_long || executor.now() - asked < options.answer_time_max) return std::nullopt;
     ++metrics.refused;
     return refusal(Overloaded{retry_after_ms});
   }

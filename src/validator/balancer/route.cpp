@@ -38,7 +38,8 @@ std::expected<Route, codec::DecodeError> route_of(ByteView query) {
   if (is_kind<QueryBehind, QueryBound, QueryBatch, QueryListing, QueryHistories>(index)) {
     const auto shard = codec::read<ShardId>(reader);
     if (reader.error()) return std::unexpected(*reader.error());
-    return ToShard{.shard = shard, .is_history = is_kind<QueryHistories>(index)};
+    return ToShard{
+        .shard = shard, .is_history = is_kind<QueryHistories>(index), .is_batch = is_kind<QueryBatch>(index)};
   }
   // All other queries start with a UID, which follows the epoch in these three.
   if (is_kind<SubmitOrder, SubmitProposal, EndInstance>(index)) codec::read<Epoch>(reader);

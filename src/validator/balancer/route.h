@@ -14,6 +14,7 @@ struct ToShard {
   protocol::ShardId shard;  // the account's or instance's
   bool is_history = false;  // a page of history: much work for a short query
   bool begins = false;      // an order, which starts a new operation
+  bool is_batch = false;
 };
 struct ToAnyWorker {};   // QueryNetwork, and about epochs
 struct ToAllWorkers {};  // QueryOwned and QueryTotals: the responses are combined (balancer/fan_out.h)
