@@ -213,6 +213,12 @@ struct Balancer::State {
     return why;
   }
 
+  // A batch yields to payments, so a busy worker may well take longer for it.
+  [[nodiscard]] Duration try_time_max(const Route& route) const {
+    const auto* shard = std::get_if<ToShard>(&route);
+    return options.answer_time_max * (shard != nullptr && shard->is_batch ? 3 : 1);
+  }
+
   // The fast path: one attempt, without a coroutine. Failures continue in retry().
   void ask(const Call& call, ByteView body) {
     const auto* route = std::get_if<ToShard>(&call.route);
@@ -231,11 +237,9 @@ struct Balancer::State {
     }
     worker->admitted.take(call.client, weight);
     held_bytes += body.size();
-    // A batch yields to payments, so a busy worker may well take longer for it.
-    const Duration time_max = route->is_batch ? options.hold_time_max : options.answer_time_max;
     // The worker's entry stays as long as it has admitted queries.
     worker->client->call_tagged(
-        call.tag(), body, time_max,
+        call.tag(), body, try_time_max(call.route),
         [this, call, weight, kept = to_bytes(body), asked = executor.now(), worker](Result<Bytes> answer) mutable {
           worker->admitted.release(call.client, weight);
           held_bytes -= kept.size();
@@ -345,7 +349,7 @@ struct Balancer::State {
     }
     if (!worker) co_return std::nullopt;
     const MonotonicTime asked = executor.now();
-    auto answer = co_await worker->client->call_tagged(tag, body, options.answer_time_max);
+    auto answer = co_await worker->client->call_tagged(tag, body, try_time_max(route));
     if (answer) cause = cause_of_unavailable(*answer).value_or("");
     co_return final_answer(route, asked, std::move(answer));
   }

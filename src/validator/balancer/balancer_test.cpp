@@ -208,6 +208,7 @@ TEST_F(BalancerTest, a_page_that_a_worker_has_no_time_for_is_not_asked_for_again
 
 TEST_F(BalancerTest, a_slow_batch_gets_more_time_and_is_not_sent_again) {
   validator.start_all();
+  options.hold_time_max = std::chrono::seconds(1);
   start();
   QueryBatch batch{shard_of(net.uid(0)), {}};
   batch.queries.emplace_back(QueryAccount{net.uid(0), {}});
@@ -216,7 +217,7 @@ TEST_F(BalancerTest, a_slow_batch_gets_more_time_and_is_not_sent_again) {
   validator.transport().freeze(validator.find(worker_of(net.uid(0)))->client_address());
   const MonotonicTime asked = validator.executor().now();
   EXPECT_TRUE(refused_as<Overloaded>(ask(batch)));
-  EXPECT_GE(validator.executor().now() - asked, options.hold_time_max);
+  EXPECT_GE(validator.executor().now() - asked, 3 * options.answer_time_max);
   EXPECT_EQ(balancer->metrics().retried, retried);
 }
 
