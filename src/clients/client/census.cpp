@@ -122,6 +122,14 @@ Task<Census> list_all(Taking taking, std::vector<std::optional<std::uint64_t>>* 
 
 }  // namespace
 
+void add_silent(QuorumDriver& quorum, const Census& census, std::vector<std::string>& silent) {
+  for (std::size_t i = 0; i < std::min(census.size(), quorum.size()); ++i) {
+    const ValidatorInfo& validator = quorum.validator(i).info();
+    if (!census[i] && validator.weight > 0 && std::ranges::count(silent, validator.name) == 0)
+      silent.push_back(validator.name);
+  }
+}
+
 std::vector<ValidatorConnection*> outgoing_members(QuorumDriver& quorum) {
   std::vector<ValidatorConnection*> members;
   if (quorum.network().epoch == first_epoch) return members;

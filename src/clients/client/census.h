@@ -49,6 +49,9 @@ inline constexpr std::uint64_t census_accounts_max = 50'000;
 [[nodiscard]] Task<void> wait_for_effects(QuorumDriver& quorum, ValidatorConnection& validator,
                                           std::uint64_t& accounts);
 
+// Adds the members that the census did not hear.
+void add_silent(QuorumDriver& quorum, const Census& census, std::vector<std::string>& silent);
+
 // The weight of the validators that list the account.
 [[nodiscard]] Weight weight_of(QuorumDriver& quorum, const Census& census, const Uid& account);
 

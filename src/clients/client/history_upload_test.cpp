@@ -122,6 +122,32 @@ TEST_F(UsedAccounts, a_catch_up_fails_while_openings_are_stuck_at_a_member) {
   EXPECT_THAT(try_catch_up(3).error().message, ::testing::HasSubstr("has not finished opening"));
 }
 
+TEST_F(UsedAccounts, a_member_gets_the_history_of_accounts_that_open_late) {
+  announce(net.change({3}));
+  newcomer().hold_effects(true);
+  bool is_held = true;
+  net[0].intercept([&](const Query& query) -> std::optional<Answer> {
+    if (std::holds_alternative<QueryListing>(query) && std::exchange(is_held, false)) newcomer().hold_effects(false);
+    return std::nullopt;
+  });
+  EXPECT_TRUE(catch_up(3).left.empty());
+  EXPECT_FALSE(is_held);
+  EXPECT_EQ(newcomer().digests(), net[2].digests());
+}
+
+TEST_F(UsedAccounts, a_liar_and_a_silent_member_cannot_hide_stuck_openings) {
+  announce(net.change({3}));
+  newcomer().hold_effects(true);
+  net[0].intercept([&](const Query& query) {
+    return std::holds_alternative<QueryListing>(query) ? newcomer().answer(query) : std::nullopt;
+  });
+  net[1].intercept([](const Query& query) -> std::optional<Answer> {
+    if (!std::holds_alternative<QueryListing>(query)) return std::nullopt;
+    return Refused{Unavailable{}};
+  });
+  EXPECT_THAT(try_catch_up(3).error().message, ::testing::HasSubstr("has not finished opening"));
+}
+
 TEST_F(UsedAccounts, a_claim_is_not_dismissed_while_the_members_that_could_prove_it_fail) {
   net.set_away(1, true);
   execute(chains.back().next(Skip{}));

@@ -63,19 +63,20 @@ class NewcomerCatchUp {
 
   // Each generation opens the next, so no list of the accounts that were compared is needed.
   Task<Outcome<CatchUpReport>> run() {
+    bool had_backlog = false;
     for (std::size_t depth = 1;; ++depth) {
       const auto backlog = co_await upload_.wait_for_openings();
       const bool is_member = quorum_.network().committee.is_member(newcomer_.info().public_key);
       if (!backlog || (*backlog > 0 && !is_member)) co_return failed(FailureKind::unavailable, lacks_accounts());
+      if (*backlog > 0 && depth > 1) co_await find_unopened(depth);  // it may just be busy
+      had_backlog |= *backlog > 0;
       const auto before = std::pair(report_.brought, upload_.proofs());  // a retried page may not count as brought
       co_await in_parallel(quorum_.executor(), shard_count, shards_in_flight,
                            [&](std::size_t i) { return catch_up_generation(depth, spread_shard(i)); });
       if (failure_) co_return failed(FailureKind::unavailable, std::move(*failure_));
       report_.proofs = upload_.proofs();
       if (deepest_ > depth || before != std::pair(report_.brought, report_.proofs)) continue;
-      if (*backlog > 0)  // it may just be busy
-        co_await in_parallel(quorum_.executor(), shard_count, shards_in_flight,
-                             [&](std::size_t i) { return find_unopened(spread_shard(i)); });
+      if (had_backlog) co_await find_unopened(SIZE_MAX);  // such as the children of closed accounts
       if (failure_) co_return failed(FailureKind::unavailable, std::move(*failure_));
       co_return std::move(report_);
     }
@@ -89,15 +90,21 @@ class NewcomerCatchUp {
         newcomer_.info().name);
   }
 
-  // Fails the catch-up if the validator lacks an account that an honest member lists.
-  Task<void> find_unopened(ShardId shard) {
+  // Fails the catch-up if the validator lacks an account that a quorum may have.
+  Task<void> find_unopened(std::size_t depth_max) {
+    co_await in_parallel(quorum_.executor(), shard_count, shards_in_flight,
+                         [&](std::size_t i) { return find_unopened_in(spread_shard(i), depth_max); });
+  }
+
+  Task<void> find_unopened_in(ShardId shard, std::size_t depth_max) {
     if (failure_) co_return;
     const Epoch all(quorum_.network().epoch.value() + 1);
-    const CensusScope scope{shard.value(), shard.value() + std::size_t{1}};
+    const CensusScope scope{shard.value(), shard.value() + std::size_t{1}, silent_};
     const Census census = co_await take_census(quorum_, all, scope);
-    const auto own = co_await list_accounts(quorum_, newcomer_, all, scope);
-    Weight heard = 0;
-    for (std::size_t i = 0; i < census.size(); ++i) heard += census[i] ? quorum_.validator(i).weight() : 0;
+    add_silent(quorum_, census, silent_);
+    const auto own = co_await list_accounts(quorum_, newcomer_, all, {scope.first, scope.end});
+    Weight heard = 0, unheard = 0;
+    for (std::size_t i = 0; i < census.size(); ++i) (census[i] ? heard : unheard) += quorum_.validator(i).weight();
     if (own && heard < quorum_.network().committee.quorum()) {
       failure_ = "too few validators list their accounts: check the committee, then run this again";
       co_return;
@@ -107,7 +114,8 @@ class NewcomerCatchUp {
       if (listed && own) std::ranges::set_difference(*listed, *own, std::inserter(missing, missing.end()));
     std::vector<HistoryGoal> goals;
     for (const Uid& account : missing)
-      if (weight_of(quorum_, census, account) > quorum_.network().committee.faulty_max())
+      if (account.depth() <= depth_max &&
+          weight_of(quorum_, census, account) + unheard > quorum_.network().committee.faulty_max())
         goals.push_back({account, {}});
     if (!goals.empty()) co_await sleep_for(quorum_.executor(), quorum_.options().effect_time_max);  // opened just now
     if (!own || !co_await upload_.read_states(shard, goals) || !std::ranges::all_of(goals, &HistoryGoal::is_open))
@@ -151,19 +159,19 @@ class NewcomerCatchUp {
     const auto asking = std::make_shared<Broadcast>(quorum_.executor());
     TaskScope scope;
     for (BatchLink* member : links_.members(network.epoch))
-      asking->start(scope, member->validator(), read_reports(*member, batch, reports));
+      if (distrusted_until_[member] <= quorum_.executor().now())
+        asking->start(scope, member->validator(), read_reports(*member, batch, reports));
     co_await asking->wait_for_weight(network.committee.quorum(), quorum_.executor().now() + batch_time_max);
-    if (asking->weight() < network.committee.quorum())
-      co_return fail(ErrorKind::unavailable,
-                     "too few validators respond to compare the accounts: check the committee, then run this again");
-    co_return reports;
+    if (asking->weight() >= network.committee.quorum()) co_return reports;
+    distrusted_until_.clear();  // the next attempt asks all
+    co_return fail(ErrorKind::unavailable,
+                   "too few validators respond to compare the accounts: check the committee, then run this again");
   }
 
   // Only one member of a quorum is sure to be both honest and up to date, so the goal is the highest claim.
-  [[nodiscard]] SequenceNumber goal_of(const Reports& reports) {
-    SequenceNumber goal = reports.agreed(quorum_.network().committee.faulty_max()).value_or(Reports::Position()).first;
-    for (const auto& [member, position] : reports.all)
-      if (distrusted_until_[member] <= quorum_.executor().now()) goal = std::max(goal, position.first);
+  [[nodiscard]] static SequenceNumber goal_of(const Reports& reports) {
+    SequenceNumber goal;
+    for (const auto& [member, position] : reports.all) goal = std::max(goal, position.first);
     return goal;
   }
 
@@ -176,7 +184,8 @@ class NewcomerCatchUp {
     return failed > quorum_.network().committee.faulty_max();
   }
 
-  // A claim that no source can prove costs a search of all books, so that member's claims are ignored for a while.
+  // A claim that no source can prove costs a search of all books, so for a while the quorum is formed without
+  // that member.
   [[nodiscard]] bool is_level(const HistoryGoal& goal, const Reports& reports) {
     const auto& its = goal.known;
     if (!its ||
@@ -186,7 +195,7 @@ class NewcomerCatchUp {
     for (const auto& [member, position] : reports.all)
       if (position.first == goal.end && !goal.is_reached())
         distrusted_until_[member] = quorum_.executor().now() + distrust_time;
-    return true;
+    return goal.is_reached() || !goal.refusal || holds_any<InvalidCertificate, Malformed>(*goal.refusal);
   }
 
   Task<Result<void>> catch_up_page(ShardId shard, std::span<const Uid> accounts) {
@@ -208,14 +217,14 @@ class NewcomerCatchUp {
         differing.push_back(&goals[i]);
       report_.brought += goals[i].advanced ? 1 : 0;
     }
-    co_await in_parallel(quorum_.executor(), differing.size(), single_accounts_max,
-                         [&](std::size_t i) { return catch_up_singly(*differing[i]); });
     if (!is_decided) {
       const auto& why = upload_.source_error();
       co_return fail(ErrorKind::unavailable,
                      fmt::format("too few validators supply the history{}: check the committee, then run this again",
                                  why ? " (" + why->message + ")" : ""));
     }
+    co_await in_parallel(quorum_.executor(), differing.size(), single_accounts_max,
+                         [&](std::size_t i) { return catch_up_singly(*differing[i]); });
     report_.compared += goals.size();
     co_return Result<void>{};
   }
@@ -274,6 +283,7 @@ class NewcomerCatchUp {
   HistoryUpload upload_;
   PrioritySemaphore singles_;
   std::map<const BatchLink*, MonotonicTime> distrusted_until_;
+  std::vector<std::string> silent_;  // members that failed a census
   CatchUpReport report_;
   std::size_t deepest_ = 0;  // of the accounts listed so far
   std::size_t failures_ = 0;

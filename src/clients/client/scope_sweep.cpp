@@ -46,14 +46,6 @@ void for_each_listed(QuorumDriver& quorum, const Census& census, Visit visit) {
 
 }  // namespace
 
-void add_silent(QuorumDriver& quorum, const Census& census, std::vector<std::string>& silent) {
-  for (std::size_t i = 0; i < std::min(census.size(), quorum.size()); ++i) {
-    const ValidatorInfo& validator = quorum.validator(i).info();
-    if (!census[i] && validator.weight > 0 && std::ranges::count(silent, validator.name) == 0)
-      silent.push_back(validator.name);
-  }
-}
-
 Task<std::uint64_t> SweepContext::settle_effects() {
   std::vector<std::uint64_t> sizes(quorum.size());
   co_await in_parallel(quorum.executor(), sizes.size(), sizes.size(),

@@ -34,9 +34,6 @@ struct SweepContext {
   std::uint64_t changes = 0;  // attempts to move or settle an account
 };
 
-// Adds the members that the census did not hear.
-void add_silent(QuorumDriver& quorum, const Census& census, std::vector<std::string>& silent);
-
 class ScopeSweep {
  public:
   // `lanes`: how many scopes run at a time. `weight`: this scope's part of SweepReport::share_done.
