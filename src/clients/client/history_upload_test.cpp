@@ -122,6 +122,16 @@ TEST_F(UsedAccounts, a_catch_up_fails_while_openings_are_stuck_at_a_member) {
   EXPECT_THAT(try_catch_up(3).error().message, ::testing::HasSubstr("has not finished opening"));
 }
 
+TEST_F(UsedAccounts, a_catch_up_outlasts_a_stall_of_the_newcomer) {
+  (void)net.change({3});
+  const MonotonicTime recovers = net.executor.now() + std::chrono::seconds(20);
+  newcomer().intercept([&](const Query& query) -> std::optional<Answer> {
+    if (!std::holds_alternative<QueryListing>(query) || net.executor.now() >= recovers) return std::nullopt;
+    return Refused{Unavailable{}};
+  });
+  expect_level(catch_up(3));
+}
+
 TEST_F(UsedAccounts, a_member_gets_the_history_of_accounts_that_open_late) {
   announce(net.change({3}));
   newcomer().hold_effects(true);

@@ -90,6 +90,17 @@ class NewcomerCatchUp {
         newcomer_.info().name);
   }
 
+  // The catch-up itself can keep the validator busy for longer than a census waits.
+  Task<std::optional<std::set<Uid>>> list_own_accounts(ShardId shard) {
+    const Epoch all(quorum_.network().epoch.value() + 1);
+    const MonotonicTime give_up = quorum_.executor().now() + quorum_.options().operation_time_max;
+    for (;;) {
+      auto open = co_await list_accounts(quorum_, newcomer_, all, {shard.value(), shard.value() + std::size_t{1}});
+      if (open || failure_ || quorum_.executor().now() >= give_up) co_return open;
+      co_await sleep_for(quorum_.executor(), quorum_.options().retry_delay_max);
+    }
+  }
+
   // Fails the catch-up if the validator lacks an account that a quorum may have.
   Task<void> find_unopened(std::size_t depth_max) {
     co_await in_parallel(quorum_.executor(), shard_count, shards_in_flight,
@@ -102,7 +113,7 @@ class NewcomerCatchUp {
     const CensusScope scope{shard.value(), shard.value() + std::size_t{1}, silent_};
     const Census census = co_await take_census(quorum_, all, scope);
     add_silent(quorum_, census, silent_);
-    const auto own = co_await list_accounts(quorum_, newcomer_, all, {scope.first, scope.end});
+    const auto own = co_await list_own_accounts(shard);
     Weight heard = 0, unheard = 0;
     for (std::size_t i = 0; i < census.size(); ++i) (census[i] ? heard : unheard) += quorum_.validator(i).weight();
     if (own && heard < quorum_.network().committee.quorum()) {
@@ -125,8 +136,7 @@ class NewcomerCatchUp {
   Task<void> catch_up_generation(std::size_t depth, ShardId shard) {
     if (failure_) co_return;
     std::vector<Uid> accounts;
-    if (const auto open = co_await list_accounts(quorum_, newcomer_, Epoch(quorum_.network().epoch.value() + 1),
-                                                 {shard.value(), shard.value() + std::size_t{1}})) {
+    if (const auto open = co_await list_own_accounts(shard)) {
       for (const Uid& account : *open) {
         deepest_ = std::max(deepest_, account.depth());
         if (account.depth() == depth) accounts.push_back(account);
