@@ -1,5 +1,6 @@
 """Measures two joins and a sweep among used accounts, in the rehearsal's conditions (make join)."""
 import argparse
+import concurrent.futures
 import json
 import os
 import pathlib
@@ -24,8 +25,19 @@ def cpu_seconds(service):
     return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
 
-def peak_mib(service):
-    return int(re.search(r"VmHWM:\s+(\d+)", pathlib.Path(f"/proc/{service.process.pid}/status").read_text())[1]) >> 10
+def peak_mib(process):
+    """0 once it has exited."""
+    peak = re.search(r"VmHWM:\s+(\d+)", pathlib.Path(f"/proc/{process.pid}/status").read_text())
+    return int(peak[1]) >> 10 if peak else 0
+
+
+def sample_peak_mib(process):
+    """Until it exits. Its ru_maxrss would include the memory of this process, from before the exec."""
+    peak = 0
+    while current := peak_mib(process):
+        peak = current
+        time.sleep(0.2)
+    return peak
 
 
 class Joins:
@@ -71,15 +83,17 @@ class Joins:
         before, first, began = list(map(cpu_seconds, services)), len(self.payments), time.monotonic()
         with open(self.machine.dir / "logs/commands.log", "a") as log:
             process = self.machine.spawn(["nice", zef, *words], self.publisher.variables, stderr=log)
-            output = process.stdout.read()
+            with concurrent.futures.ThreadPoolExecutor(1) as pool:
+                sampling = pool.submit(sample_peak_mib, process)
+                output = process.stdout.read()
             _, status, usage = os.wait4(process.pid, 0)
         process.returncode = os.waitstatus_to_exitcode(status)
         assert process.returncode == 0, f"{what} ended with status {process.returncode}: {output[-2000:]}"
         print(f"{what}: {time.monotonic() - began:.0f} s;", output.splitlines()[0])
-        print(f"  command: {usage.ru_utime + usage.ru_stime:.1f} s of CPU time, {usage.ru_maxrss >> 10} MiB")
+        print(f"  command: {usage.ru_utime + usage.ru_stime:.1f} s of CPU time, {sampling.result()} MiB")
         for validator, service, earlier in zip(validators, services, before):
             used = cpu_seconds(service) - earlier
-            print(f"  {validator.name}: {used:.1f} s of CPU time, {peak_mib(service)} MiB so far")
+            print(f"  {validator.name}: {used:.1f} s of CPU time, {peak_mib(service.process)} MiB so far")
         self.report_payments(first)
 
     def report_payments(self, first):
