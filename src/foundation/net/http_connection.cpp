@@ -165,7 +165,14 @@ class Visitor final : public HttpConnection, public std::enable_shared_from_this
                         self->on_response_sent();
                       });
   }
-  void on_response_sent() { keep_alive_ ? read() : finish(); }
+  // The read follows the other responses of this iteration. On a busy connection it then finds the next request, where
+  // it would otherwise cost a system call that finds nothing.
+  void on_response_sent() {
+    if (!keep_alive_) return finish();
+    shared_->loop.post([self = shared_from_this()] {
+      if (!self->closed_) self->read();
+    });
+  }
 
   // ---- requests
 

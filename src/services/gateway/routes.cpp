@@ -1,6 +1,6 @@
 #include "gateway/routes.h"
 
-#include <fmt/format.h>
+#include <fmt/compile.h>
 
 #include <algorithm>
 #include <array>
@@ -9,7 +9,6 @@
 #include "base/result.h"
 #include "base/text.h"
 #include "codec/json_text.h"
-#include "crypto/sha256.h"
 
 namespace zef::gateway {
 
@@ -155,11 +154,11 @@ std::vector<Parameter> page_parameters(std::string_view from) {
 
 // ---- responses
 
-// The ETag of an account's state, which ignores the nonce.
-std::string tag_of(const SignedAccountState& answer) {
-  AccountState state = answer.state;
-  state.nonce = {};
-  return "W/\"" + to_hex(crypto::sha256(codec::encode(state)).view().first(16)) + '"';
+// The ETag of an account's state. `next` determines `head`, and the nonce is ignored.
+std::string tag_of(const AccountState& state) {
+  const auto prefix = [](const auto& value) { return value ? to_hex(value->view().first(7)) : ""; };
+  return fmt::format(FMT_COMPILE("W/\"{}-{}-{}-{:d}-{}-{}\""), state.next.value(), state.received, state.balance,
+                     state.closed, prefix(state.owner), prefix(state.pending));
 }
 
 struct StatusOf {
@@ -341,8 +340,8 @@ net::Page page_of(const RoutedQuery& query, ByteView bytes) {
   net::Page page{.content_type = std::string(query.form == Form::bcs ? bcs_type : json_type), .body = {}};
   if (const auto next = next_page(query, *answer)) page.headers.emplace_back("Link", *next);
   if (const auto* state = std::get_if<SignedAccountState>(&*answer)) {
-    const std::string tag = tag_of(*state);
-    page.headers.emplace_back("ETag", tag);
+    page.headers.reserve(3);  // with those for other origins
+    const std::string& tag = page.headers.emplace_back("ETag", tag_of(state->state)).second;
     if (std::holds_alternative<QueryAccount>(query.query) && query.known_tag.contains(tag)) {
       page.status = 304;
       return page;

@@ -135,8 +135,15 @@ TEST(GatewayRoutes, answers_are_json_or_the_validators_own_bytes) {
   state.state.nonce.bytes[0] = 1;  // says the same in another answer
   request.headers["if-none-match"] = header(page, "ETag");
   EXPECT_EQ(page_of(query_of(request), codec::encode(Answer(state))).status, 304U);
-  state.state.balance = 6;
-  EXPECT_EQ(page_of(query_of(request), codec::encode(Answer(state))).status, 200U);
+  std::vector<SignedAccountState> changed(6, state);
+  changed[0].state.balance = 6;
+  changed[1].state.next = SequenceNumber(1);
+  changed[2].state.received = 1;
+  changed[3].state.closed = true;
+  changed[4].state.owner = PublicKey();
+  changed[5].state.pending = Hash();
+  for (const SignedAccountState& it : changed)
+    EXPECT_EQ(page_of(query_of(request), codec::encode(Answer(it))).status, 200U);
 }
 
 TEST(GatewayRoutes, pages_link_to_the_next_one) {
