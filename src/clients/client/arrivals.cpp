@@ -17,7 +17,8 @@
 namespace zef::client {
 namespace {
 
-constexpr std::size_t accounts_at_once = 16;
+constexpr std::size_t accounts_at_once = 64;
+constexpr std::size_t due_at_once = 16;
 constexpr std::size_t reads_max = 100;                  // per account and next()
 constexpr Duration look_gap = std::chrono::seconds(5);  // for another committee
 constexpr std::string_view format_1 = "zefchain-arrivals-1";
@@ -249,7 +250,7 @@ Task<bool> Arrivals::scan(std::function<void(const Uid&, SequenceNumber)> on_pro
 Task<std::vector<Arrival>> Arrivals::next_due() {
   if (!co_await meet_committee()) co_return std::vector<Arrival>();
   std::vector<Followed*> accounts;
-  for (; !due_.empty() && accounts.size() < accounts_at_once; due_.pop_front())
+  for (; !due_.empty() && accounts.size() < due_at_once; due_.pop_front())
     accounts.emplace_back(due_.front())->is_due = false;
   co_return std::move((co_await read(std::move(accounts))).arrivals);
 }

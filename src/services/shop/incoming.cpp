@@ -20,7 +20,7 @@ constexpr std::uint64_t incomplete_reads_max = 1;  // so that one slow response 
 constexpr Duration incoming_lag_max = std::chrono::minutes(1);
 constexpr Duration early_check_age_max = std::chrono::seconds(3);
 constexpr std::size_t histories_at_once = 16;
-constexpr std::size_t verifications_at_once = 16;
+constexpr std::size_t verifications_at_once = 64;
 constexpr int reads_per_owner_check = 2;  // validators sign each response to such a check
 
 }  // namespace

@@ -11,7 +11,7 @@ using protocol::Uid;
 
 namespace {
 
-constexpr std::size_t custody_checks_at_once = 16;
+constexpr std::size_t custody_checks_at_once = 64;
 constexpr std::string_view served_setting = "accounts";  // each UID between spaces
 
 }  // namespace
