@@ -60,8 +60,7 @@ class WalletsBench {
   Task<Result<ResultRow>> run() {
     ZEF_CO_TRY(co_await start());
     const double idle_bytes = gateway_bytes();
-    constexpr std::size_t connecting_max = 32;
-    co_await in_parallel(stage_.loop, flags_.wallets, connecting_max, [this](std::size_t i) { return connect(i); });
+    co_await connect_all();
     const double connection_kib = (gateway_bytes() - idle_bytes) / static_cast<double>(flags_.wallets) / 1024;
 
     SteadyPace pace(stage_.loop, flags_.wallets, [this](std::size_t i) { return pay(i); });
@@ -101,6 +100,15 @@ class WalletsBench {
     }
     wallets_.emplace(stage_.loop, network_.network(), tls_, std::move(options));
     co_return Result<void>();
+  }
+
+  // All handshakes can take longer than a gateway keeps an idle connection, so each step also uses the earlier ones.
+  // The last step opens none.
+  Task<> connect_all() {
+    constexpr std::size_t step = 2000, connecting_max = 32;
+    for (std::size_t count = step; count < flags_.wallets + 2 * step; count += step)
+      co_await in_parallel(stage_.loop, std::min<std::size_t>(count, flags_.wallets), connecting_max,
+                           [this](std::size_t i) { return connect(i); });
   }
 
   Task<> connect(std::size_t wallet) {
