@@ -67,13 +67,33 @@ Task<Result<Bytes>> Upstream::call_in_turn(net::FlowId flow, Lane lane, const By
   net::FairQueue& queue = queues_.at(kind);
   queue.set_slots(queueing == balancer::Queueing::listing ? listing_slots : page_slots);
   const MonotonicTime deadline = executor_.now() + limits_.response_time_max;
+  const std::shared_ptr<SharedCall> shared = share(kind, query);
   const bool in_time = co_await from_callback<bool>([&](auto done) {
     queue.add(flow, [this, deadline, done = std::move(done)]() mutable { done(executor_.now() < deadline); });
   });
+  if (shared && std::exchange(shared->is_sent, true)) {
+    queue.finish();
+    co_await shared->done.wait();
+    co_return shared->response;
+  }
+  if (shared) unsent_.erase(query);  // a later query needs a later response
   Result<Bytes> response = overloaded_response();
   if (in_time) response = co_await call(flow, is_page ? pages : lane, query);
   queue.finish();
+  if (shared) {
+    shared->response = response;
+    shared->done.set();
+  }
   co_return response;
+}
+
+// Every new wallet asks for the epochs, and each response waits for a WAL write. With a slot for each, 40 ms PUTs would
+// limit a gateway to about 800 wallets per second.
+std::shared_ptr<Upstream::SharedCall> Upstream::share(std::size_t kind, const Bytes& query) {
+  if (kind != protocol::Query(std::in_place_type<protocol::AskEpochs>).index()) return nullptr;
+  std::shared_ptr<SharedCall>& shared = unsent_[query];
+  if (!shared) shared = std::make_shared<SharedCall>(executor_);
+  return shared;
 }
 
 // Every query is idempotent (rules R5, C1).

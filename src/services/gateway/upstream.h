@@ -9,6 +9,7 @@
 #pragma once
 
 #include <array>
+#include <map>
 #include <memory>
 #include <vector>
 
@@ -36,6 +37,15 @@ class Upstream {
 
  private:
   enum Lane : std::uint8_t { light, heavy, pages };
+  // Equal queries that wait for a slot together. The first to get one is sent for all.
+  struct SharedCall {
+    explicit SharedCall(Executor& executor) : done(executor) {}
+    bool is_sent = false;
+    Event done;
+    Result<Bytes> response;
+  };
+  // Null if queries of this kind are sent singly.
+  std::shared_ptr<SharedCall> share(std::size_t kind, const Bytes& query);
   Task<Result<Bytes>> call_in_turn(net::FlowId flow, Lane lane, const Bytes& query);
   Task<Result<Bytes>> call(net::FlowId flow, Lane lane, const Bytes& query);
 
@@ -46,6 +56,7 @@ class Upstream {
   net::FairShares shares_;
   net::FairShares long_polls_;
   std::array<net::FairQueue, std::variant_size_v<protocol::Query>> queues_;  // by kind
+  std::map<Bytes, std::shared_ptr<SharedCall>> unsent_;                      // by query
 };
 
 }  // namespace zef::gateway

@@ -71,6 +71,23 @@ TEST_F(UpstreamTest, a_page_overtakes_the_backlog_of_another_address) {
   EXPECT_EQ(received.back().query, codec::encode(wanted));
 }
 
+TEST_F(UpstreamTest, waiting_queries_for_epochs_share_a_call_that_is_sent_after_them) {
+  send("10.0.0.1", AskEpochs{Epoch(1)}, 40);
+  send("10.0.0.2", AskEpochs{Epoch(1)}, 4);
+  send("10.0.0.3", AskEpochs{Epoch(2)});
+  ASSERT_EQ(received.size(), 32U);
+  for (std::size_t i = 0; i < 32; ++i) server.respond(received[i].connection, received[i].id, {});
+  executor.advance(std::chrono::milliseconds(10));
+  ASSERT_EQ(received.size(), 34U);
+  EXPECT_EQ(upstream.in_flight(), 13U);
+  send("10.0.0.2", AskEpochs{Epoch(1)});
+  ASSERT_EQ(received.size(), 35U);
+  for (std::size_t i = 32; i < 34; ++i) server.respond(received[i].connection, received[i].id, {});
+  executor.advance(std::chrono::milliseconds(10));
+  EXPECT_EQ(upstream.in_flight(), 1U);
+  EXPECT_EQ(refused, 0U);
+}
+
 TEST_F(UpstreamTest, the_clients_of_a_relay_take_turns) {
   Relay relay(executor, *transport, server.listen({"validator", 0}).value());
   const net::Address address = relay.listen({"relay", 0}).value();

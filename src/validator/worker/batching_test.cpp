@@ -50,14 +50,6 @@ struct BatchingTest : ::testing::Test {
   std::vector<Vote> votes;
 };
 
-// Every new wallet asks, and a gateway has few slots for this query.
-TEST_F(BatchingTest, a_query_for_epochs_does_not_wait_for_the_wal) {
-  faulty->set_plan({.delay_min = std::chrono::seconds(1), .delay_max = std::chrono::seconds(1)});
-  submit(1);
-  EXPECT_TRUE(std::holds_alternative<KnownEpochs>(validator.ask(AskEpochs{Epoch(1)})));
-  EXPECT_TRUE(votes.empty());
-}
-
 TEST_F(BatchingTest, a_worker_does_not_verify_its_own_vote) {
   submit(1);
   ASSERT_EQ(votes.size(), 1U);

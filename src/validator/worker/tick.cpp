@@ -326,7 +326,8 @@ void Tick::handle_query(FromClient& message, Prepared& prepared) {
                },
                [&](QueryNetwork&) { answer(caller, NetworkInfo{parts_.network.id, parts_.validator, "zef/0.1"}); },
                [&](QueryTotals&) { answer(caller, parts_.shards.totals()); },
-               [](OneOf<AskEpochs, ShowEpochs, QueryOwned, QueryBatch, QueryHistories> auto&) {
+               [&](AskEpochs& query) { answer(caller, parts_.epochs.known(query.from)); },
+               [](OneOf<ShowEpochs, QueryOwned, QueryBatch, QueryHistories> auto&) {
                  ZEF_CHECK(false);
                }},  // see Worker::on_client_call
       message.query);

@@ -83,9 +83,6 @@ void Worker::on_client_call(Caller caller, ByteView body) {
   auto query = codec::decode<Query>(body);
   if (auto* shown = query ? std::get_if<ShowEpochs>(&*query) : nullptr) {
     scope_.spawn(learn_epochs(caller, std::move(*shown)));
-  } else if (const auto* epochs = query ? std::get_if<AskEpochs>(&*query) : nullptr) {
-    // An epoch is stored before it is known, so this does not wait for the WAL.
-    respond(caller, codec::encode(Answer(epochs_.known(epochs->from))));
   } else if (auto* owned = query ? std::get_if<QueryOwned>(&*query) : nullptr) {
     caller.asked = world_.executor.now();
     if (!blocked().empty())
