@@ -145,6 +145,19 @@ TEST_F(UsedAccounts, a_member_gets_the_history_of_accounts_that_open_late) {
   EXPECT_EQ(newcomer().digests(), net[2].digests());
 }
 
+TEST_F(UsedAccounts, a_repeated_catch_up_does_not_succeed_while_late_accounts_lack_their_children) {
+  announce(net.change({3}));
+  newcomer().hold_effects(true);
+  ASSERT_FALSE(try_catch_up(3));  // the first generation is level from now on
+  net[0].intercept([&](const Query& query) -> std::optional<Answer> {
+    if (std::holds_alternative<QueryListing>(query)) newcomer().hold_effects(false);
+    return std::nullopt;
+  });
+  EXPECT_THAT(try_catch_up(3).error().message, ::testing::HasSubstr("has not finished opening"));
+  EXPECT_TRUE(catch_up(3).left.empty());
+  EXPECT_EQ(newcomer().digests(), net[2].digests());
+}
+
 TEST_F(UsedAccounts, a_liar_and_a_silent_member_cannot_hide_stuck_openings) {
   announce(net.change({3}));
   newcomer().hold_effects(true);

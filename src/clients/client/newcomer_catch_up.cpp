@@ -78,7 +78,7 @@ class NewcomerCatchUp {
       if (deepest_ > depth || before != std::pair(report_.brought, report_.proofs)) continue;
       if (had_backlog) co_await find_unopened(SIZE_MAX);  // such as the children of closed accounts
       if (failure_) co_return failed(FailureKind::unavailable, std::move(*failure_));
-      co_return std::move(report_);
+      if (deepest_ <= depth) co_return std::move(report_);  // else some have opened only now
     }
   }
 
@@ -113,6 +113,7 @@ class NewcomerCatchUp {
     const CensusScope scope{shard.value(), shard.value() + std::size_t{1}, silent_};
     const Census census = co_await take_census(quorum_, all, scope);
     add_silent(quorum_, census, silent_);
+    std::erase(silent_, newcomer_.info().name);  // it may just have been busy
     const auto own = co_await list_own_accounts(shard);
     Weight heard = 0, unheard = 0;
     for (std::size_t i = 0; i < census.size(); ++i) (census[i] ? heard : unheard) += quorum_.validator(i).weight();
@@ -128,6 +129,9 @@ class NewcomerCatchUp {
       if (account.depth() <= depth_max &&
           weight_of(quorum_, census, account) + unheard > quorum_.network().committee.faulty_max())
         goals.push_back({account, {}});
+    for (const HistoryGoal& goal : goals) deepest_ = std::max(deepest_, goal.account.depth());
+    if (own)
+      for (const Uid& account : *own) deepest_ = std::max(deepest_, account.depth());
     if (!goals.empty()) co_await sleep_for(quorum_.executor(), quorum_.options().effect_time_max);  // opened just now
     if (!own || !co_await upload_.read_states(shard, goals) || !std::ranges::all_of(goals, &HistoryGoal::is_open))
       failure_ = lacks_accounts();
