@@ -12,7 +12,8 @@ namespace {
 constexpr int attempts_max = 3;  // per query, since a single lost response would hide a validator
 constexpr Duration census_pause = std::chrono::milliseconds(200);
 constexpr Duration look_period = std::chrono::milliseconds(50);
-constexpr Duration timeout_min = std::chrono::seconds(10);  // with the others, after a quorum has finished
+constexpr Duration timeout_min = std::chrono::seconds(10);       // with the others, after a quorum has finished
+constexpr Duration long_timeout_min = std::chrono::minutes(10);  // the same, if some of that quorum have failed
 
 struct Taking {
   QuorumDriver& quorum;
@@ -24,6 +25,7 @@ struct Taking {
   Census census{};
   std::map<const ValidatorConnection*, std::uint64_t> counts{};
   Weight finished = 0;
+  Weight ended = 0;  // with those that failed
   std::optional<MonotonicTime> end{};
   std::set<const ValidatorConnection*> earlier_releases{};
 };
@@ -97,13 +99,17 @@ Task<std::optional<std::set<Uid>>> list_shards(Taking& taking, ValidatorConnecti
 
 Task<void> list(Taking& taking, std::size_t index, ValidatorConnection& validator) {
   if (validator.weight() == 0) co_return;  // it has left
-  if (std::ranges::count(taking.scope.skipped, validator.info().name) > 0) co_return;
-  taking.census[index] = co_await list_shards(taking, validator);
-  if (!taking.census[index] || index >= taking.quorum.size()) co_return;
-  taking.finished += validator.weight();
+  if (std::ranges::count(taking.scope.skipped, validator.info().name) == 0)
+    taking.census[index] = co_await list_shards(taking, validator);
+  if (index >= taking.quorum.size()) co_return;
+  taking.ended += validator.weight();
+  taking.finished += taking.census[index] ? validator.weight() : 0;
+  const Weight quorum = taking.quorum.network().committee.quorum();
+  if (taking.ended < quorum) co_return;
   const MonotonicTime now = taking.quorum.executor().now();
-  if (!taking.end && taking.finished >= taking.quorum.network().committee.quorum())
-    taking.end = now + std::max<Duration>(now - taking.began, timeout_min);
+  const MonotonicTime end =
+      now + std::max(now - taking.began, taking.finished >= quorum ? timeout_min : long_timeout_min);
+  taking.end = std::min(end, taking.end.value_or(end));
 }
 
 Task<Census> list_all(Taking taking, std::vector<std::optional<std::uint64_t>>* counts = nullptr) {

@@ -142,17 +142,20 @@ Task<Result<void>> HistoryUpload::submit(ShardId shard, Page& page) {
     co_await add_testimonies(links_, shard, trusted_from, queries);
     Batch batch(shard, std::move(queries));
     ZEF_CO_TRY_ASSIGN(auto& answers, co_await target_.ask(batch));
-    std::optional<Refusal> curable;
+    std::optional<Refusal> curable, earlier;
     for (std::size_t i = 0; i < answers.size(); ++i) {
       HistoryGoal& goal = *page.owners[i];
-      if (i == 0 || page.owners[i - 1] != &goal) goal.refusal.reset();
+      if (i == 0 || page.owners[i - 1] != &goal) earlier = std::exchange(goal.refusal, std::nullopt);
       auto* state = std::get_if<SignedAccountState>(&answers[i]);
+      if (state != nullptr && state->state.next > goal.known->state.next) earlier.reset();
       if (state != nullptr && state->state.next >= goal.known->state.next) goal.known = std::move(*state);
       auto* refused = std::get_if<Refused>(&answers[i]);
       if (refused == nullptr || goal.refusal) continue;
       if (holds_any<WrongEpoch, TestimonyNeeded>(refused->why)) curable = refused->why;
-      if (holds_any<InvalidCertificate, Malformed>(refused->why)) avoid(*page.source, describe(refused->why));
-      goal.refusal = std::move(refused->why);
+      const bool is_invalid = holds_any<InvalidCertificate, Malformed>(refused->why);
+      if (is_invalid) avoid(*page.source, describe(refused->why));
+      // A forged proof must not hide why a valid one was refused.
+      goal.refusal = is_invalid && earlier ? *earlier : std::move(refused->why);
     }
     if (!curable || submissions == submissions_max || !co_await learn_from(*curable, trusted_from))
       co_return Result<void>{};

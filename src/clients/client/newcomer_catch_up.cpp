@@ -25,6 +25,7 @@ constexpr Duration distrust_time = std::chrono::minutes(1);
 struct Reports {
   using Position = std::pair<SequenceNumber, Hash>;  // `next` and `head`
   std::vector<std::pair<const BatchLink*, Position>> all;
+  Weight heard = 0;  // of the members that sent a state or a final refusal
 
   // The most advanced position that an honest member reports.
   [[nodiscard]] std::optional<Position> agreed(Weight faulty_max) const {
@@ -42,6 +43,8 @@ Task<bool> read_reports(BatchLink& member, const Batch& batch, std::vector<Repor
   const auto answers = co_await member.ask(batch);
   for (std::size_t i = 0; answers && i < reports.size(); ++i) {
     const auto& query = std::get<QueryAccount>(batch.queries[i]);
+    if (const auto* refused = std::get_if<Refused>(&(*answers)[i]); refused == nullptr || !is_transient(refused->why))
+      reports[i].heard += member.validator().weight();
     const auto* it = std::get_if<SignedAccountState>(&(*answers)[i]);
     if (it != nullptr && it->state.account == query.account && it->state.nonce == query.nonce &&
         (it->state.owner || it->state.closed) && member.has_signed(it->state, it->signature))
@@ -111,10 +114,12 @@ class NewcomerCatchUp {
     if (failure_) co_return;
     const Epoch all(quorum_.network().epoch.value() + 1);
     const CensusScope scope{shard.value(), shard.value() + std::size_t{1}, silent_};
-    const Census census = co_await take_census(quorum_, all, scope);
+    Census census = co_await take_census(quorum_, all, scope);
     add_silent(quorum_, census, silent_);
     std::erase(silent_, newcomer_.info().name);  // it may just have been busy
     const auto own = co_await list_own_accounts(shard);
+    if (const auto seat = quorum_.network().committee.index_of(newcomer_.info().public_key))
+      census[seat->value()] = own;
     Weight heard = 0, unheard = 0;
     for (std::size_t i = 0; i < census.size(); ++i) (census[i] ? heard : unheard) += quorum_.validator(i).weight();
     if (own && heard < quorum_.network().committee.quorum()) {
@@ -132,7 +137,10 @@ class NewcomerCatchUp {
     for (const HistoryGoal& goal : goals) deepest_ = std::max(deepest_, goal.account.depth());
     if (own)
       for (const Uid& account : *own) deepest_ = std::max(deepest_, account.depth());
-    if (!goals.empty()) co_await sleep_for(quorum_.executor(), quorum_.options().effect_time_max);  // opened just now
+    // An account that has opened just now may be on its way, or its parent's wallet may not have reached this validator.
+    if (!goals.empty()) co_await sleep_for(quorum_.executor(), quorum_.options().effect_time_max);
+    for (const HistoryGoal& goal : goals)
+      if (failure_ || !co_await quorum_.catch_up_validator(newcomer_, goal.account, SequenceNumber(0))) break;
     if (!own || !co_await upload_.read_states(shard, goals) || !std::ranges::all_of(goals, &HistoryGoal::is_open))
       failure_ = lacks_accounts();
   }
@@ -202,7 +210,7 @@ class NewcomerCatchUp {
   // that member.
   [[nodiscard]] bool is_level(const HistoryGoal& goal, const Reports& reports) {
     const auto& its = goal.known;
-    if (!its ||
+    if (!its || reports.heard < quorum_.network().committee.quorum() ||
         reports.agreed(quorum_.network().committee.faulty_max()) != std::pair(its->state.next, its->state.head) ||
         !links_.to(newcomer_).has_signed(its->state, its->signature))
       return false;
@@ -261,7 +269,7 @@ class NewcomerCatchUp {
 
   // Catches up one account. Returns an error message, or "" on success.
   Task<std::string> compare(Uid account, bool& advanced) {
-    const auto theirs = co_await quorum_.query_account(account);
+    const auto theirs = co_await quorum_.read_account(account, Fresh::operations);
     if (!theirs) co_return theirs.error().message;
     auto its = co_await newcomer_.account(account, {}, quorum_.options().query_time_max);
     while (its && its->next < theirs->next) {  // a long history takes several calls
