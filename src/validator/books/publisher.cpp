@@ -265,6 +265,23 @@ Task<Result<Head>> Publisher::next_head(const std::vector<Part>& parts, Publishe
   co_return next;
 }
 
+// Afterwards the newest head is not behind the private record, which is returned.
+Task<Result<LastHead>> Publisher::find_head_to_continue() {
+  LastHead last;
+  if (parts_.own != nullptr) ZEF_CO_TRY_SET(last, co_await read_last_head(*parts_.own));
+  if (last.head) ZEF_CO_TRY(co_await check_bucket_continues(parts_.certified, *last.head));
+  ZEF_CO_TRY_ASSIGN(std::uint64_t number, co_await newest());
+  if (last.head && number + 1 == last.number()) {  // its worker has not got that far
+    const std::string key = head_key(last.number());
+    ZEF_CO_TRY(named(key, co_await parts_.certified.put_if_absent(key, ledger::encode_object(*last.head))));
+    ZEF_CO_TRY_SET(number, co_await newest());
+    newest_head_current_ = false;
+  }
+  if (number >= last.number()) co_return last;
+  newest_.reset();  // a repaired `head` may lead past the gap
+  co_return fail(ErrorKind::corrupt, fmt::format("public {}: the object is missing", head_key(number + 1)));
+}
+
 // The copy that readers begin with. It may lag, so nothing depends on whether this succeeds.
 Task<Result<void>> Publisher::update_newest_head() {
   newest_head_current_ = false;
@@ -301,18 +318,22 @@ Task<Result<void>> Publisher::copy_epochs() {
 
 Task<Result<void>> Publisher::refresh() {
   if (!newest_) co_return Result<void>();
+  if (parts_.own != nullptr && !has_noted_head_)
+    ZEF_CO_TRY(co_await note_public_head(*parts_.own, parts_.key.public_key(),
+                                         codec::decode<SignedHead>(*newest_->bytes).value()));
+  has_noted_head_ = true;
   if (!newest_head_current_) ZEF_CO_TRY(co_await update_newest_head());
   co_return co_await copy_epochs();
 }
 
 Task<Result<Publisher::Published>> Publisher::publish(std::vector<Part> parts, ReadBook read) {
+  if (!newest_) ZEF_CO_TRY(co_await find_head_to_continue());
   ZEF_CO_TRY(co_await copy_epochs());
-  if (!newest_) ZEF_CO_TRY(co_await newest());
   ZEF_CO_TRY(co_await catalogs_of(groups_in(parts)));  // their files need no copy
   ZEF_CO_TRY(co_await copy_files(parts, read));
   Published published;
   for (int i = 0; i < races_max; ++i) {
-    ZEF_CO_TRY(co_await newest());
+    ZEF_CO_TRY_ASSIGN(const LastHead& last, co_await find_head_to_continue());
     ZEF_CO_TRY_ASSIGN(auto& next, co_await next_head(parts, published));
     published.head = next.number;
     if (newest_ && newest_->head.number == next.number) co_return published;
@@ -320,6 +341,11 @@ Task<Result<Publisher::Published>> Publisher::publish(std::vector<Part> parts, R
     ZEF_CO_TRY_ASSIGN(const auto& signature, co_await from_callback<Result<Signature>>([&](auto done) {
                         parts_.key.request(signed_message(parts_.network.id, next), std::move(done));
                       }));
+    if (parts_.own != nullptr) {
+      ZEF_CO_TRY_ASSIGN(const bool is_first, co_await replace_last_head(*parts_.own, last, {next, signature}));
+      if (!is_first) continue;
+      has_noted_head_ = true;
+    }
     const Content bytes = store::content(codec::encode(SignedHead{next, signature}));
     ZEF_CO_TRY_ASSIGN(const auto& put, named(key, co_await parts_.certified.put_if_absent(key, bytes)));
     if (std::holds_alternative<store::Exists>(put)) continue;

@@ -14,6 +14,7 @@
 
 #include "base/executor.h"
 #include "base/task.h"
+#include "books/last_head.h"
 #include "books/public_files.h"
 #include "books/table.h"
 #include "store/object_store.h"
@@ -30,6 +31,7 @@ class Publisher {
     const protocol::Network& network;
     protocol::ValidatorIndex validator;
     const crypto::Signer& key;
+    store::ObjectStore* own = nullptr;  // the private store, which remembers the last head (books/last_head.h)
   };
   explicit Publisher(Parts parts) : parts_(parts) {}
 
@@ -79,9 +81,11 @@ class Publisher {
 
   Task<Result<Head>> next_head(const std::vector<Part>& parts, Published& published);
   Task<Result<void>> update_newest_head();
+  Task<Result<LastHead>> find_head_to_continue();
 
   Parts parts_;
   std::optional<Newest> newest_;
+  bool has_noted_head_ = false;       // the private store knows a head of this life
   bool newest_head_current_ = false;  // `head` was updated since this publisher's start and its last new head
   std::map<std::size_t, std::pair<protocol::Hash, Catalog>> catalogs_;  // by group: the one last read or written
   std::size_t epochs_copied_ = 0;

@@ -212,5 +212,31 @@ TEST_F(PublisherTest, a_table_gives_one_account_by_one_block) {
   }
 }
 
+TEST_F(PublisherTest, refuses_a_bucket_that_lacks_its_last_head) {
+  zef::testing::ManualExecutor& executor = validator_.executor();
+  const auto own = store::make_memory_store(executor);
+  const auto publish_in = [&](const std::shared_ptr<store::MemoryState>& state, std::uint64_t seen) {
+    const auto bucket = store::make_memory_store(executor, state);
+    const auto& net = validator_.net();
+    Publisher publisher({executor, *bucket, *bucket, net.network(), {}, net.validator_key(0), own.get()});
+    validator_.live(20);
+    return executor.run_until(publisher.publish(validator_.parts_of(0, seen, true), validator_.read_private()));
+  };
+  const auto bucket = std::make_shared<store::MemoryState>();
+  for (std::uint64_t seen = 0; seen < 2; ++seen) ASSERT_EQ(publish_in(bucket, seen).value().head, seen + 1);
+  const auto empty = std::make_shared<store::MemoryState>();
+  EXPECT_EQ(publish_in(empty, 0).error().kind, ErrorKind::refused);
+  EXPECT_TRUE(empty->list("", "", 1).value().empty());
+  // As if the worker had stopped just before it wrote the head.
+  const Bytes second = bucket->get(head_key(2), std::nullopt).value()->bytes;
+  ASSERT_TRUE(bucket->del(head_key(2)) && bucket->del("head"));
+  EXPECT_EQ(publish_in(bucket, 2).value().head, 3U);
+  EXPECT_EQ(bucket->get(head_key(2), std::nullopt).value()->bytes, second);
+  // As after restoring a copy that ends at head 2.
+  const Head third = open_head(validator_.net().network(), bucket->get("head", std::nullopt).value()->bytes).value();
+  ASSERT_TRUE(bucket->del(head_key(3)) && bucket->del("head") && bucket->del(catalog_key(third.catalogs[0].value())));
+  EXPECT_EQ(publish_in(bucket, 2).error().kind, ErrorKind::refused);
+}
+
 }  // namespace
 }  // namespace zef::books

@@ -123,6 +123,11 @@ Task<Result<FoundSeat>> find_seat(store::ObjectStore& store, const protocol::Net
   co_return FoundSeat{index, binds};
 }
 
+Task<Result<std::optional<protocol::PublicKey>>> bound_key_of(store::ObjectStore& store) {
+  ZEF_CO_TRY_ASSIGN(const auto& bound, co_await read_bound_key(store));
+  co_return bound.key;
+}
+
 Task<Result<std::optional<protocol::PublicKey>>> key_of_store(store::ObjectStore& store,
                                                               const protocol::Network& network) {
   ZEF_CO_TRY_ASSIGN(const auto& identity, co_await read_identity(store));

@@ -34,6 +34,9 @@ struct FoundSeat {
 Task<Result<FoundSeat>> find_seat(store::ObjectStore& store, const protocol::Network& network, protocol::PublicKey key,
                                   bool newcomer, Executor* executor = nullptr);
 
+// The key to which the store is bound; nothing if no key has used it yet.
+Task<Result<std::optional<protocol::PublicKey>>> bound_key_of(store::ObjectStore& store);
+
 // For monitoring, which has no key: the one that belongs to the store. Nothing if that is not known yet. `network` learns
 // the store's epochs. Errors: refused (the store of another network, or of none).
 Task<Result<std::optional<protocol::PublicKey>>> key_of_store(store::ObjectStore& store,

@@ -106,8 +106,8 @@ Task<Result<bool>> Publication::open_stores() {
   tables_ = {};
   lost_tables_.reset();
   caught_up_ = false;
-  publisher_ = std::make_unique<books::Publisher>(
-      books::Publisher::Parts{parts_.executor, *certified_, *states_, parts_.network, validator_, parts_.key});
+  publisher_ = std::make_unique<books::Publisher>(books::Publisher::Parts{
+      parts_.executor, *certified_, *states_, parts_.network, validator_, parts_.key, &parts_.store});
   co_return true;
 }
 

@@ -1,5 +1,6 @@
 #include <fmt/core.h>
 
+#include "books/last_head.h"
 #include "cli/commands.h"
 #include "client/genesis_file.h"
 #include "daemon/anchor_setup.h"
@@ -7,7 +8,9 @@
 #include "daemon/store_access.h"
 #include "daemon/store_location.h"
 #include "daemon/store_setup.h"
+#include "ledger/objects.h"
 #include "ledger/public_urls.h"
+#include "ledger/seat.h"
 #include "ledger/shard_map.h"
 #include "ledger/upgrade.h"
 #include "setup/join.h"
@@ -168,6 +171,25 @@ struct PublishFlags {
   bool off = false;
 };
 
+// Earlier releases kept no record of their last head, so it is read from the present bucket, if that can be reached.
+Result<void> note_present_head(StoreAccess& own) {
+  const auto urls = own.run(ledger::read_public_urls(own.store()));
+  const auto key = own.run(ledger::bound_key_of(own.store()));
+  StoreAccess bucket;
+  if (!urls || urls->certified.empty() || !key || !*key || !bucket.reach(urls->certified)) return {};
+  const auto head =
+      bucket.run(ledger::read_object<books::SignedHead>(bucket.store(), std::string(books::newest_head_key)));
+  return head && *head ? own.run(books::note_public_head(own.store(), **key, **head)) : Result<void>();
+}
+
+Result<void> check_continues(StoreAccess& own, const std::string& url) {
+  ZEF_TRY_ASSIGN(const auto& last, own.run(books::read_last_head(own.store())));
+  if (url.empty() || !last.head) return {};
+  StoreAccess bucket;
+  ZEF_TRY(bucket.reach(url));
+  return attributed_to(url, bucket.run(books::check_bucket_continues(bucket.store(), *last.head)));
+}
+
 Result<void> run_publish(const PublishFlags& flags) {
   ZEF_TRY(flags.published.check());
   const ledger::PublicUrls& urls = flags.published.urls;
@@ -179,6 +201,8 @@ Result<void> run_publish(const PublishFlags& flags) {
   if (flags.off || !urls.certified.empty()) {
     ZEF_TRY_ASSIGN(const auto& identity, access.run(ledger::read_identity(access.store())));
     ZEF_TRY(check_public(urls, identity));
+    ZEF_TRY(note_present_head(access));
+    ZEF_TRY(check_continues(access, urls.certified));
     ZEF_TRY(access.run(ledger::write_public_urls(access.store(), urls)));
   }
   ZEF_TRY_ASSIGN(const auto& now, access.run(ledger::read_public_urls(access.store())));

@@ -1,0 +1,56 @@
+#include "books/last_head.h"
+
+#include <fmt/format.h>
+
+#include "crypto/sha256.h"
+#include "crypto/verify.h"
+#include "ledger/checksummed.h"
+#include "ledger/objects.h"
+
+namespace zef::books {
+
+Task<Result<LastHead>> read_last_head(store::ObjectStore& own) {
+  ZEF_CO_TRY_ASSIGN(const auto& got, co_await ledger::get_object(own, last_head_key));
+  co_return got ? LastHead{ledger::decode_checksummed<SignedHead>(got->bytes), got->tag} : LastHead();
+}
+
+Task<Result<bool>> replace_last_head(store::ObjectStore& own, LastHead last, SignedHead next) {
+  ZEF_CHECK(next.head.number > last.number());
+  co_return co_await ledger::write_object(own, last_head_key, ledger::encode_checksummed(next), last.tag);
+}
+
+Task<Result<void>> note_public_head(store::ObjectStore& own, protocol::PublicKey key, SignedHead head) {
+  if (!crypto::verify(key, protocol::signed_message(head.head.network, head.head), head.signature))
+    co_return Result<void>();
+  co_return co_await ledger::put_unless(own, last_head_key, ledger::encode_checksummed(head), [&](ByteView bytes) {
+    const auto last = ledger::decode_checksummed<SignedHead>(bytes);
+    return last && last->head.number >= head.head.number;
+  });
+}
+
+Task<Result<void>> check_bucket_continues(store::ObjectStore& certified, SignedHead last) {
+  const Head& head = last.head;
+  ZEF_CO_TRY_ASSIGN(const auto& got, co_await ledger::get_object(certified, head_key(head.number)));
+  const auto found = codec::decode<SignedHead>(got ? ByteView(got->bytes) : ByteView());
+  if (found && found->head.number == head.number && found->head.before == head.before) co_return Result<void>();
+  bool is_ready = !got;
+  if (is_ready && head.number > 1) {
+    ZEF_CO_TRY_ASSIGN(const auto& previous, co_await ledger::get_object(certified, head_key(head.number - 1)));
+    is_ready = previous && crypto::sha256(previous->bytes) == head.before;
+  }
+  // Catalogs are written after their files, so a bucket that merely lags lacks one.
+  for (std::size_t group = 0; is_ready && group < head.catalogs.size(); ++group) {
+    if (!head.catalogs[group]) continue;
+    ZEF_CO_TRY_ASSIGN(const auto& catalog,
+                      co_await ledger::get_object(certified, catalog_key(*head.catalogs[group]), store::Range{0, 1}));
+    is_ready = catalog.has_value();
+  }
+  if (is_ready) co_return Result<void>();
+  co_return fail(ErrorKind::refused,
+                 fmt::format("the public bucket lacks head {}, which this validator has signed, and a second history "
+                             "would be a fork: copy the old buckets there with 'zef audit mirror' "
+                             "(docs/operate/runbooks/publication-fails.md)",
+                             head.number));
+}
+
+}  // namespace zef::books
