@@ -97,7 +97,7 @@ zef_module(shop OPTIMIZE none USES base files codec crypto protocol net rest htt
   LIBRARIES nlohmann_json::nlohmann_json PkgConfig::qrcodegen)
 
 # Checks the books that validators publish, using the genesis alone, and reads them for catch-ups.
-zef_module(audit COLD "/(auditor|bucket_history|follower|head_chain|heads|legacy_state|mirror|public_reader|rounds|source|source_report|verdict|workspace)\\.cpp$"
+zef_module(audit COLD "/(auditor|bucket_history|follower|head_chain|heads|legacy_state|mirror|public_reader|readers|rounds|source|source_report|verdict|workspace)\\.cpp$"
   USES base files codec crypto protocol store ledger books client wallet TEST_USES net shard)
 
 # Resource usage of a validator's processes: their registry in the store, price sheets, bills, and fees that cover them.

@@ -1,8 +1,10 @@
 """`zef audit --watch` and `--through newest` follow a running network, whatever one source does."""
+import contextlib
 import pathlib
 import re
 import shutil
 import signal
+import sqlite3
 import unittest
 import urllib.request
 
@@ -59,6 +61,33 @@ class Watch(unittest.TestCase):
         shutil.rmtree(copy)
         done("audit", "mirror", self.buckets[3], copy, *self.genesis)
         done("audit", *arguments, *self.genesis)
+
+    def test_publication_moves_only_to_a_bucket_with_its_heads(self):
+        state = ("--resume", self.root / "state", *self.genesis)
+        done("audit", self.buckets[3], *state)
+        new = self.root / "moved"
+        new.mkdir()
+        publish = ("store", "publish", "--store", f"file://{self.network.dir}/validator-3/store")
+        move = (*publish, "--certified", f"file://{new}/certified", "--states", f"file://{new}/states")
+        self.assertIn("would be a fork", run(*move).err)
+        done(*publish, "--off")
+        self.assertIn("would be a fork", run(*move).err)
+        done("audit", "mirror", self.buckets[3], new, *self.genesis)
+        done(*move)
+        done("wallet", "transfer", "--dir", self.network.dir, 0, 1, 7)
+        wait_until(lambda: run("audit", new, *state, "--json").json["ledger_requests"] == 1, "the chain continues")
+        done("audit", new, self.buckets[3], *state)
+
+    def test_an_export_keeps_memos_as_text(self):
+        memos = {"=1+1": "'=1+1", "000123": "'000123", "a;@b": "a;'@b", "rent\n": "rent\\x0a"}
+        for memo in memos:
+            done("wallet", "transfer", "--dir", self.network.dir, 0, 1, 7, f"--memo={memo}")
+        audit = ("audit", "--dir", self.network.dir, "--through", "newest", "--every", 1, "--json")
+        wait_until(lambda: run(*audit).json["ledger_requests"] == len(memos), "the payments are published")
+        done("audit", "export", self.root / "export", *self.buckets, *self.genesis)
+        with contextlib.closing(sqlite3.connect(self.root / "export")) as database:
+            rows = database.execute("SELECT memo FROM movement WHERE kind = 'payment' ORDER BY number").fetchall()
+        self.assertEqual([memo for (memo,) in rows], list(memos.values()))
 
     def test_through_newest_waits_for_the_answer_to_a_head(self):
         self.assertEqual(self.network.stop(), 0)

@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "client/tags.h"
+#include "codec/csv.h"
 #include "wallet_app/text.h"
 
 namespace zef::wallet_app {
@@ -12,14 +13,9 @@ namespace {
 
 using namespace protocol;
 
-// A quoted cell, with an apostrophe wherever a spreadsheet would start a formula. One that splits on semicolons ignores
-// these quotes, and starts a cell after each semicolon.
 std::string cell(std::string_view text) {
   std::string out = "\"";
-  bool at_start = true;
-  for (const char c : text) {
-    if (at_start && std::string_view("=+-@\t\r").contains(c)) out += '\'';
-    at_start = c == ';' || (at_start && (c == ' ' || c == '"'));
+  for (const char c : codec::without_formulas(text)) {
     if (c == '"') out += '"';
     out += c;
   }

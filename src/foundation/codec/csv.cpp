@@ -67,4 +67,15 @@ std::expected<std::vector<std::string>, std::string> CsvReader::next() {
   return cells;
 }
 
+std::string without_formulas(std::string_view text) {
+  std::string out;
+  bool at_start = true;
+  for (const char c : text) {
+    if (at_start && std::string_view("=+-@\t\r").contains(c)) out += '\'';
+    at_start = c == ';' || (at_start && (c == ' ' || c == '"'));
+    out += c;
+  }
+  return out;
+}
+
 }  // namespace zef::codec

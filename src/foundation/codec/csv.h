@@ -1,4 +1,5 @@
-// Reads CSV records (RFC 4180) with any separator and any kind of line end. Pure; any thread.
+// Reads CSV records (RFC 4180) with any separator and any kind of line end, and makes text safe to write into one.
+// Pure; any thread.
 #pragma once
 
 #include <expected>
@@ -9,6 +10,10 @@
 namespace zef::codec {
 
 inline constexpr std::size_t csv_cells_max = 16'384;  // per record, as in a spreadsheet
+
+// Adds an apostrophe wherever a spreadsheet would start a formula. One that splits on semicolons ignores a cell's quotes,
+// and starts a cell after each semicolon.
+[[nodiscard]] std::string without_formulas(std::string_view text);
 
 class CsvReader {
  public:

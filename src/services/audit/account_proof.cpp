@@ -4,64 +4,115 @@ namespace zef::audit {
 
 using namespace protocol;
 
-Task<std::optional<Fact>> AccountAudit::find_anywhere(Uid account, std::uint64_t number, const Source* except) {
-  for (Source& source : sources_)
-    if (&source != except)
-      if (auto fact = co_await source.find_request(other_finder_, account, number)) co_return fact;
-  co_return std::nullopt;
+Task<std::vector<AccountAudit::Support>> AccountAudit::find_everywhere(Uid account, std::uint64_t number,
+                                                                       const Source* except) {
+  std::vector<Support> all;
+  for (Source& source : sources_) {
+    const auto seen = &source == except ? std::nullopt : co_await source.find_request(other_finder_, account, number);
+    if (!seen) continue;
+    auto same = std::ranges::find(all, seen->fact.after.head, [](const Support& it) { return it.fact.after.head; });
+    if (same == all.end()) same = all.insert(same, {seen->fact});
+    same->sources.push_back(source.state()->replay.id);
+    same->is_trusted |= work_.witnesses.is_trusted(seen->signers);
+  }
+  co_return all;
+}
+
+const AccountAudit::Support* AccountAudit::confirmed_of(const std::vector<Support>& all) const {
+  const auto is_confirmed = [this](const Support& it) {
+    return it.is_trusted || work_.witnesses.suffice(it.sources, Trust::confirmed);
+  };
+  return std::ranges::count_if(all, is_confirmed) == 1 ? &*std::ranges::find_if(all, is_confirmed) : nullptr;
 }
 
 Task<Knowledge> AccountAudit::knowledge_of(const Claim& claim, Source& claimant) {
-  Knowledge known;
-  if (claim.kind == Claim::Kind::fees || claimant.has_faults() || claimant.is_futile(claim)) co_return known;
+  if (claim.kind == Claim::Kind::fees || claimant.has_faults() || claimant.is_futile(claim)) co_return Knowledge();
   co_await work_.pace.report("looking up requests", answered_.bytes_added() + 1, 0);
-  known.cause = co_await claimant.find_request(own_finder_, claim.sender, claim.number);
-  known.published = known.cause.has_value();
-  if (!known.cause) known.cause = co_await find_anywhere(claim.sender, claim.number, &claimant);
-  known.impossible = !known.cause && !work_.accounts.is_genesis(Uid::genesis(claim.sender.parts()[0]));
-  // If the request contradicts the claim, the source has a fault and none of its credits counts.
-  if (known.published && claim.kind == Claim::Kind::received)
-    answered_.add(claim.sender, claim.number, static_cast<std::uint64_t>(claim.amount), claim.source, claim.since);
-  co_return known;
+  if (auto own = co_await claimant.find_request(own_finder_, claim.sender, claim.number)) {
+    // If the request contradicts the claim, the source has a fault and none of its credits counts.
+    if (claim.kind == Claim::Kind::received)
+      answered_.add(claim.sender, claim.number, static_cast<std::uint64_t>(claim.amount), claim.source, claim.since,
+                    work_.witnesses.is_trusted(own->signers) ? 1U : 0U);
+    co_return Knowledge{.cause = std::move(own->fact), .published = true};
+  }
+  const std::vector<Support> all = co_await find_everywhere(claim.sender, claim.number, &claimant);
+  const Support* cause = confirmed_of(all);
+  if (cause == nullptr)
+    co_return Knowledge{.impossible = !work_.accounts.is_genesis(Uid::genesis(claim.sender.parts()[0]))};
+  co_return Knowledge{.cause = cause->fact,
+                      .authentic = cause->is_trusted || work_.witnesses.suffice(cause->sources, Trust::authentic)};
 }
 
-Task<Result<AccountProof>> AccountAudit::prove() {
+Task<Result<void>> AccountAudit::find_opening() {
+  const Uid& account = work_.only.value().account;
+  if (const auto parent = account.parent())
+    openings_ = co_await find_everywhere(*parent, account.parts().back(), nullptr);
+  co_return work_.file.status();
+}
+
+// A quorum's proof counts a credit only if a quorum publishes it. One of that quorum is honest and has executed any request
+// that was acknowledged before the credit, so the balance cannot mix new income with old spending. More than f of the weight
+// would not do: the owner can keep its requests from one honest validator.
+Result<AccountProof> AccountAudit::prove(const Report& report) {
   AccountRecord record = work_.accounts.load(work_.only.value());
   const Uid& account = record.key.account;
-  if (const auto parent = account.parent()) {
-    const auto fact = co_await find_anywhere(*parent, account.parts().back(), nullptr);
-    const auto* open = fact ? std::get_if<OpenAccount>(&fact->operation) : nullptr;
-    if (open != nullptr && open->new_id == account) record.opening = {fact->after.head, open->new_owner};
-  }
-  Counters counters;
+  std::uint64_t requests = 0;
   bool is_known = record.opening || !record.views.empty();
   std::map<SourceId, std::uint64_t> heads;  // that the verdicts describe
   for (const Source& source : sources_) {
     if (source.state() == nullptr || source.has_faults()) continue;
-    const Statistics statistics = source.report().statistics;
-    heads[source.state()->replay.id] = statistics.head;
+    const SourceReport its = source.report();
+    if (!report.quorum || its.verdict() == Verdict::clean) heads[source.state()->replay.id] = its.statistics.head;
     is_known |= source.state()->replay.last.coverage.rows > 0;
-    counters.requests = std::max(counters.requests, statistics.requests);
+    requests = std::max(requests, std::min(its.statistics.requests, record.accepted()));
   }
+  const auto has_origin = [&](const Support& it) { return requests > 0 && it.fact.after.head == record.chain.origin; };
+  const auto named = std::ranges::find_if(openings_, has_origin);  // by the account's first request
+  if (const Support* opening = named != openings_.end() ? &*named : confirmed_of(openings_))
+    if (const auto* open = std::get_if<OpenAccount>(&opening->fact.operation);
+        open != nullptr && open->new_id == account)
+      record.opening = {opening->fact.after.head, open->new_owner};
+
+  AccountProof proof{.is_known = is_known || record.opening};
+  std::uint64_t credits = 0;
   Balance income = work_.accounts.genesis_balance(account);
+  Balance awaited = 0;  // confirmed, but not counted
   std::optional<std::pair<Uid, std::uint64_t>> counted;
-  for (ByteView next = answered_.next(); !next.empty(); next = answered_.next()) {
-    KeyReader credit(next);
-    const std::pair<Uid, std::uint64_t> cause{credit.uid(), credit.number()};
-    const std::uint64_t amount = credit.number();
-    const std::uint64_t head = heads[credit.number()];
-    if (credit.number() > head || std::exchange(counted, cause) == cause) continue;
-    ++counters.credits;
-    income += amount;
+  for (ByteView next = answered_.next(); !next.empty();) {
+    KeyReader first(next);
+    const std::pair<Uid, std::uint64_t> cause{first.uid(), first.number()};
+    const std::uint64_t amount = first.number();
+    std::vector<SourceId> sources;
+    bool is_trusted = false;
+    for (const Bytes key = key_of(cause.first, cause.second, amount); as_text(next).starts_with(as_text(key));
+         next = answered_.next()) {
+      KeyReader rest(next.subspan(key.size()));
+      const SourceId source = rest.number();
+      if (rest.number() <= heads[source]) sources.push_back(source);
+      is_trusted |= rest.number() != 0;
+    }
+    const bool is_confirmed = is_trusted || work_.witnesses.suffice(sources, Trust::confirmed);
+    const bool has_quorum = work_.witnesses.weight_of(sources) >= work_.network.newest().committee.quorum();
+    if (!sources.empty() && (report.quorum ? has_quorum : is_confirmed) && std::exchange(counted, cause) != cause) {
+      ++credits;
+      income += amount;
+    } else if (!sources.empty()) {
+      ++proof.account.unconfirmed_credits;
+      proof.account.unconfirmed_amount += amount;
+      awaited += is_confirmed ? amount : 0;
+    }
   }
-  AccountProof proof{.state = state_after(work_.accounts, record, counters, income), .is_known = is_known};
-  const Balance left = income - work_.accounts.totals_after(record, counters.requests).spent;
-  if (left < 0) proof.gaps.emplace_back("the account has spent more than these sources show it to have received");
+  books::AccountRow& state = proof.account.state = state_after(work_.accounts, record, {requests, credits}, income);
+  const Balance left = income - work_.accounts.totals_after(record.key, record.chain, requests).spent;
+  if (left + awaited < 0)
+    proof.gaps.emplace_back("the account has spent more than these sources show it to have received");
+  else if (left < 0)
+    state.balance = 0;
   if (left > work_.supply)
     proof.gaps.emplace_back("the balance exceeds the supply, so these sources lack some of the account's requests");
-  ZEF_CO_TRY(answered_.status());
-  ZEF_CO_TRY(work_.file.status());
-  co_return proof;
+  ZEF_TRY(answered_.status());
+  ZEF_TRY(work_.file.status());
+  return proof;
 }
 
 }  // namespace zef::audit

@@ -9,10 +9,16 @@ namespace zef::audit {
 using namespace protocol;
 
 // Each change is a round, so those that are kept reach back beyond every head that can give a clean verdict.
-void View::note_change(std::uint64_t head) {
+void View::note_change(std::uint64_t head, std::optional<std::uint64_t> table_since) {
   if (!changes.empty() && changes.back().first == head) return;
-  if (changes.size() > clean_age_max) changes.erase(changes.begin());
+  if (changes.size() > clean_age_max)
+    changes.erase(changes.begin() + (table_since && changes.front().first >= *table_since ? 1 : 0));
   changes.emplace_back(head, counters());
+}
+
+Counters View::counters_before(std::uint64_t head) const {
+  const auto change = std::ranges::find_if(changes, [&](const auto& it) { return it.first >= head; });
+  return change == changes.end() ? counters() : change->second;
 }
 
 std::uint64_t View::head_of_request(std::uint64_t number) const {
@@ -30,7 +36,8 @@ const View* AccountRecord::view_of(SourceId source) const {
 Accounts::Accounts(StateFile& file, const Genesis& genesis, const Network& network)
     : genesis_(genesis),
       network_(network),
-      records_(file, "account"),
+      file_(file),
+      records_(file, account_table),
       facts_(file, "fact"),
       receipts_(file, "receipt") {}
 
@@ -42,8 +49,16 @@ Balance Accounts::genesis_balance(const Uid& uid) const {
   return is_genesis(uid) ? genesis_.accounts[uid.parts()[0]].balance.value() : 0;
 }
 
+std::optional<AccountRecord> Accounts::decode(const PagedTable::Entry* entry) {
+  if (entry == nullptr) return std::nullopt;
+  auto record = codec::decode<AccountRecord>(entry->second);
+  if (record) return std::move(*record);
+  file_.note_damage();
+  return std::nullopt;
+}
+
 AccountRecord Accounts::load(const AccountKey& key) {
-  auto record = records_.get(key_of(key));
+  auto record = decode(records_.find(Key(key).view()));
   if (!record) {
     record.emplace().income = genesis_balance(key.account);
     if (is_genesis(key.account))
@@ -59,34 +74,64 @@ void Accounts::store(AccountRecord& record) {
     if (std::exchange(view.superseded, differs) != differs)
       differs ? ++superseded_[view.source] : --superseded_[view.source];
   }
-  records_.put(key_of(record.key), record);
+  codec::with_encoding(record, [&](ByteView bytes) { records_.put(Key(record.key).view(), bytes); });
 }
 
 std::optional<AccountRecord> Accounts::above(ByteView key) {
-  auto row = records_.above(key);
-  if (!row) return std::nullopt;
-  row->value.key = KeyReader(row->key).account_key();
-  return std::move(row->value);
+  const PagedTable::Entry* entry = records_.above(key);
+  auto record = decode(entry);
+  if (record) record->key = KeyReader(entry->first).account_key();
+  return record;
 }
 
-void Accounts::append(AccountRecord& record, const Fact& fact) {
-  facts_.append(0, record.key, record.facts, fact);
-  record.last = fact.after;
+void Accounts::append(const AccountKey& key, Chain& chain, const Fact& fact) {
+  facts_.append(chain.id, key, chain.facts, fact);
+  chain.last = fact.after;
 }
 
-const Fact& Accounts::fact(const AccountRecord& record, std::uint64_t number) {
-  return facts_.at(0, record.key, record.facts, number);
+const Fact& Accounts::fact(const AccountKey& key, const Chain& chain, std::uint64_t number) {
+  return facts_.at(chain.id, key, chain.facts, number);
 }
 
-Totals Accounts::totals_after(const AccountRecord& record, std::uint64_t requests) {
-  if (requests == record.facts.size) return record.last;
-  return requests == 0 ? Totals() : fact(record, requests - 1).after;
+Totals Accounts::totals_after(const AccountKey& key, const Chain& chain, std::uint64_t requests) {
+  if (requests == chain.facts.size) return chain.last;
+  return requests == 0 ? Totals() : fact(key, chain, requests - 1).after;
 }
 
-std::optional<PublicKey> Accounts::changed_owner(const AccountRecord& record, const Totals& totals) {
+std::optional<PublicKey> Accounts::changed_owner(const AccountKey& key, const Chain& chain, const Totals& totals) {
   if (totals.owner_changed == 0) return std::nullopt;
-  const auto* change = std::get_if<ChangeOwner>(&fact(record, totals.owner_changed - 1).operation);
+  const auto* change = std::get_if<ChangeOwner>(&fact(key, chain, totals.owner_changed - 1).operation);
   return change == nullptr ? PublicKey() : change->new_owner;  // nullptr only if the file has failed
+}
+
+// A request's hash covers all earlier requests, so one comparison decides whether a chain fits.
+void Accounts::depart(AccountRecord& record, View& view, const Hash& next) {
+  const std::uint64_t number = view.requests;
+  const auto has_next = [&](const Chain& it) {
+    return number < it.facts.size && fact(record.key, it, number).after.head == next;
+  };
+  const auto rival = std::ranges::find_if(record.rivals, has_next);
+  if (rival != record.rivals.end() || has_next(record.chain)) {
+    view.chain = rival != record.rivals.end() ? rival->id : record.chain.id;
+    return;
+  }
+  const Chain& old = record.chain_of(view);
+  Chain branch{.id = record.rivals.size() + 1, .origin = old.origin};
+  for (std::uint64_t i = 0; i < number; ++i) append(record.key, branch, Fact(fact(record.key, old, i)));
+  view.chain = record.rivals.emplace_back(std::move(branch)).id;
+}
+
+std::uint64_t Accounts::common(const AccountKey& key, const Chain& one, const Chain& other) {
+  if (one.id == other.id) return one.facts.size;
+  std::uint64_t low = 0;
+  for (std::uint64_t high = std::min(one.facts.size, other.facts.size); low < high;) {
+    const std::uint64_t middle = low + (high - low) / 2;
+    if (const Hash hash = fact(key, one, middle).after.head; hash == fact(key, other, middle).after.head)
+      low = middle + 1;
+    else
+      high = middle;
+  }
+  return low;
 }
 
 void Accounts::append(const AccountKey& key, View& view, const ReceivedCredit& credit) {
@@ -101,16 +146,6 @@ const Receipt& Accounts::receipt(const AccountKey& key, const View& view, std::u
 Balance Accounts::credited_after(const AccountKey& key, const View& view, std::uint64_t credits) {
   if (credits == view.receipts.size) return view.credited;
   return credits == 0 ? 0 : receipt(key, view, credits - 1).total;
-}
-
-bool Accounts::has_ended(const AccountRecord& record) {
-  if (record.last.closed || record.opening) return record.last.closed;
-  const auto parent = record.key.account.parent();
-  if (!parent) return true;
-  const AccountRecord creator = load(account_key_of(*parent));
-  const std::uint64_t number = record.key.account.parts().back();
-  if (number >= creator.facts.size) return has_ended(creator);
-  return !std::holds_alternative<OpenAccount>(fact(creator, number).operation);
 }
 
 }  // namespace zef::audit

@@ -1,10 +1,12 @@
-// What an audit stores of each account: its certified requests, which all sources share; its position in the ledger; and
-// each source's view of it. Thread rule: that of the state file.
+// What an audit stores of each account: its certified requests, which all sources share unless they conflict; its position
+// in the ledger; and each source's view of it. Thread rule: that of the state file.
 #pragma once
 
+#include <algorithm>
 #include <map>
 
 #include "audit/state/lists.h"
+#include "audit/state/paged_table.h"
 #include "protocol/genesis.h"
 #include "protocol/messages.h"
 
@@ -25,14 +27,31 @@ struct Totals {
 struct Fact {
   Totals after;
   protocol::Epoch epoch;
-  SourceId source = 0;  // where it was first read
+  std::uint64_t unused = 0;  // by state format 5
   protocol::Operation operation;
-  static constexpr auto fields = codec::fields<&Fact::after, &Fact::epoch, &Fact::source, &Fact::operation>;
+  static constexpr auto fields = codec::fields<&Fact::after, &Fact::epoch, &Fact::unused, &Fact::operation>;
 
   // Without `previous`, on which neither effects nor fees depend.
   [[nodiscard]] protocol::Request request(const protocol::Uid& account, std::uint64_t number) const {
     return {epoch, account, protocol::SequenceNumber(number), {}, operation};
   }
+};
+
+// An account's certified requests, from its first on. Any two chains of one account differ in a request that both have.
+struct Chain {
+  std::uint64_t id = 0;  // within the account
+  ListTail facts;
+  Totals last;
+  protocol::Hash origin;  // that the first request names
+  static constexpr auto fields = codec::fields<&Chain::id, &Chain::facts, &Chain::last, &Chain::origin>;
+};
+
+// Who signed a certificate.
+struct Signers {
+  protocol::Epoch epoch;
+  Bytes seats;  // one bit for each
+  friend auto operator<=>(const Signers&, const Signers&) = default;
+  static constexpr auto fields = codec::fields<&Signers::epoch, &Signers::seats>;
 };
 
 // A credit that a source claims.
@@ -63,13 +82,17 @@ struct View {
   Counters scanned;
   std::optional<Counters> row;
   bool superseded = false;  // the row differs from the ledger
+  std::uint64_t chain = 0;  // the id of the one that begins with its requests
+  Signers signers;          // of its last request
   static constexpr auto fields =
       codec::fields<&View::source, &View::requests, &View::receipts, &View::credited, &View::funded_by, &View::changes,
-                    &View::scan, &View::scanned, &View::row, &View::superseded>;
+                    &View::scan, &View::scanned, &View::row, &View::superseded, &View::chain, &View::signers>;
 
   [[nodiscard]] Counters counters() const { return {requests, receipts.size}; }
-  // Call before this head adds history.
-  void note_change(std::uint64_t head);
+  // Call before this head adds history. `table_since`: the head that brought the account's table, until that is checked.
+  void note_change(std::uint64_t head, std::optional<std::uint64_t> table_since);
+  // `head`: the present one, or `table_since`.
+  [[nodiscard]] Counters counters_before(std::uint64_t head) const;
   // The head that brought this request; 1 if that was more than a few rounds ago.
   [[nodiscard]] std::uint64_t head_of_request(std::uint64_t number) const;
 };
@@ -82,22 +105,32 @@ struct Opening {
 
 struct AccountRecord {
   AccountKey key;  // the key
-  ListTail facts;
-  Totals last;
-  protocol::Hash origin;  // that the first request names
+  Chain chain;     // that the ledger follows
+  std::vector<Chain> rivals;
   // The ledger (ledger.h):
-  std::uint64_t withdrawn = 0;   // so many of the last facts are not in it
+  std::uint64_t withdrawn = 0;   // so many of the chain's last facts are not in it
   protocol::Balance income = 0;  // the genesis balance and all credits, without fees
   std::uint64_t credits = 0;
   std::optional<Opening> opening;
   std::vector<View> views;
   using Self = AccountRecord;
-  static constexpr auto fields = codec::fields<&Self::facts, &Self::last, &Self::origin, &Self::withdrawn,
-                                               &Self::income, &Self::credits, &Self::opening, &Self::views>;
+  static constexpr auto fields = codec::fields<&Self::chain, &Self::rivals, &Self::withdrawn, &Self::income,
+                                               &Self::credits, &Self::opening, &Self::views>;
 
-  [[nodiscard]] std::uint64_t accepted() const { return facts.size - withdrawn; }
+  [[nodiscard]] std::uint64_t accepted() const { return chain.facts.size - withdrawn; }
+  template <class Record>
+  [[nodiscard]] static auto& chain_in(Record& record, const View& view) {
+    if (view.chain == record.chain.id) return record.chain;
+    const auto rival = std::ranges::find(record.rivals, view.chain, &Chain::id);
+    ZEF_CHECK(rival != record.rivals.end());
+    return *rival;
+  }
+  [[nodiscard]] Chain& chain_of(const View& view) { return chain_in(*this, view); }
+  [[nodiscard]] const Chain& chain_of(const View& view) const { return chain_in(*this, view); }
   [[nodiscard]] const View* view_of(SourceId source) const;  // nullptr: the source does not mention the account
 };
+
+inline constexpr std::string_view account_table = "account_page";
 
 class Accounts {
  public:
@@ -107,16 +140,26 @@ class Accounts {
   // An account that was never stored is in its initial state.
   [[nodiscard]] AccountRecord load(const AccountKey& key);
   void store(AccountRecord& record);
+  void flush() { records_.flush(); }  // before the file commits
   // Stored accounts in their order: the first one from a shard on, and the one after another.
   [[nodiscard]] std::optional<AccountRecord> first(protocol::ShardId from = {}) { return above(key_of(from.value())); }
   [[nodiscard]] std::optional<AccountRecord> after(const AccountRecord& record) { return above(key_of(record.key)); }
 
   // References are valid until the next call.
-  void append(AccountRecord& record, const Fact& fact);
-  [[nodiscard]] const Fact& fact(const AccountRecord& record, std::uint64_t number);
-  [[nodiscard]] Totals totals_after(const AccountRecord& record, std::uint64_t requests);
+  void append(const AccountKey& key, Chain& chain, const Fact& fact);
+  [[nodiscard]] const Fact& fact(const AccountKey& key, const Chain& chain, std::uint64_t number);
+  [[nodiscard]] Totals totals_after(const AccountKey& key, const Chain& chain, std::uint64_t requests);
   // Nothing: the account still has the owner for whom it was opened.
-  [[nodiscard]] std::optional<protocol::PublicKey> changed_owner(const AccountRecord& record, const Totals& totals);
+  [[nodiscard]] std::optional<protocol::PublicKey> changed_owner(const AccountKey& key, const Chain& chain,
+                                                                 const Totals& totals);
+
+  // The view's next request is not that of its chain: moves it to a chain that has this request, or to a new one.
+  void depart(AccountRecord& record, View& view, const protocol::Hash& next);
+  // The number of requests that both begin with.
+  [[nodiscard]] std::uint64_t common(const AccountKey& key, const Chain& one, const Chain& other);
+  [[nodiscard]] std::uint64_t common(const AccountRecord& record, const Chain& chain, const View& view) {
+    return std::min(view.requests, common(record.key, chain, record.chain_of(view)));
+  }
 
   void append(const AccountKey& key, View& view, const protocol::ReceivedCredit& credit);
   [[nodiscard]] const Receipt& receipt(const AccountKey& key, const View& view, std::uint64_t arrival);
@@ -124,18 +167,18 @@ class Accounts {
 
   [[nodiscard]] bool is_genesis(const protocol::Uid& uid) const;
   [[nodiscard]] protocol::Balance genesis_balance(const protocol::Uid& uid) const;  // 0 for other accounts
-  // Whether the facts rule out any further request of this account.
-  [[nodiscard]] bool has_ended(const AccountRecord& record);
 
   // Rows of the source whose counters differ from the ledger's.
   [[nodiscard]] std::uint64_t& superseded(SourceId source) { return superseded_[source]; }
 
  private:
   std::optional<AccountRecord> above(ByteView key);
+  std::optional<AccountRecord> decode(const PagedTable::Entry* entry);
 
   const protocol::Genesis& genesis_;
   const protocol::Network& network_;
-  Table<AccountRecord> records_;
+  StateFile& file_;
+  PagedTable records_;
   Lists<Fact> facts_;
   Lists<Receipt> receipts_;
   std::map<SourceId, std::uint64_t> superseded_;

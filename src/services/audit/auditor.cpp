@@ -1,16 +1,39 @@
 #include "audit/auditor.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "audit/account_proof.h"
+#include "audit/claim_knowledge.h"
 #include "audit/ledger_visit.h"
 #include "audit/legacy_state.h"
-#include "audit/source.h"
-#include "base/parallel.h"
+#include "audit/readers.h"
 
 namespace zef::audit {
 
 using namespace protocol;
+
+namespace {
+
+constexpr Duration reading_time_max = std::chrono::minutes(1);  // until a source that is still read is no longer clean
+
+// Sources on an unconfirmed side are not clean. If two sides are confirmed, the committee has equivocated, and none is.
+void note_conflicts(Report& report) {
+  for (SourceReport& source : report.sources) {
+    const auto is_concerned = [&](const Conflict& conflict) {
+      const auto is_its_loss = [&](const Conflict::Side& side) {
+        return !side.confirmed && std::ranges::count(side.urls, without_final_slashes(source.url)) > 0;
+      };
+      return std::ranges::count(conflict.sides, true, &Conflict::Side::confirmed) > 1 ||
+             std::ranges::any_of(conflict.sides, is_its_loss);
+    };
+    if (const auto conflict = std::ranges::find_if(report.conflicts, is_concerned); conflict != report.conflicts.end())
+      source.gaps.push_back(fmt::format("the sources conflict in {}, so this history is in doubt", conflict->what));
+  }
+}
+
+}  // namespace
 
 struct Auditor::State {
   State(Environment environment, const Options& options) : work(environment, options.state_file, options.progress) {}
@@ -26,54 +49,105 @@ struct Auditor::State {
     return found == sources.end() ? nullptr : &*found;
   }
 
-  Task<> locate_all() {
-    const Epoch known = work.network.newest().epoch;
-    co_await in_parallel(work.executor, sources.size(), sources.size(),
-                         [this](std::size_t i) { return sources[i].locate(); });
-    // One source may publish the epoch that adopts another's key.
-    for (Source& source : sources)
-      if (source.has_unknown_key() && work.network.newest().epoch != known) co_await source.locate();
-  }
-
-  Knowledge knowledge_of(const Claim& claim, const SourceState& source) {
-    if (claim.kind == Claim::Kind::sent) return {};
-    if (claim.kind == Claim::Kind::fees)
-      return {.fees = source.replay.fees.share_of(work.network, claim.account),
-              .ledger_fees = work.header.ledger.fees.share_of(work.network, claim.account),
-              .supply = work.supply};
-    if (!sender || sender->key.account != claim.sender) sender = work.accounts.load(account_key_of(claim.sender));
-    if (claim.number >= sender->facts.size) return {.impossible = work.accounts.has_ended(*sender)};
-    const View* view = sender->view_of(claim.source);
-    const bool published = view != nullptr && claim.number < view->requests;
-    return {.cause = work.accounts.fact(*sender, claim.number), .published = published, .paired = published};
-  }
-
-  Task<bool> keep(const Claim& claim) {
+  Task<bool> keep(const Claim& claim, ClaimKnowledge& knowledge) {
     const auto state =
         std::ranges::find(work.sources, claim.source, [](const SourceState& it) { return it.replay.id; });
     if (state == work.sources.end()) co_return false;  // its replay has started again
     Source* source = source_of(*state);
     if (source == nullptr) co_return true;
     if (work.only) co_return source->judge(claim, co_await single.knowledge_of(claim, *source));
-    co_return source->judge(claim, knowledge_of(claim, *state));
+    co_return source->judge(claim, knowledge.of(claim, *state));
   }
 
-  Task<Result<void>> review() {
-    if (!work.only) ZEF_CO_TRY(co_await work.ledger.settle(work.pace));
-    sender.reset();
+  void set_witnesses() {
+    std::map<SourceId, PublicKey> keys;
+    for (const Source& source : sources)
+      if (const SourceState* state = source.state(); state != nullptr && state->chain.key)
+        keys.emplace(state->replay.id, *state->chain.key);
+    work.witnesses.set_sources(std::move(keys));
+    const Hash fingerprint = work.witnesses.fingerprint();
+    has_new_witnesses |= std::exchange(work.header.witnesses, fingerprint) != fingerprint;
+  }
+
+  Task<Result<void>> review_claims() {
+    ZEF_CO_TRY(co_await work.ledger.settle(work.pace));
+    std::set<SourceId> dormant;
+    for (const SourceState& state : work.sources) {
+      if (Source* source = source_of(state))
+        source->begin_review();
+      else
+        dormant.insert(state.replay.id);
+    }
+    ClaimKnowledge knowledge(work);
+    ZEF_CO_TRY(co_await work.claims.review(work.pace, std::move(dormant),
+                                           [&](const Claim& claim) { return keep(claim, knowledge); }));
+    outside = explain_waiting(work);
     for (Source& source : sources)
-      if (source.state() != nullptr) source.begin_review();
-    ZEF_CO_TRY(co_await work.claims.review(work.pace, [this](const Claim& claim) { return keep(claim); }));
-    auto waiting = work.ledger.waiting();
-    for (Source& source : sources)
-      if (source.state() != nullptr) source.end_review(waiting[source.state()->replay.id]);
-    is_reviewed = true;
+      if (source.state() != nullptr) source.end_review(outside.by_source[source.state()->replay.id]);
     co_return work.file.status();
   }
 
+  // Judges and saves what was read. No source reads meanwhile.
+  Task<Result<void>> review() {
+    if (work.epochs_conflict) co_return work.file.status();
+    const MonotonicTime began = work.executor.now();
+    work.has_all_epochs = std::ranges::all_of(sources, &Source::has_shared_epochs);
+    std::set<const SourceState*> named;
+    for (const Source& source : sources) named.insert(source.state());
+    for (Source& source : sources)
+      if (!readers->busy_for(source)) co_await source.check_links(named);
+    bool has_news = !std::exchange(is_reviewed, true);
+    for (Source& source : sources) has_news |= source.take_news();
+    set_witnesses();
+    if (std::exchange(has_new_witnesses, false)) {
+      has_news = true;
+      co_await work.ledger.reconsider_all(work.pace);
+    }
+    if (has_news) ZEF_CO_TRY(co_await review_claims());
+    if (has_news || has_lasting_fault()) ZEF_CO_TRY(work.commit());
+    readers->resume(work.executor.now() - began);
+    co_return work.file.status();
+  }
+
+  [[nodiscard]] bool has_lasting_fault() const {
+    return work.epochs_conflict || !outside.conflicts.empty() ||
+           std::ranges::any_of(sources, &Source::has_lasting_fault);
+  }
+
+  // Signatures cannot tell which chain of epochs is real, so this is all that the audit reports.
+  [[nodiscard]] Report report_epoch_conflict() const {
+    Report report;
+    for (const std::string& url : urls)
+      report.sources.push_back({.url = url, .gaps = {"not audited, because the sources publish different epochs"}});
+    for (std::size_t i = 0; report.conflicts.empty(); ++i) {
+      Conflict conflict{.rule = "epoch", .what = fmt::format("epoch {}", i + 1)};
+      if (i < saved_epochs.size()) conflict.add(hash_of(saved_epochs[i].what.next), std::string(saved_audit), false);
+      for (const Source& source : sources)
+        if (i < source.epochs().size()) conflict.add(hash_of(source.epochs()[i].what.next), source.url(), false);
+      const auto& known = work.network.epochs->decisions();
+      ZEF_CHECK(i < known.size());
+      if (const Hash hash = hash_of(known[i].what.next);
+          std::ranges::count(conflict.sides, hash, &Conflict::Side::hash) == 0)
+        conflict.add(hash, "a source that lacks earlier epochs", false);
+      if (conflict.sides.size() > 1) report.conflicts.push_back(std::move(conflict));
+    }
+    return report;
+  }
+
   Report report() {
-    Report report{.ledger_requests = work.header.ledger.requests};
-    for (const std::string& url : urls) report.sources.emplace_back(source_at(url)->report()).url = url;
+    if (work.epochs_conflict) return report_epoch_conflict();
+    Report report{.conflicts = outside.conflicts,
+                  .ledger_requests = work.header.ledger.requests,
+                  .unconfirmed_requests = outside.unconfirmed};
+    for (const std::string& url : urls) {
+      const Source& source = *source_at(url);
+      SourceReport& its = report.sources.emplace_back(source.report());
+      its.url = url;
+      if (const auto time = readers->busy_for(source);
+          time && (time >= reading_time_max || its.verdict() == Verdict::incomplete))
+        its.gaps.push_back(fmt::format("still being read after {} s", *time / std::chrono::seconds(1)));
+    }
+    note_conflicts(report);
     const Committee& committee = work.network.newest().committee;
     unsigned __int128 weight = 0;
     for (const ValidatorInfo& member : committee.validators()) {
@@ -90,8 +164,11 @@ struct Auditor::State {
   std::vector<std::string> urls;  // as given; some may name one source
   std::deque<Source> sources;
   AccountAudit single{work, sources};
-  std::optional<AccountRecord> sender;  // of the last claim
+  std::vector<Adoption> saved_epochs;
+  OutsideLedger outside;  // at the last review
   bool is_reviewed = false;
+  bool has_new_witnesses = false;  // since the ledger has settled
+  std::optional<Readers> readers;  // last: its tasks use everything above
 };
 
 Auditor::Auditor(std::unique_ptr<State> state) : state_(std::move(state)) {}
@@ -100,49 +177,49 @@ Auditor::~Auditor() = default;
 
 Result<Auditor> Auditor::open(Executor& executor, const Genesis& genesis, const Network& network,
                               std::vector<Location> locations, Options options) {
-  ZEF_CHECK(options.state_file.empty() || !options.account);
+  ZEF_CHECK((options.state_file.empty() && !options.delay_max) || !options.account);
   const Environment environment{executor, genesis, network};
   if (!options.state_file.empty()) ZEF_TRY(migrate_legacy_state(environment, options.state_file));
   auto state = std::make_unique<State>(environment, options);
   ZEF_TRY(state->work.load());
-  if (locations.size() > 1) state->work.delay_max = options.delay_max;
-  if (options.account) state->work.only = account_key_of(*options.account);
+  state->saved_epochs = state->work.header.epochs;
+  if (options.account) {
+    state->work.only = account_key_of(*options.account);
+    state->work.ledger.ignore_effects();
+  }
   for (Location& location : locations) {
     state->urls.push_back(location.url);
     if (state->source_at(location.url) == nullptr) state->sources.emplace_back(state->work, std::move(location));
   }
+  state->set_witnesses();
+  state->readers.emplace(state->work, state->sources, state->sources.size() > 1 ? options.delay_max : std::nullopt);
   return Auditor(std::move(state));
 }
 
-bool Auditor::has_lasting_fault() const { return std::ranges::any_of(state_->sources, &Source::has_faults); }
+bool Auditor::has_lasting_fault() const { return state_->has_lasting_fault(); }
 
 Task<Result<Report>> Auditor::advance() {
   State& state = *state_;
-  co_await state.locate_all();
-  bool has_news = !state.is_reviewed;
-  for (Source& source : state.sources) has_news |= co_await source.read();
-  for (Source& source : state.sources)
-    for (SourceState& other : state.work.sources) {
-      Source* named = state.source_of(other);
-      co_await source.link_with(other, named != nullptr ? named->reader() : nullptr);
-    }
-  if (has_news) ZEF_CO_TRY(co_await state.review());
-  bool restarted = false;
-  for (Source& source : state.sources) restarted |= co_await source.read_further_back();
-  if (restarted) ZEF_CO_TRY(co_await state.review());
-  for (Source& source : state.sources) source.clear_caches();
-  if (has_news || restarted || has_lasting_fault()) ZEF_CO_TRY(state.work.commit());
-  ZEF_CO_TRY(state.work.file.status());
+  if (state.work.epochs_conflict) co_return state.report();
+  co_await state.readers->read_news();
+  ZEF_CO_TRY(co_await state.review());
+  const auto is_fresh = [&](const Source& it) { return it.may_read_further_back() && !state.readers->busy_for(it); };
+  if (std::ranges::any_of(state.sources, is_fresh)) {
+    co_await state.readers->read_further_back();
+    ZEF_CO_TRY(co_await state.review());
+  }
   co_return state.report();
 }
 
-Task<Result<books::AccountRow>> Auditor::prove_account(Report& report) {
-  ZEF_CO_TRY_ASSIGN(auto& proof, co_await state_->single.prove());
+Task<Result<ProvenAccount>> Auditor::prove_account(Report& report) {
+  ZEF_CO_TRY(co_await state_->single.find_opening());
   report = state_->report();
+  ZEF_CO_TRY_ASSIGN(auto& proof, state_->single.prove(report));
   if (report.verdict() != Verdict::faulty) report.gaps = std::move(proof.gaps);
   if (!proof.is_known && report.verdict() == Verdict::clean)
-    co_return fail(ErrorKind::not_found, "no data is published for account " + proof.state.account.text() + " yet");
-  co_return std::move(proof.state);
+    co_return fail(ErrorKind::not_found,
+                   "no data is published for account " + proof.account.state.account.text() + " yet");
+  co_return std::move(proof.account);
 }
 
 Task<Result<void>> Auditor::visit_ledger(LedgerVisitor visitor) {

@@ -15,13 +15,40 @@
 
 namespace zef::audit {
 
+// An account of the ledger. opening + received + state.fees - sent - fees_paid - burned = state.balance.
+struct LedgerAccount {
+  books::AccountRow state;
+  protocol::Balance opening = 0;  // in the genesis
+  protocol::Balance received = 0;
+  protocol::Balance sent = 0;
+  protocol::Balance fees_paid = 0;
+  protocol::Balance burned = 0;
+};
+
+struct LedgerRequest {
+  protocol::Request request;
+  protocol::Hash hash;
+  protocol::Balance fee = 0;
+  protocol::Balance destroyed = 0;  // by closing the account, with all that it received later
+  protocol::Balance weight = 0;     // of the newest committee's members that publish it
+  bool authentic = false;           // witnesses.h
+};
+
 // Receives the ledger. The first error ends the visit.
 struct LedgerVisitor {
-  std::function<Result<void>(const books::AccountRow&)> account;
-  std::function<Result<void>(const protocol::Request&, const protocol::Hash&)> request;
+  std::function<Result<void>(const LedgerAccount&)> account;
+  std::function<Result<void>(const LedgerRequest&)> request;
   // An account's credits come in the order of their arrival at the first source, then those that it lacks.
   std::function<Result<void>(const protocol::Uid& recipient, std::uint64_t arrival, const protocol::ReceivedCredit&)>
       credit;
+};
+
+// The account holds at least `state.balance`, without fee income, unless it has made request `state.next`.
+struct ProvenAccount {
+  books::AccountRow state;
+  // Credits that too few sources publish, and that the state leaves out:
+  std::uint64_t unconfirmed_credits = 0;
+  protocol::Balance unconfirmed_amount = 0;
 };
 
 class Auditor {
@@ -32,7 +59,7 @@ class Auditor {
     // Audits only this account's history and claims; without a state file.
     std::optional<protocol::Uid> account = {};
     Pace::OnProgress progress = {};
-    // How long a slow source may hold up the others in one pass (PublicReader::limit_delay).
+    // How long a slow source may hold up the others in one pass (readers.h); without an account.
     std::optional<Duration> delay_max = {};
   };
   // The references must outlive the auditor. The network learns the published epochs. Errors: those of the state file.
@@ -44,14 +71,12 @@ class Auditor {
 
   // One pass. The report has what is wrong with a source; an error is one of the local disk, and is final.
   Task<Result<Report>> advance();
-  // Whether a fault was found that no later pass of this auditor can clear.
+  // Whether a signed fault or a conflict was found. Later passes examine damage again.
   [[nodiscard]] bool has_lasting_fault() const;
 
-  // After a pass with Options::account, whose report it updates. The state follows from the longest chain and all sources'
-  // certified credits, without fee income: the account holds at least `balance`, unless it has made request `next`.
-  // not_found: no source knows the account.
-  Task<Result<books::AccountRow>> prove_account(Report& report);
-  // After a pass over all accounts.
+  // After a pass with Options::account, whose report it updates. not_found: no source knows the account.
+  Task<Result<ProvenAccount>> prove_account(Report& report);
+  // After a pass over all accounts, without Options::delay_max.
   Task<Result<void>> visit_ledger(LedgerVisitor visitor);
 
  private:

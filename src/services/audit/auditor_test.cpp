@@ -24,9 +24,10 @@ const TestNetwork& network(bool with_fees) {
 std::vector<books::AccountRow> ledger_of(LocalAudit& audit) {
   std::vector<books::AccountRow> rows;
   const auto ignore = [](const auto&...) { return Result<void>(); };
-  const auto keep = [&](const books::AccountRow& row) {
-    EXPECT_GE(row.balance, 0);
-    rows.push_back(row);
+  const auto keep = [&](const LedgerAccount& it) {
+    EXPECT_GE(it.state.balance, 0);
+    EXPECT_EQ(it.opening + it.received + it.state.fees - it.sent - it.fees_paid - it.burned, it.state.balance);
+    rows.push_back(it.state);
     return Result<void>();
   };
   EXPECT_TRUE(audit.executor.run_until(audit.auditor.visit_ledger({keep, ignore, ignore})));

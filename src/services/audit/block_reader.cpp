@@ -47,7 +47,7 @@ Task<Result<BlockReader<Listed>>> BlockReader<Listed>::open(PublicReader& reader
 }
 
 template <class Listed>
-Task<Result<typename BlockReader<Listed>::Block>> BlockReader<Listed>::read(std::size_t block, std::size_t end) {
+Task<Result<ByteView>> BlockReader<Listed>::read_packed(std::size_t block, std::size_t end) {
   const auto [from, length] = index_.range_of(block);
   if (from < from_ || from + length > from_ + part_.size()) {
     const store::Range last = index_.range_of(end - 1);
@@ -56,7 +56,12 @@ Task<Result<typename BlockReader<Listed>::Block>> BlockReader<Listed>::read(std:
         from + length <= PublicReader::prefetch_bytes_max ? PublicReader::prefetch_bytes_max : from + read_ahead_bytes;
     ZEF_CO_TRY(co_await fetch(from, std::clamp(ahead, from + length, last.from + last.length)));
   }
-  const ByteView packed = ByteView(part_).subspan(from - from_, length);
+  co_return ByteView(part_).subspan(from - from_, length);
+}
+
+template <class Listed>
+Task<Result<typename BlockReader<Listed>::Block>> BlockReader<Listed>::read(std::size_t block, std::size_t end) {
+  ZEF_CO_TRY_ASSIGN(const ByteView packed, co_await read_packed(block, end));
   if constexpr (is_book)
     co_return named(books::BlockParser::open(index_, block, packed));
   else

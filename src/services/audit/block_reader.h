@@ -27,6 +27,8 @@ class BlockReader {
   [[nodiscard]] const Index& index() const { return index_; }
   // Reads ahead, but not into block `end`.
   Task<Result<Block>> read(std::size_t block, std::size_t end);
+  // The same without unpacking. Valid until the next call.
+  Task<Result<ByteView>> read_packed(std::size_t block, std::size_t end);
   // The outcome, with the file's path in an error.
   template <class T>
   [[nodiscard]] Result<T> named(Result<T> outcome) const {

@@ -13,87 +13,54 @@ namespace zef::audit {
 
 using namespace protocol;
 
-namespace {
-
-constexpr std::size_t queued_requests_max = 2048;
-constexpr std::size_t queued_bytes_max = 512U << 10;
-
-}  // namespace
-
 View& Reading::view_in(AccountRecord& record) const {
   const auto found = std::ranges::find(record.views, source.replay.id, &View::source);
   if (found != record.views.end()) return *found;
   ++source.replay.last.counts.accounts;
-  return record.views.emplace_back(View{.source = source.replay.id});
+  return record.views.emplace_back(View{.source = source.replay.id, .chain = record.chain.id});
 }
 
-RuleResult<VerifiedProof> take_proof_of(const Uid& account, VerificationBatch& batch, std::size_t index) {
-  auto verified = batch.take_proof(index);
-  if (!verified || verified->proof().account == account) return verified;
-  return std::unexpected(InvalidCertificate{"the certificate belongs to account " + verified->proof().account.text()});
+void BookChecker::check(const VerifiedEntries& verified) {
+  outcome_.bytes += verified.packed_bytes;
+  for (const VerifiedEntries::Entry& entry : verified.entries)
+    std::visit(Overload{[this](const VerifiedEntries::NextAccount& next) { begin_account(next); },
+                        [this](const VerifiedEntries::Requests& requests) { check_proof(requests); },
+                        [this](const books::NumberedCredit& credit) { check_credit(credit); },
+                        [this](const books::Evidence&) { ++outcome_.evidence[slot_of(record_.key.shard)]; }},
+               entry);
+  end_account();
 }
 
-std::string why_invalid(const Refusal& refusal) {
-  if (std::holds_alternative<WrongEpoch>(refusal)) return "the certificate is of an epoch that no source publishes";
-  const auto* invalid = std::get_if<InvalidCertificate>(&refusal);
-  return invalid != nullptr ? invalid->why : describe(refusal);
-}
-
-BookChecker::BookChecker(const Reading& reading, const books::Index& index, Scan scan)
-    : reading_(reading), index_(index), scan_(scan) {}
-
-void BookChecker::add(books::BlockParser& parser) {
-  if (queued_account_ != parser.account()) {
-    queued_account_ = parser.account();
-    steps_.emplace_back(AccountKey{parser.shard(), parser.account()});
-    ++queued_requests_;
-  }
-  if (const auto* certified = std::get_if<books::Certified>(&parser.entry())) {
-    Proof proof = books::proof_of(work_.network.id, parser.account(), *certified);
-    queued_requests_ += proof.earlier.size() + 1;
-    steps_.emplace_back(batch_.add(std::move(proof)));
-  } else if (auto* credit = std::get_if<books::NumberedCredit>(&parser.entry())) {
-    steps_.emplace_back(std::move(*credit));
-  } else {
-    ++outcome_.evidence[slot_of(parser.shard())];
-  }
-  queued_bytes_ += parser.entry_bytes();
-  if (queued_requests_ >= queued_requests_max || queued_bytes_ >= queued_bytes_max) flush();
-}
-
-void BookChecker::flush() {
-  batch_.run();
-  for (const Step& step : steps_)
-    std::visit(Overload{[this](const AccountKey& key) { begin_account(key); },
-                        [this](std::size_t proof) { check_proof(proof); },
-                        [this](const books::NumberedCredit& credit) { check_credit(credit); }},
-               step);
-  batch_.clear();
-  steps_.clear();
-  queued_requests_ = queued_bytes_ = 0;
-}
-
-BookChecker::Outcome BookChecker::finish() {
-  flush();
-  if (std::exchange(view_, nullptr) != nullptr) work_.accounts.store(record_);
-  return outcome_;
-}
-
-void BookChecker::blame(std::string_view rule, std::string what) {
-  reading_.source.faults.add({reading_.certified.path_of(books::book_key(index_.hash())), record_.key.account.text(),
-                              std::string(rule), std::move(what)});
+void BookChecker::blame(Problem problem) {
+  reading_.blame(
+      {file_, record_.key.account.text(), std::string(problem.rule), std::move(problem.what), problem.is_signed});
   broken_ = true;
 }
 
-void BookChecker::begin_account(const AccountKey& key) {
-  if (view_ != nullptr) work_.accounts.store(record_);
-  record_ = work_.accounts.load(key);
+void BookChecker::begin_account(const VerifiedEntries::NextAccount& next) {
+  end_account();
+  if (record_.key != next.key) {
+    broken_ = false;
+    last_credit_.reset();
+  }
+  record_ = work_.accounts.load(next.key);
+  is_new_view_ = record_.view_of(replay_.id) == nullptr;
   view_ = &reading_.view_in(record_);
-  broken_ = false;
-  last_credit_.reset();
+  requests_before_ = view_->requests;
   if (std::exchange(view_->scan, scan_.id) != scan_.id) view_->scanned = {};
   // Readers of single accounts rely on the filter.
-  if (!index_.may_contain(key.account)) blame("book", "the book's Bloom filter omits the account");
+  if (!next.is_in_filter && !broken_) blame({"book", "the book's Bloom filter omits the account"});
+}
+
+void BookChecker::end_account() {
+  const View* view = std::exchange(view_, nullptr);
+  if (view == nullptr) return;
+  if (view->requests > requests_before_) work_.ledger.reconsider(record_);
+  // An account that the source has only named takes no space.
+  if (is_new_view_ && view->counters() == Counters())
+    --replay_.last.counts.accounts;
+  else
+    work_.accounts.store(record_);
 }
 
 // Whether all entries before this one were read.
@@ -103,9 +70,9 @@ bool BookChecker::follows(std::uint64_t Counters::* kind, std::uint64_t number) 
   if (number <= reached) return true;
   outcome_.has_gap = true;
   if (scan_.last_attempt)
-    blame(reached < known ? "back" : "missing",
-          fmt::format("{} {} to {} are missing from the earlier books",
-                      kind == &Counters::requests ? "requests" : "credits", reached, number - 1));
+    blame({reached < known ? "back" : "missing",
+           fmt::format("{} {} to {} are missing from the earlier books",
+                       kind == &Counters::requests ? "requests" : "credits", reached, number - 1)});
   return false;
 }
 
@@ -121,8 +88,10 @@ void BookChecker::count(std::uint64_t Counters::* kind, std::uint64_t number) {
   const bool is_new = number == view_->counters().*kind;
   if (is_new || (scan_.restated & bit_of(shard)) != 0) outcome_.counted[slot_of(shard)] += fingerprint;
   if (!is_new) return;
-  outcome_.added[slot_of(shard)] += fingerprint;
-  view_->note_change(reading_.head());
+  Inventory::Shard& stock = shards_[slot_of(shard)];
+  stock.digest += fingerprint;
+  view_->note_change(reading_.head(),
+                     stock.table != 0 && !stock.rows ? std::optional(stock.table_since) : std::nullopt);
 }
 
 void BookChecker::count_votes(const Certificate& certificate) {
@@ -135,73 +104,86 @@ void BookChecker::count_votes(const Certificate& certificate) {
   for (const auto& [validator, signature] : certificate.votes) ++votes.by_validator[validator.value()];
 }
 
-void BookChecker::check_proof(std::size_t index) {
-  const auto verified = take_proof_of(record_.key.account, batch_, index);
+void BookChecker::check_proof(const VerifiedEntries::Requests& requests) {
+  const auto& verified = requests.proof;
   if (broken_) return;
-  if (!verified && reading_.unreadable_epoch && std::holds_alternative<WrongEpoch>(verified.error())) {
+  // No head names its epochs, so a copy may lack one.
+  if (!verified && std::holds_alternative<WrongEpoch>(verified.error())) {
     outcome_.needs_epoch = broken_ = true;
+    if (!reading_.unreadable_epoch) blame({"certificate", why_invalid(verified.error()), false});
     return;
   }
-  if (!verified) return blame("certificate", why_invalid(verified.error()));
+  if (!verified) return blame({"certificate", why_invalid(verified.error())});
   if (!follows(&Counters::requests, verified->requests().front().request->sequence_number.value())) return;
+  const Certificate& certificate = verified->proof().certificate;
   const std::uint64_t before = view_->requests;
-  for (const Item& item : verified->requests())
-    if (!broken_) check_request(item);
-  if (view_->requests > before) count_votes(verified->proof().certificate);
+  for (std::size_t i = 0; i < verified->requests().size() && !broken_; ++i)
+    check_request(verified->requests()[i], requests.consequences[i], certificate);
+  if (view_->requests == before) return;
+  view_->signers = signers_of(certificate);
+  count_votes(certificate);
 }
 
-void BookChecker::report_equivocation(const Item& item, const Fact& known) {
+void BookChecker::check_request(const Item& item, const Consequences& consequences, const Certificate& certificate) {
   const std::uint64_t number = item.request->sequence_number.value();
-  const auto other = std::ranges::find(work_.sources, known.source, [](const SourceState& it) { return it.chain.id; });
-  if (number < view_->requests || other == work_.sources.end() || &*other == &reading_.source)
-    return blame("twice", fmt::format("two different certified requests have the number {}", number));
-  blame("differ", fmt::format("request {} is {} here, and {} at {}", number, item.hash.hex(), known.after.head.hex(),
-                              other->url));
+  const Chain& chain = record_.chain_of(*view_);
+  const bool differs =
+      number < chain.facts.size && work_.accounts.fact(record_.key, chain, number).after.head != item.hash;
+  if (number < view_->requests) {
+    if (!differs) return count(&Counters::requests, number);
+    if (!work_.witnesses.are_trusted(reading_.source.equivocation))
+      reading_.source.equivocation = {view_->signers, signers_of(certificate)};
+    return blame({"twice", fmt::format("two different certified requests have the number {}", number)});
+  }
+  // Checked before the view departs from its chain, which it must not do for a request that cannot follow.
+  if (differs || number == chain.facts.size)
+    if (auto problem = check_next(record_, work_.accounts.totals_after(record_.key, chain, number), *item.request))
+      return blame(std::move(*problem));
+  if (differs) work_.accounts.depart(record_, *view_, item.hash);
+  if (Chain& own = record_.chain_of(*view_); number == own.facts.size)
+    work_.ledger.append(record_, own, item, consequences);
+  add_request(item, consequences);
 }
 
-void BookChecker::check_request(const Item& item) {
+void BookChecker::add_request(const Item& item, const Consequences& consequences) {
   const Request& request = *item.request;
   const std::uint64_t number = request.sequence_number.value();
-  if (number < record_.facts.size)
-    if (const Fact& known = work_.accounts.fact(record_, number); known.after.head != item.hash)
-      return report_equivocation(item, known);
-  if (number < view_->requests) return count(&Counters::requests, number);
-
-  const std::vector<Delivery> deliveries = deliveries_of(request, item.hash);
-  if (number == record_.facts.size)
-    if (auto problem = work_.ledger.append(record_, item, deliveries, reading_.source.chain.id))
-      return blame(problem->rule, std::move(problem->what));
   count(&Counters::requests, number);
   ++view_->requests;
   ++replay_.last.counts.requests;
-  replay_.fees.add(request.epoch, fee_of(work_.network, request).value());
+  replay_.fees.add(request.epoch, consequences.fee);
   if (number == 0 && request.account.depth() > 1)
     work_.claims.add({.kind = Claim::Kind::opened,
                       .source = replay_.id,
                       .since = reading_.head(),
                       .account = request.account,
                       .origin = request.previous});
-  for (const Delivery& delivery : deliveries)
+  for (const Delivery& delivery : consequences.deliveries) {
+    ++replay_.share.earned;
     if (delivery.amount && !work_.only)
       work_.claims.add_credit(Claim::Kind::sent, replay_.id, reading_.head(), delivery.recipient,
                               {request.account, request.sequence_number, *delivery.amount});
+  }
 }
 
 void BookChecker::check_credit(const books::NumberedCredit& entry) {
   const auto& [arrival, credit] = entry;
   const AccountKey& key = record_.key;
-  if (broken_ || !follows(&Counters::credits, arrival)) return;
+  if (broken_ || (outcome_.exceeds_share && arrival >= view_->receipts.size)) return;
+  if (!follows(&Counters::credits, arrival)) return;
   if (arrival < view_->receipts.size) {
     if (work_.accounts.receipt(key, *view_, arrival).credit == credit) return count(&Counters::credits, arrival);
-    return blame("credit", fmt::format("credit {} is published twice with different contents", arrival));
+    return blame({"credit", fmt::format("credit {} is published twice with different contents", arrival)});
   }
   // Other repetitions are found by the review, after they have taken disk space.
   if (std::exchange(last_credit_, credit) == credit)
-    return blame("credit", fmt::format("request {} of {} is credited for the second time",
-                                       credit.sequence_number.value(), credit.sender.text()));
+    return blame({"credit", fmt::format("request {} of {} is credited for the second time",
+                                        credit.sequence_number.value(), credit.sender.text())});
   if (credit.amount.value() > work_.supply)
-    return blame("supply",
-                 fmt::format("credit {} is {}, which exceeds the total supply", arrival, credit.amount.value()));
+    return blame(
+        {"supply", fmt::format("credit {} is {}, which exceeds the total supply", arrival, credit.amount.value())});
+  outcome_.exceeds_share = !work_.only && !replay_.share.take(outcome_.bytes);
+  if (outcome_.exceeds_share) return;
   count(&Counters::credits, arrival);
   work_.accounts.append(key, *view_, credit);
   ++replay_.last.counts.credits;

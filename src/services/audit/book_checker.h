@@ -1,11 +1,10 @@
 // Checks the entries of one book against what the audit knows. A new certified request becomes a fact, and a new credit a
-// claim; whatever is repeated must be identical. Signatures are verified in batches, so entries wait in a bounded queue.
+// claim; whatever is repeated must be identical.
 //
 // Thread rule: that of the workspace.
 #pragma once
 
 #include "audit/workspace.h"
-#include "books/block_parser.h"
 
 namespace zef::audit {
 
@@ -20,9 +19,19 @@ struct Reading {
   // For progress reports:
   std::uint64_t bytes_before = 0;
   std::uint64_t bytes_expected = 0;
+  mutable std::uint64_t bytes_rewarded = 0;
+  bool exceeds_share = false;  // in the last head, so credits or rows were left unread
 
   [[nodiscard]] std::uint64_t head() const { return source.replay.last.number; }
   [[nodiscard]] bool has_faults() const { return source.faults.count + damage.count > 0; }
+  [[nodiscard]] std::uint64_t bytes_fetched() const { return certified.bytes() + states.bytes() - bytes_before; }
+  // For a file that was read to its end. Reading it again from the cache earns nothing.
+  void earn_share(std::uint64_t bytes) const {
+    bytes = std::min(bytes, bytes_fetched() - bytes_rewarded);
+    bytes_rewarded += bytes;
+    source.replay.share.earned += bytes / Share::bytes_per_entry;
+  }
+  void blame(Fault fault) const { (fault.is_signed ? source.faults : damage).add(std::move(fault)); }
   // Adds the view if the source has none.
   [[nodiscard]] View& view_in(AccountRecord& record) const;
 };
@@ -35,59 +44,51 @@ struct Scan {
   bool last_attempt = false;  // a gap is a fault, as no other book can fill it
 };
 
-// The one place where a certificate from a book becomes trusted. After batch.run().
-[[nodiscard]] protocol::RuleResult<protocol::VerifiedProof> take_proof_of(const protocol::Uid& account,
-                                                                          protocol::VerificationBatch& batch,
-                                                                          std::size_t index);
-
-[[nodiscard]] std::string why_invalid(const protocol::Refusal& refusal);  // without advice for wallets
-
 class BookChecker {
  public:
   struct Outcome {
-    // By shard: the digests of the entries that count for this book, and of those that are new.
+    // By shard: the digest of the entries that count for this book, and the number of its evidence records.
     std::array<std::uint64_t, books::group_shards> counted{};
-    std::array<std::uint64_t, books::group_shards> added{};
     std::array<std::uint64_t, books::group_shards> evidence{};
-    bool has_gap = false;      // some entries were left out, as earlier ones are unknown
-    bool needs_epoch = false;  // the same, as their epoch is unreadable
+    std::uint64_t bytes = 0;     // that were read
+    bool has_gap = false;        // some entries were left out, as earlier ones are unknown
+    bool needs_epoch = false;    // the same, as their epoch is unknown
+    bool exceeds_share = false;  // some credits were left out (Share)
   };
-  // The reading and the index must outlive this.
-  BookChecker(const Reading& reading, const books::Index& index, Scan scan);
+  // The reading and the shards must outlive this. New entries are added to the shards' digests.
+  BookChecker(const Reading& reading, std::string file, std::span<Inventory::Shard> shards, Scan scan)
+      : reading_(reading), file_(std::move(file)), shards_(shards), scan_(scan) {}
 
-  void add(books::BlockParser& parser);  // its current entry
-  [[nodiscard]] Outcome finish();
+  // Leaves no account in memory, so other sources may be read between two calls.
+  void check(const VerifiedEntries& verified);
+  [[nodiscard]] const Outcome& outcome() const { return outcome_; }
 
  private:
   using Item = protocol::VerifiedProof::Item;
-  using Step = std::variant<AccountKey, std::size_t, books::NumberedCredit>;  // size_t: a proof in the batch
 
-  void flush();
-  void begin_account(const AccountKey& key);
-  void check_proof(std::size_t index);
-  void check_request(const Item& item);
-  void report_equivocation(const Item& item, const Fact& known);
+  void begin_account(const VerifiedEntries::NextAccount& next);
+  void end_account();
+  void check_proof(const VerifiedEntries::Requests& requests);
+  void check_request(const Item& item, const Consequences& consequences, const protocol::Certificate& certificate);
+  void add_request(const Item& item, const Consequences& consequences);
   void check_credit(const books::NumberedCredit& entry);
   [[nodiscard]] bool follows(std::uint64_t Counters::* kind, std::uint64_t number);
   void count(std::uint64_t Counters::* kind, std::uint64_t number);
   void count_votes(const protocol::Certificate& certificate);
-  void blame(std::string_view rule, std::string what);
+  void blame(Problem problem);
 
   const Reading& reading_;
   Workspace& work_ = reading_.work;
   ReplayState& replay_ = reading_.source.replay;
-  const books::Index& index_;
+  std::string file_;
+  std::span<Inventory::Shard> shards_;
   Scan scan_;
   Outcome outcome_;
 
-  protocol::VerificationBatch batch_{work_.network, work_.caches};
-  std::vector<Step> steps_;
-  std::optional<protocol::Uid> queued_account_;
-  std::size_t queued_requests_ = 0;
-  std::size_t queued_bytes_ = 0;
-
   AccountRecord record_;
   View* view_ = nullptr;  // in record_
+  bool is_new_view_ = false;
+  std::uint64_t requests_before_ = 0;  // of the view, when it was loaded
   std::optional<protocol::ReceivedCredit> last_credit_;
   bool broken_ = false;  // the rest of this account is skipped
 };

@@ -21,22 +21,25 @@ constexpr int book_attempts_max = 8;  // for books that are not listed oldest fi
 
 class BookSetReader {
  public:
-  BookSetReader(const Reading& reading, books::Catalog catalog) : reading_(reading), catalog_(std::move(catalog)) {}
-
-  Task<Result<Coverage>> run() {
-    const Bytes key = key_of(replay_.id, catalog_.group);
-    Inventory inventory = work_.inventories.get(key).value_or(Inventory());
+  BookSetReader(const Reading& reading, books::Catalog catalog) : reading_(reading), catalog_(std::move(catalog)) {
+    Inventory inventory = work_.inventories.get(key_of(replay_.id, catalog_.group)).value_or(Inventory());
     shards_ = std::move(inventory.shards);
-    for (auto& [id, book] : std::exchange(inventory.books, {})) books_.emplace(id, std::move(book));
+    for (auto& [id, book] : inventory.books) books_.emplace(id, std::move(book));
+    saver_ = work_.unsaved_inventories.emplace(work_.unsaved_inventories.end(), [this] { save(); });
+  }
+  BookSetReader(const BookSetReader&) = delete;
+  BookSetReader& operator=(const BookSetReader&) = delete;
+  ~BookSetReader() { work_.unsaved_inventories.erase(saver_); }
+
+  Task<Result<std::optional<Coverage>>> run() {
     const Result<void> done = co_await read_all();
-    const Coverage found = coverage();
-    inventory.shards = std::move(shards_);
-    for (auto& [id, book] : books_) inventory.books.emplace_back(id, std::move(book));
-    work_.inventories.put(key, inventory);
-    co_return done ? Result<Coverage>(found) : std::unexpected(done.error());
+    save();
+    ZEF_CO_TRY(done);
+    co_return exceeds_share_ || reading_.damage.count > damage_before_ ? std::nullopt : std::optional(coverage());
   }
 
  private:
+  void save() { work_.inventories.put(key_of(replay_.id, catalog_.group), {{books_.begin(), books_.end()}, shards_}); }
   template <class Listed>
   std::uint64_t id_of(const Listed& file) const {
     SipHash hash({work_.header.digest_key.second, work_.header.digest_key.first});
@@ -48,7 +51,9 @@ class BookSetReader {
   [[nodiscard]] ShardId shard_at(int slot) const {
     return ledger::shard_in(catalog_.group, static_cast<std::size_t>(slot));
   }
-  [[nodiscard]] bool is_faulty() const { return reading_.source.faults.count > faults_before_; }
+  [[nodiscard]] bool is_faulty() const {
+    return reading_.source.faults.count > faults_before_ || reading_.damage.count > damage_before_;
+  }
   [[nodiscard]] ShardMask mask_of(const books::BookSet& book_set) const {
     ShardMask mask = 0;
     for (const ShardId shard : book_set.shards) mask |= bit_of(shard);
@@ -63,9 +68,8 @@ class BookSetReader {
     return {object_key(file), work_.only ? file.index_bytes : file.bytes + 1};
   }
   Task<Result<void>> report_progress() {
-    co_await work_.pace.report(reading_.source.url,
-                               reading_.certified.bytes() + reading_.states.bytes() - reading_.bytes_before,
-                               reading_.bytes_expected);
+    co_await work_.pace.report(reading_.source.url, reading_.bytes_fetched(), reading_.bytes_expected);
+    co_await reading_.certified.wait_for_turn();
     co_return work_.file.status();
   }
 
@@ -145,18 +149,34 @@ class BookSetReader {
             books::last_before(blocks, [&](std::size_t block) { return first_of(block) <= *work_.only; }) + 1};
   }
 
+  // While some entries are checked, the second thread verifies the next.
   Task<Result<void>> feed(BookBlocks& blocks, ShardMask mask, BookChecker& checker) {
-    const auto [first, end] = blocks_for(blocks.index(), mask);
-    for (std::size_t block = first; block < end && !is_faulty(); ++block) {
-      ZEF_CO_TRY_ASSIGN(auto& parser, co_await blocks.read(block, end));
-      while (!is_faulty()) {
-        ZEF_CO_TRY_ASSIGN(const bool has_entry, blocks.named(parser.next()));
-        if (!has_entry) break;
-        if (is_wanted(parser.shard(), parser.account(), mask)) checker.add(parser);
+    auto [block, end] = blocks_for(blocks.index(), mask);
+    BlockQueue queue(blocks.index(), [this, mask](ShardId shard, const Uid& it) { return is_wanted(shard, it, mask); });
+    Result<void> fetched;
+    for (std::optional<VerifiedEntries> ready; !is_faulty();) {
+      for (; block < end && fetched && !queue.is_full(); ++block) {
+        if (const auto packed = co_await blocks.read_packed(block, end))
+          queue.push(block, *packed);
+        else
+          fetched = std::unexpected(packed.error());
       }
+      if (!ready && queue.empty()) break;
+      if (!ready) ready = work_.verifier.verify_now(queue);
+      VerifiedEntries entries = std::exchange(ready, std::nullopt).value();
+      const Result<void> parsed = blocks.named(entries.status);
+      if (queue.empty() || !parsed) {
+        checker.check(entries);
+      } else {
+        Verifier::Job next = work_.verifier.start(queue);
+        checker.check(entries);
+        work_.verifier.discard(std::move(entries));
+        ready = next.get();
+      }
+      ZEF_CO_TRY(parsed);
       ZEF_CO_TRY(co_await report_progress());
     }
-    co_return Result<void>();
+    co_return fetched;
   }
 
   Task<Result<void>> read_book(books::PublicBook listed, ShardMask mask, Scan scan) {
@@ -164,20 +184,23 @@ class BookSetReader {
     mask &= ~book.read;
     if (mask == 0) co_return Result<void>();
     ZEF_CO_TRY_ASSIGN(auto& blocks, co_await BookBlocks::open(reading_.certified, catalog_, listed));
-    BookChecker checker(reading_, blocks.index(), scan);
+    BookChecker checker(reading_, reading_.certified.path_of(object_key(listed)), shards_, scan);
     Result<void> fed = co_await feed(blocks, mask, checker);
-    const BookChecker::Outcome outcome = checker.finish();
-    if (outcome.needs_epoch)
-      fed = blocks.named<void>(fail(ErrorKind::io, "a certificate is of an epoch that is withheld or invented: " +
-                                                       reading_.unreadable_epoch.value().message));
+    const BookChecker::Outcome& outcome = checker.outcome();
+    if (const auto& denial = reading_.unreadable_epoch; denial && outcome.needs_epoch)
+      fed = blocks.named<void>(
+          fail(ErrorKind::io, "a certificate is of an epoch that is withheld or invented: " + denial->message));
+    exceeds_share_ |= outcome.exceeds_share;
+    const bool is_partial = outcome.has_gap || outcome.needs_epoch || outcome.exceeds_share;
     for (std::size_t slot = 0; slot < books::group_shards; ++slot) {
-      shards_[slot].digest += outcome.added[slot];
-      const std::uint64_t evidence = outcome.has_gap ? 0 : outcome.evidence[slot];
+      const std::uint64_t evidence = is_partial ? 0 : outcome.evidence[slot];
       if (outcome.counted[slot] != 0 || evidence != 0)
         book.portions.push_back({ledger::shard_in(catalog_.group, slot), outcome.counted[slot], evidence});
     }
     ++replay_.books;
-    if (fed && !outcome.has_gap) book.read |= mask;
+    if (!fed || is_partial) co_return fed;
+    book.read |= mask;
+    reading_.earn_share(outcome.bytes);
     co_return fed;
   }
 
@@ -186,8 +209,8 @@ class BookSetReader {
     const auto is_read = [&](const books::PublicBook& book) { return (mask & ~books_[id_of(book)].read) == 0; };
     std::erase_if(unread, is_read);
     for (int attempt = 1; !unread.empty() && !is_faulty(); ++attempt) {
-      scan.last_attempt = unread.size() == 1 || attempt == book_attempts_max;
       for (std::size_t i = 0; i < unread.size() && !is_faulty(); ++i) {
+        scan.last_attempt = !exceeds_share_ && (unread.size() == 1 || attempt == book_attempts_max);
         if (i % PublicReader::prefetch_count_max == 0) {
           std::vector<PublicReader::Beginning> next;
           for (const auto& book :
@@ -197,6 +220,7 @@ class BookSetReader {
         }
         ZEF_CO_TRY(co_await read_book(unread[i], mask, scan));
       }
+      if (exceeds_share_) break;
       std::erase_if(unread, is_read);
       std::ranges::reverse(unread);
     }
@@ -206,10 +230,10 @@ class BookSetReader {
   Task<Result<void>> read_books(const books::BookSet& book_set) {
     ZEF_CO_TRY(co_await scan_books(book_set.books, mask_of(book_set), false));
     const ShardMask doubtful = unbalanced() & mask_of(book_set);
-    if (doubtful == 0 || is_faulty()) co_return Result<void>();
+    if (doubtful == 0 || is_faulty() || exceeds_share_) co_return Result<void>();
     for (auto& [id, book] : books_) keep_only(book, ~doubtful);
     ZEF_CO_TRY(co_await scan_books(book_set.books, doubtful, true));
-    if (!is_faulty()) report_loss(unbalanced() & doubtful);
+    if (!is_faulty() && !exceeds_share_) report_loss(unbalanced() & doubtful);
     co_return Result<void>();
   }
 
@@ -226,10 +250,12 @@ class BookSetReader {
     const std::size_t end = one_block ? first + 1 : blocks.index().block_count();
     std::array<Coverage, books::group_shards> counts{};
     std::optional<AccountKey> previous;
+    std::uint64_t bytes = 0;
     for (std::size_t block = first; block < end && !is_faulty(); ++block) {
       ZEF_CO_TRY_ASSIGN(const auto& rows, co_await blocks.read(block, end));
       if (std::exchange(previous, account_key_of(rows.back().account)) >= account_key_of(rows.front().account))
         co_return blocks.named<void>(ledger::corrupt("accounts are not in ascending order across blocks"));
+      bytes += blocks.index().range_of(block).length;
       for (const books::AccountRow& row : rows) {
         const AccountKey key = account_key_of(row.account);
         if (!is_wanted(key.shard, row.account, mask)) continue;
@@ -237,12 +263,17 @@ class BookSetReader {
         counts[slot].add({.rows = 1,
                           .genesis_rows = work_.accounts.is_genesis(row.account),
                           .oversized_rows = row.balance > work_.supply});
-        if (auto problem = check_row(reading_, key, row, shards_[slot].table_since == reading_.head()))
-          reading_.source.faults.add({reading_.states.path_of(object_key(listed)), row.account.text(),
-                                      std::string(problem->rule), std::move(problem->what)});
+        AccountRecord record = work_.accounts.load(key);
+        exceeds_share_ = shows_new_account(reading_, record, row) && !work_.only && !replay_.share.take(bytes);
+        if (exceeds_share_) co_return Result<void>();
+        if (auto problem = check_row(reading_, record, row, shards_[slot].table_since))
+          reading_.blame({reading_.states.path_of(object_key(listed)), row.account.text(), std::string(problem->rule),
+                          std::move(problem->what), problem->is_signed});
       }
       ZEF_CO_TRY(co_await report_progress());
     }
+    if (reading_.damage.count > damage_before_) co_return Result<void>();
+    reading_.earn_share(bytes);
     for (std::size_t slot = 0; slot < books::group_shards; ++slot)
       if ((mask >> slot & 1) != 0) shards_[slot].rows = counts[slot];
     co_return Result<void>();
@@ -254,7 +285,8 @@ class BookSetReader {
     report_loss(unbalanced() & ~covered_);
     for (const books::BookSet& book_set : catalog_.book_sets) {
       ZEF_CO_TRY(co_await read_books(book_set));
-      if (book_set.table && !is_faulty()) ZEF_CO_TRY(co_await read_table(*book_set.table, mask_of(book_set)));
+      if (book_set.table && !is_faulty() && !exceeds_share_)
+        ZEF_CO_TRY(co_await read_table(*book_set.table, mask_of(book_set)));
     }
     co_return Result<void>();
   }
@@ -263,6 +295,9 @@ class BookSetReader {
   Workspace& work_ = reading_.work;
   ReplayState& replay_ = reading_.source.replay;
   const std::uint64_t faults_before_ = reading_.source.faults.count;
+  const std::uint64_t damage_before_ = reading_.damage.count;
+  std::list<std::function<void()>>::iterator saver_;
+  bool exceeds_share_ = false;
   books::Catalog catalog_;
   ShardMask covered_ = 0;
   std::map<std::uint64_t, Inventory::Book> books_;
@@ -271,7 +306,7 @@ class BookSetReader {
 
 }  // namespace
 
-Task<Result<Coverage>> read_book_sets(const Reading& reading, books::Catalog catalog) {
+Task<Result<std::optional<Coverage>>> read_book_sets(const Reading& reading, books::Catalog catalog) {
   BookSetReader reader(reading, std::move(catalog));
   co_return co_await reader.run();
 }

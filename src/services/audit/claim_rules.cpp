@@ -76,7 +76,7 @@ Ruling rule_on(const Claim& claim, const Knowledge& known) {
       return guilty(claim, "hidden", "but one by a later request has reached this shard");
     return unanswered(claim, known);
   }
-  if (known.cause)
+  if (known.cause && (known.published || known.authentic))
     if (Ruling ruling = compare_with_cause(claim, *known.cause); ruling.fault) return ruling;
   const bool is_credit = claim.kind == Claim::Kind::received;
   const std::string_view rule = is_credit ? "credit" : "creation";
@@ -91,7 +91,8 @@ Ruling rule_on(const Claim& claim, const Knowledge& known) {
 
 bool is_corroborated(const Claim& claim, const Knowledge& known) {
   if (claim.kind == Claim::Kind::fees) return claim.amount <= known.ledger_fees;
-  return claim.kind == Claim::Kind::sent ? !claim.overtaken : known.cause.has_value();
+  return claim.kind == Claim::Kind::sent ? !claim.overtaken
+                                         : known.cause && !compare_with_cause(claim, *known.cause).fault;
 }
 
 }  // namespace zef::audit

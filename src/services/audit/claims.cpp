@@ -72,10 +72,17 @@ void Claims::add(const Claim& claim) {
              suffix_of(claim.kind, claim.since));
 }
 
-Task<Result<void>> Claims::review(Pace& pace, Keep keep) {
+Task<Result<void>> Claims::review(Pace& pace, std::set<SourceId> dormant, Keep keep) {
   Sorter sorted = std::exchange(added_, Sorter());
-  for (auto row = unanswered_.first(); row; row = unanswered_.above(row->key)) sorted.add(row->key);
-  unanswered_.clear();
+  for (auto row = unanswered_.first(); row;) {
+    const SourceId source = KeyReader(row->key).number();
+    const Bytes end = key_of(source + 1);
+    if (!dormant.contains(source)) {
+      for (; row && row->key < end; row = unanswered_.above(row->key)) sorted.add(row->key);
+      unanswered_.erase(key_of(source), end);
+    }
+    row = unanswered_.above(end);
+  }
   Bytes first;  // of one subject: the cause of a credit, or else the oldest claim
   Bytes last_received;
   for (ByteView next = sorted.next(); !next.empty();) {

@@ -5,6 +5,8 @@
 // Thread rule: that of the state file.
 #pragma once
 
+#include <set>
+
 #include "audit/accounts.h"
 #include "audit/pace.h"
 #include "audit/state/sorter.h"
@@ -43,9 +45,10 @@ class Claims {
   // Any other kind; `sender` and `number` follow from the account.
   void add(const Claim& claim);
 
-  // Calls `keep` with every claim that no other cancels, and forgets those for which it returns false.
+  // Calls `keep` with every claim that no other cancels, and forgets those for which it returns false. The saved
+  // claims of the `dormant` sources stay as they are, and cost no time.
   using Keep = std::function<Task<bool>(const Claim&)>;
-  Task<Result<void>> review(Pace& pace, Keep keep);
+  Task<Result<void>> review(Pace& pace, std::set<SourceId> dormant, Keep keep);
   [[nodiscard]] std::uint64_t stored() { return unanswered_.size(); }
 
  private:

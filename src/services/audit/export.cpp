@@ -1,29 +1,35 @@
 #include "audit/export.h"
 
+#include "codec/csv.h"
 #include "codec/json.h"
 #include "files/files.h"
+#include "protocol/address.h"
 #include "wallet/database.h"
 
 namespace zef::audit {
 namespace {
 
 using namespace protocol;
+using codec::to_decimal;
 
 // Amounts are cast from text into columns without a type, so they are numbers as far as SQLite can count.
 constexpr const char* export_tables =
     "CREATE TABLE account (uid TEXT PRIMARY KEY, owner TEXT, requests INTEGER, credits INTEGER, balance, "
-    "closed INTEGER, fees) WITHOUT ROWID;"
-    "CREATE TABLE audit (head INTEGER, verdict TEXT);"
-    "CREATE TABLE request (account TEXT, number INTEGER, hash TEXT, operation TEXT, PRIMARY KEY (account, number)) "
-    "WITHOUT ROWID;"
+    "closed INTEGER, fees, address TEXT, opening, received, sent, fees_paid, burned) WITHOUT ROWID;"
+    "CREATE TABLE audit (head INTEGER, verdict TEXT, network TEXT, network_name TEXT, epoch INTEGER, supply, "
+    "quorum INTEGER, unconfirmed_requests INTEGER);"
+    "CREATE TABLE source (url TEXT, validator TEXT, key TEXT, verdict TEXT, proven_head INTEGER, newest_head INTEGER);"
+    "CREATE TABLE request (account TEXT, number INTEGER, hash TEXT, operation TEXT, epoch INTEGER, fee, weight, "
+    "authentic INTEGER, PRIMARY KEY (account, number)) WITHOUT ROWID;"
     "CREATE TABLE credit (recipient TEXT, arrival INTEGER, sender TEXT, number INTEGER, amount, "
     "PRIMARY KEY (recipient, arrival)) WITHOUT ROWID;"
+    "CREATE TABLE movement (sender TEXT, number INTEGER, kind TEXT, recipient TEXT, amount, memo TEXT);"
     "BEGIN;";
 
 }  // namespace
 
-AuditExport::AuditExport(std::unique_ptr<wallet::Database> database, std::filesystem::path file)
-    : database_(std::move(database)), unfinished_(std::move(file)) {}
+AuditExport::AuditExport(const Genesis& genesis, const Network& network, Printable printable)
+    : genesis_(genesis), network_(network), printable_(std::move(printable)) {}
 
 AuditExport::~AuditExport() {
   database_.reset();
@@ -31,35 +37,84 @@ AuditExport::~AuditExport() {
   if (!unfinished_.empty()) std::filesystem::remove(unfinished_, ignored);
 }
 
-Result<std::unique_ptr<AuditExport>> AuditExport::create(const std::filesystem::path& file) {
+Result<std::unique_ptr<AuditExport>> AuditExport::create(const std::filesystem::path& file, const Genesis& genesis,
+                                                         const Network& network, Printable printable) {
+  std::unique_ptr<AuditExport> created(new AuditExport(genesis, network, std::move(printable)));
   ZEF_TRY(files::write_file(file, {}));
-  ZEF_TRY_ASSIGN(auto& database, wallet::Database::open(file));
+  created->unfinished_ = file;
+  ZEF_TRY_SET(created->database_, wallet::Database::open(file));
   // A crash leaves a file that is made again.
-  ZEF_TRY(database->run("PRAGMA synchronous = OFF;" + std::string(export_tables)));
-  return std::unique_ptr<AuditExport>(new AuditExport(std::move(database), file));
+  ZEF_TRY(created->database_->run("PRAGMA synchronous = OFF;" + std::string(export_tables)));
+  return created;
+}
+
+// A spreadsheet reads it as neither a formula nor a number: 000123 and 3/1 get an apostrophe too.
+std::string AuditExport::text_cell(std::string_view text) const {
+  std::string cell = codec::without_formulas(printable_(text));
+  const std::size_t start = cell.find_first_not_of(" .,($");
+  return start != std::string::npos && cell[start] >= '0' && cell[start] <= '9' ? "'" + cell : cell;
+}
+
+Result<void> AuditExport::add_account(const LedgerAccount& account) {
+  const books::AccountRow& row = account.state;
+  return database_->run(
+      "INSERT INTO account VALUES (?, ?, ?, ?, CAST(? AS NUMERIC), ?, CAST(? AS NUMERIC), ?, CAST(? AS NUMERIC), "
+      "CAST(? AS NUMERIC), CAST(? AS NUMERIC), CAST(? AS NUMERIC), CAST(? AS NUMERIC))",
+      row.account.text(), row.owner ? row.owner->hex() : "", row.next.value(), row.received, to_decimal(row.balance),
+      row.closed, to_decimal(row.fees), format_address(network_.id, row.account), to_decimal(account.opening),
+      to_decimal(account.received), to_decimal(account.sent), to_decimal(account.fees_paid),
+      to_decimal(account.burned));
+}
+
+Result<void> AuditExport::add_movements(const LedgerRequest& entry) {
+  const Request& request = entry.request;
+  const std::string sender = format_address(network_.id, request.account);
+  const auto add = [&](const char* kind, const Uid* recipient, Balance amount, ByteView memo = {}) {
+    return database_->run("INSERT INTO movement VALUES (?, ?, ?, ?, CAST(? AS NUMERIC), ?)", sender,
+                          request.sequence_number.value(), kind,
+                          recipient != nullptr ? format_address(network_.id, *recipient) : "", to_decimal(amount),
+                          text_cell(as_text(memo)));
+  };
+  if (const auto* transfer = std::get_if<Transfer>(&request.operation))
+    for (const Payment& payment : transfer->payments) {
+      const auto* to = std::get_if<Account>(&payment.recipient);
+      ZEF_TRY(add(to != nullptr ? "payment" : "burn", to != nullptr ? &to->uid : nullptr, payment.amount.value(),
+                  payment.memo));
+    }
+  if (const auto* open = std::get_if<OpenAccount>(&request.operation); open != nullptr && open->funding > Amount(0))
+    ZEF_TRY(add("funding", &open->new_id, open->funding.value()));
+  if (entry.fee > 0) ZEF_TRY(add("fee", nullptr, entry.fee));
+  if (entry.destroyed > 0) ZEF_TRY(add("closure", nullptr, entry.destroyed));
+  return {};
+}
+
+Result<void> AuditExport::add_request(const LedgerRequest& entry) {
+  const Request& request = entry.request;
+  ZEF_TRY(database_->run("INSERT INTO request VALUES (?, ?, ?, ?, ?, CAST(? AS NUMERIC), CAST(? AS NUMERIC), ?)",
+                         request.account.text(), request.sequence_number.value(), entry.hash.hex(),
+                         codec::to_json(request.operation).dump(-1, ' ', false, codec::Json::error_handler_t::replace),
+                         request.epoch.value(), to_decimal(entry.fee), to_decimal(entry.weight), entry.authentic));
+  return add_movements(entry);
 }
 
 LedgerVisitor AuditExport::writer() {
-  const auto account = [this](const books::AccountRow& row) {
-    return database_->run("INSERT INTO account VALUES (?, ?, ?, ?, CAST(? AS NUMERIC), ?, CAST(? AS NUMERIC))",
-                          row.account.text(), row.owner ? row.owner->hex() : "", row.next.value(), row.received,
-                          codec::to_decimal(row.balance), row.closed, codec::to_decimal(row.fees));
-  };
-  const auto request = [this](const Request& it, const Hash& hash) {
-    return database_->run("INSERT INTO request VALUES (?, ?, ?, ?)", it.account.text(), it.sequence_number.value(),
-                          hash.hex(),
-                          codec::to_json(it.operation).dump(-1, ' ', false, codec::Json::error_handler_t::replace));
-  };
   const auto credit = [this](const Uid& recipient, std::uint64_t arrival, const ReceivedCredit& it) {
     return database_->run("INSERT INTO credit VALUES (?, ?, ?, ?, CAST(? AS NUMERIC))", recipient.text(), arrival,
-                          it.sender.text(), it.sequence_number.value(), codec::to_decimal(it.amount.value()));
+                          it.sender.text(), it.sequence_number.value(), to_decimal(it.amount.value()));
   };
-  return {account, request, credit};
+  return {[this](const LedgerAccount& it) { return add_account(it); },
+          [this](const LedgerRequest& it) { return add_request(it); }, credit};
 }
 
 Result<void> AuditExport::finish(const Report& report) {
-  ZEF_TRY(database_->run("INSERT INTO audit VALUES (?, ?)", report.sources.front().statistics.head,
-                         name_of(report.verdict())));
+  ZEF_TRY(database_->run("INSERT INTO audit VALUES (?, ?, ?, ?, ?, CAST(? AS NUMERIC), ?, ?)",
+                         report.sources.front().statistics.head, name_of(report.verdict()), network_.id.hex(),
+                         text_cell(genesis_.network_name), network_.newest().epoch.value(),
+                         to_decimal(supply_of(genesis_)), report.quorum, report.unconfirmed_requests));
+  for (const SourceReport& source : report.sources)
+    ZEF_TRY(database_->run("INSERT INTO source VALUES (?, ?, ?, ?, ?, ?)", text_cell(source.url),
+                           text_cell(source.name), source.key ? source.key->hex() : "", name_of(source.verdict()),
+                           source.statistics.proven_head, source.statistics.newest_head));
   ZEF_TRY(database_->run("COMMIT;"));
   unfinished_.clear();
   return {};

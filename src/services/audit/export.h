@@ -1,11 +1,5 @@
-// The ledger of an audit as an SQLite database, for questions that an audit does not ask:
-//
-//   account (uid, owner, requests, credits, balance, closed, fees)   balance includes fees: those that it has earned
-//   request (account, number, hash, operation)                       operation: JSON
-//   credit  (recipient, arrival, sender, number, amount)             number: of the sender's request
-//   audit   (head, verdict)                                          one row; the head of the first source
-//
-// Amounts are integers, or text where they need more than 63 bits. Thread rule: the main thread.
+// Writes the ledger of an audit into an SQLite database; docs/operate/auditing.md lists the columns. Released columns
+// keep their place, so new ones go last. Thread rule: the main thread.
 #pragma once
 
 #include <filesystem>
@@ -21,16 +15,27 @@ namespace zef::audit {
 
 class AuditExport {
  public:
-  // Replaces an existing file.
-  [[nodiscard]] static Result<std::unique_ptr<AuditExport>> create(const std::filesystem::path& file);
+  using Printable = std::function<std::string(std::string_view)>;  // escapes control characters and invalid UTF-8
+  // Replaces an existing file. The genesis and the network must outlive this.
+  [[nodiscard]] static Result<std::unique_ptr<AuditExport>> create(const std::filesystem::path& file,
+                                                                   const protocol::Genesis& genesis,
+                                                                   const protocol::Network& network,
+                                                                   Printable printable);
   ~AuditExport();  // removes the file unless finish() succeeded
 
   [[nodiscard]] LedgerVisitor writer();
   [[nodiscard]] Result<void> finish(const Report& report);
 
  private:
-  AuditExport(std::unique_ptr<wallet::Database> database, std::filesystem::path file);
+  AuditExport(const protocol::Genesis& genesis, const protocol::Network& network, Printable printable);
+  [[nodiscard]] std::string text_cell(std::string_view text) const;
+  [[nodiscard]] Result<void> add_account(const LedgerAccount& account);
+  [[nodiscard]] Result<void> add_request(const LedgerRequest& entry);
+  [[nodiscard]] Result<void> add_movements(const LedgerRequest& entry);
 
+  const protocol::Genesis& genesis_;
+  const protocol::Network& network_;
+  Printable printable_;
   std::unique_ptr<wallet::Database> database_;
   std::filesystem::path unfinished_;
 };

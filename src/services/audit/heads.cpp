@@ -15,7 +15,7 @@ using namespace protocol;
 namespace {
 
 constexpr std::size_t book_set_books_max = 16'384;
-constexpr int head_probes_max = 4096;  // a source that never runs out of heads is audited as far as this leads
+constexpr int head_probes_max = 512;  // a source that never runs out of heads is audited as far as this leads
 
 Result<void> learn_epoch(const Network& network, Epoch epoch, ByteView bytes) {
   ZEF_TRY_ASSIGN(const auto& decision, ledger::decode_stored<Adoption>(bytes));

@@ -15,13 +15,15 @@ namespace {
 
 constexpr std::string_view ledger_step = "computing balances";
 
+}  // namespace
+
 // C2, and I2: a new UID spells out the request that creates it, so no other can.
-std::optional<Problem> check_next(const AccountRecord& record, const Request& request) {
+std::optional<Problem> check_next(const AccountRecord& record, const Totals& last, const Request& request) {
   const std::uint64_t number = request.sequence_number.value();
   const bool is_root = request.account.depth() == 1;
-  if (record.last.closed) return Problem{"chain", fmt::format("request {} follows the closing of the account", number)};
+  if (last.closed) return Problem{"chain", fmt::format("request {} follows the closing of the account", number)};
   if (is_root && !record.opening) return Problem{"chain", "the account has requests, but is not in the genesis"};
-  if (number > 0 ? request.previous != record.last.head : is_root && request.previous != record.opening->origin)
+  if (number > 0 ? request.previous != last.head : is_root && request.previous != record.opening->origin)
     return Problem{"chain", fmt::format("request {} does not contain the hash of the previous request", number)};
   const auto* open = std::get_if<OpenAccount>(&request.operation);
   const auto* start = std::get_if<StartInstance>(&request.operation);
@@ -32,8 +34,6 @@ std::optional<Problem> check_next(const AccountRecord& record, const Request& re
   return Problem{"creation", fmt::format("request {} creates {}, but that UID does not derive from the request", number,
                                          uid.text())};
 }
-
-}  // namespace
 
 std::vector<Delivery> deliveries_of(const Request& request, const Hash& hash) {
   std::vector<Delivery> deliveries;
@@ -46,6 +46,10 @@ std::vector<Delivery> deliveries_of(const Request& request, const Hash& hash) {
                             Opening{hash, open->new_owner}});
   }
   return deliveries;
+}
+
+Consequences consequences_of(const Network& network, const Request& request, const Hash& hash) {
+  return {deliveries_of(request, hash), fee_of(network, request).value()};
 }
 
 void Fees::add(Epoch epoch, Balance amount) {
@@ -71,35 +75,53 @@ std::vector<Uid> reward_accounts(const Network& network) {
   return {accounts.begin(), accounts.end()};
 }
 
-Ledger::Ledger(StateFile& file, Accounts& accounts, const Network& network, Sums& sums)
-    : accounts_(accounts), network_(network), sums_(sums), withdrawn_(file, "withdrawn"), unfunded_(file, "unfunded") {}
+Ledger::Ledger(StateFile& file, Accounts& accounts, Witnesses& witnesses, const Network& network, Sums& sums)
+    : accounts_(accounts),
+      witnesses_(witnesses),
+      network_(network),
+      sums_(sums),
+      withdrawn_(file, "withdrawn"),
+      unfunded_(file, "unfunded") {}
 
-std::optional<Problem> Ledger::append(AccountRecord& record, const VerifiedProof::Item& item,
-                                      const std::vector<Delivery>& deliveries, SourceId source) {
+void Ledger::append(AccountRecord& record, Chain& chain, const VerifiedProof::Item& item,
+                    const Consequences& consequences) {
   const Request& request = *item.request;
-  if (auto problem = check_next(record, request)) return problem;
-  if (record.facts.size == 0) record.origin = request.previous;
-  Totals after = record.last;
+  ZEF_CHECK(request.sequence_number.value() == chain.facts.size);
+  if (chain.facts.size == 0) chain.origin = request.previous;
+  Totals after = chain.last;
   after.head = item.hash;
-  after.spent += amount_burned(request) + fee_of(network_, request).value();
-  for (const Delivery& delivery : deliveries) after.spent += delivery.amount.value_or(Amount(0)).value();
-  if (std::holds_alternative<ChangeOwner>(request.operation)) after.owner_changed = record.facts.size + 1;
+  after.spent += amount_burned(request) + consequences.fee;
+  for (const Delivery& delivery : consequences.deliveries) after.spent += delivery.amount.value_or(Amount(0)).value();
+  if (std::holds_alternative<ChangeOwner>(request.operation)) after.owner_changed = chain.facts.size + 1;
   after.closed = std::holds_alternative<CloseAccount>(request.operation);
-  accounts_.append(record, {after, request.epoch, source, request.operation});
-  has_grown_ = true;
-  if (record.withdrawn > 0) {
+  accounts_.append(record.key, chain, {.after = after, .epoch = request.epoch, .operation = request.operation});
+  if (&chain != &record.chain) return;
+  if (record.withdrawn > 0)
     ++record.withdrawn;
-    return std::nullopt;
-  }
-  enter(request, deliveries);
-  if (!is_funded(record)) doubt(record.key);
-  return std::nullopt;
+  else
+    enter(request.epoch, consequences);
 }
 
-void Ledger::enter(const Request& request, const std::vector<Delivery>& deliveries) {
+void Ledger::reconsider(const AccountRecord& record) {
+  has_grown_ = true;
+  if (record.withdrawn > 0 || !record.rivals.empty())
+    withdrawn_.put(key_of(record.key));
+  else if (!keeps_rules(record))
+    doubt(record.key);
+}
+
+Task<> Ledger::reconsider_all(Pace& pace) {
+  for (auto record = accounts_.first(); record; record = accounts_.after(*record)) {
+    reconsider(*record);
+    if (pace.due()) co_await pace.report(ledger_step, record->key.shard.value(), shard_count);
+  }
+}
+
+void Ledger::enter(Epoch epoch, const Consequences& consequences) {
   ++sums_.requests;
-  sums_.fees.add(request.epoch, fee_of(network_, request).value());
-  for (const auto& [recipient, amount, opened] : deliveries)
+  if (!has_effects_) return;
+  sums_.fees.add(epoch, consequences.fee);
+  for (const auto& [recipient, amount, opened] : consequences.deliveries)
     deliveries_.add(recipient, amount ? 1U : 0U, amount.value_or(Amount(0)).value(),
                     opened ? codec::encode(*opened) : Bytes());
 }
@@ -109,30 +131,63 @@ void Ledger::doubt(const AccountKey& key) {
   if (std::exchange(doubted_, key) != key) deliveries_.add(key, 0U, 0U);
 }
 
-bool Ledger::is_funded(const AccountRecord& record) {
+bool Ledger::keeps_rules(const AccountRecord& record) {
   if (record.accepted() == 0) return true;
-  if (!record.opening || record.opening->origin != record.origin) return false;
-  const Balance lacking = accounts_.totals_after(record, record.accepted()).spent - record.income;
+  if (record.accepted() > witnesses_.undisputed(record, Trust::confirmed)) return false;
+  if (!has_effects_) return true;
+  if (!record.opening || record.opening->origin != record.chain.origin) return false;
+  const Balance lacking = accounts_.totals_after(record.key, record.chain, record.accepted()).spent - record.income;
   return lacking <= 0 || lacking <= sums_.fees.share_of(network_, record.key.account);
 }
 
 void Ledger::store_and_check(AccountRecord& record) {
   accounts_.store(record);
-  if (!is_funded(record)) unfunded_.put(key_of(record.key));
+  if (!keeps_rules(record)) unfunded_.put(key_of(record.key));
 }
 
-void Ledger::reinstate_all() {
-  for (auto row = withdrawn_.first(); row; row = withdrawn_.above(row->key)) {
-    AccountRecord record = accounts_.load(KeyReader(row->key).account_key());
-    for (; record.withdrawn > 0; --record.withdrawn) {
-      const Fact& fact = accounts_.fact(record, record.accepted());
-      const Request request = fact.request(record.key.account, record.accepted());
-      enter(request, deliveries_of(request, fact.after.head));
-    }
-    accounts_.store(record);
-    doubt(record.key);
+// On a tie either chain will do, because the ledger ends before they differ.
+const Chain& Ledger::best_chain(const AccountRecord& record) {
+  const Chain* best = &record.chain;
+  for (const Chain& rival : record.rivals)
+    if (witnesses_.vouched(record, rival, Trust::confirmed) > witnesses_.vouched(record, *best, Trust::confirmed))
+      best = &rival;
+  return *best;
+}
+
+void Ledger::follow_best_chain(const AccountKey& key) {
+  AccountRecord record = accounts_.load(key);
+  const std::uint64_t best = best_chain(record).id;
+  if (best == record.chain.id) return;
+  const auto rival = [&]() -> Chain& { return *std::ranges::find(record.rivals, best, &Chain::id); };
+  for (const std::uint64_t fork = accounts_.common(key, record.chain, rival()); record.accepted() > fork;) {
+    withdraw_last(std::move(record));
+    record = accounts_.load(key);
+    if (record.rivals.empty()) return;  // the file has failed
   }
-  withdrawn_.clear();
+  record.withdrawn = rival().facts.size - record.accepted();
+  std::swap(record.chain, rival());
+  accounts_.store(record);
+}
+
+// The account leaves the list unless a request that counts is still outside the ledger.
+void Ledger::reinstate(AccountRecord record) {
+  const std::uint64_t confirmed = witnesses_.undisputed(record, Trust::confirmed);
+  for (; record.accepted() < confirmed; --record.withdrawn) {
+    const Fact& fact = accounts_.fact(record.key, record.chain, record.accepted());
+    enter(fact.epoch, consequences_of(network_, fact.request(record.key.account, record.accepted()), fact.after.head));
+  }
+  const auto waits = [&](const View& view) {
+    return view.requests > std::min(confirmed, accounts_.common(record, record.chain, view)) && witnesses_.counts(view);
+  };
+  if (std::ranges::none_of(record.views, waits)) withdrawn_.erase(key_of(record.key));
+  accounts_.store(record);
+  doubt(record.key);
+}
+
+std::optional<AccountRecord> Ledger::next_waiting(const AccountRecord* after) {
+  const auto row = after != nullptr ? withdrawn_.above(key_of(after->key)) : withdrawn_.first();
+  if (!row) return std::nullopt;
+  return accounts_.load(KeyReader(row->key).account_key());
 }
 
 Task<Result<void>> Ledger::deliver_all(Pace& pace) {
@@ -153,11 +208,14 @@ Task<Result<void>> Ledger::deliver_all(Pace& pace) {
 }
 
 void Ledger::withdraw_last(AccountRecord record) {
-  if (record.withdrawn++ == 0) withdrawn_.put(key_of(record.key));
-  const Request request = accounts_.fact(record, record.accepted()).request(record.key.account, record.accepted());
+  ++record.withdrawn;
+  withdrawn_.put(key_of(record.key));
+  const Request request =
+      accounts_.fact(record.key, record.chain, record.accepted()).request(record.key.account, record.accepted());
   --sums_.requests;
-  sums_.fees.add(request.epoch, -Balance{fee_of(network_, request).value()});
   accounts_.store(record);
+  if (!has_effects_) return;
+  sums_.fees.add(request.epoch, -Balance{fee_of(network_, request).value()});
   for (const Delivery& delivery : deliveries_of(request, {})) {
     AccountRecord recipient = accounts_.load(delivery.recipient);
     if (delivery.opening) recipient.opening.reset();
@@ -171,12 +229,18 @@ void Ledger::withdraw_last(AccountRecord record) {
 
 Task<Result<void>> Ledger::settle(Pace& pace) {
   if (!std::exchange(has_grown_, false)) co_return Result<void>();
-  reinstate_all();
+  ZEF_CO_TRY(co_await deliver_all(pace));  // a request can be withdrawn only after its deliveries
+  for (auto record = next_waiting(); record; record = next_waiting(&*record))
+    if (!record->rivals.empty()) follow_best_chain(record->key);
+  for (auto record = next_waiting(); record; record = next_waiting(&*record)) {
+    reinstate(*record);
+    if (pace.due()) co_await pace.report(ledger_step, 0, 0);
+  }
   ZEF_CO_TRY(co_await deliver_all(pace));
   do {
     while (const auto row = unfunded_.first()) {
       AccountRecord record = accounts_.load(KeyReader(row->key).account_key());
-      is_funded(record) ? unfunded_.erase(row->key) : withdraw_last(std::move(record));
+      keeps_rules(record) ? unfunded_.erase(row->key) : withdraw_last(std::move(record));
       if (pace.due()) co_await pace.report(ledger_step, 0, 0);
     }
     // Every withdrawal also lowers the fee income.
@@ -188,21 +252,6 @@ Task<Result<void>> Ledger::settle(Pace& pace) {
   co_return Result<void>();
 }
 
-std::map<SourceId, Ledger::Waiting> Ledger::waiting() {
-  std::map<SourceId, Waiting> all;
-  for (auto row = withdrawn_.first(); row; row = withdrawn_.above(row->key)) {
-    const AccountRecord record = accounts_.load(KeyReader(row->key).account_key());
-    for (const View& view : record.views) {
-      if (view.requests <= record.accepted()) continue;
-      Waiting& its = all[view.source];
-      its.requests += view.requests - record.accepted();
-      its.overdrawn += record.opening ? 1 : 0;
-      its.since = std::min(its.since, view.head_of_request(record.accepted()));
-    }
-  }
-  return all;
-}
-
 books::AccountRow Ledger::state_of(const AccountRecord& record) {
   const Balance fees = sums_.fees.share_of(network_, record.key.account);
   books::AccountRow state = state_after(accounts_, record, {record.accepted(), record.credits}, record.income + fees);
@@ -211,9 +260,9 @@ books::AccountRow Ledger::state_of(const AccountRecord& record) {
 }
 
 books::AccountRow state_after(Accounts& accounts, const AccountRecord& record, Counters counters, Balance income) {
-  const Totals totals = accounts.totals_after(record, counters.requests);
+  const Totals totals = accounts.totals_after(record.key, record.chain, counters.requests);
   books::AccountRow state{.account = record.key.account,
-                          .owner = accounts.changed_owner(record, totals),
+                          .owner = accounts.changed_owner(record.key, record.chain, totals),
                           .closed = totals.closed,
                           .balance = totals.closed ? 0 : income - totals.spent,
                           .next = SequenceNumber(counters.requests),

@@ -1,15 +1,16 @@
-// The ledger: the largest set of certified requests, from all sources, with gapless chains, opened accounts and no
-// overdraft. The union of two such sets is another, so the largest is unique, and it only grows.
+// The ledger: the largest set of confirmed requests (witnesses.h), from all sources, with gapless chains, opened accounts
+// and no overdraft. The union of two such sets is another, so the largest is unique, and does not depend on the order in
+// which requests are read.
 //
-// New requests enter on trial. settle() applies their effects, then withdraws the last request of an overdrawn or unopened
-// account until none is left. Withdrawn requests are tried again when others arrive.
+// New requests enter on trial. settle() applies their effects, then withdraws the last request of an account that breaks a
+// rule until none is left. Withdrawn requests are tried again when others arrive.
 //
 // Thread rule: that of the state file.
 #pragma once
 
-#include "audit/accounts.h"
 #include "audit/pace.h"
 #include "audit/state/sorter.h"
+#include "audit/witnesses.h"
 #include "books/table.h"
 #include "protocol/verification.h"
 
@@ -22,6 +23,14 @@ struct Delivery {
   std::optional<Opening> opening;
 };
 [[nodiscard]] std::vector<Delivery> deliveries_of(const protocol::Request& request, const protocol::Hash& hash);
+
+// All that the audit needs of a certified request. Pure, so it can be computed beside the verification.
+struct Consequences {
+  std::vector<Delivery> deliveries;
+  protocol::Balance fee = 0;
+};
+[[nodiscard]] Consequences consequences_of(const protocol::Network& network, const protocol::Request& request,
+                                           const protocol::Hash& hash);
 
 // The fees that a set of requests has paid.
 struct Fees {
@@ -38,7 +47,12 @@ struct Fees {
 struct Problem {
   std::string_view rule;
   std::string what;
+  bool is_signed = true;  // Fault::is_signed
 };
+
+// Whether the request can follow those that `last` describes.
+[[nodiscard]] std::optional<Problem> check_next(const AccountRecord& record, const Totals& last,
+                                                const protocol::Request& request);
 
 class Ledger {
  public:
@@ -48,36 +62,41 @@ class Ledger {
     static constexpr auto fields = codec::fields<&Sums::requests, &Sums::fees>;
   };
   // All must outlive this.
-  Ledger(StateFile& file, Accounts& accounts, const protocol::Network& network, Sums& sums);
+  Ledger(StateFile& file, Accounts& accounts, Witnesses& witnesses, const protocol::Network& network, Sums& sums);
+  // For the audit of one account, which sees neither its funds nor its effects.
+  void ignore_effects() { has_effects_ = false; }
 
-  // Adds the account's next certified request; the caller stores the record.
-  [[nodiscard]] std::optional<Problem> append(AccountRecord& record, const protocol::VerifiedProof::Item& item,
-                                              const std::vector<Delivery>& deliveries, SourceId source);
+  // Adds a certified request that has passed check_next() to one of the account's chains.
+  void append(AccountRecord& record, Chain& chain, const protocol::VerifiedProof::Item& item,
+              const Consequences& consequences);
+  // After a view has gained requests. The caller stores the record.
+  void reconsider(const AccountRecord& record);
+  // After the witnesses have changed.
+  Task<> reconsider_all(Pace& pace);
   Task<Result<void>> settle(Pace& pace);
 
-  // After settle(): a source's requests that are not in the ledger.
-  struct Waiting {
-    std::uint64_t requests = 0;
-    std::uint64_t overdrawn = 0;       // accounts
-    std::uint64_t since = UINT64_MAX;  // the first head that has one
-  };
-  [[nodiscard]] std::map<SourceId, Waiting> waiting();
+  // After settle(): the accounts with requests that are not in the ledger, in their order.
+  [[nodiscard]] std::optional<AccountRecord> next_waiting(const AccountRecord* after = nullptr);
   [[nodiscard]] std::uint64_t waiting_accounts() { return withdrawn_.size(); }
   // After settle(): the account with all effects of the ledger's requests, fee income included.
   [[nodiscard]] books::AccountRow state_of(const AccountRecord& record);
 
  private:
-  void enter(const protocol::Request& request, const std::vector<Delivery>& deliveries);
+  void enter(protocol::Epoch epoch, const Consequences& consequences);
   void doubt(const AccountKey& key);
-  void reinstate_all();
+  [[nodiscard]] const Chain& best_chain(const AccountRecord& record);
+  void follow_best_chain(const AccountKey& key);
+  void reinstate(AccountRecord record);
   Task<Result<void>> deliver_all(Pace& pace);
   void withdraw_last(AccountRecord record);
   void store_and_check(AccountRecord& record);
-  [[nodiscard]] bool is_funded(const AccountRecord& record);
+  [[nodiscard]] bool keeps_rules(const AccountRecord& record);
 
   Accounts& accounts_;
+  Witnesses& witnesses_;
   const protocol::Network& network_;
   Sums& sums_;
+  bool has_effects_ = true;
   Table<> withdrawn_;                  // accounts with requests that wait
   Table<> unfunded_;                   // the work list of settle()
   Sorter deliveries_;                  // account key, whether it credits, amount, the opening if any

@@ -1,5 +1,7 @@
 #include "audit/ledger_visit.h"
 
+#include "protocol/effects.h"
+
 namespace zef::audit {
 
 using namespace protocol;
@@ -10,23 +12,52 @@ constexpr std::string_view export_step = "exporting";
 constexpr std::uint64_t caused = UINT64_MAX;  // in place of an arrival, after which it sorts
 
 // Adds to `credits`: recipient, sender, number, amount, and the arrival or `caused`.
+Task<Result<void>> visit_account(Workspace& work, AccountRecord record, const LedgerVisitor& visitor, Sorter& credits) {
+  const Uid& uid = record.key.account;
+  LedgerAccount account{.state = work.ledger.state_of(record), .opening = work.accounts.genesis_balance(uid)};
+  account.received = record.income - account.opening;
+  std::vector<std::pair<SourceId, std::uint64_t>> published;  // how much of the chain each source has
+  for (const View& view : record.views)
+    published.emplace_back(view.source, work.accounts.common(record, record.chain, view));
+  const std::uint64_t authentic = work.witnesses.undisputed(record, Trust::authentic);
+  LedgerRequest entry{.hash = record.chain.origin};
+  for (std::uint64_t number = 0; number < record.accepted(); ++number) {
+    const Fact& fact = work.accounts.fact(record.key, record.chain, number);
+    entry.request = fact.request(uid, number);
+    entry.request.previous = std::exchange(entry.hash, fact.after.head);
+    const Consequences consequences = consequences_of(work.network, entry.request, entry.hash);
+    entry.fee = consequences.fee;
+    entry.destroyed = fact.after.closed ? record.income + account.state.fees - fact.after.spent : 0;
+    entry.authentic = number < authentic;
+    if (number == 0 || std::ranges::any_of(published, [&](const auto& it) { return it.second == number; }))
+      entry.weight =
+          static_cast<Balance>(work.witnesses.weight_of(work.witnesses.publishers(record, record.chain, number + 1)));
+    ZEF_CO_TRY(visitor.request(entry));
+    account.fees_paid += entry.fee;
+    account.burned += amount_burned(entry.request) + entry.destroyed;
+    for (const auto& [recipient, amount, opening] : consequences.deliveries) {
+      if (!amount) continue;
+      account.sent += amount->value();
+      credits.add(recipient.account, uid, number, amount->value(), caused);
+    }
+    if (work.pace.due()) co_await work.pace.report(export_step, credits.bytes_added(), 0);
+  }
+  if (record.opening || record.credits > 0 || account.state.fees > 0) ZEF_CO_TRY(visitor.account(account));
+  co_return Result<void>();
+}
+
 Task<Result<void>> visit_accounts(Workspace& work, SourceId order, const LedgerVisitor& visitor, Sorter& credits) {
-  for (std::uint64_t i = 0; i < work.genesis.accounts.size(); ++i)  // some may not be stored
-    ZEF_CO_TRY(visitor.account(work.ledger.state_of(work.accounts.load(account_key_of(Uid::genesis(i))))));
+  // Genesis accounts and reward accounts may not be stored.
+  const std::vector<Uid> rewarded = reward_accounts(work.network);
+  for (std::uint64_t i = 0; i < work.genesis.accounts.size(); ++i)
+    ZEF_CO_TRY(co_await visit_account(work, work.accounts.load(account_key_of(Uid::genesis(i))), visitor, credits));
+  for (const Uid& account : rewarded)
+    if (!work.accounts.is_genesis(account))
+      ZEF_CO_TRY(co_await visit_account(work, work.accounts.load(account_key_of(account)), visitor, credits));
   for (auto record = work.accounts.first(); record; record = work.accounts.after(*record)) {
     const Uid& account = record->key.account;
-    if (!work.accounts.is_genesis(account) && (record->opening || record->credits > 0))
-      ZEF_CO_TRY(visitor.account(work.ledger.state_of(*record)));
-    Hash previous = record->origin;
-    for (std::uint64_t number = 0; number < record->accepted(); ++number) {
-      const Fact& fact = work.accounts.fact(*record, number);
-      Request request = fact.request(account, number);
-      request.previous = std::exchange(previous, fact.after.head);
-      ZEF_CO_TRY(visitor.request(request, previous));
-      for (const Delivery& delivery : deliveries_of(request, previous))
-        if (delivery.amount) credits.add(delivery.recipient.account, account, number, delivery.amount->value(), caused);
-      if (work.pace.due()) co_await work.pace.report(export_step, credits.bytes_added(), 0);
-    }
+    if (!work.accounts.is_genesis(account) && !std::ranges::binary_search(rewarded, account))
+      ZEF_CO_TRY(co_await visit_account(work, *record, visitor, credits));
     const View* view = record->view_of(order);
     for (std::uint64_t arrival = 0; view != nullptr && arrival < view->receipts.size; ++arrival) {
       const ReceivedCredit& credit = work.accounts.receipt(record->key, *view, arrival).credit;

@@ -92,7 +92,7 @@ std::optional<Problem> compare_account(Workspace& work, const AccountRecord& rec
   if (view.requests < requests || view.receipts.size < credits)
     return Problem{"back", fmt::format("history shrank from {} requests and {} credits to {} and {}", requests, credits,
                                        view.requests, view.receipts.size)};
-  if (requests > 0 && work.accounts.totals_after(record, requests).head != earlier.head)
+  if (requests > 0 && work.accounts.totals_after(record.key, record.chain_of(view), requests).head != earlier.head)
     return Problem{"twice", fmt::format("request {} differs from the certified request audited earlier", requests - 1)};
   if (work.accounts.genesis_balance(record.key.account) + work.accounts.credited_after(record.key, view, credits) !=
       earlier.income)

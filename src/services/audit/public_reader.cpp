@@ -14,8 +14,6 @@ namespace {
 
 constexpr std::uint64_t cached_bytes_max = 8U << 20;  // before a prefetch
 constexpr std::uint64_t cache_entry_bytes = 512;
-constexpr Duration time_per_get = std::chrono::seconds(1);
-constexpr Duration time_per_byte = std::chrono::microseconds(50);
 
 // Some hosts and proxies answer with status 200 and a page of their own.
 bool is_web_page(ByteView bytes) {
@@ -25,15 +23,14 @@ bool is_web_page(ByteView bytes) {
 
 }  // namespace
 
+Task<> PublicReader::wait_for_turn() {
+  while (may_read_ != nullptr && !may_read_->is_set()) co_await may_read_->wait();
+}
+
 Task<Result<Bytes>> PublicReader::fetch(std::string key, store::Range range) {
-  if (delay_max_ && delay_ > *delay_max_)
-    co_return about(key, {ErrorKind::unavailable,
-                          "the source is too slow to be watched beside others: audit it alone, or use a mirror"});
   ++gets_;
-  const MonotonicTime asked = executor_.now();
   auto object = co_await store_.get(key, range);
-  const Duration allowed = time_per_get + time_per_byte * (object && *object ? std::ssize((*object)->bytes) : 0);
-  delay_ = std::max(Duration::zero(), delay_ + (executor_.now() - asked) - allowed);
+  co_await wait_for_turn();
   if (!object) co_return about(key, store::to_error(std::move(object.error())));
   if (!*object) co_return fail(ErrorKind::not_found, fmt::format("{}: the object is missing", path_of(key)));
   if (range.from == 0 && is_web_page((*object)->bytes) && !key.ends_with(crypto::sha256((*object)->bytes).hex()))
@@ -77,6 +74,7 @@ Task<> PublicReader::prefetch(std::vector<Beginning> objects) {
   std::erase_if(objects, is_cached);
   co_await in_parallel(executor_, objects.size(), objects.size(),
                        [&](std::size_t i) { return fetch_into_cache(objects[i]); });
+  co_await wait_for_turn();
 }
 
 void PublicReader::clear_cache() {

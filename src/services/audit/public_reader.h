@@ -34,11 +34,9 @@ class PublicReader {
   };
   Task<> prefetch(std::vector<Beginning> objects);
   void clear_cache();
-  // From now on, reads fail once they have taken so much longer than 1 s each and 20 KB/s would allow.
-  void limit_delay(std::optional<Duration> limit) {
-    delay_max_ = limit;
-    delay_ = {};
-  }
+  // From now on, reads return only while the event is set. It must outlive this.
+  void take_turns(Event& may_read) { may_read_ = &may_read; }
+  Task<> wait_for_turn();
 
   [[nodiscard]] std::string path_of(std::string_view key) const { return name_ + "/" + std::string(key); }
   // The error, with the object's path before its message.
@@ -65,8 +63,7 @@ class PublicReader {
   std::uint64_t gets_ = 0;
   std::uint64_t bytes_ = 0;
   std::optional<Error> denial_;
-  std::optional<Duration> delay_max_;
-  Duration delay_{};
+  Event* may_read_ = nullptr;
 };
 
 // Whether the copy is to blame, not the way to it.

@@ -24,7 +24,7 @@ Task<Result<void>> enter_head(Reading& reading, const books::Head& head) {
   co_return Result<void>();
 }
 
-Task<Result<Coverage>> read_group(const Reading& reading, const books::Head& head, std::size_t group) {
+Task<Result<std::optional<Coverage>>> read_group(const Reading& reading, const books::Head& head, std::size_t group) {
   if (const auto& only = reading.work.only; only && ledger::group_of(only->shard) != group) co_return Coverage();
   ZEF_CO_TRY_ASSIGN(auto& catalog, co_await read_catalog(reading.certified, head, group));
   co_return co_await read_book_sets(reading, std::move(catalog));
@@ -45,19 +45,22 @@ Task<Result<void>> read_head(Reading& reading, books::Head head, bool is_newest)
     if (const auto entered = co_await enter_head(reading, head); !entered)
       co_return excuse_or_blame(reading, entered.error(), is_newest);
   Result<void> outcome;
-  bool whole = true;
-  replay.last.coverage = {};
-  for (std::size_t group = 0; group < ledger::group_count; ++group) {
-    if (!replay.groups[group] && outcome) {
-      if (const auto read = co_await read_group(reading, head, group))
-        replay.groups[group] = *read;
-      else
-        outcome = excuse_or_blame(reading, read.error(), is_newest);
+  // Requests in later groups may earn the share that an earlier group lacked.
+  for (std::uint64_t earned = UINT64_MAX; std::exchange(earned, replay.share.earned) != replay.share.earned;) {
+    reading.exceeds_share = false;
+    for (std::size_t group = 0; group < ledger::group_count && outcome; ++group) {
+      if (replay.groups[group]) continue;
+      const std::uint64_t damage = reading.damage.count;
+      const auto read = co_await read_group(reading, head, group);
+      if (!read) outcome = excuse_or_blame(reading, read.error(), is_newest);
+      replay.groups[group] = read.value_or(std::nullopt);
+      reading.exceeds_share |= read && !*read && reading.damage.count == damage;
     }
-    whole = whole && replay.groups[group];
-    replay.last.coverage.add(replay.groups[group].value_or(Coverage()));
+    if (!reading.exceeds_share || !outcome || reading.has_faults()) break;
   }
-  replay.last.whole = whole && !reading.has_faults();
+  replay.last.coverage = {};
+  for (const std::optional<Coverage>& group : replay.groups) replay.last.coverage.add(group.value_or(Coverage()));
+  replay.last.whole = std::ranges::all_of(replay.groups, &std::optional<Coverage>::has_value) && !reading.has_faults();
   reading.work.heads.put(key_of(replay.id, head.number), replay.last);
   co_return outcome;
 }
@@ -71,13 +74,16 @@ std::optional<HeadRecord> record_before(Workspace& work, const ReplayState& repl
 }  // namespace
 
 Fault fault_of(const Error& damage) {
-  Fault fault{.file = damage.message.substr(0, damage.message.find(": ")), .rule = "head", .what = damage.message};
+  Fault fault{.file = damage.message.substr(0, damage.message.find(": ")),
+              .rule = "head",
+              .what = damage.message,
+              .is_signed = false};
   for (const std::string rule : {"catalog", "book", "table"})
     if (fault.file.contains("/" + rule + "s/")) fault.rule = rule;
   return fault;
 }
 
-Task<Result<void>> replay_heads(Reading reading, HeadChain& chain, std::uint64_t from) {
+Task<Result<void>> replay_heads(Reading& reading, HeadChain& chain, std::uint64_t from) {
   const std::uint64_t newest = reading.source.chain.newest.number;
   reading.bytes_before = reading.certified.bytes() + reading.states.bytes();
   for (std::uint64_t number = from; number <= newest && !reading.has_faults(); ++number) {
@@ -102,12 +108,12 @@ std::optional<ProvenHead> find_proven_head(Workspace& work, ReplayState& replay,
   Age age;
   std::uint64_t later_records = 0;
   std::optional<std::uint64_t> next_read_at;
-  for (auto record = record_before(work, replay, replay.last.number + 1); record;
+  for (auto record = record_before(work, replay, replay.last.number + 1); record && age.rounds() <= 2 * overdue_age;
        record = record_before(work, replay, record->number)) {
     const Statistics statistics = statistics_of(work, *record);
     const bool is_complete =
         record->whole && statistics.unpublished + statistics.without_row + statistics.oversized == 0;
-    if (record->number == replay.proven || (is_complete && record->number < unproven)) {
+    if (is_complete && record->number < unproven) {
       replay.proven = record->number;
       work.heads.erase(key_of(replay.id, 0U), key_of(replay.id, replay.proven - 1));
       const std::uint64_t unread = replay.last.number - replay.proven - later_records;

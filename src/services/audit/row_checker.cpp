@@ -43,7 +43,7 @@ std::optional<Problem> check_owner(const Reading& reading, const AccountRecord& 
   }
   if (!is_genesis && row.account.depth() == 1)
     return Problem{"creation", "the account has an owner, but is not in the genesis"};
-  std::optional<PublicKey> owner = work.accounts.changed_owner(record, totals);
+  std::optional<PublicKey> owner = work.accounts.changed_owner(record.key, record.chain_of(view), totals);
   if (is_genesis && !owner) owner = record.opening->owner;
   if (has_requests ? row.head != totals.head : is_genesis && row.head != record.opening->origin)
     return wrong_state("the table row's head is not the hash of the last request");
@@ -51,33 +51,42 @@ std::optional<Problem> check_owner(const Reading& reading, const AccountRecord& 
     return wrong_state("the table row has the wrong owner");
   if (owner || row.closed) return std::nullopt;
   claim.kind = Claim::Kind::opened;
-  claim.origin = has_requests ? record.origin : row.head;
+  claim.origin = has_requests ? record.chain_of(view).origin : row.head;
   claim.owner = row.owner;
   work.claims.add(claim);
   return std::nullopt;
 }
 
+bool is_blank(const books::AccountRow& row) { return row == books::AccountRow{.account = row.account}; }
+
+bool is_unknown(const Reading& reading, const AccountRecord& record) {
+  return record.view_of(reading.source.replay.id) == nullptr && !reading.work.accounts.is_genesis(record.key.account);
+}
+
 }  // namespace
 
-std::optional<Problem> check_row(const Reading& reading, const AccountKey& key, const books::AccountRow& row,
-                                 bool is_new) {
+bool shows_new_account(const Reading& reading, const AccountRecord& record, const books::AccountRow& row) {
+  return is_unknown(reading, record) && !is_blank(row);
+}
+
+std::optional<Problem> check_row(const Reading& reading, AccountRecord& record, const books::AccountRow& row,
+                                 std::uint64_t table_since) {
   Workspace& work = reading.work;
-  AccountRecord record = work.accounts.load(key);
-  const bool is_blank = row == books::AccountRow{.account = row.account} && !work.accounts.is_genesis(row.account);
-  if (is_blank && record.view_of(reading.source.replay.id) == nullptr) return std::nullopt;  // it shows no account
+  const AccountKey& key = record.key;
+  if (is_unknown(reading, record) && is_blank(row)) return std::nullopt;
+  // A copy may lack the epoch that names this reward account.
+  if (row.fees > 0 && !std::ranges::binary_search(reward_accounts(work.network), row.account))
+    return Problem{"state", "the table row has fees, but no published epoch pays this account any", false};
   View& view = reading.view_in(record);
   const Counters counters{row.next.value(), row.received};
-  const bool has_grown = !view.changes.empty() && view.changes.back().first == reading.head();
-  const Counters before = has_grown ? view.changes.back().second : view.counters();
-  if (auto problem = check_counters(counters, is_new ? before : Counters(), view.counters())) return problem;
+  if (auto problem = check_counters(counters, view.counters_before(table_since), view.counters())) return problem;
 
-  const Totals totals = work.accounts.totals_after(record, counters.requests);
+  const Totals totals = work.accounts.totals_after(key, record.chain_of(view), counters.requests);
   if (row.closed != totals.closed)
     return wrong_state(row.closed ? "the table row is closed, but the account was not closed"
                                   : "the table row is open, but the account was closed");
   if (auto problem = check_owner(reading, record, view, row, totals)) return problem;
-  if (row.fees < 0 || row.fees > claimed_fees_max ||
-      (row.fees > 0 && !std::ranges::binary_search(reward_accounts(work.network), row.account)))
+  if (row.fees < 0 || row.fees > claimed_fees_max)
     return wrong_state("the table row has fees that this account cannot have earned");
   const Balance income =
       work.accounts.genesis_balance(row.account) + work.accounts.credited_after(key, view, counters.credits) + row.fees;

@@ -6,8 +6,11 @@
 
 namespace zef::audit {
 
-// `is_new`: the previous head had another table, so the row must not be behind that head's books.
-[[nodiscard]] std::optional<Problem> check_row(const Reading& reading, const AccountKey& key,
-                                               const books::AccountRow& row, bool is_new);
+// Whether the row names an account outside the genesis that the source has not mentioned before.
+[[nodiscard]] bool shows_new_account(const Reading& reading, const AccountRecord& record, const books::AccountRow& row);
+
+// `table_since`: the head that brought the table. The row must not be behind the books of earlier heads.
+[[nodiscard]] std::optional<Problem> check_row(const Reading& reading, AccountRecord& record,
+                                               const books::AccountRow& row, std::uint64_t table_since);
 
 }  // namespace zef::audit

@@ -45,14 +45,17 @@ void Source::note(const Result<void>& outcome) {
     error_ = outcome.error();
 }
 
-Fault Source::head_fault(std::string rule, std::string what) const {
-  return {certified_->path_of(books::head_key(newest_.head->id.number)), "", std::move(rule), std::move(what)};
+Fault Source::head_fault(std::string rule, std::string what, bool is_signed) const {
+  return {certified_->path_of(books::head_key(newest_.head->id.number)), "", std::move(rule), std::move(what),
+          is_signed};
 }
 
 void Source::blame_fork(const HeadId& other) {
   state_->faults.add(head_fault(
-      "fork", fmt::format("the validator signed two histories: this source's heads contradict head {} with SHA-256 {}",
-                          other.number, other.hash.hex())));
+      "fork",
+      fmt::format("the validator signed two histories: this source's heads contradict head {} with SHA-256 {}",
+                  other.number, other.hash.hex()),
+      true));
 }
 
 void Source::clear_caches() {
@@ -83,40 +86,60 @@ Result<void> Source::identify() {
   return {};
 }
 
-Task<Result<void>> Source::find_newest() {
+Task<Result<NewestHead>> Source::find_newest(const Network& network) {
   if (!certified_) {
     ZEF_CO_TRY_SET(stores_[0], location_.open("certified"));
     ZEF_CO_TRY_SET(stores_[1], location_.open("states"));
-    certified_.emplace(work_.executor, *stores_[0], "certified");
-    states_.emplace(work_.executor, *stores_[1], "states");
+    certified_.emplace(work_.executor, *stores_[0], "certified").take_turns(work_.may_read);
+    states_.emplace(work_.executor, *stores_[1], "states").take_turns(work_.may_read);
   }
-  certified_->limit_delay(work_.delay_max);
-  states_->limit_delay(work_.delay_max);
-  ZEF_CO_TRY_SET(newest_, co_await find_newest_head(*certified_, work_.network,
-                                                    state_ != nullptr ? state_->chain.newest.number : 0));
-  co_return newest_.key ? identify() : Result<void>();
+  co_return co_await find_newest_head(*certified_, network, state_ != nullptr ? state_->chain.newest.number : 0);
+}
+
+// Each decision is valid after those before it, so one that the audit cannot learn contradicts another.
+void Source::share_epochs() {
+  for (const Adoption& decision : epochs())
+    if (!work_.epochs_conflict && !learn(work_.network, decision)) work_.epochs_conflict = true;
+}
+
+// Until here a report describes the previous pass.
+void Source::accept(Result<NewestHead> found) {
+  damage_ = {};
+  error_ = found ? std::nullopt : std::optional(found.error());
+  newest_ = std::move(found).value_or(NewestHead());
+  if (newest_.key && !work_.epochs_conflict) note(identify());
 }
 
 Task<> Source::locate() {
-  if (has_faults()) co_return;
-  newest_ = {};
-  error_.reset();
-  unlinked_.reset();
-  if (const auto found = co_await find_newest(); !found) error_ = found.error();
+  has_shared_epochs_ |= has_signed_faults();
+  if (has_signed_faults()) co_return;
+  auto found = co_await find_newest(own_network_);
+  share_epochs();
+  has_shared_epochs_ |= found.has_value();
+  accept(std::move(found));
+}
+
+Task<> Source::locate_with_all_epochs() {
+  const bool may_help =
+      (has_unknown_key() || newest_.stray) && own_network_.newest().epoch < work_.network.newest().epoch;
+  if (may_help && !has_signed_faults() && !work_.epochs_conflict) accept(co_await find_newest(work_.network));
 }
 
 Task<Result<void>> Source::follow_chain() {
   const HeadId newest = newest_.head->id;
   const ChainState& known = state_->chain;
   HeadChain heads = chain();
+  missing_link_.reset();
   if (newest.number < known.newest.number) {
     if (newest.number >= known.base && heads.at(newest.number) != newest)
       blame_fork(known.newest);
     else if (newest_.stray)  // it hides the later heads, and is reported
       newest_ = {.stray = std::move(newest_.stray)};
     else
-      damage_.add(head_fault("back", fmt::format("head {} was published earlier, but the newest head is now {}",
-                                                 known.newest.number, newest.number)));
+      damage_.add(head_fault("back",
+                             fmt::format("head {} was published earlier, but the newest head is now {}",
+                                         known.newest.number, newest.number),
+                             false));
     co_return Result<void>();
   }
   ZEF_CO_TRY_ASSIGN(const auto& fork, co_await heads.advance_to(newest));
@@ -126,25 +149,43 @@ Task<Result<void>> Source::follow_chain() {
   }
   ZEF_CO_TRY_ASSIGN(const bool is_linked,
                     co_await heads.descend_to(newest.number - std::min(newest.number, links_required)));
-  if (!is_linked) unlinked_ = fmt::format("head {}", known.base);
+  if (!is_linked) missing_link_ = fmt::format("head {}", known.base);
   if (!known.unlinked.empty())
-    unlinked_ = fmt::format("head {}, which was audited earlier", known.unlinked.back().number);
+    missing_link_ = fmt::format("head {}, which was audited earlier", known.unlinked.back().number);
   co_return Result<void>();
 }
 
-Task<> Source::link_with(SourceState& other, PublicReader* reader) {
-  if (!is_readable() || &other == state_ || other.chain.newest.number == 0 ||
-      (reader == nullptr && other.faults.count > 0) || !has_same_key(work_.network, state_->chain, other.chain))
-    co_return;
-  const bool is_ahead = state_->chain.newest.number >= other.chain.newest.number;
-  HeadChain longer = is_ahead ? chain() : HeadChain(work_.head_hashes, other.chain, work_.network, reader);
-  const auto link = co_await longer.link_to(is_ahead ? other.chain.newest : state_->chain.newest);
-  if (!link && is_ahead) note(std::unexpected(link.error()));
-  if (link == Link::forked)
-    blame_fork(other.chain.newest);
-  else if (link != Link::linked)
-    unlinked_ = fmt::format("head {} at {}{}", other.chain.newest.number, other.url,
-                            reader == nullptr ? ", which was audited earlier" : "");
+bool Source::may_link_with(const SourceState& other) const {
+  return &other != state_ && other.chain.newest.number > 0 && has_same_key(work_.network, state_->chain, other.chain);
+}
+
+Task<> Source::seek_links() {
+  for (std::size_t i = 0; i < work_.sources.size() && is_readable(); ++i) {  // others may be added meanwhile
+    const SourceState& other = work_.sources[i];
+    if (!may_link_with(other) || other.chain.newest.number > state_->chain.newest.number) continue;
+    HeadChain heads = chain();
+    const auto link = co_await heads.link_to(other.chain.newest);
+    if (!link) note(std::unexpected(link.error()));
+    if (link == Link::forked) work_.forks.insert(std::minmax(state_->chain.id, other.chain.id));
+  }
+}
+
+// Reads nothing, and changes nothing that another source's check depends on.
+Task<> Source::check_links(const std::set<const SourceState*>& named) {
+  unlinked_.reset();
+  if (!is_readable()) co_return;
+  for (SourceState& other : work_.sources) {
+    const bool is_named = named.contains(&other);
+    if (!may_link_with(other) || (!is_named && other.faults.count > 0)) continue;
+    const bool is_ahead = state_->chain.newest.number >= other.chain.newest.number;
+    HeadChain longer(work_.head_hashes, is_ahead ? state_->chain : other.chain, work_.network, nullptr);
+    const auto link = co_await longer.link_to(is_ahead ? other.chain.newest : state_->chain.newest);
+    if (link == Link::forked || work_.forks.contains(std::minmax(state_->chain.id, other.chain.id)))
+      blame_fork(other.chain.newest);
+    else if (link != Link::linked)
+      unlinked_ = fmt::format("head {} at {}{}", other.chain.newest.number, other.url,
+                              is_named ? "" : ", which was audited earlier");
+  }
 }
 
 // ---- replays
@@ -159,8 +200,12 @@ Task<Result<std::uint64_t>> Source::start_within(std::uint64_t rounds) {
 
 Task<Result<void>> Source::replay_from(std::uint64_t head) {
   HeadChain heads = chain();
-  co_return co_await replay_heads({work_, *state_, damage_, *certified_, *states_, newest_.unreadable_epoch}, heads,
-                                  std::min(head, state_->chain.newest.number));
+  Reading reading{work_, *state_, damage_, *certified_, *states_, newest_.unreadable_epoch};
+  has_news_ = is_replaying_ = true;
+  auto outcome = co_await replay_heads(reading, heads, std::min(head, state_->chain.newest.number));
+  is_replaying_ = false;
+  exceeds_share_ = reading.exceeds_share;
+  co_return outcome;
 }
 
 Task<Result<void>> Source::replay_new() {
@@ -168,55 +213,53 @@ Task<Result<void>> Source::replay_new() {
   std::uint64_t from = std::max(last.number + (last.whole ? 1 : 0), state_->chain.base + 1);
   if (last.number == 0) ZEF_CO_TRY_SET(from, co_await start_within(clean_age_max));
   ZEF_CO_TRY(co_await replay_from(from));
-  if (!has_faults()) compare_with_legacy_state(work_, *state_);
+  if (!has_faults() && !exceeds_share_) compare_with_legacy_state(work_, *state_);
   co_return Result<void>();
 }
 
-Task<bool> Source::read() {
+Task<> Source::read() {
   if (is_readable()) note(co_await follow_chain());
-  const bool has_news =
-      is_readable() && (state_->replay.last.number != state_->chain.newest.number || !state_->replay.last.whole);
-  if (has_news) note(co_await replay_new());
+  if (is_readable() && (state_->replay.last.number != state_->chain.newest.number || !state_->replay.last.whole))
+    note(co_await replay_new());
   clear_caches();
-  co_return has_news;
 }
 
-Task<bool> Source::read_further_back() {
-  if (!is_readable() || !state_->fresh) co_return false;
-  Result<std::uint64_t> start = state_->replay.first;
-  if (!proven_) start = co_await start_within(overdue_age);
+Task<> Source::read_further_back() {
+  if (!may_read_further_back()) co_return;
+  const Result<std::uint64_t> start = co_await start_within(overdue_age);
   if (!start) note(std::unexpected(start.error()));
   state_->fresh = !start;
-  const bool restarts = start && *start < state_->replay.first;
-  if (restarts) {
+  if (start && *start < state_->replay.first) {
     state_->replay = {.id = ++work_.header.last_id};
     note(co_await replay_from(*start));
   }
   clear_caches();
-  co_return restarts;
 }
 
 // ---- claims
 
-Task<std::optional<Fact>> Source::find_request(RequestFinder& finder, Uid account, std::uint64_t number) {
-  const auto in_last_proof = [&]() -> std::optional<Fact> {
+Task<std::optional<Source::Sighting>> Source::find_request(RequestFinder& finder, Uid account, std::uint64_t number) {
+  const auto in_last_proof = [&]() -> std::optional<Sighting> {
     if (!found_ || found_->proof().account != account) return std::nullopt;
     for (const auto& [request, hash] : found_->requests())
       if (request->sequence_number.value() == number)
-        return Fact{.after = {.head = hash}, .epoch = request->epoch, .operation = request->operation};
+        return Sighting{{.after = {.head = hash}, .epoch = request->epoch, .operation = request->operation},
+                        signers_of(found_->proof().certificate)};
     return std::nullopt;
   };
   if (auto fact = in_last_proof(); fact || !is_readable()) co_return fact;
   const auto found = co_await finder.find(*certified_, newest_.head->head, account, number);
   if (!found) note(std::unexpected(found.error()));
   if (!found || !*found) co_return std::nullopt;
-  VerificationBatch batch(work_.network, work_.caches);
+  VerificationBatch batch(work_.network, work_.verifier.caches());
   const std::size_t index = batch.add(books::proof_of(work_.network.id, account, (*found)->certified));
   batch.run();
   if (auto verified = take_proof_of(account, batch, index))
     found_ = std::move(*verified);
   else if (newest_.unreadable_epoch && std::holds_alternative<WrongEpoch>(verified.error()))
     error_ = newest_.unreadable_epoch;
+  else if (std::holds_alternative<WrongEpoch>(verified.error()))
+    damage_.add({(*found)->file, account.text(), "certificate", why_invalid(verified.error()), false});
   else
     state_->faults.add({(*found)->file, account.text(), "certificate", why_invalid(verified.error())});
   co_return in_last_proof();
@@ -259,10 +302,12 @@ bool Source::judge(const Claim& claim, Knowledge known) {
   return true;
 }
 
-void Source::end_review(const Ledger::Waiting& waiting) {
+void Source::end_review(const WaitingRequests& waiting) {
+  waiting_.unconfirmed = waiting.unconfirmed;
   waiting_.overdrawn = waiting.overdrawn;
   withdrawn_ = waiting.requests;
   proven_ = find_proven_head(work_, state_->replay, std::min(unproven_, waiting.since));
+  if (proven_ && is_readable() && !is_replaying_) state_->fresh = false;
 }
 
 }  // namespace zef::audit

@@ -32,9 +32,22 @@ std::string name_of_key(const Network& network, ValidatorIndex seat, const Publi
 
 }  // namespace
 
+// No head names its epochs, so a copy with a forged epoch makes real certificates and fees look wrong.
+bool Source::is_proven(const Fault& fault) const {
+  const bool depends_on_epochs = fault.rule == "certificate" || fault.rule == "state" || fault.rule == "supply";
+  return fault.is_signed && (!depends_on_epochs || work_.has_all_epochs || work_.network.newest().epoch == first_epoch);
+}
+
+bool Source::has_lasting_fault() const {
+  const auto is_final = [this](const Fault& it) { return is_proven(it); };
+  return overdue_claims_.count > 0 || (state_ != nullptr && std::ranges::any_of(state_->faults.listed, is_final));
+}
+
 bool Source::is_stalled(const Statistics& newest) const {
   // A validator that lost its store under load can never answer its last claims.
-  if (is_retired() && corroborated_ && newest.overdrawn + newest.unpublished + newest.without_row == 0) return false;
+  if (is_retired() && corroborated_ &&
+      newest.overdrawn + newest.unconfirmed + newest.unpublished + newest.without_row == 0)
+    return false;
   return proven_->next_read_at && *proven_->next_read_at + await_seconds_max <= unix_seconds(work_.executor);
 }
 
@@ -48,14 +61,15 @@ std::vector<std::string> Source::gaps(const Statistics& newest) const {
   if (!is_young) all.push_back(fmt::format("no head of the last {} rounds is proven", clean_age_max));
   if (stalled)
     all.push_back(fmt::format("the head after {} has been unproven for over an hour", proven_->record.number));
-  if (unlinked_)
-    all.push_back(fmt::format("heads are missing, so head {} cannot be linked to {}", newest.head, *unlinked_));
+  if (const auto& head = unlinked_ ? unlinked_ : missing_link_)
+    all.push_back(fmt::format("heads are missing, so head {} cannot be linked to {}", newest.head, *head));
+  if (exceeds_share_)
+    all.emplace_back(
+        "the source has too many credits or accounts without a published cause, so the rest is not read yet");
   if (work_.only && newest.unproven_fees > 0 && !is_young)
     all.emplace_back("only an audit of all accounts proves fee income");
-  // The ledger holds whichever request was read first.
-  const auto is_conflict = [](const Fault& fault) { return fault.rule == "twice" || fault.rule == "differ"; };
   for (const SourceState& other : work_.sources)
-    if (std::ranges::any_of(other.faults.listed, is_conflict))
+    if (work_.witnesses.are_trusted(other.equivocation))
       all.push_back(other.url + " has shown a conflicting certificate, so the ledger is in doubt");
   return all;
 }
@@ -65,12 +79,13 @@ SourceReport Source::report() const {
   Statistics& statistics = report.statistics =
       statistics_of(work_, state_ != nullptr ? state_->replay.last : HeadRecord());
   for (const auto count : {&Statistics::under_way, &Statistics::late, &Statistics::open, &Statistics::overdrawn,
-                           &Statistics::unproven_fees})
+                           &Statistics::unproven_fees, &Statistics::unconfirmed})
     statistics.*count = waiting_.*count;
   for (const Faults& faults : {state_ != nullptr ? state_->faults : Faults(), damage_, overdue_claims_}) {
     statistics.faults += faults.count;
     report.faults.insert(report.faults.end(), faults.listed.begin(), faults.listed.end());
   }
+  for (Fault& fault : report.faults) fault.is_signed = is_proven(fault);
   if (newest_.stray && is_damage(*newest_.stray)) {
     ++statistics.faults;
     report.faults.push_back(fault_of(*newest_.stray));

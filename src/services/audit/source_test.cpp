@@ -223,8 +223,109 @@ TEST_F(SourceTest, a_slow_source_does_not_hold_up_a_watcher) {
       Auditor::open(executor, net_.genesis(), net_.network(), locations, {.delay_max = std::chrono::seconds(10)})
           .value();
   report_ = executor.run_until(auditor.advance()).value();
-  EXPECT_THAT(summary(), HasSubstr("too slow"));
+  EXPECT_THAT(report_.sources[1].gaps, ::testing::Contains("still being read after 10 s"));
   EXPECT_EQ(report_.sources[0].verdict(), Verdict::clean);
+  // It is read between the passes, which no longer wait for it.
+  for (int pass = 0; pass < 100 && report_.verdict() != Verdict::clean; ++pass) {
+    executor.advance(std::chrono::seconds(4));
+    transfer(bucket_, alice_, 5);
+    bucket_.publish();
+    const MonotonicTime began = executor.now();
+    report_ = executor.run_until(auditor.advance()).value();
+    ASSERT_EQ(executor.now(), began);
+    ASSERT_EQ(statistics(0).proven_head, bucket_.head.number);
+  }
+  EXPECT_EQ(summary(), "clean");
+}
+
+TEST_F(SourceTest, a_watcher_that_is_killed_while_it_reads_a_slow_source_resumes_without_a_fault) {
+  Bucket slow(net_, 1);
+  bucket_.publish();
+  for (std::uint64_t payer = 0; payer < 8; ++payer) {
+    protocol::testing::Chain chain(net_, payer);
+    transfer(slow, chain, 5, (payer + 1) % 8);
+  }
+  slow.publish();
+  for (int passes = 1; passes == 1 || statistics(1).proven_head == 0; ++passes) {
+    std::filesystem::remove(directory_ / "state");
+    {
+      zef::testing::ManualExecutor executor;
+      const auto certified = store::make_memory_store(executor, slow.certified);
+      const auto states = store::make_memory_store(executor, slow.states);
+      std::vector<Location> locations = LocalAudit::locations_of(executor, {bucket_});
+      locations.push_back(location_of("source-1", std::make_shared<SlowStore>(*certified, executor),
+                                      std::make_shared<SlowStore>(*states, executor)));
+      const Auditor::Options options{.state_file = directory_ / "state", .delay_max = std::chrono::seconds(1)};
+      Auditor auditor = Auditor::open(executor, net_.genesis(), net_.network(), locations, options).value();
+      for (int pass = 0; pass < passes; ++pass) {
+        executor.advance(std::chrono::seconds(4));
+        report_ = executor.run_until(auditor.advance()).value();
+      }
+    }
+    const Report interrupted = report_;
+    ASSERT_EQ(audit({bucket_, slow}, {.state_file = directory_ / "state"}), "clean") << passes;
+    ASSERT_EQ(report_.ledger_requests, 8U);
+    report_ = interrupted;
+  }
+}
+
+TEST_F(SourceTest, a_copy_with_a_forged_epoch_charges_no_key) {
+  const Adoption real = net_.next_epoch({1, 2});
+  const Adoption forged = net_.next_epoch({1, 2, 3});
+  protocol::testing::TestNetwork later;  // which has made the same first decision
+  later.begin_epoch({1, 2});
+  const Request request{Epoch(1), net_.uid(0), {}, Hash{net_.id().bytes}, Skip{}};
+  bucket_.execute(net_.uid(0), later.proof(request, {1, 2, 3}));
+  bucket_.publish();
+  Bucket::put(*bucket_.certified, ledger::epoch_key(Epoch(1)), codec::encode(forged));
+  Bucket honest(net_, 3);
+  LocalAudit watch(net_, {bucket_, honest});
+  static_cast<void>(watch.advance());
+  EXPECT_FALSE(watch.report.sources[0].faults.at(0).is_signed);
+  EXPECT_FALSE(watch.auditor.has_lasting_fault());
+  Bucket::put(*honest.certified, ledger::epoch_key(Epoch(1)), codec::encode(real));
+  honest.publish();
+  ASSERT_TRUE(watch.advance());
+  EXPECT_EQ(watch.report.conflicts.at(0).rule, "epoch");
+  EXPECT_EQ(watch.faults(), "");
+}
+
+TEST_F(SourceTest, a_briefly_missing_file_does_not_end_a_watch) {
+  transfer(bucket_, alice_, 5);
+  bucket_.publish();
+  const std::string key = bucket_.certified->list("books/", "", 1).value().front();
+  const Bytes book = bucket_.certified->get(key, std::nullopt).value()->bytes;
+  ASSERT_TRUE(bucket_.certified->del(key));
+  LocalAudit watch(net_, {bucket_});
+  ASSERT_TRUE(watch.advance());
+  EXPECT_FALSE(watch.report.sources[0].faults.at(0).is_signed);
+  EXPECT_FALSE(watch.auditor.has_lasting_fault());
+  Bucket::put(*bucket_.certified, key, book);
+  ASSERT_TRUE(watch.advance());
+  EXPECT_EQ(watch.report.verdict(), Verdict::clean);
+}
+
+TEST_F(SourceTest, credits_without_a_cause_get_only_a_share_of_the_state_file) {
+  constexpr std::uint64_t recipients = 200, requests = 500;
+  std::vector<Payment> payments;
+  for (std::uint64_t i = 0; i < recipients; ++i)
+    payments.push_back({Account{net_.uid(1).child(SequenceNumber(i))}, Amount(1), {}});
+  std::vector<Request> chain;
+  for (std::uint64_t number = 0; number < requests; ++number) {
+    chain.push_back(alice_.next(Transfer{{payments.begin(), payments.end()}}));
+    for (const Payment& payment : payments)
+      bucket_.receive(std::get<Account>(payment.recipient).uid, net_.uid(0), number, 1);
+  }
+  bucket_.publish();
+  EXPECT_NE(resume(bucket_), "clean");
+  EXPECT_THAT(report_.sources[0].gaps, ::testing::Contains(HasSubstr("too many credits")));
+  EXPECT_LT(statistics().credits, recipients * requests / 2);
+  // The same credits are read once their requests are there, wherever those come in the order of groups.
+  for (std::size_t first = 0; first < requests; first += 4)
+    bucket_.execute(net_.uid(0), net_.chain_proof(std::span(chain).subspan(first, 4)));
+  bucket_.publish();
+  for (const std::string& found : {resume(bucket_), audit()}) EXPECT_EQ(found, "clean");
+  EXPECT_EQ(statistics().credits, recipients * requests);
 }
 
 }  // namespace

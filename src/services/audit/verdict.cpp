@@ -23,10 +23,19 @@ std::vector<std::string> gaps_of(const Statistics& statistics) {
   note(statistics.under_way, "credits that were sent but are not published as received");
   note(statistics.late, "of those, credits that are older than the recipient's newest book set");
   note(statistics.overdrawn, "accounts that have spent more than they received in the published history");
+  note(statistics.unconfirmed, "requests that retired keys may have forged, and that too few other members publish");
   note(statistics.unproven_fees, "rows that claim more fees than the audited requests have paid");
-  note(statistics.evidence, "evidence records that show equivocation by more than a third of the committee");
+  note(statistics.evidence,
+       "records, which no audit verifies, in which this validator reports conflicting certificates");
   note(statistics.oversized, "table rows with a balance above the supply");
   return gaps;
+}
+
+void Conflict::add(const protocol::Hash& hash, std::string url, bool confirmed) {
+  auto side = std::ranges::lower_bound(sides, hash, {}, &Side::hash);
+  if (side == sides.end() || side->hash != hash) side = sides.insert(side, {hash, {}, confirmed});
+  const auto place = std::ranges::lower_bound(side->urls, url);
+  if (place == side->urls.end() || *place != url) side->urls.insert(place, std::move(url));
 }
 
 Verdict SourceReport::verdict() const {
@@ -35,6 +44,7 @@ Verdict SourceReport::verdict() const {
 }
 
 Verdict Report::verdict() const {
+  if (!conflicts.empty()) return Verdict::faulty;
   Verdict worst = sources.empty() || !gaps.empty() ? Verdict::incomplete : Verdict::clean;
   for (const SourceReport& source : sources) worst = std::max(worst, source.verdict());
   return worst;
@@ -47,9 +57,13 @@ std::uint64_t Report::sum(std::uint64_t Statistics::* counter) const {
 }
 
 std::optional<Error> Report::error() const {
-  for (const SourceReport& source : sources)
-    if (source.error) return Error{source.error->kind, source.url + ": " + source.error->message};
-  return std::nullopt;
+  std::optional<Error> least;
+  for (const SourceReport& source : sources) {
+    if (!source.error) continue;
+    Error error{source.error->kind, source.url + ": " + source.error->message};
+    if (!least || std::tie(error.kind, error.message) < std::tie(least->kind, least->message)) least = std::move(error);
+  }
+  return least;
 }
 
 }  // namespace zef::audit

@@ -26,7 +26,30 @@ struct Fault {
   std::string account;  // empty: it concerns no single one
   std::string rule;     // one word (docs/reference/audit-rules.md)
   std::string what;
+  // The source's key has signed it. Otherwise it is damage at a URL, which anyone can cause in a copy. Only signed faults
+  // are saved.
+  bool is_signed = true;
   static constexpr auto fields = codec::fields<&Fault::file, &Fault::account, &Fault::rule, &Fault::what>;
+};
+
+inline constexpr std::string_view saved_audit = "the saved audit";  // in place of a URL
+
+// Sources publish different things that a quorum has signed. That proves no publisher dishonest.
+struct Conflict {
+  struct Side {
+    protocol::Hash hash;
+    std::vector<std::string> urls;
+    bool confirmed = false;  // witnesses.h
+    static constexpr auto fields = codec::fields<&Side::hash, &Side::urls, &Side::confirmed>;
+  };
+  std::string rule;     // "differ" or "epoch"
+  std::string account;  // empty for an epoch
+  std::string what;     // "request 3 of account 7"
+  std::vector<Side> sides = {};
+  static constexpr auto fields = codec::fields<&Conflict::rule, &Conflict::account, &Conflict::what, &Conflict::sides>;
+
+  // Keeps sides and URLs sorted.
+  void add(const protocol::Hash& hash, std::string url, bool confirmed);
 };
 
 struct Faults {
@@ -64,9 +87,10 @@ struct Statistics {
   std::uint64_t faults = 0;
   std::uint64_t proven_head = 0;  // 0: none
   std::uint64_t newest_head = 0;
-  std::uint64_t age = 0;         // of the proven head, in rounds
-  std::uint64_t behind = 0;      // requests of the ledger that the newest head lacks
-  std::uint64_t superseded = 0;  // rows whose counters differ from the ledger's
+  std::uint64_t age = 0;          // of the proven head, in rounds
+  std::uint64_t behind = 0;       // requests of the ledger that the newest head lacks
+  std::uint64_t superseded = 0;   // rows whose counters differ from the ledger's
+  std::uint64_t unconfirmed = 0;  // requests that retired keys may have forged, or that conflict
   friend bool operator==(const Statistics&, const Statistics&) = default;
   static constexpr auto fields =
       codec::fields<&Statistics::head, &Statistics::accounts, &Statistics::requests, &Statistics::certificates,
@@ -75,7 +99,7 @@ struct Statistics {
                     &Statistics::unpublished, &Statistics::without_row, &Statistics::overdrawn,
                     &Statistics::unproven_fees, &Statistics::evidence, &Statistics::oversized, &Statistics::faults,
                     &Statistics::proven_head, &Statistics::newest_head, &Statistics::age, &Statistics::behind,
-                    &Statistics::superseded>;
+                    &Statistics::superseded, &Statistics::unconfirmed>;
 };
 // What the counts show to be unproven, one sentence for each kind.
 [[nodiscard]] std::vector<std::string> gaps_of(const Statistics& statistics);
@@ -113,13 +137,15 @@ struct SourceReport {
 
 struct Report {
   std::vector<SourceReport> sources;
-  std::vector<std::string> gaps;      // that belong to no single source
-  std::uint64_t ledger_requests = 0;  // also from heads after the proven ones
-  bool quorum = false;                // the clean sources are a quorum of the newest known committee
+  std::vector<Conflict> conflicts;         // the first ones
+  std::vector<std::string> gaps;           // that belong to no single source
+  std::uint64_t ledger_requests = 0;       // also from heads after the proven ones
+  std::uint64_t unconfirmed_requests = 0;  // that the ledger leaves out
+  bool quorum = false;                     // the clean sources are a quorum of the newest known committee
 
   [[nodiscard]] Verdict verdict() const;  // the worst
   [[nodiscard]] std::uint64_t sum(std::uint64_t Statistics::* counter) const;
-  // Of the first source that has one, with its URL.
+  // Of one source, with its URL. The choice does not depend on their order.
   [[nodiscard]] std::optional<Error> error() const;
 };
 

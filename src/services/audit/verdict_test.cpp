@@ -133,7 +133,8 @@ TEST_F(VerdictTest, a_retired_key_stays_clean_only_if_other_sources_corroborate_
     return watch.report.verdict();
   };
   bucket_.receive(net_.uid(2), net_.uid(0), 0, 5);
-  bucket_.execute(net_.uid(4), protocol::testing::Chain(net_, 4).proof(pay(net_.uid(5), 7)));
+  const Request request = protocol::testing::Chain(net_, 4).next(pay(net_.uid(5), 7));
+  bucket_.execute(net_.uid(4), net_.proof(request, {1, 2, 3}));  // the members that stay
   bucket_.publish();
   EXPECT_EQ(verdict_an_hour_later(), Verdict::incomplete);
   Bucket::put(*other.certified, ledger::epoch_key(Epoch(1)), codec::encode(net_.next_epoch({0})));
@@ -163,7 +164,11 @@ TEST(ClaimRules, invented_money_and_hidden_credits_are_not_corroborated) {
   EXPECT_TRUE(is_corroborated({.kind = Claim::Kind::fees, .amount = 5}, {.ledger_fees = 5}));
   EXPECT_FALSE(is_corroborated({.kind = Claim::Kind::sent, .overtaken = true}, {}));
   EXPECT_FALSE(is_corroborated({.kind = Claim::Kind::received}, {}));
-  EXPECT_TRUE(is_corroborated({.kind = Claim::Kind::received}, {.cause = Fact()}));
+  const Fact payment{.operation = pay(Uid::genesis(2), 5)};
+  for (const Balance amount : {5, 6})
+    EXPECT_EQ(is_corroborated({.kind = Claim::Kind::received, .account = Uid::genesis(2), .amount = amount},
+                              {.cause = payment}),
+              amount == 5);
 }
 
 TEST_F(VerdictTest, another_source_can_contradict_a_claim_but_not_answer_it) {
@@ -219,7 +224,14 @@ TEST_F(VerdictTest, an_account_proof_takes_the_longest_chain_and_all_credits_onc
   EXPECT_FALSE(report_.quorum);
   EXPECT_EQ(audit({bucket_, second, third}, {.account = net_.uid(0)}), "clean");
   EXPECT_TRUE(report_.quorum);
-  EXPECT_EQ(std::tuple(proof_.balance, proof_.next.value(), proof_.received), std::tuple(1'000'000, 40U, 40U));
+  EXPECT_EQ(std::tuple(proof_.balance, proof_.next.value(), proof_.received), std::tuple(0, 40U, 0U))
+      << "a quorum's proof counts no credit that one of the quorum lacks";
+  third.segments = bucket_.segments;
+  third.publish();
+  for (const std::vector<Buckets>& sources : {std::vector<Buckets>{bucket_, second, third}, {bucket_, second}}) {
+    EXPECT_EQ(audit(sources, {.account = net_.uid(0)}), "clean");
+    EXPECT_EQ(std::tuple(proof_.balance, proof_.next.value(), proof_.received), std::tuple(1'000'000, 40U, 40U));
+  }
 }
 
 TEST_F(VerdictTest, a_row_that_claims_requests_without_a_book_is_a_fault) {
@@ -252,6 +264,26 @@ TEST_F(VerdictTest, an_old_table_is_superseded_and_a_new_one_must_not_be_behind_
     EXPECT_THAT(found, StartsWith("state: the row of a new table counts"));
 }
 
+TEST_F(VerdictTest, a_missing_file_does_not_hide_a_table_that_was_wound_back) {
+  const std::vector<books::AccountRow> genesis = bucket_.rows;
+  transfer(bucket_, alice_, 5);
+  bucket_.rows[2].received = 1;
+  bucket_.rows[2].balance += 5;
+  bucket_.publish();
+  EXPECT_EQ(resume(bucket_), "clean");
+  bucket_.rows = genesis;
+  // For longer than the changes of an account are remembered.
+  for (std::uint64_t round = 0; round <= clean_age_max + 2; ++round) {
+    transfer(bucket_, alice_, 5);
+    bucket_.publish();
+    for (const std::string& key : bucket_.states->list("", "", 100).value()) ASSERT_TRUE(bucket_.states->del(key));
+    EXPECT_THAT(resume(bucket_), StartsWith("table: "));
+  }
+  bucket_.publish();
+  EXPECT_THAT(resume(bucket_),
+              StartsWith("state: the row of a new table counts 0 credits, but an earlier head's books contain 1"));
+}
+
 TEST_F(VerdictTest, history_that_was_removed_or_rewritten_is_a_fault) {
   transfer(bucket_, alice_, 5);
   bucket_.publish();
@@ -276,9 +308,10 @@ TEST_F(VerdictTest, a_fork_is_found_in_the_middle_of_a_history) {
   for (std::uint64_t amount = 5; amount < 55; ++amount) transfer(longer, same, amount);
   for (const std::uint64_t amount : {5, 9}) transfer(forked, other, amount);
   for (Bucket* source : {&bucket_, &longer, &forked}) source->publish();
-  EXPECT_THAT(audit({bucket_, longer, forked}), StartsWith("differ: request 1 is"));
-  EXPECT_EQ(statistics(0).faults + statistics(1).faults, 0U);
-  EXPECT_EQ(report_.sources[1].verdict(), Verdict::incomplete) << "being read first proves nothing";
+  EXPECT_THAT(audit({bucket_, longer, forked}), "differ: request 1 of account 0");
+  EXPECT_EQ(report_.ledger_requests, 1U);
+  for (const SourceReport& source : report_.sources)
+    EXPECT_EQ(source.verdict(), Verdict::incomplete) << "the order of reading proves nothing";
   EXPECT_EQ(std::pair(report_.sources[1].votes[0].votes, report_.sources[1].votes[3].votes), std::pair(50UL, 0UL));
 }
 

@@ -1,5 +1,6 @@
 #include "audit/workspace.h"
 
+#include "audit/state_migration.h"
 #include "base/keyed_hash.h"
 #include "protocol/epochs.h"
 
@@ -14,7 +15,9 @@ void Coverage::add(const Coverage& other) {
 }
 
 Workspace::Workspace(Environment environment, const std::filesystem::path& path, Pace::OnProgress on_progress)
-    : Environment(environment), pace(executor, std::move(on_progress)), file(path) {}
+    : Environment(environment), pace(executor, std::move(on_progress)), file(path) {
+  may_read.set();
+}
 
 // Checksums cannot reveal a lost row, and in these tables a loss would improve the verdict.
 std::uint64_t Workspace::count_rows() {
@@ -22,6 +25,7 @@ std::uint64_t Workspace::count_rows() {
 }
 
 Result<void> Workspace::load() {
+  if (file.has_format_4()) migrate_format_4(file, genesis.validators.size());
   KeyedHash secret;  // with the random key of this process
   secret.add(as_bytes("audit digest key"));
   auto stored = headers_.first();
@@ -40,6 +44,8 @@ Result<void> Workspace::load() {
 
 Result<void> Workspace::commit() {
   if (sources.empty()) return file.status();  // a mistaken genesis must not bind the file
+  for (const auto& save : unsaved_inventories) save();
+  accounts.flush();
   header.epochs = network.epochs->decisions();
   for (SourceState& source : sources) {
     source.replay.superseded = accounts.superseded(source.replay.id);

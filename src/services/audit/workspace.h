@@ -3,12 +3,15 @@
 #pragma once
 
 #include <deque>
+#include <list>
+#include <set>
 
 #include "audit/claims.h"
 #include "audit/head_chain.h"
 #include "audit/ledger.h"
 #include "audit/rounds.h"
 #include "audit/verdict.h"
+#include "audit/verifier.h"
 
 namespace zef::audit {
 
@@ -78,6 +81,23 @@ struct HeadRecord {
       codec::fields<&Self::number, &Self::changed, &Self::read_at, &Self::whole, &Self::counts, &Self::coverage>;
 };
 
+// A source's share of the state file. Credits and accounts cost it nothing to invent, so they must be backed by certified
+// requests or by the size of its files. Honest books take more than 2 bytes for a credit, unless they are very regular.
+struct Share {
+  static constexpr std::uint64_t initial = 16'384;
+  static constexpr std::uint64_t bytes_per_entry = 2;
+  std::uint64_t earned = 0;
+  std::uint64_t used = 0;
+  static constexpr auto fields = codec::fields<&Share::earned, &Share::used>;
+
+  // For one credit or account. `bytes`: that were read of the present file, which earns them only once it is complete.
+  [[nodiscard]] bool take(std::uint64_t bytes) {
+    if (used >= initial + earned + bytes / bytes_per_entry) return false;
+    ++used;
+    return true;
+  }
+};
+
 // One source's heads, read in their order (replay.h).
 struct ReplayState {
   SourceId id = 0;
@@ -92,10 +112,11 @@ struct ReplayState {
   std::uint64_t scans = 0;
   std::uint64_t books = 0;  // that were read
   std::uint64_t superseded = 0;
+  Share share;
   using Self = ReplayState;
   static constexpr auto fields =
       codec::fields<&Self::id, &Self::first, &Self::proven, &Self::last, &Self::outline, &Self::groups, &Self::votes,
-                    &Self::fees, &Self::scans, &Self::books, &Self::superseded>;
+                    &Self::fees, &Self::scans, &Self::books, &Self::superseded, &Self::share>;
 };
 
 // One key at one URL.
@@ -103,10 +124,11 @@ struct SourceState {
   std::string url;
   ChainState chain;
   ReplayState replay;
-  Faults faults;      // that its signed heads prove, so they are final
-  bool fresh = true;  // no pass has reached its newest head yet
+  Faults faults;                      // that its signed heads prove, so they are final
+  bool fresh = true;                  // no pass has reached its newest head yet
+  std::vector<Signers> equivocation;  // of two certificates that it has published for one sequence number
   static constexpr auto fields = codec::fields<&SourceState::url, &SourceState::chain, &SourceState::replay,
-                                               &SourceState::faults, &SourceState::fresh>;
+                                               &SourceState::faults, &SourceState::fresh, &SourceState::equivocation>;
 };
 
 // An account as an earlier release has audited it (legacy_state.h).
@@ -132,33 +154,39 @@ struct Workspace : Environment {
     std::uint64_t rows = 0;  // count_rows()
     Ledger::Sums ledger;
     std::vector<protocol::Adoption> epochs;
+    protocol::Hash witnesses;  // the fingerprint of those with which the ledger has settled
     static constexpr auto fields = codec::fields<&Header::network, &Header::digest_key, &Header::last_id, &Header::rows,
-                                                 &Header::ledger, &Header::epochs>;
+                                                 &Header::ledger, &Header::epochs, &Header::witnesses>;
   };
 
   Workspace(Environment environment, const std::filesystem::path& path, Pace::OnProgress on_progress = {});
   // Once, before any other use. refused: the file is of another network.
   [[nodiscard]] Result<void> load();
-  // Only between passes, as new claims and deliveries are in no table.
+  // Only after a review, as new claims and deliveries are in no table.
   [[nodiscard]] Result<void> commit();
 
   SourceState& add_source(std::string_view url);
 
   const protocol::Balance supply = protocol::supply_of(genesis);
-  std::optional<AccountKey> only;     // the one account that is audited; nothing: all
-  std::optional<Duration> delay_max;  // Auditor::Options
+  std::optional<AccountKey> only;  // the one account that is audited; nothing: all
   Pace pace;
+  Event may_read{executor};  // sources that are read concurrently stop while it is not set
   StateFile file;
   Header header;
   std::deque<SourceState> sources;  // also those that this run does not name
   Accounts accounts{file, genesis, network};
-  Ledger ledger{file, accounts, network, header.ledger};
+  Witnesses witnesses{accounts, network};
+  Ledger ledger{file, accounts, witnesses, network, header.ledger};
   Claims claims{file};
-  Table<protocol::Hash> head_hashes{file, "head_hash"};  // by chain and number
-  Table<HeadRecord> heads{file, "head"};                 // by replay and number, from the proven head on
-  Table<Inventory> inventories{file, "inventory"};       // by replay and group
-  Table<AuditedEarlier> earlier{file, "earlier"};        // by chain and account, until they are compared
-  protocol::RootCaches caches = protocol::make_caches(network.committee, 1U << 16, 1, 0);
+  Table<protocol::Hash> head_hashes{file, "head_hash"};     // by chain and number
+  Table<HeadRecord> heads{file, "head"};                    // by replay and number, from the proven head on
+  Table<Inventory> inventories{file, "inventory"};          // by replay and group
+  Table<AuditedEarlier> earlier{file, "earlier"};           // by chain and account, until they are compared
+  std::list<std::function<void()>> unsaved_inventories;     // commit() calls these
+  std::set<std::pair<std::uint64_t, std::uint64_t>> forks;  // pairs of chains of heads, the lower id first
+  bool epochs_conflict = false;                             // so no certificate can be judged, and nothing more is read
+  bool has_all_epochs = false;                              // those of every named source were compared
+  Verifier verifier{network};
 
  private:
   std::uint64_t count_rows();

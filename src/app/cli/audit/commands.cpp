@@ -31,6 +31,7 @@ struct AuditFlags {
   std::string through;
   daemon::ServiceMetricsFlags metrics;
   std::uint64_t every = 10;
+  bool votes = false;
   bool json = false;
 };
 
@@ -40,7 +41,7 @@ void print_source_errors(const AuditReport& report) {
 }
 
 Result<ExitCode> show_report(const AuditFlags& flags, const AuditReport& report) {
-  flags.json ? print_json(to_json(report)) : print_out(to_text(report));
+  flags.json ? print_json(to_json(report)) : print_out(to_text(report, flags.votes));
   print_source_errors(report);
   if (!flags.html.empty()) ZEF_TRY(files::write_file(flags.html, as_bytes(to_html(report))));
   return exit_code_for(report);
@@ -189,8 +190,8 @@ Result<ExitCode> run_mirror(const PublicationFlags& flags) {
 Result<ExitCode> run_export(const PublicationFlags& flags) {
   ZEF_TRY_ASSIGN(auto& plan, plan_of(flags.urls, {}, flags.genesis));
   ZEF_TRY(require_absent(flags.to));
-  ZEF_TRY_ASSIGN(const auto& file, audit::AuditExport::create(flags.to));
   AuditSession session(std::move(plan));
+  ZEF_TRY_ASSIGN(const auto& file, audit::AuditExport::create(flags.to, session.genesis(), session.network(), visible));
   ZEF_TRY(session.open({}));
   ZEF_TRY_ASSIGN(const auto& report, session.advance());
   if (const auto error = report.error(); error && report.faults() == 0) return std::unexpected(*error);
@@ -212,11 +213,12 @@ void add_audit_commands(Program& program) {
   add_nonempty(app, "--html", flags.html, "Also write the report to this file as an HTML page");
   add_nonempty(app, "--resume", flags.resume,
                "Save the audit's progress in this file, and resume from the file if it exists");
-  app.add_flag("--watch", flags.watch, "Keep auditing new publications until a fault is found");
+  app.add_flag("--watch", flags.watch, "Keep auditing new publications until a signed fault or a conflict is found");
   add_ranged(app, "--every", flags.every, 1, 86400,
              "With --watch or --through: seconds between checks for new publications");
   add_choice(app, "--through", flags.through, {"newest"},
              "Wait, for at most an hour, until each source's current head is proven or a fault is found");
+  app.add_flag("--votes", flags.votes, "Also list each member's share of the votes in each source's certificates");
   flags.metrics.add_to(app);
   add_json_flag(app, flags.json);
 

@@ -90,8 +90,10 @@ TEST_F(AuditCommand, has_its_own_status_for_what_is_unproven_and_reports_who_vot
   EXPECT_EQ(votes[0]["votes"], votes[0]["certificates"]);
   EXPECT_EQ(votes[3]["votes"], 0);
   EXPECT_EQ(run({"export", directory_ / "past.sqlite", public_, "--genesis", genesis_}), 8);
-  for (const char* text : {"not published as received: 1\n", "\nIncomplete: "})
-    EXPECT_NE(out_.find(text), std::string::npos) << out_;
+  EXPECT_TRUE(out_.starts_with("Incomplete: ") && out_.contains("not published as received: 1\n")) << out_;
+  EXPECT_FALSE(out_.contains("votes in"));
+  EXPECT_EQ(run({public_, "--genesis", genesis_, "--votes"}), 8);
+  EXPECT_TRUE(out_.contains("validator-0: votes in ")) << out_;
 }
 
 TEST_F(AuditCommand, goes_on_from_what_it_has_checked) {

@@ -1,6 +1,7 @@
 #include "cli/audit/report.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <array>
@@ -46,10 +47,51 @@ std::string conclusion_of(const AuditReport& report) {
              "publication.";
     case audit::Verdict::faulty: break;
   }
-  return fmt::format("{} fault{}: the published data is inconsistent.", grouped(faults), faults == 1 ? "" : "s");
+  const std::uint64_t conflicts = report.conflicts.size();
+  const auto counted = [](std::uint64_t count, std::string_view what) {
+    return fmt::format("{} {}{}", grouped(count), what, count == 1 ? "" : "s");
+  };
+  if (conflicts == 0) return counted(faults, "fault") + ": the published data is inconsistent.";
+  return fmt::format("{}{} between sources: the published data is inconsistent.",
+                     faults > conflicts ? counted(faults - conflicts, "fault") + " and " : "",
+                     counted(conflicts, "conflict"));
 }
 
-std::string label_of(const SourceReport& validator) { return validator.name.empty() ? validator.url : validator.name; }
+// Anyone can serve a copy of a validator's files, so a name alone stands only for a source that is beyond such doubt.
+std::string label_of(const AuditReport& report, const SourceReport& source) {
+  if (source.name.empty()) return source.url;
+  const auto is_copy = [&](const SourceReport& it) { return it.key == source.key && it.url != source.url; };
+  const bool needs_url =
+      std::ranges::any_of(report.sources, is_copy) || !std::ranges::all_of(source.faults, &audit::Fault::is_signed);
+  return needs_url ? fmt::format("{} at {}", source.name, source.url) : source.name;
+}
+
+std::string charged_with(const AuditReport& report, const SourceReport& source, const audit::Fault& fault) {
+  return fault.is_signed ? label_of(report, source) : source.url;
+}
+
+// The first line, then one for each side.
+std::vector<std::string> conflict_lines(const audit::Conflict& conflict) {
+  const auto confirmed = std::ranges::count(conflict.sides, true, &audit::Conflict::Side::confirmed);
+  std::vector<std::string> lines{
+      fmt::format("conflict: the sources differ in {}, {}", conflict.what,
+                  confirmed > 1 ? "so the committee has certified two requests, or retired keys have forged one"
+                                : "so retired keys have leaked: audit again without the sources that you distrust")};
+  for (const auto& [hash, urls, is_confirmed] : conflict.sides)
+    lines.push_back(fmt::format("{}{} at {}", hash.hex(), is_confirmed ? ", confirmed," : "", fmt::join(urls, ", ")));
+  return lines;
+}
+
+std::string conflicts_text(const AuditReport& report) {
+  std::string text;
+  for (const audit::Conflict& conflict :
+       std::span(report.conflicts).first(std::min(faults_shown, report.conflicts.size()))) {
+    std::string_view indent;
+    for (const std::string& line : conflict_lines(conflict))
+      text += fmt::format("{}{}\n", std::exchange(indent, "  "), visible(line));
+  }
+  return text;
+}
 
 // Since the proven head was first read.
 std::optional<std::uint64_t> age_seconds(const AuditReport& report, const SourceReport& source) {
@@ -89,12 +131,13 @@ std::vector<std::string> vote_lines(const SourceReport& validator) {
 }
 
 std::string findings_text(const AuditReport& report, const SourceReport& validator) {
-  const std::string name = visible(label_of(validator));
+  const std::string name = visible(label_of(report, validator));
   std::string text;
   const std::size_t shown = std::min(faults_shown, validator.faults.size());
   for (const audit::Fault& fault : std::span(validator.faults).first(shown))
-    text += fmt::format("{}: {}{}{}: {}\n  {}\n", name, fault.rule, fault.account.empty() ? "" : ", account ",
-                        fault.account, visible(fault.what), visible(fault.file));
+    text +=
+        fmt::format("{}: {}{}{}: {}\n  {}\n", visible(charged_with(report, validator, fault)), fault.rule,
+                    fault.account.empty() ? "" : ", account ", fault.account, visible(fault.what), visible(fault.file));
   if (shown < validator.statistics.faults)
     text += fmt::format("{}: and {} more; --json and --html list them\n", name,
                         grouped(validator.statistics.faults - shown));
@@ -121,8 +164,11 @@ codec::Json source_json(const AuditReport& report, const SourceReport& source) {
                 {"votes", codec::to_json(source.votes)}});
   entry.update(verdict_json(source.verdict(), source.error));
   for (const audit::Fault& fault : source.faults)
-    entry["faults"].push_back(
-        {{"rule", fault.rule}, {"file", fault.file}, {"account", fault.account}, {"what", fault.what}});
+    entry["faults"].push_back({{"rule", fault.rule},
+                               {"file", fault.file},
+                               {"account", fault.account},
+                               {"what", fault.what},
+                               {"charged_to", fault.is_signed ? "key" : "url"}});
   if (const auto seconds = age_seconds(report, source)) entry["age_seconds"] = *seconds;
   return entry;
 }
@@ -159,13 +205,16 @@ codec::Json to_json(const AuditReport& report) {
   codec::Json json = verdict_json(report.verdict(), report.faults() == 0 ? report.error() : std::nullopt);
   json.update({{"quorum", report.quorum},
                {"ledger_requests", report.ledger_requests},
+               {"unconfirmed_requests", report.unconfirmed_requests},
+               {"conflicts", codec::to_json(report.conflicts)},
                {"network", report.network},
                {"seconds", report.seconds}});
   for (const SourceReport& source : report.sources) json["validators"].push_back(source_json(report, source));
   return json;
 }
 
-codec::Json to_json(const AuditReport& report, const books::AccountRow& state) {
+codec::Json to_json(const AuditReport& report, const audit::ProvenAccount& proof) {
+  const books::AccountRow& state = proof.state;
   const SourceReport& first = report.sources.front();
   codec::Json json{{"account", state.account.text()},
                    {"validator", first.name},
@@ -175,6 +224,8 @@ codec::Json to_json(const AuditReport& report, const books::AccountRow& state) {
                    {"certified_next", state.next.value()},
                    {"certified_hash", (state.next.value() == 0 ? protocol::Hash() : state.head).hex()},
                    {"credits", state.received},
+                   {"unconfirmed_credits", proof.unconfirmed_credits},
+                   {"unconfirmed_amount", codec::to_decimal(proof.unconfirmed_amount)},
                    {"gets", report.sum(&audit::Statistics::gets)},
                    {"bytes", report.sum(&audit::Statistics::bytes)},
                    {"gaps", report.gaps},
@@ -189,8 +240,9 @@ codec::Json to_json(const AuditReport& report, const books::AccountRow& state) {
   return json;
 }
 
-std::string to_text(const AuditReport& report, const books::AccountRow& state) {
-  std::string text = fmt::format("account {}{}\n", state.account.text(),
+std::string to_text(const AuditReport& report, const audit::ProvenAccount& proof) {
+  const books::AccountRow& state = proof.state;
+  std::string text = fmt::format("{}\naccount {}{}\n", conclusion_of(report), state.account.text(),
                                  state.closed  ? ", closed"
                                  : state.owner ? ""
                                                : ", not opened yet");
@@ -198,28 +250,32 @@ std::string to_text(const AuditReport& report, const books::AccountRow& state) {
     text +=
         fmt::format("balance at least {}, unless the account has made request {}\nafter {} requests and {} credits\n",
                     grouped(state.balance), state.next.value(), grouped(state.next.value()), grouped(state.received));
+    if (proof.unconfirmed_credits > 0)
+      text += fmt::format("not counted: {} in {} credits that too few sources publish\n",
+                          grouped(proof.unconfirmed_amount), grouped(proof.unconfirmed_credits));
     if (report.ledger_requests > state.next.value()) text += "a later head shows that it has made that request\n";
     if (state.next.value() > 0) text += fmt::format("the last request is {}\n", state.head.hex());
   }
+  text += conflicts_text(report);
   for (const SourceReport& source : report.sources) text += findings_text(report, source);
   for (const std::string& gap : report.gaps) text += gap + "\n";
-  return text + fmt::format("{}\n{} GETs, {} bytes\n", conclusion_of(report), report.sum(&audit::Statistics::gets),
+  return text + fmt::format("{} GETs, {} bytes\n", report.sum(&audit::Statistics::gets),
                             grouped(report.sum(&audit::Statistics::bytes)));
 }
 
-std::string to_text(const AuditReport& report) {
+std::string to_text(const AuditReport& report, bool with_votes) {
   std::vector<Table::Column> titles{{"validator"}, {"shards", true}};
   for (const auto& [title, counter] : columns) titles.push_back({std::string(title), true});
   Table table(std::move(titles));
   for (const SourceReport& validator : report.sources) {
-    std::vector<std::string> cells{visible(label_of(validator)), shards_covered(validator.statistics)};
+    std::vector<std::string> cells{visible(label_of(report, validator)), shards_covered(validator.statistics)};
     for (const auto& [title, counter] : columns) cells.push_back(grouped(validator.statistics.*counter));
     table.add(std::move(cells));
   }
-  std::string text = table.text() + "\n";
+  std::string text = conclusion_of(report) + "\n\n" + table.text() + "\n" + conflicts_text(report);
   for (const SourceReport& validator : report.sources)
-    for (const std::string& line : vote_lines(validator))
-      text += visible(fmt::format("{}: {}", label_of(validator), line)) + "\n";
+    for (const std::string& line : with_votes ? vote_lines(validator) : std::vector<std::string>())
+      text += visible(fmt::format("{}: {}", label_of(report, validator), line)) + "\n";
   for (const SourceReport& validator : report.sources) text += findings_text(report, validator);
   std::set<protocol::PublicKey> keys;
   for (const SourceReport& validator : report.sources)
@@ -227,7 +283,9 @@ std::string to_text(const AuditReport& report) {
       text += visible(fmt::format("{}: {} is a second copy of this validator's data, not an independent source",
                                   validator.name, validator.url)) +
               "\n";
-  return text + conclusion_of(report) + "\n" + rate_of(report) + "\n";
+  if (report.unconfirmed_requests > 0)
+    text += fmt::format("unconfirmed requests that the ledger leaves out: {}\n", grouped(report.unconfirmed_requests));
+  return text + rate_of(report) + "\n";
 }
 
 std::string to_html(const AuditReport& report) {
@@ -250,19 +308,25 @@ std::string to_html(const AuditReport& report) {
     std::string items;
     for (const SourceReport& validator : report.sources)
       for (const std::string& line : lines_of(validator))
-        items += fmt::format("<li>{}: {}</li>\n", escaped(label_of(validator)), escaped(line));
+        items += fmt::format("<li>{}: {}</li>\n", escaped(label_of(report, validator)), escaped(line));
     if (!items.empty()) page += fmt::format("<h2>{}</h2>\n<ul>\n{}</ul>\n", title, items);
   };
   add_list("Sources", [&](const SourceReport& validator) { return verdict_lines(report, validator); });
   add_list("Unproven", [](const SourceReport& validator) { return validator.gaps; });
   add_list("Votes", vote_lines);
-  if (report.faults() > 0) {
-    page += "<h2>Faults</h2>\n<table><tr><th>Validator</th><th>Rule</th><th>Account</th><th>What</th></tr>\n";
+  if (!report.conflicts.empty()) page += "<h2>Conflicts</h2>\n";
+  for (const audit::Conflict& conflict : report.conflicts) {
+    std::vector<std::string> lines = conflict_lines(conflict);
+    for (std::string& line : lines) line = escaped(line);
+    page += fmt::format("<p>{}</p>\n", fmt::join(lines, "<br>"));
+  }
+  if (report.faults() > report.conflicts.size()) {
+    page += "<h2>Faults</h2>\n<table><tr><th>Charged to</th><th>Rule</th><th>Account</th><th>What</th></tr>\n";
     for (const SourceReport& validator : report.sources)
       for (const audit::Fault& fault : validator.faults)
         page += fmt::format("<tr><td>{}</td><td>{}</td><td>{}</td><td>{}<br><code>{}</code></td></tr>\n",
-                            escaped(validator.name), escaped(fault.rule), escaped(fault.account), escaped(fault.what),
-                            escaped(fault.file));
+                            escaped(charged_with(report, validator, fault)), escaped(fault.rule),
+                            escaped(fault.account), escaped(fault.what), escaped(fault.file));
     page += "</table>\n";
   }
   return html_page("Audit", page + fmt::format("<p>{}</p>\n", rate_of(report)));

@@ -15,7 +15,7 @@ struct AuditReport : audit::Report {
   double seconds = 0;
   std::optional<std::uint64_t> now;  // in Unix seconds, if ages are also shown in seconds
 
-  [[nodiscard]] std::uint64_t faults() const { return sum(&audit::Statistics::faults); }
+  [[nodiscard]] std::uint64_t faults() const { return sum(&audit::Statistics::faults) + conflicts.size(); }
   // Set if there is nothing to report but errors.
   [[nodiscard]] std::optional<Error> total_failure() const;
 };
@@ -28,12 +28,12 @@ struct AuditReport : audit::Report {
                                         double seconds);
 
 [[nodiscard]] codec::Json to_json(const AuditReport& report);
-[[nodiscard]] std::string to_text(const AuditReport& report);
+[[nodiscard]] std::string to_text(const AuditReport& report, bool with_votes = false);
 // A self-contained page. Untrusted text is escaped.
 [[nodiscard]] std::string to_html(const AuditReport& report);
 
 // Of one account.
-[[nodiscard]] codec::Json to_json(const AuditReport& report, const books::AccountRow& state);
-[[nodiscard]] std::string to_text(const AuditReport& report, const books::AccountRow& state);
+[[nodiscard]] codec::Json to_json(const AuditReport& report, const audit::ProvenAccount& proof);
+[[nodiscard]] std::string to_text(const AuditReport& report, const audit::ProvenAccount& proof);
 
 }  // namespace zef::cli

@@ -33,6 +33,7 @@ class AuditSession {
   [[nodiscard]] bool pause(Duration time);
 
   [[nodiscard]] net::Loop& loop() { return loop_; }
+  [[nodiscard]] const protocol::Genesis& genesis() const { return plan_.genesis; }
   [[nodiscard]] const protocol::Network& network() const { return network_; }
   [[nodiscard]] audit::Auditor& auditor() { return auditor_.value(); }
 

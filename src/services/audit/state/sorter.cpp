@@ -42,30 +42,38 @@ void Sorter::add_record(ByteView record) {
   bytes_added_ += record.size();
 }
 
-Bytes Sorter::take_sorted() {
-  const auto record_of = [this](const Slot& slot) { return ByteView(unsorted_).subspan(slot.offset, slot.length); };
-  std::ranges::sort(slots_, [&](const Slot& a, const Slot& b) {
-    if (a.prefix[0] != b.prefix[0]) return a.prefix[0] < b.prefix[0];
-    return a.prefix[1] != b.prefix[1] ? a.prefix[1] < b.prefix[1] : sorts_before(record_of(a), record_of(b));
+Bytes Sorter::sorted(Bytes records, std::vector<Slot> slots) {
+  const auto record_of = [&](const Slot& slot) { return ByteView(records).subspan(slot.offset, slot.length); };
+  std::ranges::sort(slots, [&](const Slot& a, const Slot& b) {
+    for (std::size_t i = 0; i < a.prefix.size(); ++i)
+      if (a.prefix[i] != b.prefix[i]) return a.prefix[i] < b.prefix[i];
+    return sorts_before(record_of(a), record_of(b));
   });
-  Bytes sorted(unsorted_.size() + slots_.size() * sizeof(Slot::length));
-  std::uint8_t* out = sorted.data();
-  for (const Slot& slot : slots_) {
+  Bytes run(records.size() + slots.size() * sizeof(Slot::length));
+  std::uint8_t* out = run.data();
+  for (const Slot& slot : slots) {
     std::memcpy(out, &slot.length, sizeof slot.length);
     out = std::ranges::copy(record_of(slot), out + sizeof slot.length).out;
   }
-  slots_.clear();
-  unsorted_.clear();
-  return sorted;
+  return run;
 }
 
 void Sorter::spill() {
-  const Bytes sorted = take_sorted();
+  finish_spill();
+  const std::size_t bytes = unsorted_.size(), count = slots_.size();
+  spilling_ = std::async(std::launch::async, sorted, std::exchange(unsorted_, {}), std::exchange(slots_, {}));
+  unsorted_.reserve(bytes + bytes / 8);
+  slots_.reserve(count + count / 8);
+}
+
+void Sorter::finish_spill() {
+  if (!spilling_.valid()) return;
+  const Bytes run = spilling_.get();
   if (!status_) return;
   if (!file_.valid()) file_ = open_temporary_file();
-  if (!file_.valid() || !files::write_all(file_, sorted)) return note_failure();
+  if (!file_.valid() || !files::write_all(file_, run)) return note_failure();
   const std::uint64_t offset = runs_.empty() ? 0 : runs_.back().end;
-  runs_.push_back({.offset = offset, .end = offset + sorted.size()});
+  runs_.push_back({.offset = offset, .end = offset + run.size()});
 }
 
 // False: the run has ended.
@@ -91,9 +99,9 @@ bool Sorter::advance(Run& run) {
 ByteView Sorter::next() {
   const auto later = [](const Run* a, const Run* b) { return sorts_before(b->front, a->front); };
   if (!heap_) {
-    runs_.push_back({.buffer = take_sorted()});
-    slots_.shrink_to_fit();
-    unsorted_.shrink_to_fit();
+    Bytes last = sorted(std::exchange(unsorted_, {}), std::exchange(slots_, {}));
+    finish_spill();
+    runs_.push_back({.buffer = std::move(last)});
     heap_.emplace();
     for (Run& run : runs_)
       if (advance(run)) heap_->push_back(&run);

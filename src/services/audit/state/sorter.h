@@ -1,7 +1,8 @@
 // An external merge sort of short byte strings in fixed memory. What does not fit goes to an unnamed file in $TMPDIR or
-// /var/tmp. Thread rule: one thread; blocks on the disk.
+// /var/tmp. Thread rule: one thread calls it; blocks on the disk.
 #pragma once
 
+#include <future>
 #include <optional>
 #include <vector>
 
@@ -29,7 +30,7 @@ class Sorter {
 
  private:
   struct Slot {
-    std::array<std::uint64_t, 2> prefix;  // decides most comparisons
+    std::array<std::uint64_t, 3> prefix;  // decides most comparisons
     std::uint32_t offset;
     std::uint16_t length;
   };
@@ -42,14 +43,16 @@ class Sorter {
     ByteView front = {};
   };
   void add_record(ByteView record);
-  Bytes take_sorted();
+  static Bytes sorted(Bytes records, std::vector<Slot> slots);
   void spill();
+  void finish_spill();
   bool advance(Run& run);
   void note_failure();
 
   std::size_t run_bytes_;
   Bytes unsorted_;
   std::vector<Slot> slots_;
+  std::future<Bytes> spilling_;  // the run that another thread sorts
   files::Descriptor file_;
   std::vector<Run> runs_;
   std::optional<std::vector<Run*>> heap_;  // set by the first next(); its last run gave the last record

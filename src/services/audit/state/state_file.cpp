@@ -11,30 +11,30 @@ namespace zef::audit {
 namespace {
 
 constexpr std::int64_t application_id = 0x5a454641;  // "ZEFA"
-constexpr std::int64_t state_version = 4;            // 1 to 3: legacy_state.h
+constexpr std::int64_t state_version = 5;            // 1 to 3: legacy_state.h
 constexpr int cache_kib = 16 << 10;
 
 std::uint32_t checksum_of(ByteView key, ByteView packed) { return ledger::crc32c(key) ^ ledger::crc32c(packed); }
 
-// Both directions avoid branches on the data, which would mostly be mispredicted.
+// Most words have few bytes that are not zero, or no zero at all.
 void pack_zeros(ByteView value, Bytes& packed) {
+  constexpr std::uint64_t low_bits = 0x7f7f7f7f7f7f7f7fU;
   packed.resize(value.size() + value.size() / 8 + 2);
   std::uint8_t* out = packed.data();
   *out++ = static_cast<std::uint8_t>(value.size() % 8);
   for (; value.size() >= 8; value = value.subspan(8)) {
-    std::uint8_t& mask = *out++;
-    unsigned bits = 0;
-    for (unsigned i = 0; i < 8; ++i) {
-      const unsigned is_kept = (*out = value[i]) != 0 ? 1 : 0;
-      bits |= is_kept << i;
-      out += is_kept;
-    }
-    mask = static_cast<std::uint8_t>(bits);
+    std::uint64_t word = 0;
+    std::memcpy(&word, value.data(), sizeof word);
+    const std::uint64_t kept = (((word & low_bits) + low_bits) | word) & ~low_bits;  // the top bit of each such byte
+    unsigned mask = *out++ = static_cast<std::uint8_t>((kept >> 7) * 0x0102040810204080U >> 56);
+    if (mask == 0xff)
+      out = std::ranges::copy(value.first<8>(), out).out;
+    else
+      for (; mask != 0; mask &= mask - 1) *out++ = value[static_cast<std::size_t>(std::countr_zero(mask))];
   }
   packed.resize(static_cast<std::size_t>(std::ranges::copy(value, out).out - packed.data()));
 }
 
-// `packed` is followed by its checksum, so one more byte can be read.
 bool unpack_zeros(ByteView packed, Bytes& value) {
   if (packed.empty() || packed.front() >= packed.size()) return false;
   const ByteView rest = packed.last(packed.front());
@@ -42,14 +42,14 @@ bool unpack_zeros(ByteView packed, Bytes& value) {
   std::size_t at = 1;
   for (; at < packed.size() - rest.size(); size += 8) at += 1 + static_cast<std::size_t>(std::popcount(packed[at]));
   if (at != packed.size() - rest.size()) return false;
-  value.resize(size);
+  value.assign(size, 0);
   std::uint8_t* out = value.data();
-  for (const std::uint8_t* in = packed.data() + 1; in != rest.data();) {
-    const unsigned mask = *in++;
-    for (unsigned i = 0; i < 8; ++i) {
-      *out++ = static_cast<std::uint8_t>(*in * (mask >> i & 1));
-      in += mask >> i & 1;
-    }
+  for (const std::uint8_t* in = packed.data() + 1; in != rest.data(); out += 8) {
+    unsigned mask = *in++;
+    if (mask == 0xff)
+      std::memcpy(out, std::exchange(in, in + 8), 8);
+    else
+      for (; mask != 0; mask &= mask - 1) out[std::countr_zero(mask)] = *in++;
   }
   std::ranges::copy(rest, out);
   return true;
@@ -76,6 +76,8 @@ Result<void> StateFile::open() {
         fmt::format("PRAGMA application_id = {}; PRAGMA user_version = {}", application_id, state_version));
   if (id != application_id)
     return fail(ErrorKind::invalid_input, path_.string() + ": not a file written by 'zef audit --resume'");
+  has_format_4_ = version == 4;
+  if (has_format_4_) return database_->run(fmt::format("PRAGMA user_version = {}", state_version));
   if (version != state_version)
     return fail(ErrorKind::invalid_input,
                 path_.string() + ": written by an incompatible version of zef: delete the file to start a new audit");

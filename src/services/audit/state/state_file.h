@@ -29,6 +29,8 @@ class StateFile {
   [[nodiscard]] const Result<void>& status() const { return status_; }
   void note_damage();
   void commit();
+  // Its records must be migrated (state_migration.h). The next commit saves them as format 5.
+  [[nodiscard]] bool has_format_4() const { return has_format_4_; }
 
  private:
   friend class RawTable;
@@ -38,6 +40,7 @@ class StateFile {
   std::filesystem::path path_;
   std::unique_ptr<wallet::Database> database_;
   Result<void> status_;
+  bool has_format_4_ = false;
 };
 
 class RawTable {

@@ -1,9 +1,11 @@
 // Keys, the sorter and the state file.
 #include <gtest/gtest.h>
 
+#include <map>
 #include <random>
 
 #include "audit/state/lists.h"
+#include "audit/state/paged_table.h"
 #include "audit/state/sorter.h"
 #include "base/testing/temp_directory.h"
 #include "files/files.h"
@@ -44,6 +46,33 @@ TEST(StateFile, lists_return_any_entry_while_they_grow) {
     ASSERT_EQ(lists.at(id, {}, tails[id], position), position * id);
   }
   EXPECT_TRUE(file.status());
+}
+
+TEST(PagedTable, agrees_with_a_map_while_records_grow_and_pages_split) {
+  StateFile file("");
+  std::optional<PagedTable> table(std::in_place, file, "pages");
+  std::map<Bytes, Bytes> model;
+  std::mt19937_64 random(1);
+  const auto copy_of = [](const PagedTable::Entry* entry) { return entry ? std::optional(*entry) : std::nullopt; };
+  for (std::uint64_t i = 0; i < 5000; ++i) {
+    const Bytes key = key_of(random() % 2 == 0 ? i : random() % 5000);
+    Bytes value(random() % 16 == 0 ? random() % 9000 : random() % 300);
+    for (std::uint8_t& byte : value) byte = random() % 3 == 0 ? 0 : static_cast<std::uint8_t>(random());
+    table->put(key, model[key] = value);
+    if (random() % 100 == 0) {
+      table->flush();
+      table.emplace(file, "pages");
+    }
+    const Bytes wanted = key_of(random() % 5000);
+    const auto at = [&](auto it) { return it == model.end() ? std::nullopt : std::optional<PagedTable::Entry>(*it); };
+    ASSERT_EQ(copy_of(table->find(wanted)), at(model.find(wanted)));
+    ASSERT_EQ(copy_of(table->above(wanted)), at(model.upper_bound(wanted)));
+  }
+  ASSERT_TRUE(file.status());
+  table->flush();
+  RawTable(file, "pages").erase(key_of(1000U), key_of(2000U));
+  static_cast<void>(PagedTable(file, "pages").find(key_of(1900U)));
+  EXPECT_FALSE(file.status()) << "a lost page is damage";
 }
 
 TEST(StateFile, keeps_only_what_was_committed_and_reports_damage) {

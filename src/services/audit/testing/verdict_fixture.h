@@ -91,6 +91,7 @@ class VerdictFixture : public ::testing::Test {
   [[nodiscard]] std::string summary() const {
     for (const SourceReport& source : report_.sources)
       if (!source.faults.empty()) return source.faults.front().rule + ": " + source.faults.front().what;
+    if (!report_.conflicts.empty()) return report_.conflicts.front().rule + ": " + report_.conflicts.front().what;
     if (const auto error = report_.error()) return "error: " + error->message;
     for (const SourceReport& source : report_.sources)
       if (!source.gaps.empty()) return source.gaps.front();
@@ -99,7 +100,7 @@ class VerdictFixture : public ::testing::Test {
   std::string audit(const std::vector<Buckets>& sources, const Auditor::Options& options = {}) {
     LocalAudit local(net_, sources, options);
     report_ = local.executor.run_until(local.auditor.advance()).value();
-    if (options.account) proof_ = local.executor.run_until(local.auditor.prove_account(report_)).value();
+    if (options.account) proof_ = local.executor.run_until(local.auditor.prove_account(report_)).value().state;
     return summary();
   }
   std::string audit() { return audit({bucket_}); }

@@ -1,0 +1,31 @@
+// Looks up what bears on a claim, in an audit of all accounts (account_proof.h does it for one). A source is held only to
+// its own requests and to authentic ones, so no forgery by another source can accuse it.
+// Thread rule: that of the workspace.
+#pragma once
+
+#include "audit/claim_rules.h"
+#include "audit/workspace.h"
+
+namespace zef::audit {
+
+// For one review, after the ledger has settled.
+class ClaimKnowledge {
+ public:
+  explicit ClaimKnowledge(Workspace& work) : work_(work) {}
+
+  [[nodiscard]] Knowledge of(const Claim& claim, const SourceState& claimant);
+
+ private:
+  // The first `length` requests of a chain.
+  struct Prefix {
+    const Chain* chain = nullptr;
+    std::uint64_t length = 0;
+  };
+  [[nodiscard]] Prefix binding(const AccountRecord& record, SourceId source, Trust trust);
+  [[nodiscard]] bool has_ended(const AccountRecord& record, SourceId source);
+
+  Workspace& work_;
+  std::optional<AccountRecord> sender_;  // of the last claim
+};
+
+}  // namespace zef::audit
