@@ -2,11 +2,13 @@
 
 # shape.cpp is compiled again because zef_sim would bring simulated signatures with it.
 add_library(zef_forger OBJECT EXCLUDE_FROM_ALL publication.cpp real_run.cpp mutator.cpp forger.cpp oracle.cpp
+  committee_run.cpp conspiracy.cpp
   "${PROJECT_SOURCE_DIR}/src/verification/sim/shape.cpp")
 target_link_libraries(zef_forger PUBLIC zef_books_testing)
 zef_compile_as(zef_forger books OPTIMIZE size)
 
-add_library(zef_forgery_trials OBJECT EXCLUDE_FROM_ALL command.cpp outputs.cpp user.cpp trials.cpp main.cpp)
+add_library(zef_forgery_trials OBJECT EXCLUDE_FROM_ALL command.cpp outputs.cpp user.cpp trials.cpp conspiracy_trial.cpp
+  main.cpp)
 target_link_libraries(zef_forgery_trials PUBLIC zef_cli SQLite::SQLite3)
 zef_compile_as(zef_forgery_trials cli)
 

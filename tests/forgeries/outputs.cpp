@@ -9,17 +9,8 @@ using namespace protocol;
 
 namespace {
 
-using Lines = std::multiset<std::string>;  // rows, with a space between columns
-
-void require_rows(sqlite3* database, const std::string& query, const Lines& expected) {
-  Lines found;
-  const auto add = [](void* lines, int count, char** cells, char**) {
-    std::string line;
-    for (int i = 0; i < count; ++i) line += fmt::format("{}{}", i == 0 ? "" : " ", cells[i] ? cells[i] : "NULL");
-    static_cast<Lines*>(lines)->insert(line);
-    return 0;
-  };
-  require(sqlite3_exec(database, query.c_str(), add, &found, nullptr) == SQLITE_OK, query + " fails");
+void require_rows(const std::filesystem::path& file, const std::string& query, const Lines& expected) {
+  const Lines found = rows_of(file, query);
   const auto [got, wanted] = std::ranges::mismatch(found, expected);
   require(found == expected, fmt::format("{} gives '{}' instead of '{}'", query, got == found.end() ? "" : *got,
                                          wanted == expected.end() ? "" : *wanted));
@@ -40,6 +31,34 @@ bool is_sum_of(std::span<const ReceivedCredit> credits, std::uint64_t count, Bal
 
 }  // namespace
 
+Lines rows_of(const std::filesystem::path& file, const std::string& query) {
+  sqlite3* handle = nullptr;
+  const int opened = sqlite3_open_v2(file.c_str(), &handle, SQLITE_OPEN_READWRITE, nullptr);
+  const std::unique_ptr<sqlite3, decltype(&sqlite3_close)> database(handle, sqlite3_close);
+  require(opened == SQLITE_OK, "the export does not open");
+  Lines found;
+  const auto add = [](void* lines, int count, char** cells, char**) {
+    std::string line;
+    for (int i = 0; i < count; ++i) line += fmt::format("{}{}", i == 0 ? "" : " ", cells[i] ? cells[i] : "NULL");
+    static_cast<Lines*>(lines)->insert(line);
+    return 0;
+  };
+  require(sqlite3_exec(handle, query.c_str(), add, &found, nullptr) == SQLITE_OK, query + " fails");
+  return found;
+}
+
+void check_reconciles(const std::filesystem::path& file) {
+  require_rows(file,
+               "SELECT sum(opening) = supply, sum(balance + burned) = supply, sum(fees) = sum(fees_paid) "
+               "FROM account, audit",
+               {"1 1 1"});
+  require_rows(file,
+               "SELECT uid FROM account WHERE balance != opening + received + fees - sent - fees_paid - burned "
+               "OR received != (SELECT total(amount) FROM movement WHERE recipient = address) "
+               "OR sent + fees_paid + burned != (SELECT total(amount) FROM movement WHERE sender = address)",
+               {});
+}
+
 void check_export(const RealRun& real, const std::filesystem::path& file, const Cut& ledger) {
   Lines requests, credits, accounts;
   for (const auto& [account, state] : real.replay(ledger)) {
@@ -59,14 +78,11 @@ void check_export(const RealRun& real, const std::filesystem::path& file, const 
                                 state.next.value(), state.received, state.balance, state.closed,
                                 real.fees(account, ledger)));
   }
-  sqlite3* handle = nullptr;
-  const int opened = sqlite3_open_v2(file.c_str(), &handle, SQLITE_OPEN_READWRITE, nullptr);
-  const std::unique_ptr<sqlite3, decltype(&sqlite3_close)> database(handle, sqlite3_close);
-  require(opened == SQLITE_OK, "the export does not open");
-  require_rows(database.get(), "SELECT account, number, hash, operation FROM request", requests);
-  require_rows(database.get(), "SELECT recipient, sender, number, amount FROM credit", credits);
-  require_rows(database.get(), "SELECT uid, owner, requests, credits, balance, closed, fees FROM account", accounts);
-  require_rows(database.get(), "SELECT DISTINCT verdict FROM audit", {"clean"});
+  check_reconciles(file);
+  require_rows(file, "SELECT account, number, hash, operation FROM request", requests);
+  require_rows(file, "SELECT recipient, sender, number, amount FROM credit", credits);
+  require_rows(file, "SELECT uid, owner, requests, credits, balance, closed, fees FROM account", accounts);
+  require_rows(file, "SELECT DISTINCT verdict FROM audit", {"clean"});
 }
 
 void check_account(const RealRun& real, const Uid& account, const codec::Json& proof, bool is_complete) {
@@ -79,13 +95,18 @@ void check_account(const RealRun& real, const Uid& account, const codec::Json& p
 
   const Balance balance = balance_in(proof);
   require(balance >= 0, "the balance is negative");
-  require(uncredited.closed ? balance == 0 : is_sum_of(history.credits, credits, balance - uncredited.balance),
+  const Balance uncounted = codec::parse_decimal(proof.at("unconfirmed_amount").get<std::string>()).value();
+  require(uncounted == 0 || proof.at("quorum") == true, "a credit is left out without a quorum");
+  const bool is_floored = balance == 0 && uncounted > 0;  // the credits that count do not cover the spending
+  require(uncredited.closed ? balance == 0
+                            : is_floored || is_sum_of(history.credits, credits, balance - uncredited.balance),
           "the balance does not follow from real credits");
   Cut stopped = real.everything();
   stopped[account] = next;
   require(balance <= real.row(account, next, real.credits(account, stopped)).balance, "the balance is no lower bound");
   if (is_complete)
-    require(next == history.requests.size() && balance + real.fees(account, stopped) == real.final_balance(account),
+    require(next == history.requests.size() &&
+                balance == std::max<Balance>(0, real.final_balance(account) - real.fees(account, stopped) - uncounted),
             "a source has all history, but the balance is not the real one");
 
   if (!proof.contains("state")) return;

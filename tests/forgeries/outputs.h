@@ -13,6 +13,11 @@ inline void require(bool holds, const std::string& otherwise) {
   if (!holds) throw std::runtime_error(otherwise);
 }
 
+using Lines = std::multiset<std::string>;  // rows, with a space between columns
+[[nodiscard]] Lines rows_of(const std::filesystem::path& file, const std::string& query);
+// The export's movements explain every balance, and balances and burns total the supply.
+void check_reconciles(const std::filesystem::path& file);
+
 // The export holds exactly this ledger and its credits, and the accounts that a fresh validator derives from it.
 void check_export(const RealRun& real, const std::filesystem::path& file, const Cut& ledger);
 

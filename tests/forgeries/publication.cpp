@@ -70,7 +70,8 @@ std::vector<Publication> read_publications(const TestNetwork& net, const store::
 
 Source::Source(std::filesystem::path directory, const crypto::SigningKey& key)
     : directory_(std::move(directory)), key_(key) {
-  for (const char* part : {"certified/heads", "certified/catalogs", "certified/books", "states/tables"})
+  for (const char* part :
+       {"certified/heads", "certified/catalogs", "certified/books", "certified/epochs", "states/tables"})
     std::filesystem::create_directories(directory_ / part);
 }
 
@@ -139,6 +140,10 @@ Catalogs Source::publish(const Publication& publication) {
   put("certified", books::head_key(heads_.size()), heads_.back());
   put("certified", books::newest_head_key, heads_.back());
   return catalogs;
+}
+
+void Source::publish(const protocol::Adoption& decision) const {
+  put("certified", ledger::epoch_key(decision.what.next.number), codec::encode(decision));
 }
 
 void Source::rewind(std::uint64_t head) {

@@ -7,6 +7,7 @@
 #include "books/book.h"
 #include "books/public_files.h"
 #include "books/table.h"
+#include "protocol/epochs.h"
 #include "protocol/testing/fixture.h"
 #include "store/memory_store.h"
 
@@ -76,6 +77,7 @@ class Source {
   [[nodiscard]] std::string url() const { return directory_.string(); }
   // Writes the files and signs the next head.
   Catalogs publish(const Publication& publication);
+  void publish(const protocol::Adoption& decision) const;
   // Removes all later heads.
   void rewind(std::uint64_t head);
 
