@@ -145,7 +145,7 @@ TEST_F(UsedAccounts, a_member_gets_the_history_of_accounts_that_open_late) {
   EXPECT_EQ(newcomer().digests(), net[2].digests());
 }
 
-TEST_F(UsedAccounts, a_repeated_catch_up_also_brings_the_children_of_accounts_that_open_late) {
+TEST_F(UsedAccounts, a_repeated_catch_up_does_not_succeed_while_late_accounts_lack_their_children) {
   announce(net.change({3}));
   newcomer().hold_effects(true);
   ASSERT_FALSE(try_catch_up(3));  // the first generation is level from now on
@@ -153,6 +153,7 @@ TEST_F(UsedAccounts, a_repeated_catch_up_also_brings_the_children_of_accounts_th
     if (std::holds_alternative<QueryListing>(query)) newcomer().hold_effects(false);
     return std::nullopt;
   });
+  EXPECT_THAT(try_catch_up(3).error().message, ::testing::HasSubstr("has not finished opening"));
   EXPECT_TRUE(catch_up(3).left.empty());
   EXPECT_EQ(newcomer().digests(), net[2].digests());
 }

@@ -41,16 +41,19 @@ struct Reports {
 
 Task<bool> read_reports(BatchLink& member, const Batch& batch, std::vector<Reports>& reports) {
   const auto answers = co_await member.ask(batch);
+  bool is_heard = false;
   for (std::size_t i = 0; answers && i < reports.size(); ++i) {
     const auto& query = std::get<QueryAccount>(batch.queries[i]);
-    if (const auto* refused = std::get_if<Refused>(&(*answers)[i]); refused == nullptr || !is_transient(refused->why))
+    if (const auto* refused = std::get_if<Refused>(&(*answers)[i]); refused == nullptr || !is_transient(refused->why)) {
       reports[i].heard += member.validator().weight();
+      is_heard = true;
+    }
     const auto* it = std::get_if<SignedAccountState>(&(*answers)[i]);
     if (it != nullptr && it->state.account == query.account && it->state.nonce == query.nonce &&
         (it->state.owner || it->state.closed) && member.has_signed(it->state, it->signature))
       reports[i].all.push_back({&member, {it->state.next, it->state.head}});
   }
-  co_return answers.has_value();
+  co_return is_heard;
 }
 
 class NewcomerCatchUp {
@@ -137,12 +140,13 @@ class NewcomerCatchUp {
     for (const HistoryGoal& goal : goals) deepest_ = std::max(deepest_, goal.account.depth());
     if (own)
       for (const Uid& account : *own) deepest_ = std::max(deepest_, account.depth());
-    // An account that has opened just now may be on its way, or its parent's wallet may not have reached this validator.
-    if (!goals.empty()) co_await sleep_for(quorum_.executor(), quorum_.options().effect_time_max);
+    if (!goals.empty()) co_await sleep_for(quorum_.executor(), quorum_.options().effect_time_max);  // opened just now
+    if (own && co_await upload_.read_states(shard, goals) && std::ranges::all_of(goals, &HistoryGoal::is_open))
+      co_return;
+    failure_ = lacks_accounts();
+    // Their parents' wallets may never have reached this validator. The next run compares them and their children.
     for (const HistoryGoal& goal : goals)
-      if (failure_ || !co_await quorum_.catch_up_validator(newcomer_, goal.account, SequenceNumber(0))) break;
-    if (!own || !co_await upload_.read_states(shard, goals) || !std::ranges::all_of(goals, &HistoryGoal::is_open))
-      failure_ = lacks_accounts();
+      if (!goal.is_open() && !co_await quorum_.catch_up_validator(newcomer_, goal.account, SequenceNumber(0))) break;
   }
 
   Task<void> catch_up_generation(std::size_t depth, ShardId shard) {

@@ -18,6 +18,8 @@ using namespace protocol;
 namespace {
 
 constexpr int book_attempts_max = 8;  // for books that are not listed oldest first
+constexpr std::size_t jobs_max = 3;   // so that neither thread waits for a slow moment of the other
+constexpr std::uint64_t background_block_bytes_max = 1U << 20;  // larger ones are held one at a time
 
 class BookSetReader {
  public:
@@ -152,28 +154,29 @@ class BookSetReader {
   // While some entries are checked, the second thread verifies the next.
   Task<Result<void>> feed(BookBlocks& blocks, ShardMask mask, BookChecker& checker) {
     auto [block, end] = blocks_for(blocks.index(), mask);
-    BlockQueue queue(blocks.index(), [this, mask](ShardId shard, const Uid& it) { return is_wanted(shard, it, mask); });
+    const auto wants = [this, mask](ShardId shard, const Uid& account) { return is_wanted(shard, account, mask); };
+    std::deque<Verifier::Job> jobs;
     Result<void> fetched;
-    for (std::optional<VerifiedEntries> ready; !is_faulty();) {
-      for (; block < end && fetched && !queue.is_full(); ++block) {
-        if (const auto packed = co_await blocks.read_packed(block, end))
-          queue.push(block, *packed);
-        else
-          fetched = std::unexpected(packed.error());
+    while (!is_faulty()) {
+      while (block < end && fetched && jobs.size() < jobs_max) {
+        if (!jobs.empty() && blocks.index().range_of(block).length > background_block_bytes_max) break;
+        BlockQueue queue(blocks.index(), wants);
+        for (; block < end && fetched && !queue.is_full(); ++block) {
+          if (const auto packed = co_await blocks.read_packed(block, end))
+            queue.push(block, *packed);
+          else
+            fetched = std::unexpected(packed.error());
+        }
+        jobs.emplace_back(work_.verifier, std::move(queue), !jobs.empty());
       }
-      if (!ready && queue.empty()) break;
-      if (!ready) ready = work_.verifier.verify_now(queue);
-      VerifiedEntries entries = std::exchange(ready, std::nullopt).value();
-      const Result<void> parsed = blocks.named(entries.status);
-      if (queue.empty() || !parsed) {
-        checker.check(entries);
-      } else {
-        Verifier::Job next = work_.verifier.start(queue);
-        checker.check(entries);
-        work_.verifier.discard(std::move(entries));
-        ready = next.get();
+      if (jobs.empty()) break;
+      const std::optional<VerifiedEntries> entries = jobs.front().next();
+      if (!entries) {
+        jobs.pop_front();
+        continue;
       }
-      ZEF_CO_TRY(parsed);
+      checker.check(*entries);
+      ZEF_CO_TRY(blocks.named(entries->status));
       ZEF_CO_TRY(co_await report_progress());
     }
     co_return fetched;

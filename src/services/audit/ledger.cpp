@@ -121,9 +121,25 @@ void Ledger::enter(Epoch epoch, const Consequences& consequences) {
   ++sums_.requests;
   if (!has_effects_) return;
   sums_.fees.add(epoch, consequences.fee);
-  for (const auto& [recipient, amount, opened] : consequences.deliveries)
-    deliveries_.add(recipient, amount ? 1U : 0U, amount.value_or(Amount(0)).value(),
-                    opened ? codec::encode(*opened) : Bytes());
+  for (const auto& [recipient, credit, opened] : consequences.deliveries) {
+    const Amount amount = credit.value_or(Amount(0));
+    if (opened) {
+      deliveries_.add(recipient, credit ? 1U : 0U, amount.value(), codec::encode(*opened));
+      continue;
+    }
+    Credits& credits = credits_[recipient.shard.value()];
+    if (credits.recipient != recipient || !credits.sum.checked_add(amount)) {
+      pass_on(credits);
+      credits.recipient = recipient;
+    }
+    ++credits.count;
+    credits.sum = credits.sum.checked_add(amount).value();
+  }
+}
+
+void Ledger::pass_on(Credits& credits) {
+  if (credits.count > 0) deliveries_.add(credits.recipient, credits.count, credits.sum.value());
+  credits = {};
 }
 
 // An empty delivery has settle() check the account.
@@ -191,6 +207,7 @@ std::optional<AccountRecord> Ledger::next_waiting(const AccountRecord* after) {
 }
 
 Task<Result<void>> Ledger::deliver_all(Pace& pace) {
+  for (Credits& credits : credits_) pass_on(credits);
   Sorter sorted = std::exchange(deliveries_, Sorter());
   doubted_.reset();
   for (ByteView next = sorted.next(); !next.empty();) {

@@ -97,9 +97,17 @@ class Ledger {
   const protocol::Network& network_;
   Sums& sums_;
   bool has_effects_ = true;
-  Table<> withdrawn_;                  // accounts with requests that wait
-  Table<> unfunded_;                   // the work list of settle()
-  Sorter deliveries_;                  // account key, whether it credits, amount, the opening if any
+  Table<> withdrawn_;  // accounts with requests that wait
+  Table<> unfunded_;   // the work list of settle()
+  // Credits to one account are added up before they are sorted, as long as no other account of its shard gets one.
+  struct Credits {
+    AccountKey recipient;
+    std::uint64_t count = 0;
+    protocol::Amount sum;
+  };
+  void pass_on(Credits& credits);
+  std::vector<Credits> credits_ = std::vector<Credits>(protocol::shard_count);
+  Sorter deliveries_;                  // account key, the number of credits, their sum, the opening if any
   std::optional<AccountKey> doubted_;  // last
   bool has_grown_ = false;
 };

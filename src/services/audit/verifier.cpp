@@ -9,8 +9,9 @@ using namespace protocol;
 
 namespace {
 
-constexpr std::size_t verified_requests_max = 2048;
+constexpr std::size_t verified_requests_max = 8192;
 constexpr std::size_t verified_bytes_max = 512U << 10;
+constexpr std::size_t queued_blocks_max = 3;
 constexpr std::size_t queued_block_bytes_max = 256U << 10;
 
 }  // namespace
@@ -38,7 +39,9 @@ void BlockQueue::push(std::size_t block, ByteView packed) {
   queued_bytes_ += packed.size();
 }
 
-bool BlockQueue::is_full() const { return queued_bytes_ >= queued_block_bytes_max; }
+bool BlockQueue::is_full() const {
+  return blocks_.size() >= queued_blocks_max || queued_bytes_ >= queued_block_bytes_max;
+}
 
 // Moves the parser to the next entry. False: the queue is empty.
 Result<bool> BlockQueue::advance(VerifiedEntries& out) {
@@ -59,7 +62,6 @@ Result<bool> BlockQueue::advance(VerifiedEntries& out) {
 
 VerifiedEntries BlockQueue::verify_next(const Network& network, RootCaches& caches) {
   VerifiedEntries out;
-  out.entries.reserve(2 * verified_requests_max);
   std::vector<std::pair<Uid, books::Certified>> unverified;
   std::optional<Uid> account;
   for (std::size_t requests = 0, bytes = 0; requests < verified_requests_max && bytes < verified_bytes_max;) {
@@ -106,14 +108,25 @@ VerifiedEntries BlockQueue::verify_next(const Network& network, RootCaches& cach
 
 RootCaches Verifier::new_caches() const { return make_caches(network_.committee, 1U << 16, 1, 0); }
 
-void Verifier::discard(VerifiedEntries entries) {
-  ZEF_CHECK(thread_.value().submit([gone = std::move(entries)] {}));
+Verifier::Job::Job(Verifier& verifier, BlockQueue blocks, bool in_background)
+    : verifier_(verifier), blocks_(std::move(blocks)) {
+  if (in_background) first_ = verifier.start(blocks_);
 }
 
-Verifier::Job Verifier::start(BlockQueue& queue) {
+Verifier::Job::~Job() {
+  if (first_.valid()) first_.wait();
+}
+
+std::optional<VerifiedEntries> Verifier::Job::next() {
+  if (first_.valid()) return first_.get();
+  if (blocks_.empty()) return std::nullopt;
+  return blocks_.verify_next(verifier_.network_, verifier_.caches_);
+}
+
+std::future<VerifiedEntries> Verifier::start(BlockQueue& queue) {
   if (!thread_) {
     thread_caches_ = new_caches();
-    thread_.emplace(1, SIZE_MAX);  // start() and discard() alternate
+    thread_.emplace(1, SIZE_MAX);  // each source has only a few jobs
   }
   if (!thread_network_ || thread_network_->newest().epoch != network_.newest().epoch) {
     thread_network_ = std::make_shared<const Network>(without_epochs(network_));
@@ -124,7 +137,7 @@ Verifier::Job Verifier::start(BlockQueue& queue) {
   });
   auto result = task.get_future();
   ZEF_CHECK(thread_->submit(std::move(task)));
-  return Job(std::move(result));
+  return result;
 }
 
 }  // namespace zef::audit

@@ -35,7 +35,7 @@ struct VerifiedEntries {
   Result<void> status;             // an error follows the entries, and does not name the book
 };
 
-// The blocks of one book that were read and await their verification.
+// A few consecutive blocks of one book that await their verification.
 class BlockQueue {
  public:
   using IsWanted = std::function<bool(protocol::ShardId, const protocol::Uid&)>;  // called on either thread
@@ -59,30 +59,30 @@ class BlockQueue {
 
 class Verifier {
  public:
-  // The second thread uses the queue until get() returns, or this is destroyed.
+  // Some blocks that the second thread verifies. The destructor waits for it.
   class Job {
    public:
-    explicit Job(std::future<VerifiedEntries> result) : result_(std::move(result)) {}
-    ~Job() {
-      if (result_.valid()) result_.wait();
-    }
-    [[nodiscard]] VerifiedEntries get() { return result_.get(); }
+    Job(Verifier& verifier, BlockQueue blocks, bool in_background);
+    Job(const Job&) = delete;
+    Job& operator=(const Job&) = delete;
+    ~Job();
+    // Nothing after the last. Only unusually large blocks take more than one call.
+    [[nodiscard]] std::optional<VerifiedEntries> next();
 
    private:
-    std::future<VerifiedEntries> result_;
+    Verifier& verifier_;
+    BlockQueue blocks_;
+    std::future<VerifiedEntries> first_;
   };
 
   // The network must outlive this, and this its jobs.
   explicit Verifier(const protocol::Network& network) : network_(network) {}
 
   [[nodiscard]] protocol::RootCaches& caches() { return caches_; }  // of the calling thread
-  [[nodiscard]] VerifiedEntries verify_now(BlockQueue& queue) { return queue.verify_next(network_, caches_); }
-  [[nodiscard]] Job start(BlockQueue& queue);
-  // Leaves their destruction to the second thread, which has less to do.
-  void discard(VerifiedEntries entries);
 
  private:
   [[nodiscard]] protocol::RootCaches new_caches() const;
+  [[nodiscard]] std::future<VerifiedEntries> start(BlockQueue& queue);
 
   const protocol::Network& network_;
   protocol::RootCaches caches_ = new_caches();

@@ -10,7 +10,12 @@
 namespace zef::books {
 
 Task<Result<LastHead>> read_last_head(store::ObjectStore& own) {
-  ZEF_CO_TRY_ASSIGN(const auto& got, co_await ledger::get_object(own, last_head_key));
+  const auto read = co_await ledger::get_object(own, last_head_key);
+  if (!read && read.error().kind == ErrorKind::corrupt) {  // it has no tag by which to replace it
+    if (auto deleted = co_await own.del(last_head_key); !deleted) co_return std::unexpected(read.error());
+    co_return LastHead();
+  }
+  ZEF_CO_TRY_ASSIGN(const auto& got, read);
   co_return got ? LastHead{ledger::decode_checksummed<SignedHead>(got->bytes), got->tag} : LastHead();
 }
 
@@ -19,13 +24,17 @@ Task<Result<bool>> replace_last_head(store::ObjectStore& own, LastHead last, Sig
   co_return co_await ledger::write_object(own, last_head_key, ledger::encode_checksummed(next), last.tag);
 }
 
-Task<Result<void>> note_public_head(store::ObjectStore& own, protocol::PublicKey key, SignedHead head) {
-  if (!crypto::verify(key, protocol::signed_message(head.head.network, head.head), head.signature))
-    co_return Result<void>();
-  co_return co_await ledger::put_unless(own, last_head_key, ledger::encode_checksummed(head), [&](ByteView bytes) {
-    const auto last = ledger::decode_checksummed<SignedHead>(bytes);
-    return last && last->head.number >= head.head.number;
-  });
+Task<Result<void>> note_public_head(store::ObjectStore& own, SignedHead head) {
+  for (;;) {  // each repetition follows a newer record
+    ZEF_CO_TRY_ASSIGN(const LastHead& last, co_await read_last_head(own));
+    if (last.number() >= head.head.number) co_return Result<void>();
+    ZEF_CO_TRY_ASSIGN(const bool is_done, co_await replace_last_head(own, last, head));
+    if (is_done) co_return Result<void>();
+  }
+}
+
+bool is_signed_by(const protocol::PublicKey& key, const SignedHead& head) {
+  return crypto::verify(key, protocol::signed_message(head.head.network, head.head), head.signature);
 }
 
 Task<Result<void>> check_bucket_continues(store::ObjectStore& certified, SignedHead last) {
@@ -33,7 +42,7 @@ Task<Result<void>> check_bucket_continues(store::ObjectStore& certified, SignedH
   ZEF_CO_TRY_ASSIGN(const auto& got, co_await ledger::get_object(certified, head_key(head.number)));
   const auto found = codec::decode<SignedHead>(got ? ByteView(got->bytes) : ByteView());
   if (found && found->head.number == head.number && found->head.before == head.before) co_return Result<void>();
-  bool is_ready = !got;
+  bool is_ready = !found;
   if (is_ready && head.number > 1) {
     ZEF_CO_TRY_ASSIGN(const auto& previous, co_await ledger::get_object(certified, head_key(head.number - 1)));
     is_ready = previous && crypto::sha256(previous->bytes) == head.before;

@@ -20,8 +20,10 @@ struct LastHead {
 Task<Result<LastHead>> read_last_head(store::ObjectStore& own);
 // False: another worker has replaced `last` first.
 Task<Result<bool>> replace_last_head(store::ObjectStore& own, LastHead last, SignedHead next);
-// Records a head that is public already, as earlier releases leave them, if this key has signed it and it is newer.
-Task<Result<void>> note_public_head(store::ObjectStore& own, protocol::PublicKey key, SignedHead head);
+// Records a head that is public already, as earlier releases leave them, if it is newer. A predecessor's head must not be
+// recorded, because it would bind this key to that bucket.
+Task<Result<void>> note_public_head(store::ObjectStore& own, SignedHead head);
+[[nodiscard]] bool is_signed_by(const protocol::PublicKey& key, const SignedHead& head);
 
 // Fails with `refused` unless the bucket has this head, or lacks only the head itself, because its worker has stopped between
 // the record and the bucket. An earlier release, which keeps no record, may have taken the head's place: that counts too.

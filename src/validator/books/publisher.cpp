@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "crypto/sha256.h"
-#include "crypto/verify.h"
 #include "ledger/objects.h"
 #include "store/errors.h"
 
@@ -86,8 +85,7 @@ std::vector<ShardId> put_book_set(Catalog& catalog, BookSet book_set) {
 Result<Head> Publisher::open_own_head(ByteView bytes) const {
   const auto own = codec::decode<SignedHead>(bytes);
   if (own && own->head.version == public_version && own->head.network == parts_.network.id &&
-      own->head.validator == parts_.validator &&
-      crypto::verify(parts_.key.public_key(), signed_message(parts_.network.id, own->head), own->signature))
+      own->head.validator == parts_.validator && is_signed_by(parts_.key.public_key(), *own))
     return own->head;
   return open_head(parts_.network, bytes, parts_.validator);
 }
@@ -318,10 +316,11 @@ Task<Result<void>> Publisher::copy_epochs() {
 
 Task<Result<void>> Publisher::refresh() {
   if (!newest_) co_return Result<void>();
-  if (parts_.own != nullptr && !has_noted_head_)
-    ZEF_CO_TRY(co_await note_public_head(*parts_.own, parts_.key.public_key(),
-                                         codec::decode<SignedHead>(*newest_->bytes).value()));
-  has_noted_head_ = true;
+  if (parts_.own != nullptr && noted_ < newest_->head.number) {
+    const SignedHead head = codec::decode<SignedHead>(*newest_->bytes).value();
+    if (is_signed_by(parts_.key.public_key(), head)) ZEF_CO_TRY(co_await note_public_head(*parts_.own, head));
+    noted_ = head.head.number;
+  }
   if (!newest_head_current_) ZEF_CO_TRY(co_await update_newest_head());
   co_return co_await copy_epochs();
 }
@@ -344,7 +343,7 @@ Task<Result<Publisher::Published>> Publisher::publish(std::vector<Part> parts, R
     if (parts_.own != nullptr) {
       ZEF_CO_TRY_ASSIGN(const bool is_first, co_await replace_last_head(*parts_.own, last, {next, signature}));
       if (!is_first) continue;
-      has_noted_head_ = true;
+      noted_ = next.number;
     }
     const Content bytes = store::content(codec::encode(SignedHead{next, signature}));
     ZEF_CO_TRY_ASSIGN(const auto& put, named(key, co_await parts_.certified.put_if_absent(key, bytes)));

@@ -85,7 +85,7 @@ class Publisher {
 
   Parts parts_;
   std::optional<Newest> newest_;
-  bool has_noted_head_ = false;       // the private store knows a head of this life
+  std::uint64_t noted_ = 0;           // the private store needs no note of a head up to this one
   bool newest_head_current_ = false;  // `head` was updated since this publisher's start and its last new head
   std::map<std::size_t, std::pair<protocol::Hash, Catalog>> catalogs_;  // by group: the one last read or written
   std::size_t epochs_copied_ = 0;

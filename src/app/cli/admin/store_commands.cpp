@@ -171,15 +171,31 @@ struct PublishFlags {
   bool off = false;
 };
 
-// Earlier releases kept no record of their last head, so it is read from the present bucket, if that can be reached.
+// The newest head in the bucket, if it is this store's. A store of an earlier release does not know its key, so there the
+// head must only be intact.
+Result<std::optional<books::SignedHead>> own_head_in(const std::string& url,
+                                                     const std::optional<protocol::PublicKey>& key) {
+  StoreAccess bucket;
+  ZEF_TRY(bucket.reach(url));
+  const auto read = [&](std::string name) {
+    return bucket.run(ledger::read_object<books::SignedHead>(bucket.store(), std::move(name)));
+  };
+  ZEF_TRY_ASSIGN(const auto& copy, read(std::string(books::newest_head_key)));
+  if (!copy || key) return copy && books::is_signed_by(*key, *copy) ? copy : std::nullopt;
+  ZEF_TRY_ASSIGN(const auto& original, read(books::head_key(copy->head.number)));
+  return original == copy ? copy : std::nullopt;
+}
+
+// Earlier releases kept no record of their last head, so it is taken from the present bucket.
 Result<void> note_present_head(StoreAccess& own) {
   const auto urls = own.run(ledger::read_public_urls(own.store()));
-  const auto key = own.run(ledger::bound_key_of(own.store()));
-  StoreAccess bucket;
-  if (!urls || urls->certified.empty() || !key || !*key || !bucket.reach(urls->certified)) return {};
-  const auto head =
-      bucket.run(ledger::read_object<books::SignedHead>(bucket.store(), std::string(books::newest_head_key)));
-  return head && *head ? own.run(books::note_public_head(own.store(), **key, **head)) : Result<void>();
+  if (!urls || urls->certified.empty()) return {};
+  ZEF_TRY_ASSIGN(const auto& key, own.run(ledger::bound_key_of(own.store())));
+  const auto head = own_head_in(urls->certified, key);
+  if (!head)
+    print_err("warning: cannot read the last head in {}, so a new bucket may lack it and fork the history: {}\n",
+              urls->certified, head.error().message);
+  return head && *head ? own.run(books::note_public_head(own.store(), **head)) : Result<void>();
 }
 
 Result<void> check_continues(StoreAccess& own, const std::string& url) {

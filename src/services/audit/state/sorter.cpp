@@ -10,7 +10,20 @@
 namespace zef::audit {
 namespace {
 
-bool sorts_before(ByteView a, ByteView b) { return as_text(a) < as_text(b); }
+using Words = std::array<std::uint64_t, 3>;
+
+Words prefix_of(ByteView record) {
+  Words prefix{};
+  std::memcpy(prefix.data(), record.data(), std::min(record.size(), sizeof prefix));
+  for (std::uint64_t& word : prefix) word = std::byteswap(word);
+  return prefix;
+}
+
+bool sorts_before(const Words& a_prefix, ByteView a, const Words& b_prefix, ByteView b) {
+  for (std::size_t i = 0; i < a_prefix.size(); ++i)
+    if (a_prefix[i] != b_prefix[i]) return a_prefix[i] < b_prefix[i];
+  return as_text(a) < as_text(b);
+}
 
 // The directories that SQLite uses, in its order: /tmp is often in memory.
 files::Descriptor open_temporary_file() {
@@ -23,21 +36,18 @@ files::Descriptor open_temporary_file() {
   return {};
 }
 
-}  // namespace
-
-void Sorter::note_failure() {
-  status_ = fail(
-      ErrorKind::io,
-      fmt::format("cannot use a temporary file: {}; set TMPDIR to a directory with free space", std::strerror(errno)));
+std::unexpected<Error> temporary_file_error() {
+  return fail(ErrorKind::io, fmt::format("cannot use a temporary file: {}; set TMPDIR to a directory with free space",
+                                         std::strerror(errno)));
 }
+
+}  // namespace
 
 void Sorter::add_record(ByteView record) {
   ZEF_CHECK(!heap_ && !record.empty());
   if (unsorted_.size() + record.size() > run_bytes_ || slots_.size() * sizeof(Slot) > run_bytes_) spill();
-  Slot slot{{}, static_cast<std::uint32_t>(unsorted_.size()), static_cast<std::uint16_t>(record.size())};
-  std::memcpy(slot.prefix.data(), record.data(), std::min(record.size(), sizeof slot.prefix));
-  for (std::uint64_t& word : slot.prefix) word = std::byteswap(word);
-  slots_.push_back(slot);
+  slots_.push_back(
+      {prefix_of(record), static_cast<std::uint32_t>(unsorted_.size()), static_cast<std::uint16_t>(record.size())});
   append(unsorted_, record);
   bytes_added_ += record.size();
 }
@@ -45,9 +55,7 @@ void Sorter::add_record(ByteView record) {
 Bytes Sorter::sorted(Bytes records, std::vector<Slot> slots) {
   const auto record_of = [&](const Slot& slot) { return ByteView(records).subspan(slot.offset, slot.length); };
   std::ranges::sort(slots, [&](const Slot& a, const Slot& b) {
-    for (std::size_t i = 0; i < a.prefix.size(); ++i)
-      if (a.prefix[i] != b.prefix[i]) return a.prefix[i] < b.prefix[i];
-    return sorts_before(record_of(a), record_of(b));
+    return sorts_before(a.prefix, record_of(a), b.prefix, record_of(b));
   });
   Bytes run(records.size() + slots.size() * sizeof(Slot::length));
   std::uint8_t* out = run.data();
@@ -71,9 +79,18 @@ void Sorter::finish_spill() {
   const Bytes run = spilling_.get();
   if (!status_) return;
   if (!file_.valid()) file_ = open_temporary_file();
-  if (!file_.valid() || !files::write_all(file_, run)) return note_failure();
+  if (!file_.valid() || !files::write_all(file_, run)) {
+    status_ = temporary_file_error();
+    return;
+  }
   const std::uint64_t offset = runs_.empty() ? 0 : runs_.back().end;
   runs_.push_back({.offset = offset, .end = offset + run.size()});
+}
+
+void Sorter::take_front(Run& run) {
+  codec::Reader reader(ByteView(run.buffer).subspan(run.used));
+  run.front = reader.raw(reader.fixed<std::uint16_t>());
+  run.used = run.buffer.size() - reader.rest().size();
 }
 
 // False: the run has ended.
@@ -86,18 +103,35 @@ bool Sorter::advance(Run& run) {
     run.used = 0;
     if (::lseek(file_.get(), static_cast<::off_t>(run.offset), SEEK_SET) < 0 ||
         files::read_up_to(file_, std::span(run.buffer).subspan(left)) != more)
-      note_failure();
+      merge_status_ = temporary_file_error();
     run.offset += more;
   }
-  if (run.used == run.buffer.size() || !status_) return false;
-  codec::Reader reader(ByteView(run.buffer).subspan(run.used));
-  run.front = reader.raw(reader.fixed<std::uint16_t>());
-  run.used = run.buffer.size() - reader.rest().size();
+  if (run.used == run.buffer.size() || !merge_status_) return false;
+  take_front(run);
+  run.prefix = prefix_of(run.front);
   return true;
 }
 
+// Empty at the end.
+Bytes Sorter::merge_some() {
+  const auto later = [](const Run* a, const Run* b) { return sorts_before(b->prefix, b->front, a->prefix, a->front); };
+  Bytes merged;
+  merged.reserve(run_bytes_ / 8 + Key::bytes_max + sizeof(Slot::length));
+  std::ranges::make_heap(*heap_, later);
+  while (!heap_->empty() && merged.size() < run_bytes_ / 8 && merge_status_) {
+    std::ranges::pop_heap(*heap_, later);
+    Run& run = *heap_->back();
+    append(merged, {run.front.data() - sizeof(Slot::length), run.front.size() + sizeof(Slot::length)});
+    if (advance(run))
+      std::ranges::push_heap(*heap_, later);
+    else
+      heap_->pop_back();
+  }
+  return merged;
+}
+
+// While the caller works on some records, another thread merges the next.
 ByteView Sorter::next() {
-  const auto later = [](const Run* a, const Run* b) { return sorts_before(b->front, a->front); };
   if (!heap_) {
     Bytes last = sorted(std::exchange(unsorted_, {}), std::exchange(slots_, {}));
     finish_spill();
@@ -105,17 +139,16 @@ ByteView Sorter::next() {
     heap_.emplace();
     for (Run& run : runs_)
       if (advance(run)) heap_->push_back(&run);
-    std::ranges::make_heap(*heap_, later);
-  } else if (!heap_->empty()) {
-    if (advance(*heap_->back()))
-      std::ranges::push_heap(*heap_, later);
-    else
-      heap_->pop_back();
   }
-  if (heap_->empty() || !status_) return {};
-  std::ranges::pop_heap(*heap_, later);
-  bytes_returned_ += heap_->back()->front.size();
-  return heap_->back()->front;
+  if (merged_.used == merged_.buffer.size() && status_) {
+    merged_ = {.buffer = merging_.valid() ? merging_.get() : merge_some()};
+    status_ = merge_status_;
+    if (!heap_->empty() && status_) merging_ = std::async(std::launch::async, &Sorter::merge_some, this);
+  }
+  if (merged_.used == merged_.buffer.size() || !status_) return {};
+  take_front(merged_);
+  bytes_returned_ += merged_.front.size();
+  return merged_.front;
 }
 
 }  // namespace zef::audit

@@ -21,7 +21,8 @@ class Sorter {
   void add(const Parts&... parts) {
     add_record(Key(parts...).view());
   }
-  // The records in ascending order, each valid until the next call. Empty: the end, or status() has an error.
+  // The records in ascending order, each valid until the next call. Empty: the end, or status() has an error. The sorter
+  // must not be moved afterwards.
   [[nodiscard]] ByteView next();
   [[nodiscard]] const Result<void>& status() const { return status_; }
 
@@ -29,8 +30,9 @@ class Sorter {
   [[nodiscard]] std::uint64_t bytes_returned() const { return bytes_returned_; }
 
  private:
+  using Prefix = std::array<std::uint64_t, 3>;  // decides most comparisons
   struct Slot {
-    std::array<std::uint64_t, 3> prefix;  // decides most comparisons
+    Prefix prefix;
     std::uint32_t offset;
     std::uint16_t length;
   };
@@ -41,13 +43,15 @@ class Sorter {
     Bytes buffer = {};
     std::size_t used = 0;
     ByteView front = {};
+    Prefix prefix = {};  // of the front
   };
   void add_record(ByteView record);
   static Bytes sorted(Bytes records, std::vector<Slot> slots);
   void spill();
   void finish_spill();
+  static void take_front(Run& run);
   bool advance(Run& run);
-  void note_failure();
+  Bytes merge_some();
 
   std::size_t run_bytes_;
   Bytes unsorted_;
@@ -55,10 +59,13 @@ class Sorter {
   std::future<Bytes> spilling_;  // the run that another thread sorts
   files::Descriptor file_;
   std::vector<Run> runs_;
-  std::optional<std::vector<Run*>> heap_;  // set by the first next(); its last run gave the last record
+  std::optional<std::vector<Run*>> heap_;  // set by the first next()
+  Run merged_;                             // the records that next() returns now
   std::uint64_t bytes_added_ = 0;
   std::uint64_t bytes_returned_ = 0;
   Result<void> status_;
+  Result<void> merge_status_;
+  std::future<Bytes> merging_;  // the following ones; last, because its thread uses the runs
 };
 
 }  // namespace zef::audit
