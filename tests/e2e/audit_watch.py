@@ -79,7 +79,8 @@ class Watch(unittest.TestCase):
         done("audit", new, self.buckets[3], *state)
 
     def test_an_export_keeps_memos_as_text(self):
-        memos = {"=1+1": "'=1+1", "000123": "'000123", "a;@b": "a;'@b", "rent\n": "rent\\x0a"}
+        memos = {"=1+1": "'=1+1", "000123": "'000123", "May-1": "'May-1", "order-7": "order-7", "a;@b": "a;'@b"}
+        memos |= {"true": "'true", "rent\n": "rent\\x0a"}
         for memo in memos:
             done("wallet", "transfer", "--dir", self.network.dir, 0, 1, 7, f"--memo={memo}")
         audit = ("audit", "--dir", self.network.dir, "--through", "newest", "--every", 1, "--json")

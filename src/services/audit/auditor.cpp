@@ -87,6 +87,14 @@ struct Auditor::State {
     co_return work.file.status();
   }
 
+  // A saved epoch that was forged would contradict the honest sources in every later run.
+  [[nodiscard]] bool may_save_epochs() const {
+    const std::size_t known = work.network.epochs->decisions().size();
+    const auto publishers =
+        std::ranges::count_if(sources, [&](const Source& it) { return it.epochs().size() >= known; });
+    return known == work.header.epochs.size() || work.has_all_epochs || 2 * publishers > std::ssize(sources);
+  }
+
   // Judges and saves what was read. No source reads meanwhile.
   Task<Result<void>> review() {
     if (work.epochs_conflict) co_return work.file.status();
@@ -104,7 +112,8 @@ struct Auditor::State {
       co_await work.ledger.reconsider_all(work.pace);
     }
     if (has_news) ZEF_CO_TRY(co_await review_claims());
-    if (has_news || has_lasting_fault()) ZEF_CO_TRY(work.commit());
+    has_unsaved_news |= has_news || has_lasting_fault();
+    if (may_save_epochs() && std::exchange(has_unsaved_news, false)) ZEF_CO_TRY(work.commit());
     readers->resume(work.executor.now() - began);
     co_return work.file.status();
   }
@@ -167,6 +176,7 @@ struct Auditor::State {
   std::vector<Adoption> saved_epochs;
   OutsideLedger outside;  // at the last review
   bool is_reviewed = false;
+  bool has_unsaved_news = false;
   bool has_new_witnesses = false;  // since the ledger has settled
   std::optional<Readers> readers;  // last: its tasks use everything above
 };

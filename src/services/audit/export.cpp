@@ -1,5 +1,9 @@
 #include "audit/export.h"
 
+#include <algorithm>
+#include <array>
+
+#include "base/text.h"
 #include "codec/csv.h"
 #include "codec/json.h"
 #include "files/files.h"
@@ -26,6 +30,20 @@ constexpr const char* export_tables =
     "CREATE TABLE movement (sender TEXT, number INTEGER, kind TEXT, recipient TEXT, amount, memo TEXT);"
     "BEGIN;";
 
+// Whether an English spreadsheet may read it as a number, a date or a truth value: 000123, 3/1, May-1 or true.
+bool may_become_value(std::string_view text) {
+  constexpr std::array<std::string_view, 12> months{"january",   "february", "march",    "april",
+                                                    "may",       "june",     "july",     "august",
+                                                    "september", "october",  "november", "december"};
+  const std::string cell = lower(text);
+  const std::size_t digit = cell.find_first_of("0123456789");
+  std::string letters = cell.substr(0, digit);
+  std::erase_if(letters, [](char c) { return c < 'a' || c > 'z'; });
+  if (digit == std::string::npos) return letters == "true" || letters == "false";
+  return letters.empty() || (letters.size() >= 3 &&
+                             std::ranges::any_of(months, [&](std::string_view it) { return it.starts_with(letters); }));
+}
+
 }  // namespace
 
 AuditExport::AuditExport(const Genesis& genesis, const Network& network, Printable printable)
@@ -48,11 +66,9 @@ Result<std::unique_ptr<AuditExport>> AuditExport::create(const std::filesystem::
   return created;
 }
 
-// A spreadsheet reads it as neither a formula nor a number: 000123 and 3/1 get an apostrophe too.
 std::string AuditExport::text_cell(std::string_view text) const {
   std::string cell = codec::without_formulas(printable_(text));
-  const std::size_t start = cell.find_first_not_of(" .,($");
-  return start != std::string::npos && cell[start] >= '0' && cell[start] <= '9' ? "'" + cell : cell;
+  return !cell.starts_with('\'') && may_become_value(cell) ? "'" + cell : cell;
 }
 
 Result<void> AuditExport::add_account(const LedgerAccount& account) {

@@ -1,4 +1,5 @@
 // Sources: their keys, their chains of heads, their mirrors, and hosts that fail.
+#include "audit/state/state_file.h"
 #include "audit/testing/verdict_fixture.h"
 #include "store/errors.h"
 #include "store/forwarding_store.h"
@@ -279,6 +280,8 @@ TEST_F(SourceTest, a_copy_with_a_forged_epoch_charges_no_key) {
   bucket_.publish();
   Bucket::put(*bucket_.certified, ledger::epoch_key(Epoch(1)), codec::encode(forged));
   Bucket honest(net_, 3);
+  audit({bucket_, honest}, {.state_file = directory_ / "state"});
+  EXPECT_EQ(Table<>(*std::make_unique<StateFile>(directory_ / "state"), "header").size(), 0U) << "the epoch is saved";
   LocalAudit watch(net_, {bucket_, honest});
   static_cast<void>(watch.advance());
   EXPECT_FALSE(watch.report.sources[0].faults.at(0).is_signed);

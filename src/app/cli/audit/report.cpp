@@ -61,8 +61,7 @@ std::string conclusion_of(const AuditReport& report) {
 std::string label_of(const AuditReport& report, const SourceReport& source) {
   if (source.name.empty()) return source.url;
   const auto is_copy = [&](const SourceReport& it) { return it.key == source.key && it.url != source.url; };
-  const bool needs_url =
-      std::ranges::any_of(report.sources, is_copy) || !std::ranges::all_of(source.faults, &audit::Fault::is_signed);
+  const bool needs_url = std::ranges::any_of(report.sources, is_copy) || !source.faults.empty();
   return needs_url ? fmt::format("{} at {}", source.name, source.url) : source.name;
 }
 
@@ -77,8 +76,11 @@ std::vector<std::string> conflict_lines(const audit::Conflict& conflict) {
       fmt::format("conflict: the sources differ in {}, {}", conflict.what,
                   confirmed > 1 ? "so the committee has certified two requests, or retired keys have forged one"
                                 : "so retired keys have leaked: audit again without the sources that you distrust")};
-  for (const auto& [hash, urls, is_confirmed] : conflict.sides)
-    lines.push_back(fmt::format("{}{} at {}", hash.hex(), is_confirmed ? ", confirmed," : "", fmt::join(urls, ", ")));
+  for (const auto& [hash, urls, is_confirmed] : conflict.sides) {
+    const bool is_saved = urls.size() == 1 && urls.front() == audit::saved_audit;
+    lines.push_back(fmt::format("{}{} at {}{}", hash.hex(), is_confirmed ? ", confirmed," : "", fmt::join(urls, ", "),
+                                is_saved ? "; to drop this side, use a new --resume file" : ""));
+  }
   return lines;
 }
 
