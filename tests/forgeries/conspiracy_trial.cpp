@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <csignal>
+
 #include "files/files.h"
 #include "outputs.h"
 #include "protocol/effects.h"
@@ -11,6 +13,8 @@ namespace zef::forgeries {
 using namespace protocol;
 
 namespace {
+
+constexpr int account_not_found = 2;  // all sources may lag behind its opening
 
 // All of a report that must not depend on the order of the sources.
 codec::Json verdict_of(const Output& output) {
@@ -97,6 +101,11 @@ void ConspiracyTrial::check_balance(const codec::Json& proof) const {
 
 int ConspiracyTrial::audit_in_two_orders(const std::vector<std::string>& words) {
   const Output one = commands_.run(with_sources(words, sources_));
+  if (one.status == account_not_found && one.json.is_null()) {
+    require(!conspiracy_.must_prove_honest() && conspiracy_.victim().parent(), "a published account is not found");
+    require(commands_.run(with_sources(words, sources_)).status == one.status, "the order decides what is found");
+    return one.status;
+  }
   check_report(one.json, true);
   if (one.status == 0 && one.json.contains("balance")) check_balance(one.json);
   const std::string first = commands_.transcript();
@@ -131,7 +140,10 @@ int ConspiracyTrial::audit_watched() {
   };
   const Output output =
       commands_.watch(with_sources({"audit", "--json", "--watch", "--every", "1"}, sources_), wants_more);
-  require(output.status >= 0 && !output.json.is_null(), "the watch has crashed or hung");
+  require(!output.json.is_null(), "the watch has reported nothing");
+  // After a conflict it exits by itself, so the signal can come after it has stopped handling signals.
+  if (output.status == -SIGTERM && output.json.at("verdict") == "faulty") return 1;
+  require(output.status >= 0, fmt::format("the watch has ended with signal {}", -output.status));
   return output.status;
 }
 
