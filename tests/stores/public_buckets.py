@@ -42,13 +42,15 @@ class PublicBuckets(unittest.TestCase):
         return [validator["requests"] for validator in outcome.json["validators"]]
 
     def test_1_everybody_audits_what_is_published(self):
-        for i in range(PAYMENTS):
-            done("wallet", "transfer", "--dir", self.network.dir, str(i % 4), str((i + 1) % 4), "7")
-        for store, bucket in zip(self.stores, self.buckets):
+        local = [os.path.join(self.network.dir, f"validator-{i}", "public") for i in range(2)]
+        wait_until(lambda: self.requests(local) == [0, 0], "the genesis is published")
+        for store, old, bucket in zip(self.stores, local, self.buckets):
+            done("audit", "mirror", old, bucket, "--genesis", self.genesis)  # a key continues its chain of heads
             told = done("store", "publish", "--store", store, "--certified", below(bucket, "certified"), "--states",
                         below(bucket, "states"))
             self.assertEqual(told.err, "")
-        # With credentials at first: before anything is there, Ceph tells strangers that it is denied.
+        for i in range(PAYMENTS):
+            done("wallet", "transfer", "--dir", self.network.dir, str(i % 4), str((i + 1) % 4), "7")
         wait_until(lambda: self.requests(self.buckets) == [PAYMENTS] * 2, "all payments are public")
         self.assertEqual(self.requests(self.webs), [PAYMENTS] * 2)
 
