@@ -9,8 +9,8 @@
 namespace zef::localnet {
 namespace {
 
-constexpr std::uint64_t faucet_grant_max = 1'000'000;
-constexpr std::uint64_t faucet_grants_min = 20;  // that its allowance must cover
+constexpr std::uint64_t faucet_grant_max = 1'000'000;  // without a currency
+constexpr std::uint64_t faucet_grants_min = 20;        // that its allowance must cover
 constexpr Duration faucet_poll_period = std::chrono::milliseconds(100);
 constexpr Duration faucet_start_time_max = std::chrono::seconds(120);
 
@@ -37,7 +37,8 @@ Task<Result<void>> LocalFaucet::start(LiveAccounts& accounts) {
       loop_.wall_now()));
 
   const std::string& url = network_.faucet_url();
-  const std::uint64_t grant = std::min(faucet_grant_max, accounts.allowance() / faucet_grants_min);
+  std::uint64_t grant = accounts.allowance() / faucet_grants_min;
+  if (!protocol::Currency::of_network(directory.genesis.network_name)) grant = std::min(grant, faucet_grant_max);
   // All clients of a local faucet share one IP address.
   std::vector<std::string> arguments{"faucet", "--dir", directory.dir.string(), "--wallet", wallet.string()};
   arguments.insert(arguments.end(), {"--account", chain.account.text(), "--listen", url.substr(url.rfind('/') + 1)});

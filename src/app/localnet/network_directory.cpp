@@ -260,6 +260,10 @@ Result<void> NetworkDirectory::load(const LocalNetworkOptions& options) {
     return fail(ErrorKind::corrupt,
                 (dir / "net.json").string() + " and the genesis file disagree on the number of validators");
   ZEF_TRY_SET(endpoints, client::read_network_file(network_path(), network));
+  if (options.currency && options.currency != protocol::Currency::of_network(genesis.network_name))
+    return terminal::invalid_usage(
+        "the network '{}' in {} cannot change its currency; omit --currency, or use another directory",
+        genesis.network_name, dir.string());
   return check_same(options, settings, dir);
 }
 
@@ -287,7 +291,8 @@ Result<void> NetworkDirectory::make(const LocalNetworkOptions& options, const Lo
     seats.push_back({.name = fmt::format("validator-{}", i),
                      .key = validator_keys[i],
                      .reward_owner = keys[settings.accounts + i].public_key()});
-  ZEF_TRY_SET(genesis, make_genesis(rng, "local", seats, default_fees(), std::move(accounts)));
+  const std::string name = "local" + options.currency.value_or(protocol::Currency()).name_suffix();
+  ZEF_TRY_SET(genesis, make_genesis(rng, name, seats, default_fees(), std::move(accounts)));
   settings.network = protocol::network_id_of(genesis);
   ZEF_TRY(client::write_genesis(genesis_path(), genesis));
   ZEF_TRY(make_endpoints());

@@ -37,6 +37,7 @@
 #include "crypto/keys.h"
 #include "crypto/recovery_phrase.h"
 #include "files/file_lock.h"
+#include "protocol/currency.h"
 #include "protocol/genesis.h"
 
 namespace zef::localnet {
@@ -51,6 +52,7 @@ struct LocalNetworkOptions {
   std::optional<std::uint64_t> workers_max;          // at most: `workers`
   std::optional<std::uint64_t> accounts;             // for users: 100
   std::optional<std::uint64_t> balance;              // of each of them: 1,000,000,000
+  std::optional<protocol::Currency> currency{};      // none
   std::optional<std::string> store;                  // "": in the directory; "file:///base": base/validator-<i>
   std::optional<std::uint64_t> fee_period_ms;        // 10,000
   std::optional<std::uint64_t> flush_delay_ms;       // of the workers' WALs: 2

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "base/text.h"
+#include "codec/number.h"
 #include "codec/text.h"
 #include "crypto/sealed.h"
 #include "crypto/verify.h"
@@ -57,12 +58,6 @@ Character first_character(std::string_view text) {
 bool steers(std::uint32_t code) {
   return code < 0x20 || (code >= 0x7f && code < 0xa0) || code == 0x61c || code == 0x200e || code == 0x200f ||
          (code >= 0x2028 && code <= 0x202e) || (code >= 0x2066 && code <= 0x2069);
-}
-
-std::string group_digits(std::string digits) {
-  const std::size_t first = digits.starts_with('-') ? 1 : 0;
-  for (std::size_t at = digits.size(); at > first + 3;) digits.insert(at -= 3, ",");
-  return digits;
 }
 
 // The output of `zef wallet key`, with or without --json.
@@ -254,8 +249,8 @@ std::string Table::text() const {
   return out;
 }
 
-std::string grouped(std::uint64_t number) { return group_digits(std::to_string(number)); }
-std::string grouped(__int128 number) { return group_digits(codec::to_decimal(number)); }
+std::string grouped(std::uint64_t number) { return codec::with_thousands(std::to_string(number)); }
+std::string grouped(__int128 number) { return codec::with_thousands(codec::to_decimal(number)); }
 
 Progress::Progress(const Clock& clock, std::string what, Format format)
     : clock_(clock),

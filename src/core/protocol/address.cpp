@@ -5,13 +5,11 @@
 #include <algorithm>
 
 #include "base/result.h"
-#include "crypto/sha256.h"
+#include "protocol/check_characters.h"
 
 namespace zef::protocol {
 namespace {
 
-constexpr std::string_view check_alphabet = "0123456789abcdefghjkmnpqrstvwxyz";  // Crockford's base 32
-constexpr std::size_t check_length = 4;
 constexpr std::size_t quoted_suffix_max = 8;   // a longer one may be a secret
 constexpr std::size_t uid_text_max = 32 * 21;  // 32 numbers of 20 digits, with separators
 constexpr std::size_t searched_uid_max = 40;   // characters; bounds the search for a typing error to 1,000 hashes
@@ -20,17 +18,7 @@ std::string check_characters(const NetworkId& network, const Uid& account) {
   Bytes message = to_bytes(network.view());
   append(message, as_bytes("Address::"));
   codec::encode_into(message, account);
-  const Hash hash = crypto::sha256(message);
-  const unsigned bits = (unsigned{hash.bytes[0]} << 12U) | (unsigned{hash.bytes[1]} << 4U) | (hash.bytes[2] >> 4U);
-  std::string check;
-  for (const unsigned shift : {15U, 10U, 5U, 0U}) check += check_alphabet[(bits >> shift) & 31U];
-  return check;
-}
-
-char canonical_check_character(char c) {
-  if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-  if (c == 'o') return '0';
-  return c == 'i' || c == 'l' ? '1' : c;
+  return check_characters_of(message);
 }
 
 // Whether one character of `written` is wrong, or two adjacent ones are swapped.
@@ -85,9 +73,8 @@ std::expected<WrittenAddress, AddressError> split_address(std::string_view text)
   if (hyphen == std::string_view::npos) return WrittenAddress{std::move(*account), std::nullopt};
 
   if (account->text() != uid) return malformed_address(text, "a number has a leading zero; copy the address again");
-  std::string check(text.substr(hyphen + 1, check_length + 1));
-  std::ranges::transform(check, check.begin(), canonical_check_character);
-  if (check.size() != check_length || check.find_first_not_of(check_alphabet) != std::string::npos)
+  auto check = read_check_characters(text.substr(hyphen + 1));
+  if (!check)
     return malformed_address(text, "four letters or digits, other than u, must follow the '-'; copy the address again");
   return WrittenAddress{std::move(*account), std::move(check)};
 }

@@ -12,6 +12,7 @@
 #include "net/http_address.h"
 #include "net/own_address.h"
 #include "net/transport.h"
+#include "protocol/currency.h"
 
 namespace zef::reconfig {
 namespace {
@@ -92,7 +93,9 @@ Result<Descriptor> read_descriptor(const std::filesystem::path& path) {
 }
 
 Result<void> check_meant_for(const Descriptor& descriptor, std::string_view network_name) {
-  if (descriptor.network.empty() || descriptor.network == network_name) return {};
+  const std::string suffix = protocol::Currency::of_network(network_name).name_suffix();
+  if (descriptor.network.empty() || descriptor.network == network_name || descriptor.network + suffix == network_name)
+    return {};
   return bad_descriptor(fmt::format("the descriptor of {} is meant for the network '{}', not for '{}'", descriptor.name,
                                     descriptor.network, network_name));
 }

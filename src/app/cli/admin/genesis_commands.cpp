@@ -1,5 +1,6 @@
 #include <fmt/core.h>
 
+#include "cli/admin/currency_flag.h"
 #include "cli/admin/fee_check.h"
 #include "cli/commands.h"
 #include "client/genesis_file.h"
@@ -39,6 +40,9 @@ struct CreateFlags {
   bool has_load = false, has_fees = false, has_min_credit = false;
   PassphraseOptions passphrase;
   bool json = false;
+  std::optional<protocol::Currency> currency;
+
+  [[nodiscard]] std::string full_name() const { return currency ? name + currency->name_suffix() : name; }
 };
 
 // What a new genesis is made of while it is collected.
@@ -52,7 +56,7 @@ struct Collected {
 };
 
 Result<void> collect_validators(const CreateFlags& flags, Collected& all) {
-  ZEF_TRY_ASSIGN(const auto& committee, reconfig::read_committee(flags.descriptors, flags.name));
+  ZEF_TRY_ASSIGN(const auto& committee, reconfig::read_committee(flags.descriptors, flags.full_name()));
   for (const reconfig::Descriptor& member : committee) {
     if (reconfig::reward_is_unspendable(member)) print_err("warning: {}\n", setup::unspendable_reward(member.name));
     const protocol::ValidatorIndex index(static_cast<std::uint16_t>(all.seats.size()));
@@ -115,6 +119,8 @@ Result<void> check_flags(const CreateFlags& flags) {
   if (!has_keys && network_path_of(flags).lexically_normal() == flags.out.lexically_normal())
     return invalid_usage("--out {} is the file for the addresses: choose another name", flags.out.string());
   if (!has_keys) ZEF_TRY(require_absent(network_path_of(flags)));
+  if (flags.currency && protocol::Currency::of_network(flags.name))
+    return invalid_usage("--name ends with a currency already; remove it there, or omit --currency");
   if (flags.generate > 0 && flags.keys_dir.empty())
     return invalid_usage("--validators needs --keys-dir, the directory for the new key files");
   if (flags.wallet_accounts > 0 && flags.wallet.empty())
@@ -142,9 +148,10 @@ void print_genesis(const protocol::Genesis& genesis, bool json, const FeeSummary
   Table table({{"validator"}, {"weight", true}, {"reward account", true}, {"public key"}});
   for (const auto& validator : genesis.validators)
     table.add({validator.name, grouped(validator.weight), validator.reward_account.text(), validator.public_key.hex()});
-  print_out("network {} ({})\n{} accounts, supply {}\n\n{}{}", network.id.hex(), genesis.network_name,
-            grouped(std::uint64_t{genesis.accounts.size()}), grouped(protocol::supply_of(genesis)), table.text(),
-            fees.text);
+  print_out("network {} ({})\n{} accounts, supply {}\n{}\n{}{}", network.id.hex(), genesis.network_name,
+            grouped(std::uint64_t{genesis.accounts.size()}),
+            protocol::Currency::of_network(genesis.network_name).format(protocol::supply_of(genesis)),
+            typical_fee_line(genesis), table.text(), fees.text);
 }
 
 Result<void> write_keys(const CreateFlags& flags, const protocol::Genesis& genesis, Collected& all) {
@@ -190,7 +197,7 @@ Result<void> create_genesis(const CreateFlags& flags) {
   ZEF_TRY_ASSIGN(const auto& summary, summarise_fees(fees, flags.fee_check));
   ZEF_TRY(warn_of_fees(fees, flags.fee_check));
   net::SystemRng rng;
-  ZEF_TRY_ASSIGN(const auto& genesis, make_genesis(rng, flags.name, all.seats, fees, std::move(all.accounts)));
+  ZEF_TRY_ASSIGN(const auto& genesis, make_genesis(rng, flags.full_name(), all.seats, fees, std::move(all.accounts)));
   ZEF_TRY(write_keys(flags, genesis, all));
   ZEF_TRY(client::write_genesis(flags.out, genesis));
   if (!all.endpoints.empty())
@@ -224,6 +231,7 @@ void add_create(Program& program, CLI::App& genesis) {
                  "Genesis file to create: JSON if the name ends in .json, canonical binary if it ends in .bcs")
       ->required();
   app.add_option("--name", flags.name, "Human-readable name of the network");
+  add_currency_option(app, flags.currency);
   app.add_option("--validator", flags.validators,
                  "Add a validator, as NAME:KEY[:REWARD_KEY]. A key is 64 hexadecimal digits or a key file. Fees go to "
                  "an account owned by REWARD_KEY, or by KEY if that is omitted");

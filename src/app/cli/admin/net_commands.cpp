@@ -1,5 +1,6 @@
 #include <fmt/core.h>
 
+#include "cli/admin/currency_flag.h"
 #include "cli/admin/fee_check.h"
 #include "cli/commands.h"
 #include "client/transport.h"
@@ -70,12 +71,14 @@ std::string how_to_use(const Running& running) {
                         uids.front().text(), uids.back().text());
   }
   text += fmt::format("\nnetwork {}\nlogs are in {}/validator-*/logs\n", network.network().id.hex(), dir);
+  text += typical_fee_line(network.genesis());
+  const auto currency = protocol::Currency::of_network(network.genesis().network_name);
   if (network.settings().wallet)
     text += fmt::format(
         "\nThe wallet holds {} accounts. In another terminal:\n"
         "  zef wallet show --dir {}\n"
-        "  zef wallet transfer 0 1 1000 --dir {}\n",
-        grouped(network.settings().accounts), dir, dir);
+        "  zef wallet transfer 0 1 {} --dir {}\n",
+        grouped(network.settings().accounts), dir, currency ? "12" + currency.code : "1000", dir);
   if (!running.accounts) text += "\nFor a faucet and background traffic, start the network with --live.\n";
   return text + "\nCtrl-C stops the network. Run the same command again to resume it.\n";
 }
@@ -229,6 +232,7 @@ void add_net_commands(Program& program) {
                  "Number of accounts in a new network, all with their keys in its wallet. Default: 100");
   app.add_option("--balance", options.balance,
                  "Initial balance, in units, of each account in a new network. Default: 1000000000");
+  add_currency_option(app, options.currency);
   add_nonempty(app, "--store", options.store,
                "Object store for a new network: a file:///absolute/path, s3://, azure:// or gcs:// URL. Each "
                "validator gets its own prefix. Default: inside --dir");
