@@ -3,7 +3,7 @@
 // A misspelt option, such as `maxFee`, throws TypeError. So does a safeguard that the call does not have, such as
 // `feeMax` in `new Client`. Options that resemble no known one are ignored.
 
-/** Bytes in hexadecimal: keys, hashes, signatures and memos. */
+/** Bytes in hexadecimal: keys, hashes, signatures and memos. Public keys in arguments may also be checked keys. */
 export type Hex = string;
 /** An account or instance ID, such as "3/0/17". Arguments may also be checked addresses, such as "3/0/17-k7qm". */
 export type Uid = string;
@@ -90,7 +90,7 @@ export interface Credit {
 export class NotPossible extends Error {}
 /** The fee exceeds `feeMax`, so nothing was signed. */
 export class FeeTooHigh extends NotPossible {
-  constructor(fee: bigint, feeMax: bigint);
+  constructor(fee: bigint, feeMax: bigint, currency?: Currency | null);
   fee: bigint;
 }
 /** No quorum responded, so the outcome is unknown. Pass a saved order to `finish`. */
@@ -157,6 +157,8 @@ export class Network {
   static fromBytes(bytes: Uint8Array): Promise<Network>;
   readonly id: Hex;
   readonly genesis: ProtocolValue;
+  /** From the end of the network's name, as in "acme [EUR:2]"; null if the name has none. */
+  readonly currency: Currency | null;
   readonly epoch: bigint;
   readonly newest: Committee;
   readonly validators: Validator[];
@@ -178,6 +180,33 @@ export class InvalidAddress extends RangeError {
 export function addressOf(network: { id: Hex }, uid: Uid): Promise<string>;
 /** The UID in a checked address or a bare UID. Throws InvalidAddress; `otherNetworks` only improve that error. */
 export function readAddress(network: { id: Hex }, text: string, otherNetworks?: { id: Hex }[]): Promise<Uid>;
+
+/** A coin has 10 ** `decimals` base units. Every amount in this API is in base units. */
+export interface Currency {
+  code: string;
+  decimals: number;
+}
+/** A text is no amount of this network. */
+export class InvalidAmount extends RangeError {
+  constructor(reason: InvalidAmount["reason"], message: string);
+  /** "no_code": a fraction without the code. "ambiguous": the mark in "1,500 EUR" may group digits or start decimals. */
+  reason: "malformed" | "no_code" | "other_currency" | "ambiguous" | "too_precise" | "too_large";
+}
+/** Base units as people read them: "1,500.00 EUR", or "150,000" without a currency. */
+export function formatAmount(units: bigint | number | string, currency: Currency | null): string;
+/** The base units in "12.50 EUR". A bare integer is already in base units. Never rounds. Throws InvalidAmount. */
+export function parseAmount(text: string, currency: Currency | null): bigint;
+
+/** A text is no public key. */
+export class InvalidKey extends RangeError {
+  constructor(reason: InvalidKey["reason"], message: string);
+  /** "mistyped": the text resembles a checked key, but fails its check. */
+  reason: "malformed" | "mistyped";
+}
+/** A public key with a hyphen and four check characters. Do not pass a typed key, whose errors would look verified. */
+export function checkedKey(key: Hex): Promise<string>;
+/** The digits of a checked or bare public key. Throws InvalidKey, whose message calls the text `subject`. */
+export function readKey(text: string, subject?: string): Promise<Hex>;
 
 export interface ClientOptions {
   /**
@@ -390,6 +419,8 @@ export interface Report {
   parties: Party[];
   decided: Decision | null;
   waitsFor: Uid[];
+  /** The network's currency, in which `objection` shows amounts. */
+  currency?: Currency | null;
 }
 
 export class Swaps {

@@ -1,16 +1,14 @@
 // @ts-check
-// Checked addresses such as "3/0/17-k7qm": a UID, a hyphen, and the first 20 bits of
-// SHA-256(NetworkId ‖ "Address::" ‖ BCS(UID)) in Crockford's base 32. They catch mistakes, not forgeries.
+// Checked addresses such as "3/0/17-k7qm": a UID, a hyphen, and the check characters of
+// NetworkId ‖ "Address::" ‖ BCS(UID). They catch mistakes, not forgeries.
 
 import { encode } from "./bcs.js";
 import { fromHex, join, utf8 } from "./bytes.js";
-import { sha256 } from "./network.js";
+import { alphabet, checkCharacters, checkLength, hyphen, normaliseCheck } from "./check_characters.js";
 import { Uid } from "./types.js";
 
 /** @typedef {{ id: string }} Identified a Network, or only its ID */
 
-const alphabet = "0123456789abcdefghjkmnpqrstvwxyz";
-const checkLength = 4;
 const echoedLengthMax = 40; // less than a key, in case a secret was pasted
 const diagnosedLengthMax = 64; // of a UID whose neighbours are hashed: about 22 hashes for each character
 
@@ -42,8 +40,7 @@ export async function readAddress(network, text, otherNetworks = []) {
   if (typeof text !== "string") throw new TypeError(`an address must be a string, not ${typeof text}`);
   const given = text.trim();
   const shown = `“${given.slice(0, echoedLengthMax)}${given.length > echoedLengthMax ? "…" : ""}”`;
-  // Word processors replace the hyphen with a dash.
-  const [uid, typed, ...rest] = given.split(/[-\u2010-\u2015\u2212]/);
+  const [uid, typed, ...rest] = given.split(hyphen);
   if (!isUid(uid) || rest.length > 0) {
     const isTooLarge = uid.split("/").some((it) => /^[0-9]{20,}$/.test(it) && BigInt(it) >= 2n ** 64n);
     const why = isTooLarge ? "a number does not fit into 64 bits" : "IDs look like 3, 3/0/17 or 3/0/17-k7qm";
@@ -51,7 +48,7 @@ export async function readAddress(network, text, otherNetworks = []) {
   }
   if (typed === undefined) return uid;
 
-  const check = typed.toLowerCase().replaceAll("o", "0").replace(/[il]/g, "1");
+  const check = normaliseCheck(typed);
   if (check.length !== checkLength || [...check].some((it) => !alphabet.includes(it)))
     throw new InvalidAddress(
       "malformed",
@@ -74,11 +71,7 @@ export async function readAddress(network, text, otherNetworks = []) {
 }
 
 /** @param {Identified} network @param {string} uid */
-async function checkOf({ id }, uid) {
-  const hash = await sha256(join(fromHex(id, 32), utf8("Address::"), encode(Uid, uid)));
-  const bits = new DataView(hash.buffer).getUint32(0);
-  return [27, 22, 17, 12].map((shift) => alphabet[(bits >>> shift) % 32]).join("");
-}
+const checkOf = ({ id }, uid) => checkCharacters(join(fromHex(id, 32), utf8("Address::"), encode(Uid, uid)));
 
 /** @param {string} text */
 function isUid(text) {

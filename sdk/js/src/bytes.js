@@ -43,7 +43,3 @@ export function joinAll(parts) {
 
 /** @param {string} text @returns {Uint8Array<ArrayBuffer>} */
 export const utf8 = (text) => new Uint8Array(encoder.encode(text));
-
-/** A pasted public key in lower case, without the spaces and quotes around it. Anything else is unchanged. @param {string} key */
-export const trimKey = (key) =>
-  /^[\s\p{Cf}\p{QMark}`]*([0-9a-f]{64})[\s\p{Cf}\p{QMark}`.,]*$/iu.exec(key)?.[1].toLowerCase() ?? key;

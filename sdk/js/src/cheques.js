@@ -4,7 +4,8 @@
 // cancellation signs a later operation only to recover a leftover: money that the link still controls afterwards.
 
 import { readAddress } from "./address.js";
-import { randomHex, trimKey } from "./bytes.js";
+import { randomHex } from "./bytes.js";
+import { readKey } from "./checked_keys.js";
 import { damagedLink, readChequeLink, seedsOfCheque, variantCount, writeChequeLink } from "./cheque_links.js";
 import { FeeTooHigh, NotPossible, Unavailable } from "./errors.js";
 import { sleep } from "./gateways.js";
@@ -238,10 +239,11 @@ const changeOwner = (owner) => ({ ChangeOwner: { new_owner: owner } });
 const split = (balance, fee) => (balance > fee ? { amount: balance - fee, fee } : { amount: 0n, fee: balance });
 
 /** @param {Key} key of the link @param {string} owner */
-function giveAway(key, owner) {
-  if (trimKey(owner) === key.publicKey)
+async function giveAway(key, owner) {
+  const publicKey = await readKey(owner, "the owner");
+  if (publicKey === key.publicKey)
     throw new RangeError("the owner must be a key of your own, not the key of the cheque’s link");
-  return changeOwner(trimKey(owner));
+  return changeOwner(publicKey);
 }
 
 /** @param {string} cheque @param {Error} [cause] */

@@ -3,8 +3,8 @@
 // saved order is idempotent.
 
 import { readAddress } from "./address.js";
-import { trimKey } from "./bytes.js";
 import { submitProof } from "./catch_up.js";
+import { readKey } from "./checked_keys.js";
 import { tryClaim } from "./claim.js";
 import { lossOfClosing } from "./closing.js";
 import { claim, completeAbandoned, finishOther, orderOf, signOrder, textOf, whyStuck } from "./copies.js";
@@ -27,10 +27,10 @@ import { Reader } from "./reader.js";
 import { writeReceipt } from "./receipts.js";
 import { referenceOf, References, referenceTag } from "./references.js";
 import { Rivals } from "./rivals.js";
-import { costOf, costOfLock, feeOf, feeOfLock, paymentTo } from "./rules.js";
+import { costOf, costOfLock, feeOf, feeOfLock, newOwnerOf, paymentTo } from "./rules.js";
 import { readForSigning } from "./signing_read.js";
 import { unreferencedTag, withTag } from "./tags.js";
-import { whyNever, whyNoLock, whyNotShared } from "./validity.js";
+import { whyNetworkId, whyNever, whyNoLock, whyNotShared } from "./validity.js";
 import { Voting } from "./votes.js";
 
 /**
@@ -143,8 +143,8 @@ export class Client extends Reader {
    */
   async changeOwner(wish) {
     checkOptions(wish, signingOptions);
-    const { account, owner } = wish;
-    return this.run({ ...signingOf(wish), account, operation: () => ({ ChangeOwner: { new_owner: trimKey(owner) } }) });
+    const owner = await readKey(wish.owner, "the owner");
+    return this.run({ ...signingOf(wish), account: wish.account, operation: () => ({ ChangeOwner: { new_owner: owner } }) });
   }
 
   /**
@@ -267,6 +267,7 @@ export class Client extends Reader {
       operation: tag && !recall ? withTag(wanted, proposeTo ? unreferencedTag() : undefined) : wanted,
     };
     const never =
+      whyNetworkId(this.network, [newOwnerOf(request)]) ||
       whyNever(this.network, request) ||
       whyNoLock(request, start?.request) ||
       (proposeTo && whyNotShared(request, start?.terms));
@@ -274,7 +275,8 @@ export class Client extends Reader {
     const sequel = plan.sequel && { ...request, operation: plan.sequel(wanted) };
     const fee = feeOf(this.network, request) + (sequel ? feeOf(this.network, sequel) : 0n);
     const charged = start ? feeOfLock(this.network, start.terms, request) : fee;
-    if (feeMax !== undefined && charged > BigInt(feeMax)) throw new FeeTooHigh(charged, BigInt(feeMax));
+    if (feeMax !== undefined && charged > BigInt(feeMax))
+      throw new FeeTooHigh(charged, BigInt(feeMax), this.network.currency);
     const ownCost = start ? costOfLock(this.network, start.terms, request) : costOf(this.network, request);
     const cost = ownCost + (sequel ? costOf(this.network, sequel) : 0n);
     await awaitFunds(this, state, cost);

@@ -1,6 +1,7 @@
 // @ts-check
 // Closing an account destroys its balance, including the credits that a quorum has not applied yet.
 
+import { amountInMessage } from "./amounts.js";
 import { LostRace, NotPossible } from "./errors.js";
 
 /**
@@ -14,8 +15,11 @@ export async function lossOfClosing(reader, { account, next, balance }, fee, bur
   if (fresh?.next !== next) throw new LostRace(`account ${account} has executed another request; nothing was signed`);
   const loss = fresh.available > fee ? fresh.available - fee : 0n;
   if (loss > 0n && !(burn ?? fresh.balance <= balance))
-    throw new NotPossible(
-      `closing account ${account} would destroy ${loss}; transfer the balance first, or accept the loss with the burn option`,
-    );
+    throw new NotPossible(closingDestroys(account, loss, reader.network.currency));
   return loss;
 }
+
+/** @param {string} account @param {bigint} loss @param {import("./amounts.js").Currency | null} currency */
+export const closingDestroys = (account, loss, currency) =>
+  `closing account ${account} would destroy ${amountInMessage(loss, currency)}; transfer the balance first, or accept ` +
+  "the loss with the burn option";

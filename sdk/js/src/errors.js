@@ -1,6 +1,8 @@
 // @ts-check
 // The errors that an operation can throw.
 
+import { amountInMessage } from "./amounts.js";
+
 /** No quorum responded, so the outcome is unknown. Retry with `finish` if an order was saved. */
 export class Unavailable extends Error {
   name = "Unavailable";
@@ -18,9 +20,10 @@ export class LostRace extends NotPossible {}
 export class FeeTooHigh extends NotPossible {
   name = "FeeTooHigh";
 
-  /** @param {bigint} fee @param {bigint} feeMax */
-  constructor(fee, feeMax) {
-    super(`the fee is now ${fee}, above the limit of ${feeMax}; nothing was paid`);
+  /** @param {bigint} fee @param {bigint} feeMax @param {import("./amounts.js").Currency | null} [currency] */
+  constructor(fee, feeMax, currency = null) {
+    const [now, limit] = [fee, feeMax].map((it) => amountInMessage(it, currency));
+    super(`the fee is now ${now}, above the limit of ${limit}; nothing was paid`);
     this.fee = fee;
   }
 }

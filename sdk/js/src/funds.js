@@ -2,6 +2,7 @@
 // Waits for a quorum to have the funds for a request. Validators apply credits and fee totals at different times, and a
 // signed order cannot be withdrawn.
 
+import { insufficientFunds } from "./amounts.js";
 import { bringBriefly, bringCredits } from "./catch_up.js";
 import { NotPossible, Unavailable } from "./errors.js";
 import { sleep, within } from "./gateways.js";
@@ -21,7 +22,7 @@ export async function awaitFunds(client, state, needed) {
     const { states } = state;
     if (client.weigh(states, hasFunds) <= client.network.faulty) {
       if (reads >= unprovenReadsMax || (reads > 0 && !states.some(hasFunds)))
-        throw new NotPossible(`insufficient funds: account ${account} has ${state.available} and needs ${needed}`);
+        throw new NotPossible(insufficientFunds(account, state.available, needed, client.network.currency));
     } else if (performance.now() > deadline) {
       const message = `the funds of account ${account} have not reached a quorum of validators yet; nothing was signed`;
       const lacking = client.weigh(states, (it) => it?.next === next && !hasFunds(it));

@@ -2,7 +2,8 @@
 // Groups of keys that own shared accounts, and their approvals (docs/reference/protocol.md: S1, S2, S4). No I/O.
 
 import { encode } from "./bcs.js";
-import { fromHex, toHex, trimKey } from "./bytes.js";
+import { fromHex, toHex } from "./bytes.js";
+import { readKeys } from "./checked_keys.js";
 import { sha256, signedMessage } from "./network.js";
 import { sampleRequest, zeros } from "./rules.js";
 import { Approval, Asking, Group as GroupType } from "./types.js";
@@ -29,11 +30,7 @@ const noSignature = () => ({ signature: "00".repeat(64), index: 0, size: 0, path
 export async function makeGroup({ members, threshold }) {
   if (typeof members === "string" || !members?.[Symbol.iterator])
     throw new TypeError("members must be a list of public keys");
-  const keys = [...members].map(trimKey).map((key, i) => {
-    if (typeof key === "string" && /^[0-9a-f]{64}$/i.test(key)) return key;
-    throw new RangeError(`member ${i + 1} is not a public key: expected 64 hexadecimal digits`);
-  });
-  keys.sort();
+  const keys = (await readKeys(members, "member")).sort();
   const invalid = whyNoGroup({ threshold, keys, salt: 0 });
   if (invalid) throw new RangeError(invalid);
   for (let salt = 0; salt <= saltMax; ++salt) {

@@ -2,6 +2,8 @@
 // Accounts, payments and swaps of a Zefchain network, for Node and browsers: see README.md.
 
 export { addressOf, InvalidAddress, readAddress } from "./address.js";
+export { formatAmount, InvalidAmount, parseAmount } from "./amounts.js";
+export { checkedKey, InvalidKey, readKey } from "./checked_keys.js";
 export { Chequebook, readChequeLink } from "./cheque_links.js";
 export { Cheques } from "./cheques.js";
 export { Client } from "./client.js";

@@ -1,6 +1,7 @@
 // @ts-check
 // A network as its genesis says, and what its members sign.
 
+import { currencyOf } from "./amounts.js";
 import { decode, encode, hexOf } from "./bcs.js";
 import { fromHex, join, toHex, utf8 } from "./bytes.js";
 import { nodeModule } from "./node.js";
@@ -66,6 +67,7 @@ export class Network {
     this.genesis = genesis;
     this.idBytes = id;
     this.id = toHex(id);
+    this.currency = currencyOf(genesis.network_name);
     this.last = this.id; // what the next epoch has to name
     this.committees = [committeeOf(genesis.validators, genesis.fees)];
   }

@@ -3,7 +3,8 @@
 // request. A client that tags therefore opens the account empty, and then pays it with a tagged transfer.
 
 import { readAddress } from "./address.js";
-import { toHex, trimKey, utf8 } from "./bytes.js";
+import { toHex, utf8 } from "./bytes.js";
+import { readKey } from "./checked_keys.js";
 import { NotPossible } from "./errors.js";
 import { signingOf } from "./options.js";
 import { feeOf, paymentTo } from "./rules.js";
@@ -20,14 +21,15 @@ const unfundedLeaf = toHex(utf8("a transfer follows".padEnd(32)));
  * @returns {Promise<Done & { account: string, payment?: Done }>}
  */
 export async function openAccount(client, options) {
-  const { from, owner, funding = 0 } = options;
+  const { from, funding = 0 } = options;
+  const owner = await readKey(options.owner, "the owner");
   const signing = signingOf(options);
   const parent = await readAddress(client.network, from);
   const amount = BigInt(funding);
   const isPayable = amount > 0n && amount >= BigInt(client.network.newest.fees.min_credit);
   const isSplit = isPayable && !signing.proposeTo && (signing.tag ?? client.tag);
   const operation = (/** @type {bigint} */ number) => ({
-    OpenAccount: { new_id: `${parent}/${number}`, new_owner: trimKey(owner), funding: isSplit ? 0n : amount },
+    OpenAccount: { new_id: `${parent}/${number}`, new_owner: owner, funding: isSplit ? 0n : amount },
   });
   const sequel = (/** @type {any} */ { OpenAccount }) =>
     withTag({ Transfer: { payments: [paymentTo(OpenAccount.new_id, amount)] } });

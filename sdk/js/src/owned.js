@@ -2,7 +2,7 @@
 // The accounts of public keys (QueryOwned in docs/reference/protocol.md). Validators' lists are unsigned hints: one
 // validator's omission is another's entry, and each entry is verified against a quorum's signed state.
 
-import { fromHex, toHex } from "./bytes.js";
+import { readKeys } from "./checked_keys.js";
 import { Unavailable } from "./errors.js";
 import { disputeGrace } from "./gateways.js";
 import { mapConcurrently } from "./overlap.js";
@@ -32,7 +32,7 @@ const falseHintsMax = 16; // per validator; after that, hints that only such val
 export async function findOwned(reader, publicKeys, limit = accountsPerKeyDefault) {
   if (typeof publicKeys === "string") throw new TypeError("expected a list of public keys, not one string");
   if (!Number.isInteger(limit) || limit < 1) throw new RangeError(`the limit must be a positive integer, not ${limit}`);
-  const keys = new Set([...publicKeys].map((key) => toHex(fromHex(key, 32))));
+  const keys = new Set(await readKeys(publicKeys, "key"));
   const owners = [...keys];
   /** @type {string[][]} */
   const groups = [];

@@ -3,6 +3,7 @@
 // from the genesis accounts and the named ones to those that they opened or swapped for.
 
 import { readAddress } from "./address.js";
+import { readKeys } from "./checked_keys.js";
 import { Unavailable } from "./errors.js";
 import { operations } from "./history.js";
 import { handled, mapConcurrently } from "./overlap.js";
@@ -14,7 +15,7 @@ import { proofsIn, proves } from "./proofs.js";
  * @returns {Promise<string[]>} the accounts that belong to one of the keys now
  */
 export async function findAccounts(client, publicKeys, named = []) {
-  const keys = new Set(publicKeys);
+  const keys = new Set(await readKeys(publicKeys, "key"));
   const seen = new Set(await Promise.all([...named].map((it) => readAddress(client.network, it))));
   client.network.genesis.accounts.forEach(
     (/** @type {any} */ it, /** @type {number} */ i) => keys.has(it.owner) && seen.add(String(i)),

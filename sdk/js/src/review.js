@@ -2,6 +2,8 @@
 // What a member sees before approving an order. Nothing in the file is trusted: the owner, number, head and epoch come
 // from the validators, a settlement's terms from its certificate, and the rest from the decoded request.
 
+import { amountInMessage, insufficientFunds } from "./amounts.js";
+import { closingDestroys } from "./closing.js";
 import { descriptionsIn, findDescription } from "./descriptions.js";
 import { InvalidOrder } from "./errors.js";
 import { groupKey } from "./group.js";
@@ -13,7 +15,7 @@ import { proves } from "./proofs.js";
 import { confirmedRequests, costOf, costOfLock, creatorOf, feeOf, feeOfLock, newOwnerOf, sum } from "./rules.js";
 import { objection, Swaps } from "./swaps.js";
 import { withoutTag } from "./tags.js";
-import { whyNever, whyNoLock, whyNotShared } from "./validity.js";
+import { whyNetworkId, whyNever, whyNoLock, whyNotShared } from "./validity.js";
 
 /**
  * @typedef {import("./client.js").Client} Client
@@ -70,12 +72,13 @@ export async function reviewOrder(client, order, burn = false) {
   const recipients = await (review.settlement ? recipientsOf(client, request, review.settlement) : paid);
   review.objection =
     (await whyNotNow(client, review, state)) ||
+    whyNetworkId(network, [key, ...(newGroup?.keys ?? []), ...(review.describes?.keys ?? [])]) ||
     whyNever(network, request) ||
     whyNoLock(request, instance?.request) ||
     whyNotShared(request, instance?.terms) ||
     (burn === true ? "" : whyBurns(network, request, state, recipients)) ||
     (await whyHarmful(client, review, state));
-  review.warnings = [...effectWarnings(review, recipients), ...timingWarnings(client, review, state)];
+  review.warnings = [...effectWarnings(client, review, recipients), ...timingWarnings(client, review, state)];
   return { review, state };
 }
 
@@ -154,9 +157,7 @@ async function whyNotNow(client, { request, hash }, { account, next, pending }) 
 export function whyBurns(network, request, { account, available }, { closed }) {
   if (closed.length > 0) return `account ${closed[0]} is closed; funds sent to it would be burned`;
   const rest = request.operation.CloseAccount ? available - feeOf(network, request) : 0n;
-  return rest > 0n
-    ? `closing account ${account} would destroy ${rest}; transfer the balance first, or accept the loss with the burn option`
-    : "";
+  return rest > 0n ? closingDestroys(account, rest, network.currency) : "";
 }
 
 /**
@@ -164,14 +165,15 @@ export function whyBurns(network, request, { account, available }, { closed }) {
  * @param {Client} client @param {Review} review @param {Latest} state
  */
 async function whyHarmful(client, { cost, newOwner, settlement }, { account, available, next }) {
-  if (cost > available) return `insufficient funds: account ${account} has ${available} and needs ${cost}`;
+  if (cost > available) return insufficientFunds(account, available, cost, client.network.currency);
   if (newOwner?.group && !(await findDescription(client, newOwner.key, { account, to: next })))
     return `the new group is not described in the history of account ${account}, so its members could lose the account`;
   return settlement ? objection(settlement, account) : "";
 }
 
-/** @param {Review} review @param {{ unopened: string[] }} recipients @returns {Generator<Warning>} */
-function* effectWarnings({ request, account, balance, payments, newOwner }, { unopened }) {
+/** @param {Client} client @param {Review} review @param {{ unopened: string[] }} recipients @returns {Generator<Warning>} */
+function* effectWarnings({ network }, { request, account, balance, payments, newOwner }, { unopened }) {
+  const shown = (/** @type {bigint} */ units) => amountInMessage(units, network.currency);
   const { CloseAccount, LockInto, OpenAccount } = request.operation;
   const given = OpenAccount?.new_id ?? account;
   if (newOwner && !newOwner.group)
@@ -182,9 +184,12 @@ function* effectWarnings({ request, account, balance, payments, newOwner }, { un
     yield { kind: "weak-group", text };
   }
   if (CloseAccount)
-    yield { kind: "close", text: `Account ${account} is closed permanently, and its balance of ${balance} is burned.` };
+    yield {
+      kind: "close",
+      text: `Account ${account} is closed permanently, and its balance of ${shown(balance)} is burned.`,
+    };
   const burned = sum(payments.filter((it) => it.recipient.Burn).map((it) => it.amount));
-  if (burned > 0n) yield { kind: "burn", text: `An amount of ${burned} is burned: no account receives it.` };
+  if (burned > 0n) yield { kind: "burn", text: `An amount of ${shown(burned)} is burned: no account receives it.` };
   for (const uid of unopened)
     yield { kind: "recipient", text: `Account ${uid} is not open, so funds sent to it may be lost.` };
   if (LockInto) {

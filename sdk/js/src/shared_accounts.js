@@ -3,6 +3,7 @@
 // an order file. Members review and approve it, and any holder of enough approvals submits it.
 
 import { readAddress } from "./address.js";
+import { insufficientFunds } from "./amounts.js";
 import { completeOrder, pendingOrders } from "./copies.js";
 import { describeGroup, findDescription } from "./descriptions.js";
 import { AlreadyApproved, FeeTooHigh, InvalidOrder, isTransient, NotPossible, Unavailable } from "./errors.js";
@@ -12,6 +13,7 @@ import { isSameOrder, merged, missingOf, readOrder, writeOrder } from "./order_f
 import { recipientsOf, reviewOrder, whyBurns } from "./review.js";
 import { creatorOf } from "./rules.js";
 import { Swaps } from "./swaps.js";
+import { whyNetworkId } from "./validity.js";
 
 /**
  * @typedef {import("./client.js").Client} Client
@@ -74,6 +76,8 @@ export class SharedAccounts {
   async #give(account, group, signing, give) {
     const { client } = this;
     const { network } = client;
+    const mistake = whyNetworkId(network, group.keys);
+    if (mistake) throw new NotPossible(mistake);
     const giving = await give({ ...signing, dryRun: true });
     await requireSupport(client, group, account);
     const to = giving.request.sequence_number;
@@ -89,11 +93,10 @@ export class SharedAccounts {
     const describing = await client.run({ ...signing, ...description, dryRun: true });
     const [fee, cost] = [describing.fee + giving.fee, describing.cost + giving.cost];
     const available = (await client.readFresh(account, "credits"))?.available ?? 0n;
-    if (available < cost)
-      throw new NotPossible(`insufficient funds: account ${account} has ${available} and needs ${cost}`);
+    if (available < cost) throw new NotPossible(insufficientFunds(account, available, cost, network.currency));
     if (signing.proposeTo) return { ...describing, group, isDescription: true };
     const feeMax = signing.feeMax === undefined ? undefined : BigInt(signing.feeMax);
-    if (feeMax !== undefined && fee > feeMax) throw new FeeTooHigh(fee, feeMax);
+    if (feeMax !== undefined && fee > feeMax) throw new FeeTooHigh(fee, feeMax, network.currency);
     if (signing.dryRun) return { ...describing, fee, cost, group, isDescription: true };
     const without = (/** @type {Done} */ other) => (feeMax === undefined ? undefined : feeMax - other.fee);
     const first = await client.run({ ...signing, ...description, feeMax: without(giving) });
@@ -143,7 +146,8 @@ export class SharedAccounts {
     return client.inTurn(request.account, async () => {
       const { review, state } = await reviewOrder(client, order, wish.burn);
       if (review.objection) throw new NotPossible(review.objection);
-      if (feeMax !== undefined && review.fee > BigInt(feeMax)) throw new FeeTooHigh(review.fee, BigInt(feeMax));
+      if (feeMax !== undefined && review.fee > BigInt(feeMax))
+        throw new FeeTooHigh(review.fee, BigInt(feeMax), this.client.network.currency);
       const earlier = await this.#approvedAt(request, await load(request.account));
       const isRepeated = earlier !== null && isSameOrder(earlier, order);
       if (!instead && earlier && !isRepeated) throw new AlreadyApproved(request, writeOrder(network, earlier));

@@ -3,6 +3,7 @@
 // Somebody proposes; each owner looks at it and locks an account; then anybody who has locked leads it to its one decision.
 
 import { addressOf, readAddress } from "./address.js";
+import { amountInMessage } from "./amounts.js";
 import { orderOf } from "./copies.js";
 import { NotPossible, Unavailable } from "./errors.js";
 import { Instance } from "./instance.js";
@@ -18,7 +19,8 @@ import { creatorOf, feeOfLock, receivedPlace, sampleRequest, sum } from "./rules
  * @typedef {{ account: string, address: string, number: bigint, next: bigint, locked: boolean, delegate: string | null, ready: boolean, gone: boolean,
  *             owner: string | null, balance: bigint, receives: string | null, pays: bigint, gets: bigint, fee: bigint }} Party
  * @typedef {{ instance: string, creator: string, swap: boolean, legs: { from: string, recipient: string, amount: bigint }[],
- *             parties: Party[], decided: import("./instance.js").Decision | null, waitsFor: string[] }} Report
+ *             parties: Party[], decided: import("./instance.js").Decision | null, waitsFor: string[],
+ *             currency?: import("./amounts.js").Currency | null }} Report
  * @typedef {import("./client.js").Signing} Signing
  */
 
@@ -26,7 +28,8 @@ import { creatorOf, feeOfLock, receivedPlace, sampleRequest, sum } from "./rules
  * The reason why an account should not be locked now, or "" if locking is safe.
  * @param {Report} report @param {string} account @param {bigint} atLeast minimum balance of the account received
  */
-export function objection({ parties, decided, swap }, account, atLeast = 0n) {
+export function objection({ parties, decided, swap, currency = null }, account, atLeast = 0n) {
+  const shown = (/** @type {bigint} */ units) => amountInMessage(units, currency);
   if (decided) return `the proposal is already ${decided.toLowerCase()}`;
   const own = parties.find((it) => it.account === account || it.address === account.toLowerCase());
   if (!own) return `account ${account} is not among the participants (${parties.map((it) => it.account).join(", ")})`;
@@ -36,11 +39,11 @@ export function objection({ parties, decided, swap }, account, atLeast = 0n) {
       return `account ${it.account} has advanced to operation ${it.next}, so the proposal can only be aborted`;
     if (!it.ready) return `account ${it.account} has not reached operation ${it.number}, so its owner could still empty it`;
     if (it.owner === null) return `account ${it.account} is closed and cannot be locked`;
-    if (it.balance < it.pays) return `account ${it.account} holds ${it.balance} and would have to pay ${it.pays}`;
+    if (it.balance < it.pays) return `account ${it.account} holds ${shown(it.balance)} and would have to pay ${shown(it.pays)}`;
   }
   const comes = swap && parties.find((it) => it.account === own.receives);
   return comes && comes.balance < atLeast
-    ? `the account to be received, ${comes.account}, holds ${comes.balance}, less than ${atLeast}`
+    ? `the account to be received, ${comes.account}, holds ${shown(comes.balance)}, less than ${shown(atLeast)}`
     : "";
 }
 
@@ -118,6 +121,7 @@ export class Swaps {
       swap: "AtomicSwap" in terms.functionality,
       legs: terms.functionality.AtomicPayments?.legs ?? [],
       parties,
+      currency: this.client.network.currency,
       decided: instance.decision,
       waitsFor: instance.commit ? [] : parties.filter((it) => !it.locked).map((it) => it.account),
     };

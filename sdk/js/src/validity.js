@@ -3,6 +3,7 @@
 // L2). Pure. A faulty validator could name such a request in its standing, so the client signs none for a caller. The
 // one exception is the probe of copies.js, for a number that another request has votes for.
 
+import { amountInMessage } from "./amounts.js";
 import { encode } from "./bcs.js";
 import { newOwnerOf, placeOfLock, sum } from "./rules.js";
 import { Request } from "./types.js";
@@ -58,9 +59,10 @@ export function whyNever(network, request) {
     StartInstance?.functionality.AtomicPayments?.legs ??
     [];
 
+  const belowMinimum = (/** @type {bigint} */ it) => `the minimum amount is ${amountInMessage(it, network.currency)}`;
   for (const { recipient, amount } of credits) {
     const leastHere = recipient === undefined ? 1n : least; // a burn leaves nothing behind
-    if (BigInt(amount) < leastHere) return `the minimum amount is ${leastHere}`;
+    if (BigInt(amount) < leastHere) return belowMinimum(leastHere);
   }
   const malformed = whyMalformed(request);
   if (malformed) return malformed;
@@ -68,11 +70,20 @@ export function whyNever(network, request) {
     if (recipient !== undefined && !recipient.includes("/") && BigInt(recipient) >= network.genesis.accounts.length)
       return `account ${recipient} is not in the genesis and can never exist`;
   const funding = BigInt(OpenAccount?.funding ?? 0);
-  if (funding !== 0n && funding < least) return `the minimum amount is ${least}`;
+  if (funding !== 0n && funding < least) return belowMinimum(least);
   if (created !== undefined && created !== child) return `the new ID must be ${child}, not ${created}`;
   if (key !== undefined && !isUsableKey(key)) return `${key} is not a usable Ed25519 public key; check it for typos`;
   return StartInstance ? whyNoInstance(StartInstance) : "";
 }
+
+/**
+ * Why these keys must not own an account or join a group, although validators allow it; "" if they may.
+ * @param {Network} network @param {(string | undefined)[]} keys @returns {string}
+ */
+export const whyNetworkId = ({ id }, keys) =>
+  keys.some((it) => it?.toLowerCase() === id)
+    ? "the network’s ID is no public key, and nothing can sign for it; ask the key’s holder for the public key"
+    : "";
 
 /** L1. @param {any} terms a StartInstance */
 function whyNoInstance(terms) {

@@ -73,5 +73,5 @@ test("with validators that predate the query, restore reads histories instead", 
 test("bad keys are refused", async () => {
   const client = await committeeWith([]);
   await assert.rejects(client.accountsOf(bob.publicKey), /not one string/);
-  await assert.rejects(client.accountsOf(["abc"]), /not 32 bytes/);
+  await assert.rejects(client.accountsOf(["abc"]), /key 1 is not a public key/);
 });
