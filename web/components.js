@@ -3,7 +3,8 @@
 
 import { fingerprint, make } from "./dom.js";
 import { icon } from "./icons.js";
-import { cluster, small, strong } from "./layout.js";
+import { cluster, largeAmount, small, strong } from "./layout.js";
+import { money } from "./money.js";
 
 /**
  * @typedef {Node | string} Part
@@ -31,6 +32,12 @@ export const cardWith = (heading, aside, ...parts) =>
 export function stat(label, value, detail = "", aside = "") {
   const head = make("div", { class: "card-head" }, make("span", {}, label), aside);
   return make("div", { class: "stat" }, head, strong(value), small(detail));
+}
+
+/** An amount as a view's main figure, with a smaller code. @param {bigint} units @returns {HTMLElement} */
+export function largeMoney(units) {
+  const [number, code] = money(units).split(" ");
+  return largeAmount(number, ...(code ? [" ", make("span", { class: "code" }, code)] : []));
 }
 
 /** @param {Tone} tone @param {string} text @param {IconName} [iconName] @returns {HTMLElement} */

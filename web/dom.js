@@ -2,6 +2,7 @@
 // What all views are made of. Texts of others stay text: nothing here takes HTML.
 
 import { textOfMemo, withoutTag } from "../sdk/index.js";
+import { money } from "./money.js";
 
 /**
  * What comes of an action: what to show for it, or the address of the view that it leads to; "": the same one anew.
@@ -173,6 +174,7 @@ export function ask(parts, label, action) {
 export const listOf = (names) =>
   [names.slice(0, -1).join(", "), names[names.length - 1]].filter((it) => it).join(" and ");
 
+/** A count. For an amount, see money.js. */
 export const grouped = (/** @type {bigint | number} */ value) => value.toLocaleString("en");
 
 /** Pasted text without surrounding or zero-width spaces, and with plain spaces inside. @param {string} text */
@@ -181,14 +183,6 @@ export const cleanText = (text) =>
     .replace(/[\u200b\u200e\u200f\u202a-\u202e\u2060\u2066-\u2069\ufeff]/g, "")
     .replace(/\p{Zs}/gu, " ")
     .trim();
-
-/** An amount as people write it: groups of three may be parted. @param {string} text */
-export function amountOf(text) {
-  text = cleanText(text);
-  if (!/^([0-9]+|[0-9]{1,3}([, _][0-9]{3})+)$/.test(text))
-    throw new RangeError(`“${text}” is not a valid amount; enter a whole number of units`);
-  return BigInt(text.replace(/[, _]/g, ""));
-}
 
 /** A memo: as text if it is one. @param {string} hex */
 export function memoText(hex) {
@@ -205,13 +199,13 @@ export function describe({ operation }) {
   if (kind === "Transfer") {
     return withoutTag(it.payments).flatMap((/** @type {any} */ payment, /** @type {number} */ i) => [
       i > 0 ? ", " : "pays ",
-      grouped(payment.amount),
+      money(payment.amount),
       " to ",
       payment.recipient.Account ? link(payment.recipient.Account.uid) : "the burn address",
       ...(payment.memo ? [", ", quoted(payment.memo)] : []),
     ]);
   }
-  if (kind === "OpenAccount") return ["opens ", link(it.new_id), " with ", grouped(it.funding)];
+  if (kind === "OpenAccount") return ["opens ", link(it.new_id), " with ", money(it.funding)];
   if (kind === "ChangeOwner") return ["changes the account’s owner"];
   if (kind === "CloseAccount") return ["closes the account"];
   if (kind === "StartInstance") return ["proposes ", link(`swap=${it.new_id}`, `swap or settlement ${it.new_id}`)];

@@ -7,6 +7,7 @@ import { hideLink } from "./cheque_handover.js";
 import { make, note, place, sentence, siteUrl } from "./dom.js";
 import { enableSearch, lookUp } from "./explorer/search.js";
 import { icon } from "./icons.js";
+import { useCurrencyOf } from "./money.js";
 import { showOperator } from "./operator/view.js";
 import { startWallet, walletViews } from "./wallet_routes.js";
 
@@ -80,7 +81,8 @@ function identify(network) {
   const key = location.pathname === "/" ? "network" : `network ${location.pathname}`;
   const known = localStorage.getItem(key);
   localStorage.setItem(key, network.id);
-  place("network").replaceChildren(`${network.genesis.network_name}, network ${network.id}`);
+  const id = make("span", { class: "network-id" }, `, network ${network.id}`);
+  place("network").replaceChildren(network.genesis.network_name, id);
   if (known !== null && known !== network.id)
     place("network").append(
       make("strong", { class: "bad" }, " – Warning: the network has changed since your last visit"),
@@ -100,6 +102,7 @@ async function start() {
   const [settings, genesis] = await Promise.all(["page/gateways.json", "page/genesis"].map(download));
   const { gateways, faucet = "", operator = false } = await settings.json();
   const network = await Network.fromBytes(new Uint8Array(await genesis.arrayBuffer()));
+  useCurrencyOf(network);
   identify(network);
   document.querySelector("nav a[href='#operator']")?.toggleAttribute("hidden", !operator);
 

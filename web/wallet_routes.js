@@ -11,7 +11,7 @@ import { showCheques } from "./wallet/cheques_view.js";
 import { showClaim } from "./wallet/claim_view.js";
 import { showContacts } from "./wallet/contacts_view.js";
 import { showHome } from "./wallet/home_view.js";
-import { readLink } from "./wallet/links.js";
+import { isKey, readLink } from "./wallet/links.js";
 import { showMove } from "./wallet/move_view.js";
 import { showReceive } from "./wallet/receive_view.js";
 import { showSend } from "./wallet/send_view.js";
@@ -55,7 +55,7 @@ export const walletViews = {
   // A visitor without a wallet sees any request for a payment to an account as a checkout.
   pay: async (app, params, stay) => {
     const { isInvoice, to } = readLink(params);
-    const isCheckout = (isInvoice || !app.wallet) && /^[0-9]/.test(to);
+    const isCheckout = !isKey(to) && (isInvoice || (!app.wallet && /^[0-9]/.test(to)));
     return (isCheckout ? showCheckout : withWallet(showSend, toPay))(app, params, stay);
   },
   activity: withWallet(showActivity),

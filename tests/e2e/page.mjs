@@ -1,24 +1,34 @@
-// The web wallet's everyday flows in a real Chromium: paying, receiving and checkout. Called by page.py.
+// The web wallet's everyday flows in a real Chromium: paying, receiving and checkout. Called by page.py,
+// on a network whose currency is DEMO:6.
 import assert from "node:assert/strict";
 import { writeFile } from "node:fs/promises";
 
-import { addressOf, textOfMemo, withoutTag } from "../../sdk/js/src/index.js";
+import {
+  addressOf,
+  checkedKey,
+  formatAmount,
+  keysOf,
+  newPhrase,
+  textOfMemo,
+  withoutTag,
+} from "../../sdk/js/src/index.js";
 import { appears, fill, inspect, press, scan, until } from "./browser.mjs";
 import { balanceOf, check, client, home, newUser, operationsOf, payFromOutside, shownTotal } from "./page_steps.mjs";
 import { directory, intercept, reaches, restore, run, savedOrders, signAndSend, visit, wallet } from "./page_steps.mjs";
+import { offersNoPayment } from "./page_steps.mjs";
 
 async function paysAndReceives(newPage) {
-  const [payer, payee] = [await newUser(1_000_000), await newUser(40_000)];
+  const [payer, payee] = [await newUser(100_000_000), await newUser(40_000)];
   const [page, till] = [await newPage(), await newPage()];
   await restore(page, payer.phrase);
   await restore(till, payee.phrase);
 
   const memo = "two & <i>half</i> €";
   await visit(till, "receive");
-  await fill(till, "Amount", "1\u00a0234 ");
+  await fill(till, "Amount", "12,34\u00a0");
   await fill(till, "Memo", `${memo}\u00a0`);
   const [scanned, address] = [await scan(till), await addressOf(client.network, payee.account)];
-  assert.equal(scanned, `${home}/#pay=${address}&amount=1234&memo=${encodeURIComponent(memo)}`);
+  assert.equal(scanned, `${home}/#pay=${address}&amount=12340000&memo=${encodeURIComponent(memo)}`);
   assert.equal(await till.locator("main .note").count(), 0); // the opening balance is no new payment
 
   await visit(page, "contacts");
@@ -29,28 +39,30 @@ async function paysAndReceives(newPage) {
   await inspect(page, "contacts");
 
   await visit(page, scanned.split("#")[1]);
+  assert.equal(await page.inputValue("[name=amount]"), "12.34");
   const total = await check(page);
-  await appears(page, ".ask", `pays 1,234 to account ${payee.account}, “${memo}”`);
+  await appears(page, ".ask", `pays 12.34 DEMO to account ${payee.account}, “${memo}”`);
   await appears(page, ".ask", "Your contact <b>Bakery</b>");
   await inspect(page, "send");
   assert.equal(await operationsOf(payer.account), 0n); // a link pays nothing
   await signAndSend(page);
-  assert.equal(await balanceOf(payer.account), 1_000_000n - total);
-  await appears(till, ".note.good", `Received 1,234 from account ${payer.account}, “${memo}”`);
+  assert.equal(await balanceOf(payer.account), 100_000_000n - total);
+  await appears(till, ".note.good", `Received 12.34 DEMO from account ${payer.account}, “${memo}”`);
   await payFromOutside(payee.account, 7, memo);
-  await appears(till, ".note.warn", "You asked for 1,234");
+  await appears(till, ".note.warn", "You asked for 12.34 DEMO");
   await inspect(till, "receive");
 
   for (const [label, value, response] of [
-    ["Amount", "1,50", "is not a valid amount"],
-    ["Amount", "9000000", "Insufficient funds: account"],
+    ["Amount", "1,500", "is ambiguous; write 1500 DEMO or 1.5 DEMO"],
+    ["Amount", "5 EUR", "is not in DEMO"],
+    ["Amount", "900", /Insufficient funds: account .* has 87\.\d+ DEMO and needs 900\.\d+ DEMO/],
     ["Memo", "€".repeat(22), "The memo has 66 bytes"],
   ]) {
     await fill(page, label, value);
     await press(page, "Review");
     await appears(page, ".note.bad", response);
   }
-  await fill(page, "Amount", "\u202f2\u202f000\u00a0");
+  await fill(page, "Amount", "\u202f2\u202fdemo\u00a0");
   await fill(page, "Memo", " order\u00a07\u00a0");
   await fill(page, "To account", "1/99");
   await check(page);
@@ -59,7 +71,7 @@ async function paysAndReceives(newPage) {
   // With the keyboard alone, and by a contact's name.
   await fill(page, "To account", "<b>bakery</b> ");
   await page.keyboard.press("Enter");
-  await appears(page, ".ask", `pays 2,000 to account ${payee.account}`);
+  await appears(page, ".ask", `pays 2.00 DEMO to account ${payee.account}`);
   for (let i = 0; i < 20 && (await page.evaluate("document.activeElement.textContent")) !== "Sign and send"; ++i)
     await page.keyboard.press("Tab");
   await page.keyboard.press("Enter");
@@ -70,11 +82,12 @@ async function paysAndReceives(newPage) {
   await visit(page, "wallet");
   await appears(page, ".entries", "Sent to <b>Bakery</b>");
   await payFromOutside(payer.account, 25_000, "Refund");
-  await appears(page, ".entries li:first-child", "+25,000");
+  await appears(page, ".entries li:first-child", "+0.025 DEMO");
+  assert.deepEqual(await page.locator(".banner-actions a").allInnerTexts(), ["Send", "Receive", "Cheques"]);
   await inspect(page, "wallet");
   await visit(page, "activity");
-  const fee = (total - 1234n).toLocaleString("en");
-  await appears(page, ".entries li:nth-child(3)", `−1,234Fee ${fee}`);
+  const fee = formatAmount(total - 12_340_000n, client.network.currency);
+  await appears(page, ".entries li:nth-child(3)", `−12.34 DEMOFee ${fee}`);
   await inspect(page, "activity");
   assert.equal(await page.locator("main :is(b, i)").count(), 0);
 
@@ -89,44 +102,82 @@ async function paysAndReceives(newPage) {
   assert.equal(await balanceOf(payer.account), 0n);
 }
 
+async function paysAKey(newPage) {
+  const { phrase, account } = await newUser(5_000_000);
+  const [page, friend, friendsPhrase] = [await newPage(), await newPage(), await newPhrase()];
+  const [{ publicKey }] = await keysOf(friendsPhrase, 1);
+  await restore(page, phrase);
+  await restore(friend, friendsPhrase);
+  const key = await friend.innerText("#key");
+  assert.equal(key, await checkedKey(publicKey));
+  await inspect(friend, "own-key");
+
+  await visit(page, `pay=key:${key[0] === "0" ? "1" : "0"}${key.slice(1)}&amount=1000`);
+  await appears(page, ".note.bad", "has a typing error");
+  await fill(page, "To account", `key:${publicKey}`);
+  await check(page);
+  await appears(page, ".ask .note.warn", "no check characters");
+  await inspect(page, "bare-key");
+  await fill(page, "To account", key);
+  await check(page);
+  assert.equal(await page.locator(".ask .note").count(), 0);
+  await signAndSend(page);
+  await reaches(`${account}/0`, 1000n); // the link's units, not 1,000 coins
+
+  await fill(page, "Account or payment", key);
+  await press(page, "Look up");
+  await appears(page, ".list", new RegExp(`Account ${account}/0.*0\\.001 DEMO`));
+}
+
 async function checksOut(newPage) {
-  const { phrase, account } = await newUser(1_000_000);
+  const { phrase, account } = await newUser(20_000_000);
   const page = await newPage();
   const invoice = (memo, expires) =>
-    `pay=1&amount=42000&memo=${memo}&invoice=1&expires=${expires}&label=Corner%20Bakery&description=%3Cb%3E12%20rolls`;
+    `pay=1&amount=4200000&memo=${memo}&invoice=1&expires=${expires}&label=%3Cb%3EBakery&description=%3Cb%3E12%20rolls`;
   const now = Math.floor(Date.now() / 1000);
 
   // The link survives the setup of a wallet.
   await visit(page, invoice("order-7", now + 3600));
-  await appears(page, ".claims", /Corner Bakery42,000<b>12 rolls.*left.*not verified/);
+  await appears(page, ".claims", /<b>Bakery4\.20 DEMO<b>12 rolls.*left.*not verified/);
+  assert.ok(!(await page.innerText("body")).includes(client.network.id));
+  assert.equal(await page.isVisible("#command"), false);
   await restore(page, phrase);
   await page.getByRole("link", { name: "Back to the checkout" }).click();
   const before = await balanceOf("1");
   await shownTotal(page);
   await inspect(page, "checkout");
-  await signAndSend(page, "Pay 42,000");
-  await reaches("1", before + 42_000n);
+  await signAndSend(page, "Pay 4.20 DEMO");
+  await reaches("1", before + 4_200_000n);
   await inspect(page, "checkout-paid");
 
   await page.reload();
-  await appears(page, ".note.bad", "You already paid 42,000");
-  await shownTotal(page);
-  assert.deepEqual(await page.locator(".ask button").allInnerTexts(), ["Pay again"]);
+  await appears(page, ".note.good", "Paid. 4.20 DEMO");
+  await offersNoPayment(page);
+  await visit(page, "activity");
+  await appears(page, ".entries", "Paid “<b>Bakery” (account 1)");
+  await inspect(page, "activity-shop");
 
-  await payFromOutside("1", 42_000, "order-8");
-  await reaches("1", before + 84_000n);
-  await visit(page, invoice("order-8", now - 60));
-  await appears(page, ".note.bad", "This invoice expired");
-  await appears(page, ".note.warn", "has already received 42,000");
-  await shownTotal(page);
-  assert.deepEqual(await page.locator(".ask button").allInnerTexts(), ["Send anyway"]);
+  // Send takes a link from another site, and does not get round the checkout.
+  for (const [link, outcome] of [
+    [`https://other.example/#${invoice("order-7", now + 3600)}`, "Paid. 4.20 DEMO"],
+    [`#${invoice("order-8", now - 60)}`, "This invoice expired"],
+  ]) {
+    await visit(page, "pay");
+    await fill(page, "To account", link);
+    await appears(page, ".checkout .note", outcome);
+    await offersNoPayment(page);
+  }
+  await inspect(page, "checkout-expired");
 
-  // It expires between the review and the signature.
+  // It expires between the review and the signature, before the page has noticed.
   await visit(page, invoice("order-9", now + 3600));
   await shownTotal(page);
-  await page.clock.setFixedTime((now + 3600) * 1000);
-  await press(page, "Pay 42,000");
+  await page
+    .locator(".ask button")
+    .evaluate((button, ms) => ((Date.now = () => ms), button.click()), (now + 3600) * 1000);
   await appears(page, ".ask", "The invoice has just expired. Nothing was sent.");
+  await appears(page, ".note.bad", "If you have not paid it");
+  await offersNoPayment(page);
   assert.equal(await operationsOf(account), 1n);
 }
 
@@ -144,7 +195,7 @@ async function handsTheShopItsReceipt(newPage) {
   let dropped = "SubmitProof";
   await intercept(page, (query, route) => (dropped in query ? route.abort() : route.continue()));
   await shownTotal(page);
-  await press(page, "Pay 900");
+  await press(page, "Pay 0.0009 DEMO");
   await appears(page, ".note.good", "The payment is final");
   assert.equal(await operationsOf(account), 0n);
   await until(() => shop.evaluate("messages.length"));
@@ -155,7 +206,8 @@ async function handsTheShopItsReceipt(newPage) {
 
   // After a reload, the saved certificate is executed without new votes.
   await page.reload();
-  await appears(page, ".note.bad", "You already paid 900");
+  await appears(page, ".note.good", "Paid. 0.0009 DEMO");
+  await offersNoPayment(page);
   dropped = "SubmitOrder";
   await until(async () => (await savedOrders(page)) === 0);
   assert.equal(await operationsOf(account), 1n);
@@ -163,8 +215,8 @@ async function handsTheShopItsReceipt(newPage) {
   dropped = "";
   await visit(page, "pay=2&amount=800&memo=another-shop&invoice=1");
   await shownTotal(page);
-  await signAndSend(page, "Pay 800");
+  await signAndSend(page, "Pay 0.0008 DEMO");
   assert.equal(await shop.evaluate("messages.length"), 1);
 }
 
-await run([paysAndReceives, checksOut, handsTheShopItsReceipt]);
+await run([paysAndReceives, paysAKey, checksOut, handsTheShopItsReceipt]);

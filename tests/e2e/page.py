@@ -1,6 +1,6 @@
 """The web wallet in Chromium: page.mjs has the everyday flows, page_occasional.mjs the rarer ones,
 page_accidents.mjs what can go wrong, page_accounts.mjs addresses, cheques and shared accounts, and
-page_storefront.mjs the example shop."""
+page_storefront.mjs the example shop. The first and the last run on a network with a currency."""
 
 import json
 import os
@@ -11,6 +11,8 @@ import unittest
 from monitored import free_port
 from support import Server
 from web import SOURCE, WebTest
+
+CURRENCY = ("--currency", "DEMO:6")
 
 
 class WalletTest(WebTest):
@@ -32,7 +34,7 @@ class WalletTest(WebTest):
 
 class Everyday(WalletTest):
     def test_people_pay_receive_and_check_out(self):
-        self.use_wallet("page.mjs", self.network())
+        self.use_wallet("page.mjs", self.network(*CURRENCY))
 
 
 class Occasional(WalletTest):
@@ -61,9 +63,9 @@ class Accounts(WalletTest):
 
 class Storefront(WalletTest):
     def test_customers_buy_with_and_without_a_wallet(self):
-        net = self.network("--live")
-        command = ["node", os.path.join(SOURCE, "examples", "storefront", "shop.mjs"), net.dir]
-        with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as shop:
+        net = self.network("--live", *CURRENCY)
+        command = ["node", os.path.join(SOURCE, "examples", "shop", "shop.mjs"), net.dir]
+        with subprocess.Popen(command, stdout=subprocess.PIPE, text=True, env={**os.environ, "PORT": "0"}) as shop:
             try:
                 self.use_wallet("page_storefront.mjs", net, ZEF_SHOP=shop.stdout.readline().split()[-1])
             finally:

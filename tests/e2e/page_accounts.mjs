@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { readFile, writeFile } from "node:fs/promises";
 
-import { addressOf, Cheques, keysOf, newPhrase, SharedAccounts } from "../../sdk/js/src/index.js";
+import { addressOf, Cheques, keysOf, newPhrase, readKey, SharedAccounts } from "../../sdk/js/src/index.js";
 import { appears, fill, inspect, press, scan } from "./browser.mjs";
 import { balanceOf, check, client, copyPhrase, directory, expand, home, intercept } from "./page_steps.mjs";
 import { newUser, operationsOf, reaches, restore, run, signAndSend, visit, wallet } from "./page_steps.mjs";
@@ -124,7 +124,7 @@ async function paysPeopleWithoutAccounts(newPage) {
   for (const [to, cause] of [
     [(await addressOf(network, "1")).replace("1", "2"), "has a typing error"],
     [fragmentOf(link), "is a cheque link"],
-    [`key:${publicKey.slice(1)}`, "64 hexadecimal digits must follow"],
+    [`key:${publicKey.slice(1)}`, "expected 64 hexadecimal digits"],
   ]) {
     await fill(restored, "To account", to);
     await press(restored, "Review");
@@ -153,7 +153,7 @@ async function approves(newPage) {
   await follow(page, "Shared accounts");
   await appears(page, "h2", "Shared accounts");
   const [absent] = await keysOf(await newPhrase(), 1);
-  const members = [await page.innerText("#key"), (await wallet("key")).public_key, absent.publicKey];
+  const members = [await readKey(await page.innerText("#key")), (await wallet("key")).public_key, absent.publicKey];
   await inspect(page, "shared");
   await wallet("share", "3", ...members.flatMap((it) => ["--member", it]), "--threshold", "2");
   const file = `${directory}/order.json`;
@@ -183,8 +183,8 @@ async function approves(newPage) {
   await appears(tab, ".note.good", "needs 1 more approval");
   const { approvedBy } = await new SharedAccounts(client).review(await readFile(await download(tab)));
   assert.deepEqual(approvedBy, [members[0]]);
-  await tab.close();
 
+  await page.bringToFront();
   await open(Buffer.from(`\ufeff${order}`, "utf16le"));
   await appears(page, ".list", `To ${await addressOf(network, "1")}“<b>rent</b>”12,345`);
   await appears(page, "dl", /Fee[\d,]+Total/);
@@ -196,6 +196,9 @@ async function approves(newPage) {
   await press(page, "Approve this one instead");
   await appears(page, ".note.good", "Executed");
   await reaches("1", before + 12_345n);
+  await tab.bringToFront();
+  await appears(tab, ".note.bad", "can never execute");
+  await tab.close();
 
   await press(page, "Open another order");
   await open(rival.order);
@@ -228,6 +231,7 @@ async function approves(newPage) {
   await inspect(page, "approved");
   assert.equal((await wallet("approve", await download(page), "--yes")).state, "done");
   await reaches("1", before + 12_400n);
+  await appears(page, ".note.good", "Executed");
 
   // A move to a new phrase keeps the old key until two orders have replaced it.
   await visit(page, "move");

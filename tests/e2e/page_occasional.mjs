@@ -1,7 +1,7 @@
 // The web wallet's occasional flows in a real Chromium: setup, the password lock and swaps. Called by page.py.
 import assert from "node:assert/strict";
 
-import { keysOf } from "../../sdk/js/src/index.js";
+import { checkedKey, keysOf } from "../../sdk/js/src/index.js";
 import { appears, fill, inspect, press } from "./browser.mjs";
 import { check, choosePassword, client, copyPhrase, expand, newUser, openFor } from "./page_steps.mjs";
 import { restore, run, signAndSend, unlock, visit } from "./page_steps.mjs";
@@ -27,7 +27,7 @@ async function setsUp(newPage) {
   await press(page, "Continue");
   await appears(page, "main", "has no account yet");
   const [key] = await keysOf(phrase, 1);
-  assert.equal(await page.innerText("#key"), key.publicKey);
+  assert.equal(await page.innerText("#key"), await checkedKey(key.publicKey));
   await inspect(page, "empty");
 
   await fill(tab, "Your recovery phrase", phrase);

@@ -4,7 +4,7 @@ import { execFile } from "node:child_process";
 import { readFile } from "node:fs/promises";
 import { promisify } from "node:util";
 
-import { Client, decode, keysOf, Network, newPhrase, types } from "../../sdk/js/src/index.js";
+import { Client, decode, keysOf, Network, newPhrase, parseAmount, types } from "../../sdk/js/src/index.js";
 import { appears, fill, openBrowser, press, splitBatch, until } from "./browser.mjs";
 
 const { genesis, validators } = JSON.parse(process.env.ZEF_NETWORK);
@@ -115,7 +115,13 @@ export async function check(page) {
 }
 export async function shownTotal(page) {
   await appears(page, ".ask", "Total");
-  return BigInt(/Total\s+([\d,]+)/.exec(await page.innerText(".ask"))[1].replaceAll(",", ""));
+  return parseAmount(/Total\s+(.+)/.exec(await page.innerText(".ask"))[1], network.currency);
+}
+
+/** Fails if the checkout has a button, a code, a countdown or a command that asks for a payment. */
+export async function offersNoPayment(page) {
+  const offers = "main :is(button, form, svg.qr, [role=timer], #command, .waiting)";
+  assert.deepEqual(await page.locator(offers).allTextContents(), []);
 }
 
 /** How many orders the wallet has saved and not yet seen executed. */

@@ -1,10 +1,13 @@
-// Customers of examples/storefront in Chromium, with and without a wallet. Called by page.py.
+// Customers of examples/shop in Chromium, with and without a wallet. Called by page.py, on a network whose currency
+// is DEMO:6.
 import assert from "node:assert/strict";
 import { exec } from "node:child_process";
+import { readFile } from "node:fs/promises";
 import { promisify } from "node:util";
 
-import { appears, fill, inspect, press, scan } from "./browser.mjs";
+import { appears, fill, inspect, press, scan, until } from "./browser.mjs";
 import { directory, home, newUser, payFromOutside, restore, run, visit, wallet } from "./page_steps.mjs";
+import { balanceOf, expand, offersNoPayment, operationsOf, reaches } from "./page_steps.mjs";
 
 const shop = process.env.ZEF_SHOP;
 const follow = (page, name) => page.getByRole("link", { name }).first().click();
@@ -13,30 +16,44 @@ const isThanked = (page) => appears(page, "h2", "Your order is paid");
 async function buy(page) {
   await page.goto(shop);
   await press(page, "Buy: Sourdough loaf");
-  await appears(page, ".claims", /Corner Bakery12,000Sourdough loaf\d+:\d\d left/);
+  await appears(page, ".claims", /Corner Bakery4\.50 DEMOSourdough loaf\d+:\d\d left/);
   assert.equal(await page.locator("textarea").count(), 0, "no checkout asks for a phrase");
 }
 
-async function paysInTwoClicks(newPage) {
+async function paysInTwoClicksAndIsRefunded(newPage) {
   const page = await newPage();
-  await restore(page, (await newUser(100_000)).phrase);
+  const { phrase, account } = await newUser(10_000_000);
+  await restore(page, phrase);
   await page.goto(shop);
   await inspect(page, "storefront");
   await buy(page);
-  await appears(page, "button", "Pay 12,000");
+  await appears(page, "button", "Pay 4.50 DEMO");
   await inspect(page, "storefront-checkout");
-  await press(page, "Pay 12,000");
+  await press(page, "Pay 4.50 DEMO");
   await isThanked(page);
   await inspect(page, "storefront-paid");
+  const order = page.url();
+  await until(async () => (await readFile(`${directory}/shipped.txt`, "utf8")).includes(order.split("/").at(-1)));
+
+  await page.goBack();
+  await appears(page, ".note.good", "Paid. 4.50 DEMO");
+  await offersNoPayment(page);
+
+  const before = await balanceOf(account);
+  const refund = await (await fetch(order, { method: "DELETE" })).json();
+  assert.equal(refund.amount, "4500000", refund.error);
+  await reaches(account, before + 4_500_000n);
+  await page.goto(order);
+  await appears(page, "h2", "We have refunded your payment");
 }
 
 async function unlocksAtTheCheckout(newPage) {
   const page = await newPage();
-  await restore(page, (await newUser(100_000)).phrase, { password: "correct horse" });
+  await restore(page, (await newUser(10_000_000)).phrase, { password: "correct horse" });
   await buy(page);
   await fill(page, "Password", "correct horse");
   await press(page, "Unlock");
-  await press(page, "Pay 12,000");
+  await press(page, "Pay 4.50 DEMO");
   await isThanked(page);
 }
 
@@ -49,7 +66,7 @@ async function startsWithoutAWallet(newPage) {
   await appears(page, "main", "Your wallet is empty");
   await inspect(page, "storefront-empty");
   await press(page, "Get test money");
-  await press(page, "Pay 12,000");
+  await press(page, "Pay 4.50 DEMO");
   await appears(page, ".note.good", "Paid");
   await inspect(page, "storefront-return");
   await follow(page, "Return to 127.0.0.1");
@@ -62,60 +79,87 @@ async function paysFromATerminal(newPage) {
   assert.equal(await scan(page), page.url());
   await appears(page, "dl", "Account exists");
   const link = new URLSearchParams(page.url().split("#")[1]);
-  await payFromOutside(link.get("pay"), 12_000, "another order");
+  await payFromOutside(link.get("pay"), 4_500_000, "another order");
   await payFromOutside(link.get("pay"), 1, link.get("memo"));
-  await appears(page, ".note.warn", "has already received 1 ");
+  await appears(page, ".note.warn", "has already received 0.000001 DEMO ");
+  await expand(page, "Pay in a terminal");
+  await inspect(page, "storefront-terminal");
   const command = (await page.innerText("#command")).replace("zef", '"$ZEF"').replace("YOUR_ACCOUNT", "1");
-  await promisify(exec)(command, { env: { ...process.env, ZEF_DIR: directory } });
+  assert.match(command, / 4\.50DEMO /);
+  const before = await operationsOf("1");
+  for (let i = 0; i < 2; ++i) await promisify(exec)(command, { env: { ...process.env, ZEF_DIR: directory } });
+  assert.equal(await operationsOf("1"), before + 1n);
   await follow(page, "Return to 127.0.0.1");
   await isThanked(page);
 }
 
-async function warnsOfPartsAndExpiry(newPage) {
+async function countsPartsAndLatePayments(newPage) {
   const page = await newPage();
-  await restore(page, (await newUser(100_000)).phrase);
-  await visit(page, "pay=1&amount=600&memo=parts&invoice=1");
-  await appears(page, "button", "Pay 600");
-  for (const part of [200, 400]) await payFromOutside("1", part, "parts");
-  await appears(page, ".note.warn", "has already received 600 ");
-  await appears(page, "button", "Pay again");
-  await visit(page, "pay=1&amount=600&memo=late&expires=1");
-  await appears(page, "button", "Send anyway");
-  assert.equal(await page.locator("#command").count(), 0);
-  await payFromOutside("1", 600, "late");
-  await appears(page, ".note.warn", "has already received 600 ");
+  await restore(page, (await newUser(10_000_000)).phrase);
+  await visit(page, "pay=1&amount=600000&memo=parts&invoice=1");
+  await appears(page, "button", "Pay 0.60 DEMO");
+  await payFromOutside("1", 400_000, "parts");
+  await appears(page, ".note.warn", "has already received 0.40 DEMO");
+  await visit(page, "pay=1&amount=200000&memo=parts&invoice=1&paid=400000");
+  await appears(page, "button", "Pay 0.20 DEMO");
+  await payFromOutside("1", 200_000, "parts");
+  await appears(page, ".note.good", "Paid. 0.60 DEMO");
+  await offersNoPayment(page);
+
+  // More credits follow than a new page verifies.
+  for (let i = 0; i < 21; ++i) await payFromOutside("1", 5, "another order");
+  await page.reload();
+  await appears(page, ".note.good", "Paid. 0.60 DEMO");
+
+  await visit(page, "pay=1&amount=600000&memo=late&expires=1");
+  await appears(page, ".note.bad", "This invoice expired");
+  await payFromOutside("1", 600_000, "late");
+  await appears(page, ".note.warn", "has already received 0.60 DEMO");
+  await offersNoPayment(page);
+}
+
+async function staysOpenWhenAFriendPays(newPage) {
+  const page = await newPage();
+  const firstRead = page.waitForRequest("**/v1/accounts/1/events");
+  await visit(page, "pay=1&amount=5000&memo=pizza");
+  await firstRead;
+  await payFromOutside("1", 5000, "pizza");
+  await appears(page, ".note", "Other people may use the same link");
+  await appears(page, "button", "Create a wallet");
+  await inspect(page, "shared-link");
 }
 
 async function mergesTwoCheques(newPage) {
   const page = await newPage();
   for (const decoration of [".", "&utm_source=chat"]) {
-    await page.goto((await wallet("cheque", "write", "2", "10000", "--url", `${home}/`)).link + decoration);
-    await press(page, "Claim 10,000");
+    await page.goto((await wallet("cheque", "write", "2", "3000000", "--url", `${home}/`)).link + decoration);
+    await press(page, "Claim 3.00 DEMO");
     await appears(page, ".note.good", "Claimed");
   }
-  await visit(page, "pay=1&amount=12000");
+  await visit(page, "pay=1&amount=4500000");
   await press(page, "Review");
   await appears(page, "button", "Merge accounts");
   await buy(page);
   await appears(page, "button", "Merge accounts");
   await inspect(page, "storefront-merge");
   await press(page, "Merge accounts");
-  await press(page, "Pay 12,000");
+  await press(page, "Pay 4.50 DEMO");
   await follow(page, "Return to 127.0.0.1");
   await isThanked(page);
   await visit(page, "activity");
-  await appears(page, ".entries", /(Cheque claimed.*\+10,000.*){2}/);
+  await appears(page, ".entries", /(Cheque claimed.*\+3\.00 DEMO.*){2}/);
   assert.equal(await page.locator(".entries li").count(), 4);
   await inspect(page, "storefront-activity");
 }
 
 await run(
   [
-    paysInTwoClicks,
+    paysInTwoClicksAndIsRefunded,
     unlocksAtTheCheckout,
     startsWithoutAWallet,
     paysFromATerminal,
-    warnsOfPartsAndExpiry,
+    countsPartsAndLatePayments,
+    staysOpenWhenAFriendPays,
     mergesTwoCheques,
   ],
   [shop, JSON.parse(process.env.ZEF_NETWORK).faucet],

@@ -44,7 +44,7 @@ async function searches(page) {
   await appears(page, ".stat", "4 of 4");
   await appears(page, "#executed", /^1$/);
   assert.equal((await mainText(page)).match(/\d ms/g).length, 4);
-  const price = /Payment\s+([\d,]+) units/.exec(await mainText(page))[1];
+  const price = Number(/Payment\s+0\.(\d+) DEMO/.exec(await mainText(page))[1].padEnd(6, "0"));
   await inspect(page, "network-idle");
 
   // With the keyboard alone.
@@ -52,14 +52,14 @@ async function searches(page) {
   await page.keyboard.type("\u00a00 ");
   await page.keyboard.press("Enter");
   await appears(page, "#checked", "Signed by 4 of 4 validators");
-  await appears(page, "main", "pays 1,000 to 1, “<b>rent</b>”");
+  await appears(page, "main", "pays 0.001 DEMO to 1, “<b>rent</b>”");
   await page.click("main a:text-is('1')");
   await appears(page, ".card:has-text('Recent credits')", "“<b>rent</b>”");
 
   // The view follows the account, and the listed price is the one that is charged.
   await zef("wallet", "transfer", "1", "2", "500");
-  await appears(page, ".balance", (1_000_000_500 - Number(price.replaceAll(",", ""))).toLocaleString("en"));
-  await appears(page, "main", "pays 500 to 2");
+  await appears(page, ".balance", `${(1_000_000_500 - price) / 1e6} DEMO`);
+  await appears(page, "main", "pays 0.0005 DEMO to 2");
   await inspect(page, "account");
 
   await search(page, (await page.innerText("dd code")).toUpperCase());

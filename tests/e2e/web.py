@@ -88,7 +88,7 @@ class Pages(WebTest):
         self.node("--test", *glob.glob(os.path.join(SOURCE, "tests", "web", "*.test.mjs")))
 
     def test_explorer_pages_and_a_proxy(self):
-        net = self.network("--workers", "1", "--gateway")
+        net = self.network("--workers", "1", "--gateway", "--currency", "DEMO:6")
         done("wallet", "transfer", "0", "1", "1000", "--memo", "<b>rent</b>", "--dir", net.dir)
         self.browse(net, "searches", "worksBelowSubPath", ZEF_PROXY=self.behind_nginx(net))
 
@@ -100,7 +100,7 @@ class Faults(WebTest):
 
 class Live(WebTest):
     def test_pages_follow_traffic_moves_failovers_and_epochs(self):
-        net = self.network("--workers", "2", "--gateway", "--live", "--garbage-grace-s", "1")
+        net = self.network("--workers", "2", "--gateway", "--live", "--garbage-grace-s", "1", "--currency", "DEMO:6")
         self.browse(net, "followsLiveNetwork")
 
     def test_faucet_and_traffic_use_only_the_last_account_and_resume(self):

@@ -1,9 +1,16 @@
 // Unit tests of the checkout page's pure modules.
 import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
 import { test } from "node:test";
 import { setImmediate as settle } from "node:timers/promises";
 
 import { CreditChecks } from "../../web/checkout/credit_checks.js";
+import { fromWeb } from "./modules.mjs";
+
+const { payCommand } = await fromWeb("checkout/command.js");
+const { stateOf } = await fromWeb("checkout/state.js");
+const { useCurrencyOf } = await fromWeb("money.js");
+const { readLink } = await fromWeb("wallet/links.js");
 
 const from = (...senders) => senders.map((sender) => ({ sender, number: 0n }));
 
@@ -19,4 +26,51 @@ test("a credit that cannot be verified hides no later one, and counts as earlier
   verify(5n);
   await settle();
   assert.deepEqual(checks.earlier, [{ id: "1:0", amount: 5n }]);
+});
+
+test("a checkout is open, paid or expired", () => {
+  const paying = (...amounts) => amounts.map((amount) => ({ id: `0:${amount}`, amount: BigInt(amount) }));
+  for (const [parameters, payments, state] of [
+    ["invoice=1", {}, "open"],
+    ["invoice=1", { earlier: paying(599) }, "open"],
+    ["invoice=1", { earlier: paying(601) }, "paid"],
+    ["invoice=1", { earlier: paying(200), punctual: paying(400) }, "paid"],
+    ["invoice=1", { earlier: paying(300), punctual: paying(300) }, "open"], // one payment from two sources
+    ["invoice=1&paid=700", { earlier: paying(700) }, "open"], // the link for the rest
+    ["invoice=1&paid=700", { earlier: paying(700, 600) }, "paid"],
+    ["invoice=1&paid=700", { punctual: paying(600) }, "paid"],
+    ["expires=1", { earlier: paying(599) }, "expired"],
+    ["expires=1", { earlier: paying(600) }, "paid"],
+    ["expires=1", { own: paying(600) }, "paid"],
+    ["", { earlier: paying(600), punctual: paying(601) }, "open"], // other people have paid their share
+  ]) {
+    const link = readLink(new URLSearchParams(`pay=1&amount=600&memo=a&${parameters}`));
+    const found = stateOf(link, { earlier: [], punctual: [], own: [], ...payments }, 1000);
+    assert.equal(found, state, `${parameters} with ${Object.keys(payments)}`);
+  }
+});
+
+/** The arguments that a shell passes for the checkout's command, from the amount on. */
+function argumentsOf(memo, isInvoice = true) {
+  const command = payCommand({ link: { isInvoice }, to: "1", address: "1-k7qm", amount: 1_234_500n, memo });
+  const script = `zef() { shift 4; printf '%s\\n' "$@"; }; ${command}`;
+  return (
+    command &&
+    String(execFileSync("sh", ["-c", script]))
+      .trimEnd()
+      .split("\n")
+  );
+}
+
+test("a memo stays text in the checkout's command", () => {
+  useCurrencyOf({ currency: null });
+  for (const memo of ["it's", "$(echo x) `echo y`", "'; echo z; '", '--json "*"'])
+    assert.deepEqual(argumentsOf(memo), ["1234500", `--memo=${memo}`, `--reference=invoice:1:1234500:${memo}`]);
+  assert.equal(argumentsOf("a\x03b"), "");
+});
+
+test("the command names coins, and only an invoice's reference is the same for all", () => {
+  useCurrencyOf({ currency: { code: "EUR", decimals: 2 } });
+  assert.deepEqual(argumentsOf("a"), ["12345.00EUR", "--memo=a", "--reference=invoice:1:1234500:a"]);
+  assert.notEqual(argumentsOf("a", false)[2], argumentsOf("a", false)[2]);
 });

@@ -46,6 +46,7 @@ test("searches are understood as people paste them", () => {
     assert.deepEqual(search(text), { kind: "operation", account: "3", number: 4n });
   for (const prefix of ["0x", "key:"])
     assert.deepEqual(search(prefix + "AB".repeat(32)), { kind: "key", key: "ab".repeat(32) });
+  assert.deepEqual(search(`key:${"F".repeat(64)}-0Q1Z`), { kind: "key", key: `${"f".repeat(64)}-0q1z` });
   for (const text of ["3/", "3:", "-1", "ab".repeat(31)]) assert.deepEqual(search(text), { kind: "invalid" });
   assert.deepEqual(search("3/0-K7QM:4"), { kind: "operation", account: "3/0-K7QM", number: 4n });
   assert.equal(fragmentFor("swap 3/7"), "swap=3/7");

@@ -1,6 +1,5 @@
 // Unit tests of the web wallet's pure modules.
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
 import { test } from "node:test";
 
 import { isChequeLink } from "../../web/cheque_handover.js";
@@ -8,14 +7,16 @@ import { inBatches } from "../../web/wallet/batches.js";
 import { contactNamed, nameOf, withContact } from "../../web/wallet/contacts.js";
 import { idOf, merged, paymentsTo, repeatOf, withSeen } from "../../web/wallet/entries.js";
 import { IdleTimer } from "../../web/wallet/idle.js";
-import { checkMemo, isExpired, keyIn, payCommand, readLink, timeLeft, writeLink } from "../../web/wallet/links.js";
 import { checkNewPassword, decrypt, encrypt } from "../../web/wallet/vault.js";
+import { fromWeb } from "./modules.mjs";
+
+const { checkMemo, isExpired, isKey, keyIn, linkIn, readLink, timeLeft, writeLink } = await fromWeb("wallet/links.js");
 
 const read = (fragment) => readLink(new URLSearchParams(fragment));
 
 test("a link of the released form is no invoice", () => {
   const { to, amount, memo, isInvoice, expiresMs } = read("pay=3/0/17&amount=1000&memo=invoice%207");
-  assert.deepEqual([to, amount, memo, isInvoice, expiresMs], ["3/0/17", "1000", "invoice 7", false, null]);
+  assert.deepEqual([to, amount, memo, isInvoice, expiresMs], ["3/0/17", 1000n, "invoice 7", false, null]);
 });
 
 test("a checkout returns only to a web page whose host it can show", () => {
@@ -25,16 +26,9 @@ test("a checkout returns only to a web page whose host it can show", () => {
     assert.equal(returnUrl(bad), null);
 });
 
-test("a memo stays text in the checkout's command", () => {
-  const command = (memo) => payCommand({ address: "1-k7qm", amount: 5n, memo });
-  for (const memo of ["it's", "$(echo x) `echo y`", "'; echo z; '", '--json "*"'])
-    assert.equal(String(execFileSync("sh", ["-c", `zef() { printf %s "$6"; }; ${command(memo)}`])), `--memo=${memo}`);
-  assert.equal(command("a\x03b"), "");
-});
-
 test("the time left is shown as precisely as it matters", () => {
   assert.deepEqual([0, 1, 845_000, 7_260_000, 3e8].map(timeLeft), [
-    "Expired",
+    "0:00 left",
     "0:01 left",
     "14:05 left",
     "2 h 1 min left",
@@ -45,7 +39,7 @@ test("the time left is shown as precisely as it matters", () => {
 test("any memo survives a link", () => {
   for (const memo of ["a+b", "a&amount=9", "100%", " # ", "€\u00a0"]) {
     const link = read(writeLink({ to: "1", amount: 2n ** 64n - 1n, memo }));
-    assert.deepEqual([link.memo, link.amount], [memo, "18446744073709551615"]);
+    assert.deepEqual([link.memo, link.amount], [memo, 2n ** 64n - 1n]);
   }
 });
 
@@ -66,11 +60,21 @@ test("a link's text is one bounded line without direction overrides", () => {
   assert.equal(read(`pay=1&label=${"😀".repeat(81)}`).label, `${"😀".repeat(80)}…`);
 });
 
-test("a recipient is a key only if it says so", () => {
-  const key = "AB".repeat(32);
-  assert.deepEqual([keyIn(`Key:${key}`), keyIn("3/0-k7qm"), keyIn("Keyser")], [key.toLowerCase(), "", ""]);
-  assert.throws(() => keyIn(key), /write “key:” before it/);
-  for (const cut of ["key:", `key:${key.slice(1)}`, `key:${key}0`]) assert.throws(() => keyIn(cut), /64 hexadecimal/);
+test("a recipient is a key only if it says so, or has check characters", async () => {
+  const key = "f".repeat(64);
+  assert.deepEqual([`Key:${key}`, `${key}-0q1z`, "3/0-k7qm", "Keyser"].map(isKey), [true, true, false, false]);
+  assert.deepEqual(await keyIn(`Key: ${key.toUpperCase()}`), { key, isChecked: false });
+  for (const text of [`key:${key}-0q1z`, `${key}–OQ1Z`]) assert.deepEqual(await keyIn(text), { key, isChecked: true });
+  await assert.rejects(keyIn(key), /write “key:” before it/);
+  for (const cut of ["key:", `key:${key.slice(1)}`, `key:${key}0`]) await assert.rejects(keyIn(cut), /64 hexadecimal/);
+  await assert.rejects(keyIn(`key:e${key.slice(1)}-0q1z`), /has a typing error/);
+});
+
+test("a pasted payment link is recognised as a URL or a fragment", () => {
+  const fragment = "pay=1-k7qm&memo=order 7&return=https://shop.example/#pay=2";
+  for (const text of [fragment, `#${fragment}`, `<https://a.example/zef/#${fragment}>`])
+    assert.equal(linkIn(text), fragment);
+  for (const text of ["1-k7qm", "repay=1", "https://a.example/#cheque=3/0", "#pay="]) assert.equal(linkIn(text), "");
 });
 
 test("a cheque's key is recognised even in a damaged link", () => {

@@ -3,31 +3,60 @@
 
 import { listCredits } from "../../sdk/catch_up.js";
 import { creditsTo, sum } from "../../sdk/rules.js";
+import { fingerprint } from "../dom.js";
+import { isExpired } from "../wallet/links.js";
 import { memoBytes } from "../wallet/payment_review.js";
 import { watchAccount } from "../watch.js";
 import { CreditChecks } from "./credit_checks.js";
+import { distinct } from "./state.js";
 
 /**
+ * `earlier` payments preceded the first read. `punctual` and `late` ones followed it, before and after the link expired.
  * @typedef {import("./credit_checks.js").Arrival} Arrival
- * @typedef {{ earlier: Arrival[], recent: Arrival[], isReachable: boolean }} Arrivals
+ * @typedef {import("./view.js").Invoice} Invoice
+ * @typedef {{ earlier: Arrival[], punctual: Arrival[], late: Arrival[], isReachable: boolean }} Arrivals
  */
 
 // The first read goes further back than later ones, so that a lagging validator cannot present an old credit as new.
 const creditsKnown = 256;
 const creditsWatched = 128;
 
+/** @param {Invoice} invoice */
+const storageKey = ({ address, memo }) => `payments ${address} ${memo}`;
+
+/** Keeps verified payments for this tab: after a reload, a busy shop's newer credits would hide them. @param {Invoice} invoice @param {Arrival[]} payments */
+export function rememberPayments(invoice, payments) {
+  if (invoice.memo !== "") sessionStorage.setItem(storageKey(invoice), fingerprint(payments));
+}
+
 /**
- * @param {import("../../sdk/client.js").Client} client @param {import("./view.js").Invoice} invoice
- * @param {import("../page.js").Stay} stay @param {(arrivals: Arrivals) => void} onRead
+ * The payments that this tab remembers, and the wallet's final ones, which the recipient may not have yet.
+ * @param {import("../page.js").App} app @param {Invoice} invoice @returns {Promise<Arrival[]>}
  */
-export function watchPayments(client, { to, memo }, stay, onRead) {
-  if (memo === "") return; // nothing would tell its payment from others
+async function knownPayments({ wallet }, invoice) {
+  /** @type {{ id: string, amount: string }[]} */
+  const remembered = JSON.parse(sessionStorage.getItem(storageKey(invoice)) ?? "[]");
+  const own = (await wallet?.history.paymentsTo(invoice.to, memoBytes(invoice.memo)).catch(() => [])) ?? [];
+  return [...remembered, ...own.filter((it) => !it.isPending)].map(({ id, amount }) => ({
+    id,
+    amount: BigInt(amount),
+  }));
+}
+
+/**
+ * Calls `onRead` after each read, also one that has failed.
+ * @param {import("../page.js").App} app @param {Invoice} invoice @param {import("../page.js").Stay} stay
+ * @param {(arrivals: Arrivals) => void} onRead
+ */
+export function watchPayments(app, invoice, stay, onRead) {
+  const { client } = app;
+  const { link, to, memo } = invoice;
+  // Nothing would tell a payment without a memo from others.
+  if (memo === "") return onRead({ earlier: [], punctual: [], late: [], isReachable: true });
   const checks = new CreditChecks(async ({ sender, number }) => {
     const payments = creditsTo((await client.certified(sender, number)).request, to);
     return sum(payments.filter((it) => it.memo === memoBytes(memo)).map((it) => it.amount));
   });
-  /** @type {Arrivals} */
-  const found = { earlier: checks.earlier, recent: checks.recent, isReachable: true };
   const read = async () => {
     await client.meet();
     const { hints, answered } = await listCredits(client, to, checks.isFirst ? creditsKnown : creditsWatched);
@@ -35,9 +64,13 @@ export function watchPayments(client, { to, memo }, stay, onRead) {
     await checks.update(hints.filter((it) => it.backed));
     return true;
   };
+  const known = knownPayments(app, invoice);
+  let punctualCount = 0;
   const update = async () => {
-    found.isReachable = await read().catch(() => false);
-    if (!stay.over) onRead(found);
+    const isReachable = await read().catch(() => false);
+    if (!isExpired(link, Date.now())) punctualCount = checks.recent.length;
+    const [punctual, late] = [checks.recent.slice(0, punctualCount), checks.recent.slice(punctualCount)];
+    onRead({ earlier: distinct(checks.earlier, await known), punctual, late, isReachable });
   };
   void update().then(() => watchAccount(to, stay, update));
 }

@@ -5,13 +5,15 @@
 import { sleep } from "../../sdk/gateways.js";
 import { sum } from "../../sdk/rules.js";
 import { buttonLink, card } from "../components.js";
-import { amountOf, ask, fingerprint, form, grouped, link, make, text } from "../dom.js";
+import { ask, fingerprint, form, link, make, text } from "../dom.js";
 import { cluster, hint, stack } from "../layout.js";
+import { money } from "../money.js";
+import { amountField, amountOf } from "../wallet/amount_field.js";
 import { createUnseenWallet } from "../wallet/begin_view.js";
 import { confirmation } from "../wallet/confirm.js";
 import { faucetButton } from "../wallet/faucet.js";
 import { mergeOffer, paymentFee } from "../wallet/merge.js";
-import { amountField, live, payerChoice } from "../wallet/parts.js";
+import { live, payerChoice } from "../wallet/parts.js";
 import { earlierNotice, memoBytes, reviewPayment } from "../wallet/payment_review.js";
 import { unlockForm } from "../wallet/unlock_view.js";
 
@@ -27,16 +29,19 @@ const updateMs = 3000;
 const armMs = 600; // so that the second half of a double click in the shop cannot pay
 
 /**
- * `isPaying`: the user has pressed the button that pays. `markReceived`: the recipient has the amount from elsewhere.
+ * `withdraw` ends the offer. If the user has pressed the button that pays, that attempt's outcome stays in sight.
  * @param {import("../page.js").App} app @param {Invoice} invoice @param {Stay} stay @param {OnPaid} onPaid
- * @returns {{ element: HTMLElement, isPaying: () => boolean, markReceived: () => void }}
+ * @returns {{ element: HTMLElement, withdraw: () => void }}
  */
 export function payPanel(app, invoice, stay, onPaid) {
   const { wallet, faucet } = app;
-  const panel = (/** @type {HTMLElement} */ element) => ({ element, isPaying: () => isPaying, markReceived });
-  let [shown, isReady, isPaying, isReceived] = ["", false, false, false];
-  const markReceived = () => {
-    if (!isReceived && !isPaying) [isReady, isReceived] = [false, true];
+  let [shown, isReady, isPaying, isWithdrawn] = ["", false, false, false];
+  const panel = (/** @type {HTMLElement} */ element) => {
+    const withdraw = () => {
+      isWithdrawn = true;
+      for (const part of isPaying ? element.querySelectorAll("button, form, label") : [element]) part.remove();
+    };
+    return { element, withdraw };
   };
   if (!wallet) return panel(newcomerCard(app));
   if (wallet.keyring.isLocked) {
@@ -49,19 +54,18 @@ export function payPanel(app, invoice, stay, onPaid) {
     const draft = { from, to: invoice.to, amount, memo: invoice.memo, link: invoice.link };
     const review = async () => {
       const reviewed = await reviewPayment(wallet, draft, (paid) => onPaid(paid, amount));
-      const label = isReceived && reviewed.label.startsWith("Pay ") ? "Pay again" : reviewed.label;
-      return { ...reviewed, label, sign: () => ((isPaying = true), reviewed.sign()) };
+      if (isWithdrawn) throw new Error("this invoice is no longer open");
+      return { ...reviewed, sign: () => ((isPaying = true), reviewed.sign()) };
     };
     return confirmation(wallet, review, { scrolls: false });
   };
   const box = stack(make("p", { class: "busy" }, "Reading your balance…"));
   const armed = sleep(armMs);
   const { status } = live(stay, updateMs, async () => {
-    if (isReady || isPaying || wallet.busy > 0) return;
+    if (isReady || isPaying || isWithdrawn || wallet.busy > 0) return;
     await wallet.discover(); // another device may have paid the invoice from an account that is not listed here
     const accounts = await wallet.owned();
-    const wasReceived = isReceived;
-    const now = fingerprint([wasReceived, accounts.map((it) => [it.account, it.balance])]);
+    const now = fingerprint(accounts.map((it) => [it.account, it.balance]));
     if (now === shown) return;
     const able = accounts.filter((it) => it.balance >= costFrom(wallet, invoice, it.account));
     const parts = await (able.length > 0
@@ -69,7 +73,7 @@ export function payPanel(app, invoice, stay, onPaid) {
       : fundingParts(wallet, faucet, invoice, accounts));
     await armed;
     if (isPaying) return;
-    [shown, isReady] = [now, able.length > 0 && wasReceived === isReceived];
+    [shown, isReady] = [now, able.length > 0];
     box.replaceChildren(...parts);
   });
   return panel(card("Pay with this browser’s wallet", status, box));
@@ -127,7 +131,7 @@ async function fundingParts(wallet, faucet, invoice, accounts) {
     ...earlier.map(earlierNotice),
     text(
       total > 0n
-        ? `Your balance of ${grouped(total)} does not cover the amount and the fees.`
+        ? `Your balance of ${money(total)} does not cover the amount and the fees.`
         : "Your wallet is empty. Add money to pay.",
     ),
     faucet && faucetButton(faucet, wallet),

@@ -1,130 +1,114 @@
 // @ts-check
-// The checkout page. It shows the invoice at once, with or without a wallet, and then waits for a payment from this
-// browser or from any other device.
+// The checkout page. It shows the invoice at once, with or without a wallet. While the invoice is open (state.js), it
+// offers a payment from this browser or from any other device.
 //
 // Once its own payment is executed, the page returns to the shop. It only offers a button if another device paid, the
 // shop opened it in a new window, or the wallet's phrase is not saved yet.
 
 import { sleep } from "../../sdk/gateways.js";
 import { addressOf } from "../../sdk/index.js";
-import { sum } from "../../sdk/rules.js";
 import { accountOf } from "../addresses.js";
-import { buttonLink, card, copyButton, redraw } from "../components.js";
-import { amountOf, grouped, link as linkTo, make, note } from "../dom.js";
+import { redraw } from "../components.js";
+import { link as linkTo, make, note } from "../dom.js";
 import { icon } from "../icons.js";
-import { actionRow, cluster, halves, hint, stack, strong } from "../layout.js";
-import { checkMemo, isExpired, payCommand, readLink } from "../wallet/links.js";
+import { halves, stack } from "../layout.js";
+import { checkMemo, isExpired, readLink } from "../wallet/links.js";
 import { backupNotice } from "../wallet/parts.js";
-import { qrPicture } from "../wallet/qr.js";
-import { watchPayments } from "./arrivals.js";
+import { rememberPayments, watchPayments } from "./arrivals.js";
+import { otherDevices } from "./other_devices.js";
+import { arrivalNotice, expiredCard, paidCard } from "./outcomes.js";
 import { payPanel } from "./pay_panel.js";
 import { receiptSender } from "./shop_window.js";
+import { distinct, stateOf } from "./state.js";
 import { summary } from "./summary.js";
 
 /**
  * A payment link whose values are validated.
  * @typedef {{ link: import("../wallet/links.js").PaymentLink, to: string, address: string, amount: bigint | null,
  *             memo: string }} Invoice
- * @typedef {import("./arrivals.js").Arrival} Arrival
+ * @typedef {import("./credit_checks.js").Arrival} Arrival
  */
 
 const returnMs = 2500;
-const qrLengthMax = 2300; // the capacity of a QR code
+const tickMs = 1000;
 const storageKey = "checkout";
 
-/** The way back for a customer who has left an unpaid checkout to set up or fund the wallet. */
+/** The way back for a customer who has left an open checkout to set up or fund the wallet. */
 export function checkoutReminder() {
   const route = sessionStorage.getItem(storageKey);
   return route ? [note("", icon("receipt"), " ", linkTo(route, "Back to the checkout"))] : [];
 }
 
+/** @param {{ id: string }} network @param {URLSearchParams} params @returns {Promise<Invoice>} */
+async function invoiceOf(network, params) {
+  const link = readLink(params);
+  const to = await accountOf(network, link.to);
+  if (link.amount === 0n) throw new RangeError("the link asks for an amount of 0; ask the seller for a new link");
+  return { link, to, address: await addressOf(network, to), amount: link.amount, memo: checkMemo(link.memo) };
+}
+
 /** @type {import("../page.js").View} */
 export async function showCheckout(app, params, stay) {
-  const link = readLink(params);
-  const to = await accountOf(app.network, link.to);
-  const amount = link.amount === "" ? null : amountOf(link.amount);
-  if (amount === 0n) throw new RangeError("the link asks for an amount of 0; ask the seller for a new link");
-  const invoice = { link, to, address: await addressOf(app.network, to), amount, memo: checkMemo(link.memo) };
-  const head = summary(app, invoice, stay);
+  const invoice = await invoiceOf(app.network, params);
+  const { link } = invoice;
+  const head = summary(app, invoice);
   const sendReceipt = receiptSender(app.network);
   sessionStorage.setItem(storageKey, location.hash.slice(1));
 
-  const [result, notices] = [make("div", { class: "stack", role: "status" }), stack()];
-  let [isPaid, isPaidHere] = [false, false];
-  /** @param {Arrival[]} payments */
-  const showPaid = (payments) => {
-    isPaid = true;
-    sessionStorage.removeItem(storageKey);
-    for (const part of [head.unpaid, notices, others].flat()) part.remove();
-    if (isPaidHere || !panel.isPaying()) panel.element.remove(); // a second payment's outcome must stay in sight
-    result.replaceChildren(paidCard(invoice, payments), ...(app.wallet ? backupNotice(app.wallet) : []));
+  const result = make("div", { class: "stack", role: "status" }, make("p", { class: "busy" }, "Checking the invoice…"));
+  const [notices, offers] = [stack(), stack()];
+  const others = otherDevices(invoice);
+  void head.recipientNotOpen.then(() => (others.hidden = true));
+  /** @type {import("./arrivals.js").Arrivals} */
+  let seen = { earlier: [], punctual: [], late: [], isReachable: true };
+  /** @type {Arrival[]} */
+  let own = [];
+  /** @type {ReturnType<typeof payPanel> | undefined} */
+  let panel;
+  let isKnown = !link.isInvoice; // an invoice may be paid already
+
+  const show = () => {
+    if (!isKnown || stay.over) return;
+    const state = stateOf(link, { ...seen, own }, Date.now());
+    const payments = distinct(own, seen.late, seen.punctual, seen.earlier);
+    head.show(state);
+    if (state === "open" && !panel) offers.append((panel = payPanel(app, invoice, stay, onPaid)).element, others);
+    if (state !== "open") {
+      sessionStorage.removeItem(storageKey);
+      others.remove();
+      panel?.withdraw();
+    }
+    redraw(result, [state, state === "paid" && payments], () => {
+      if (state !== "paid") return state === "expired" ? [expiredCard(invoice)] : [];
+      rememberPayments(invoice, payments);
+      const mayBeLate = isExpired(link, Date.now()) && own.length + seen.punctual.length === 0;
+      return [paidCard(invoice, payments, mayBeLate), ...(app.wallet ? backupNotice(app.wallet) : [])];
+    });
+    redraw(notices, [state, payments, seen.isReachable], () => {
+      if (state === "paid") return [];
+      const outage = note("warn", "Cannot reach the validators, so a payment may not show yet.");
+      return [...(seen.isReachable ? [] : [outage]), ...arrivalNotice(invoice, payments)];
+    });
   };
-  const panel = payPanel(app, invoice, stay, async (paid, sent) => {
-    isPaidHere = true;
+
+  /** @type {import("./pay_panel.js").OnPaid} */
+  const onPaid = async (paid, amount) => {
+    own = [{ id: `${paid.request.account}:${paid.request.sequence_number}`, amount }];
     sendReceipt(paid);
-    showPaid([{ id: `${paid.request.account}:${paid.request.sequence_number}`, amount: sent }]);
+    offers.remove();
+    show();
     if (!link.returnUrl || window.opener || app.wallet?.keyring.unsavedPhrase) return;
     // Leaving earlier would stop the delivery of the certificate.
     const [execution] = await Promise.allSettled([paid.executed, sleep(returnMs)]);
     if (execution.status === "fulfilled" && !stay.over) location.assign(link.returnUrl);
-  });
-  const others = otherDevices(invoice);
-  void head.unpayable.then(() => others.remove());
+  };
 
-  watchPayments(app.client, invoice, stay, ({ earlier, recent, isReachable }) => {
-    if (isPaid) return;
-    const whole = recent.filter((it) => amount !== null && it.amount >= amount);
-    if (whole.length > 0 && !isExpired(link, Date.now())) return showPaid(whole);
-    if (amount !== null && sum([...recent, ...earlier].map((it) => it.amount)) >= amount) panel.markReceived();
-    redraw(notices, [earlier, recent, isReachable], () => [
-      ...(isReachable ? [] : [note("warn", "Cannot reach the validators, so a payment may not show yet.")]),
-      ...arrivalNotice(invoice, [...recent, ...earlier]),
-    ]);
+  show();
+  watchPayments(app, invoice, stay, (arrivals) => {
+    [seen, isKnown] = [arrivals, true];
+    show();
   });
-  const body = halves(head.element, stack(result, notices, panel.element, others));
+  void stay.every(tickMs, async () => show());
+  const body = halves(head.element, stack(result, notices, offers));
   return [make("div", { class: "wallet checkout", "data-needs-keys": "" }, body)];
-}
-
-/** Only the shop knows whether these settle the invoice: they may be partial, late or refunded. @param {Invoice} invoice @param {Arrival[]} payments */
-function arrivalNotice({ link }, payments) {
-  if (payments.length === 0) return [];
-  const total = grouped(sum(payments.map((it) => it.amount)));
-  const back = link.returnUrl ? make("a", { href: link.returnUrl.href }, "Ask the shop what is due") : "";
-  const actions = actionRow(linkTo(payments[0].id, "View payment"), back);
-  return [note("warn", `The recipient has already received ${total} with this reference.`, actions)];
-}
-
-/** @param {Invoice} invoice @param {Arrival[]} payments */
-function paidCard({ link: { returnUrl }, to }, payments) {
-  const total = grouped(sum(payments.map((it) => it.amount)));
-  const next = returnUrl
-    ? make("a", { href: returnUrl.href, class: "button" }, `Return to ${returnUrl.host}`)
-    : buttonLink("wallet", "Open the wallet", "wallet", true);
-  return card(
-    "",
-    make("div", { class: "emblem paid" }, icon("check")),
-    note(
-      "good",
-      strong("Paid. "),
-      `${total} went to account ${to}. The payment is final. `,
-      linkTo(payments[0].id, "View payment"),
-    ),
-    next,
-  );
-}
-
-/** @param {Invoice} invoice */
-function otherDevices(invoice) {
-  const command = payCommand(invoice);
-  return card(
-    "Pay from another device",
-    location.href.length <= qrLengthMax ? qrPicture(location.href, "This payment link") : "",
-    hint(
-      "Scan the code, or paste the link into the search box of your own wallet’s site.",
-      command && " In a terminal:",
-    ),
-    command && make("code", { class: "key", id: "command" }, command),
-    cluster(copyButton(location.href, "Copy link"), command && copyButton(command, "Copy command")),
-    invoice.memo && make("p", { class: "waiting" }, "Waiting for the payment"),
-  );
 }

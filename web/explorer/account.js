@@ -3,10 +3,22 @@
 
 import { addressOf, credits, operations } from "../../sdk/index.js";
 import { addressText } from "../addresses.js";
-import { avatar, card, cardWith, copyButton, empty, listRow, pageHead, redraw, verified } from "../components.js";
+import {
+  avatar,
+  card,
+  cardWith,
+  copyButton,
+  empty,
+  largeMoney,
+  listRow,
+  pageHead,
+  redraw,
+  verified,
+} from "../components.js";
 import { describe, errorNote, facts, fingerprint, grouped, link, make, note, quietButton, quoted } from "../dom.js";
 import { icon } from "../icons.js";
-import { cards, largeAmount, small, stack } from "../layout.js";
+import { cards, small, stack } from "../layout.js";
+import { currency, money } from "../money.js";
 import { watchAccount } from "../watch.js";
 
 const rowsFirst = 10;
@@ -79,7 +91,7 @@ function summaryOf({ state, credited, agree, differ, size }, settled) {
     agree > 1 || agree === size ? `Signed by ${agree} of ${size} validators` : "Backed by a quorum",
   );
   checked.id = "checked";
-  const amount = make("div", {}, small("Balance, in units"), largeAmount(grouped(state.balance)));
+  const amount = make("div", {}, small(currency ? "Balance" : "Balance, in units"), largeMoney(state.balance));
   const owner = state.owner ? make("a", { href: `#${state.owner}` }, make("code", {}, state.owner)) : "Not open yet";
   const who = `${differ} ${differ === 1 ? "validator reports" : "validators report"} a different balance`;
   return [
@@ -112,7 +124,7 @@ async function history(client, { state: { account, next } }, rows, showMore) {
   });
   const receivedRows = received.map(({ sender, number, amount, payments }) => {
     const memos = payments.filter((it) => it.memo).flatMap((it) => [", ", quoted(it.memo)]);
-    const sum = make("strong", { class: "good" }, `+${grouped(amount)}`);
+    const sum = make("strong", { class: "good" }, `+${money(amount)}`);
     return listRow(
       icon("receive"),
       make("span", {}, "from ", link(sender), ...memos),

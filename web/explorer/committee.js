@@ -6,6 +6,7 @@ import { avatar, badge, cardWith, claimed, hex, verified } from "../components.j
 import { facts, link, make, table } from "../dom.js";
 import { milliseconds, number, percent } from "../format.js";
 import { small, strong } from "../layout.js";
+import { moneyWithUnit } from "../money.js";
 import { deviation } from "./metrics.js";
 
 /**
@@ -82,7 +83,7 @@ export function committeeCard(network, members, confirmed) {
 /** Fees depend on a request's size, so these are the fees of typical requests. @param {any} network @param {boolean} confirmed */
 export function pricesCard(network, confirmed) {
   const fee = (/** @type {any} */ operation) =>
-    `${number(feeOf(network, sampleRequest(network.epoch, "0", operation)))} units`;
+    moneyWithUnit(feeOf(network, sampleRequest(network.epoch, "0", operation)));
   const accounts = ["0", "1"].map((account) => ({ account, sequence_number: 0n }));
   return cardWith(
     "Prices",

@@ -99,10 +99,15 @@ function hero(network, health) {
   const items = steps.map(([name, title, detail]) =>
     make("li", {}, icon(name), strong(title), make("span", {}, detail)),
   );
+  const name = network.genesis.network_name.replace(network.currency ? / \S+$/ : "", ""); // without the currency
   const intro = stack(
-    cluster(make("h2", {}, `Network: ${network.genesis.network_name}`), health),
+    cluster(make("h2", {}, `Network: ${name}`), health),
     make("p", { class: "tagline" }, "Finality without consensus"),
-    make("p", {}, "A payment is final after one round trip to the validators. There are no blocks."),
+    make(
+      "p",
+      {},
+      "A payment is final after three round trips to the validators, and a fourth updates the balances. There are no blocks.",
+    ),
   );
   return make("section", { class: "hero" }, intro, make("ol", { class: "steps" }, ...items));
 }

@@ -4,8 +4,9 @@
 import { addressOf } from "../../sdk/index.js";
 import { addressText, searchByKey } from "../addresses.js";
 import { avatar, card, cardWith, empty, listRow, pageHead, verified } from "../components.js";
-import { grouped, link, make, note } from "../dom.js";
+import { link, make, note } from "../dom.js";
 import { counted } from "../format.js";
+import { money } from "../money.js";
 
 const rowsMax = 50;
 
@@ -21,7 +22,7 @@ export async function showOwner({ client, network }, key) {
   const states = await Promise.all(uids.slice(0, rowsMax).map((uid) => client.account(uid)));
   const row = async (/** @type {{ account: string, balance: bigint }} */ { account, balance }) => {
     const address = addressText(await addressOf(network, account));
-    return listRow(avatar(account, "user"), link(account, `Account ${account}`), address, grouped(balance));
+    return listRow(avatar(account, "user"), link(account, `Account ${account}`), address, money(balance));
   };
   const rows = await Promise.all(states.filter((it) => it?.owner === key).map(row));
   if (rows.length === 0) {

@@ -4,10 +4,23 @@
 import { withoutTag } from "../../sdk/index.js";
 import { epochOf } from "../../sdk/network.js";
 import { feeWithTags } from "../../sdk/tags.js";
-import { avatar, badge, card, cardWith, copyButton, empty, hex, listRow, pageHead, verified } from "../components.js";
+import {
+  avatar,
+  badge,
+  card,
+  cardWith,
+  copyButton,
+  empty,
+  hex,
+  largeMoney,
+  listRow,
+  pageHead,
+  verified,
+} from "../components.js";
 import { describe, facts, grouped, link, make, text } from "../dom.js";
 import { icon } from "../icons.js";
-import { cards, cluster, largeAmount, small, strong } from "../layout.js";
+import { cards, cluster, small, strong } from "../layout.js";
+import { moneyWithUnit } from "../money.js";
 
 /** @param {import("../page.js").App} app @param {string} account @param {bigint} number */
 export async function showPayment({ client, network }, account, number) {
@@ -23,7 +36,7 @@ export async function showPayment({ client, network }, account, number) {
   checked.id = "checked";
   const details = facts([
     ["Account", link(account, `Account ${account}`)],
-    ["Fee", `${grouped(feeWithTags(network, request))} units`],
+    ["Fee", moneyWithUnit(feeWithTags(network, request))],
     ["Epoch", grouped(request.epoch)],
     ["Hash", make("code", {}, await network.hashOf(request))],
   ]);
@@ -43,7 +56,7 @@ function flow({ account, operation }) {
   if (payments.length !== 1 || !recipient) return [];
   const party = (/** @type {string} */ uid) => make("span", { class: "named" }, avatar(uid, "user"), strong(uid));
   const parties = cluster(party(account), icon("arrow"), party(recipient));
-  return [make("div", { class: "flow" }, largeAmount(grouped(payments[0].amount)), parties)];
+  return [make("div", { class: "flow" }, largeMoney(payments[0].amount), parties)];
 }
 
 /** @param {import("../../sdk/network.js").Committee} committee @param {[number, any][]} votes */

@@ -27,7 +27,7 @@ export function fragmentFor(text) {
  */
 export function parseQuery(text) {
   if (text === "") return { kind: "network" };
-  const key = /^(?:0x)?([0-9a-f]{64})$/i.exec(text);
+  const key = /^(?:0x)?([0-9a-f]{64}|\w{48,}\p{Pd}\w*|\w{66,})$/iu.exec(text);
   if (key) return { kind: "key", key: key[1].toLowerCase() };
   const [, uid, number] = /^([0-9]+(?:\/[0-9]+)*(?:\p{Pd}\w*)?)(?: ?[:#] ?([0-9]+))?$/u.exec(text) ?? [];
   if (!uid) return { kind: "invalid" };

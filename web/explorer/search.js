@@ -1,6 +1,7 @@
 // @ts-check
 // The search box, and the view that shows whatever the URL's fragment refers to.
 
+import { readKey } from "../../sdk/index.js";
 import { creatorOf } from "../../sdk/rules.js";
 import { accountOf } from "../addresses.js";
 import { isChequeLink, keepLink } from "../cheque_handover.js";
@@ -48,7 +49,7 @@ export async function lookUp(app, params, stay) {
     case "network":
       return showNetwork(app, params, stay);
     case "key":
-      return showOwner(app, query.key);
+      return showOwner(app, await readKey(query.key, "the key"));
     case "operation":
       return showPayment(app, await accountOf(app.network, query.account), query.number);
     case "uid":
@@ -82,7 +83,7 @@ function invalid(text) {
     ["Checked address", make("code", {}, "3/0/17-k7qm")],
     ["Account or swap", make("code", {}, "3/0/17")],
     ["Payment: sender and operation number", make("code", {}, "3/0/17:4")],
-    ["Public key", "64 hexadecimal digits"],
+    ["Public key", "64 hexadecimal digits, with or without check characters"],
   ]);
   const message = note("bad", "“", make("bdi", {}, shown), "” is not a valid ID.");
   return [narrow(pageHead("Search"), message, card("What you can search for", examples))];

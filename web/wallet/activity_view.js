@@ -2,19 +2,23 @@
 // The activity list: certified operations and credits with their fees, and orders that are pending or have failed.
 
 import { card, empty, listRow, redraw } from "../components.js";
-import { grouped, link, make, note, quietButton, quoted } from "../dom.js";
+import { link, make, note, quietButton, quoted } from "../dom.js";
 import { icon } from "../icons.js";
 import { textOfMemo } from "../../sdk/index.js";
 import { actionRow, entryList, hint, small, stack } from "../layout.js";
+import { money } from "../money.js";
+import { nameOf } from "./contacts.js";
 import { idOf, repeatOf, totalOf } from "./entries.js";
 import { proofOf, requestOf } from "./history.js";
+import { labelOf, savedLabels } from "./labels.js";
 import { writeLink } from "./links.js";
 import { accountName, describeOrder, live, shortTimeText, tabbedHead, timeText } from "./parts.js";
 
 /**
  * @typedef {import("./wallet.js").Wallet} Wallet
  * @typedef {import("./entries.js").Entry & { seenMs?: number }} Entry
- * @typedef {{ contacts: import("./contacts.js").Contact[], cheques: string[], own: string[] }} Names `cheques`: those that the wallet wrote
+ * @typedef {{ contacts: import("./contacts.js").Contact[], cheques: string[], own: string[],
+ *             labels: import("./labels.js").Labels }} Names `cheques`: those that the wallet wrote
  */
 
 const updateMs = 3000;
@@ -68,6 +72,7 @@ export async function drawEntries(box, wallet, entries, hasSeveralAccounts) {
     contacts: await wallet.contacts(),
     cheques: (await wallet.written.list()).map((it) => it.cheque),
     own,
+    labels: await savedLabels(wallet),
   };
   redraw(box, [entries, names, hasSeveralAccounts], () => [
     entries.length > 0
@@ -91,9 +96,9 @@ function entryRow(entry, names, namesAccount) {
   const isMove = kind === "Transfer" && payments.length === 1 && names.own.includes(payments[0].other ?? "");
   const amount =
     total > 0n
-      ? make("strong", { class: isCredit ? "good" : "" }, isCredit ? "+" : isMove ? "" : "−", grouped(total))
+      ? make("strong", { class: isCredit ? "good" : "" }, isCredit ? "+" : isMove ? "" : "−", money(total))
       : "";
-  const charged = isCredit ? "" : small(`Fee ${grouped(fee)}`);
+  const charged = isCredit ? "" : small(`Fee ${money(fee)}`);
   const row = listRow(
     icon(iconName),
     make("a", { href: `#${idOf(entry)}` }, ...words),
@@ -105,7 +110,8 @@ function entryRow(entry, names, namesAccount) {
 }
 
 /** @param {Entry} entry @param {Names} names @returns {[import("../icons.js").IconName, (Node | string)[]]} */
-function headline({ kind, sender, number, payments }, { contacts, cheques, own }) {
+function headline(entry, { contacts, cheques, own, labels }) {
+  const { kind, sender, number, payments } = entry;
   if (kind === "Credit" && number === 0n && cheques.includes(sender))
     return ["receipt", [`Refund of cheque ${sender}`]];
   if (kind === "OpenAccount" && cheques.includes(payments[0].other ?? ""))
@@ -116,7 +122,11 @@ function headline({ kind, sender, number, payments }, { contacts, cheques, own }
   const [first, ...rest] = new Set(payments.map((it) => it.other));
   if (rest.length > 0) return ["send", [`Sent to ${rest.length + 1} recipients`]];
   if (first !== null && own.includes(first)) return ["swap", [`Moved to your account ${first}`]];
-  return ["send", first === null ? ["Burned"] : ["Sent to ", accountName(contacts, first)]];
+  if (first === null) return ["send", ["Burned"]];
+  const label = nameOf(contacts, first) ? "" : labelOf(labels, idOf(entry), first);
+  if (!label) return ["send", ["Sent to ", accountName(contacts, first)]];
+  const claim = make("bdi", { title: "The name in the payment link, not verified" }, `“${label}”`);
+  return ["receipt", ["Paid ", claim, ` (account\u00a0${first})`]];
 }
 
 /** Shows the orders that are pending or have failed. Needs the network only for failed ones. @param {HTMLElement} box @param {Wallet} wallet */

@@ -1,7 +1,7 @@
 // @ts-check
 // Shared accounts (`#approve`): the member key to hand out, and the review, approval and submission of an order file.
 
-import { AlreadyApproved, NotPossible, readOrder } from "../../sdk/index.js";
+import { AlreadyApproved, checkedKey, NotPossible, readOrder } from "../../sdk/index.js";
 import { card, copyButton } from "../components.js";
 import {
   ask,
@@ -37,6 +37,8 @@ const downloadMs = 60_000;
 /** @type {import("./parts.js").WalletView} */
 export async function showApproval({ wallet }, params, stay) {
   const box = make("div", { class: "stack", tabindex: "-1" });
+  /** @type {Review | undefined} */
+  let shown;
   /** @type {Open} */
   const open = async (order, notices = []) => {
     const review = await wallet.approvals.shared.review(order);
@@ -48,18 +50,26 @@ export async function showApproval({ wallet }, params, stay) {
     );
     box.replaceChildren(narrow(taskHead("Review an order"), ...(await orderSummary(wallet, review)), next, another));
     box.focus({ preventScroll: true });
+    shown = review;
     return [];
   };
+  // Another member may execute this order, or another one with its number.
+  void stay.every(updateMs, async () => {
+    const review = shown;
+    if (review?.status !== "open") return;
+    const next = (await wallet.client.account(review.account))?.next ?? 0n;
+    if (next > review.request.sequence_number && review === shown && wallet.busy === 0) await open(review.order);
+  });
   const listed = (await wallet.groups.known())[params.get("approve") ?? ""]?.orders?.[params.get("order") ?? ""];
   if (listed) return open(listed).then(() => [box]);
   const accounts = stack();
   const left = stack(live(stay, updateMs, () => drawSharedAccounts(accounts, wallet)).status, accounts, openCard(open));
-  box.append(taskHead("Shared accounts"), halves(left, memberCard(wallet)));
+  box.append(taskHead("Shared accounts"), halves(left, memberCard(await checkedKey(wallet.publicKey))));
   return [box];
 }
 
-/** @param {Wallet} wallet */
-const memberCard = ({ publicKey }) =>
+/** @param {string} publicKey in the checked form */
+const memberCard = (publicKey) =>
   card(
     "Your member key",
     hint(

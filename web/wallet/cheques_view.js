@@ -3,13 +3,15 @@
 
 import { accountOf } from "../addresses.js";
 import { isChequeLink, keepLink } from "../cheque_handover.js";
-import { badge, buttonLink, card, empty, listRow, redraw } from "../components.js";
-import { amountOf, cleanText, facts, field, form, grouped, link, make, more, note, siteUrl, text } from "../dom.js";
+import { badge, buttonLink, card, empty, largeMoney, listRow, redraw } from "../components.js";
+import { cleanText, facts, field, form, link, make, more, note, siteUrl, text } from "../dom.js";
 import { icon } from "../icons.js";
-import { emblem, entryList, halves, hint, largeAmount, narrow, stack, strong } from "../layout.js";
+import { emblem, entryList, halves, hint, narrow, stack, strong } from "../layout.js";
+import { money } from "../money.js";
+import { amountField, amountOf } from "./amount_field.js";
 import { confirmation, Outdated } from "./confirm.js";
 import { readSecret } from "./keyring.js";
-import { amountField, live, payerChoice, phraseField, secretInput, taskHead } from "./parts.js";
+import { live, payerChoice, phraseField, secretInput, taskHead } from "./parts.js";
 import { shareable } from "./qr.js";
 import { isUnused } from "./written_cheques.js";
 
@@ -53,8 +55,8 @@ const chequeRow = ({ cheque, state, amount, leftover }) =>
   listRow(
     icon("receipt"),
     link(`cheques=${cheque}`, `Cheque ${cheque}`),
-    leftover > 0n ? badge("warn", `${grouped(leftover)} to recover`) : stateBadge(state),
-    strong(grouped(amount)),
+    leftover > 0n ? badge("warn", `${money(leftover)} to recover`) : stateBadge(state),
+    strong(money(amount)),
   );
 
 /** @param {Wallet} wallet @param {Stay} stay */
@@ -67,7 +69,7 @@ async function writeCard(wallet, stay) {
   const accounts = await wallet.owned();
   if (accounts.length === 0)
     return card(heading, empty("wallet", "This wallet has no account yet", buttonLink("wallet", "Add one")));
-  const amount = amountField({ placeholder: "0" });
+  const amount = amountField({ placeholder: "0", required: "" });
   const checked = form([payerChoice(wallet, accounts, stay).element, amount], "Review", async (values) => [
     await confirmation(wallet, () => reviewWriting(wallet, chequebook, values.from, amountOf(values.amount))),
   ]);
@@ -98,12 +100,12 @@ async function reviewWriting(wallet, chequebook, from, amount) {
       throw new Error("the wallet was locked, or has a new phrase; reload this page");
   };
   const costs = facts([
-    ["Fee", grouped(fee)],
-    ["Fee of claiming, prepaid", grouped(cost - fee - amount)],
-    ["Total", strong(grouped(cost))],
+    ["Fee", money(fee)],
+    ["Prepaid claim fee", money(cost - fee - amount)],
+    ["Total", strong(money(cost))],
   ]);
   return {
-    parts: [text(`Account ${from} writes a cheque for `, strong(grouped(amount)), "."), costs],
+    parts: [text(`Account ${from} writes a cheque for `, strong(money(amount)), "."), costs],
     label: "Sign and write",
     sign: () => wallet.sign(from, operation, { feeMax: fee, guard }),
     done: (request) => `cheques=${request.operation.OpenAccount.new_id}`,
@@ -137,8 +139,8 @@ async function showCheque(wallet, cheque, stay) {
       claimed: note("good", strong("✓ Claimed. "), "The payment is final."),
       cancelled: note("", strong("Cancelled. "), `It can no longer be claimed. ${kept}`),
     }[state];
-    const sum = emblem(stateBadge(state), largeAmount(grouped(amount)));
-    const rest = `It still holds ${grouped(leftover)}, which the link can take. Cancel it to recover that.`;
+    const sum = emblem(stateBadge(state), largeMoney(amount));
+    const rest = `It still holds ${money(leftover)}, which the link can take. Cancel it to recover that.`;
     redraw(summary, [state, amount, leftover], () => [sum, outcome, ...(leftover > 0n ? [note("warn", rest)] : [])]);
     const warning = note("warn", "Anyone who has this link can take the money. Send it privately, to one person.");
     redraw(sharing, state, () => (state === "open" ? [...shareable(url, `Cheque ${cheque}`, true), warning] : []));
@@ -160,10 +162,10 @@ function cancelSection(wallet, url) {
     const { request, fee } = await cheques.cancel({ ...options, dryRun: true });
     const [payment] = request.operation.Transfer?.payments ?? [];
     const result = payment
-      ? [`Account ${writer} gets back `, strong(grouped(payment.amount))]
+      ? [`Account ${writer} gets back `, strong(money(payment.amount))]
       : [`Cheque ${cheque} becomes an account of this wallet`];
     return {
-      parts: [text(...result, `, after a fee of ${grouped(fee)}. If the recipient claims first, the claim wins.`)],
+      parts: [text(...result, `, after a fee of ${money(fee)}. If the recipient claims first, the claim wins.`)],
       label: "Sign and cancel",
       sign: () => wallet.written.sign(url, (using) => cheques.cancel({ ...options, ...using }), fee),
       done: () => "",

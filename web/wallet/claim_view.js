@@ -5,10 +5,11 @@
 import { addressOf, Cheques, FeeTooHigh } from "../../sdk/index.js";
 import { accountLink, addressText } from "../addresses.js";
 import { keptLink } from "../cheque_handover.js";
-import { buttonLink, card, copyButton, empty, verified } from "../components.js";
-import { ask, facts, grouped, make, more, note, sentence, siteUrl, text, title } from "../dom.js";
+import { buttonLink, card, copyButton, empty, largeMoney, verified } from "../components.js";
+import { ask, facts, make, more, note, sentence, siteUrl, text, title } from "../dom.js";
 import { icon } from "../icons.js";
-import { emblem, hint, largeAmount, narrow, stack, strong } from "../layout.js";
+import { emblem, hint, narrow, stack, strong } from "../layout.js";
+import { money } from "../money.js";
 import { createUnseenWallet } from "./begin_view.js";
 import { backupNotice, live } from "./parts.js";
 import { Failed, Pending } from "./wallet.js";
@@ -81,8 +82,7 @@ function failure(error) {
 }
 
 /** @param {string} caption @param {bigint} amount @param {Node | string} [mark] */
-const amountEmblem = (caption, amount, mark = "") =>
-  emblem(icon("receipt"), hint(caption), largeAmount(grouped(amount)), mark);
+const amountEmblem = (caption, amount, mark = "") => emblem(icon("receipt"), hint(caption), largeMoney(amount), mark);
 
 /** @param {App} app @param {string} link @param {Cheque} report @param {boolean} isPending @param {() => Promise<Node[]>} claim */
 async function offer({ wallet, network }, link, { state, amount, writer }, isPending, claim) {
@@ -110,7 +110,7 @@ async function offer({ wallet, network }, link, { state, amount, writer }, isPen
     text("Open your own wallet, choose “Cheques”, and paste the link there. Do not enter your phrase here."),
     copyButton(siteUrl(`#${link}`), "Copy link"),
   );
-  return [card("", ...head, caution, ask([], `Claim ${grouped(amount)}`, claim)), ...(wallet ? [] : [elsewhere])];
+  return [card("", ...head, caution, ask([], `Claim ${money(amount)}`, claim)), ...(wallet ? [] : [elsewhere])];
 }
 
 /** What the certified first operation of the cheque shows. @param {App} app @param {Cheque} report @param {boolean} isClaimedNow */

@@ -2,7 +2,8 @@
 // The client of a test network's faucet, which rations its grants with a proof of work.
 
 import { sleep, urlAt } from "../../sdk/gateways.js";
-import { ask, grouped, note } from "../dom.js";
+import { ask, note } from "../dom.js";
+import { money } from "../money.js";
 
 const bitsMax = 24; // takes minutes
 const attemptsMax = 10;
@@ -26,7 +27,7 @@ export function faucetButton(faucet, wallet) {
       await addOnceOpen(wallet, grant.account);
       return "";
     }
-    const amount = grouped(BigInt(grant.amount));
+    const amount = money(BigInt(grant.amount));
     if (grant.repeated) return [note("", `Account ${account} already received ${amount} in the last 24 hours.`)];
     return [note("good", `✓ Sent ${amount} to account ${account}.`)];
   });

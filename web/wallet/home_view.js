@@ -1,14 +1,17 @@
 // @ts-check
 // The wallet's overview: the balance with Send and Receive, the accounts, and the latest activity.
 
+import { checkedKey } from "../../sdk/index.js";
 import { sum } from "../../sdk/rules.js";
 import { accountOf, addressLink, addressText } from "../addresses.js";
-import { avatar, buttonLink, card, cardWith, copyButton, listRow, redraw } from "../components.js";
-import { accountChoice, amountOf, field, form, grouped, link, make, more, note } from "../dom.js";
+import { avatar, buttonLink, card, cardWith, copyButton, largeMoney, listRow, redraw } from "../components.js";
+import { accountChoice, form, link, make, more, note } from "../dom.js";
 import { quietButton, table, text } from "../dom.js";
 import { icon } from "../icons.js";
 import { actionRow, entryList, hint, largeAmount, small, stack } from "../layout.js";
+import { money } from "../money.js";
 import { drawEntries, drawOrders } from "./activity_view.js";
+import { amountField, amountOf } from "./amount_field.js";
 import { confirmation } from "./confirm.js";
 import { faucetButton } from "./faucet.js";
 import { mergeOffer } from "./merge.js";
@@ -33,6 +36,7 @@ export async function showHome({ wallet, faucet }, _, stay) {
   /** @type {Promise<import("./wallet.js").Account[]>} the latest reading, which the activity list follows */
   let owned = Promise.resolve([]);
   let hasSearched = false;
+  const key = await checkedKey(wallet.publicKey);
 
   const balances = live(stay, updateMs, async () => {
     const reading = wallet.accounts();
@@ -43,7 +47,7 @@ export async function showHome({ wallet, faucet }, _, stay) {
     redraw(
       list,
       accounts.map(({ account, state }) => [account, state?.balance, state?.owner]),
-      () => accountList(wallet, accounts),
+      () => accountList(wallet, accounts, key),
     );
     const ids = own.map((it) => it.account);
     redraw(another, ids, () => (ids.length > 0 ? [openAnother(wallet, ids)] : []));
@@ -68,7 +72,7 @@ export async function showHome({ wallet, faucet }, _, stay) {
   const actions = [
     buttonLink("pay", "Send", "send"),
     buttonLink("receive", "Receive", "receive"),
-    buttonLink("swaps", "Swap", "swap"),
+    buttonLink("cheques", "Cheques", "receipt"),
   ];
   const banner = make(
     "section",
@@ -79,7 +83,14 @@ export async function showHome({ wallet, faucet }, _, stay) {
   );
   const accounts = card("Accounts", list, faucet ? faucetButton(faucet, wallet) : "");
   const latest = cardWith("Recent activity", link("activity", "View all"), recent);
-  const tools = stack(...passwordOffer(wallet), otherTasks(), merging, another, addById(wallet), forgetSection(wallet));
+  const tools = stack(
+    ...passwordOffer(wallet),
+    otherTasks(),
+    merging,
+    another,
+    addById(wallet, key),
+    forgetSection(wallet),
+  );
   return [
     ...tabbedHead(wallet, "wallet"),
     make("div", { class: "stack first-only" }, balances.status, search.status, activity.status, sharing.status),
@@ -96,20 +107,20 @@ function balance(own, accounts) {
   const only = own.length === 1 && accounts.find((it) => it.isOwn);
   const where = only ? addressText(only.address) : `${own.length} accounts`;
   return [
-    make("p", { class: "balance", id: "total" }, grouped(sum(own.map((it) => it.balance)))),
+    Object.assign(largeMoney(sum(own.map((it) => it.balance))), { id: "total" }),
     own.length > 0 ? small(icon("shield"), " ", where, ", verified in this browser") : "",
   ];
 }
 
-/** @param {Wallet} wallet @param {Accounts} accounts */
-function accountList(wallet, accounts) {
+/** @param {Wallet} wallet @param {Accounts} accounts @param {string} key the wallet's checked key */
+function accountList(wallet, accounts, key) {
   if (accounts.length === 0)
     return [
       text(
         "This wallet has no account yet. Ask for a cheque, or for a payment to this public key. The account then appears here.",
       ),
-      make("code", { id: "key", class: "key" }, wallet.publicKey),
-      copyButton(wallet.publicKey, "Copy key"),
+      make("code", { id: "key", class: "key" }, key),
+      copyButton(key, "Copy key"),
     ];
   const rows = accounts.map(({ account, address, state, isOwn }) => {
     const name = make("span", { class: "who" }, avatar(account), addressLink(address));
@@ -118,7 +129,7 @@ function accountList(wallet, accounts) {
       return [name, make("span", { class: "soft wraps" }, status), quietButton("Remove", () => wallet.remove(account))];
     }
     const actions = [link(`pay=&from=${account}`, "Send"), link(`receive=${account}`, "Receive")];
-    return [name, grouped(state.balance), actionRow(...actions)];
+    return [name, money(state.balance), actionRow(...actions)];
   });
   return [table(["Account", ">Balance", ""], rows, "Accounts")];
 }
@@ -132,7 +143,7 @@ function mergeSection(wallet, own) {
 
 function otherTasks() {
   const rows = [
-    listRow(icon("receipt"), link("cheques", "Cheques"), "Pay a person who has no account, with a link."),
+    listRow(icon("swap"), link("swaps", "Swaps and settlements"), "Exchange accounts or payments: all or nothing."),
     listRow(icon("users"), link("approve", "Shared accounts"), "Hand out your member key, and approve orders."),
   ];
   return card("", entryList(...rows));
@@ -148,11 +159,7 @@ function passwordOffer(wallet) {
 function openAnother(wallet, accounts) {
   const fields = [
     accountChoice("Paid by", "from", accounts),
-    field(
-      "Initial balance",
-      { name: "funding", inputmode: "numeric", value: "0" },
-      "The new account needs funds to pay fees.",
-    ),
+    amountField({ name: "funding", value: "0" }, "Initial balance", "The new account needs funds to pay fees."),
   ];
   const checked = form(fields, "Review", async ({ from, ...values }) => {
     const funding = amountOf(values.funding);
@@ -161,9 +168,7 @@ function openAnother(wallet, accounts) {
     const review = async () => {
       const { fee } = await wallet.check(from, open(wallet.publicKey));
       return {
-        parts: [
-          text(`Account ${from} opens a new account funded with ${grouped(funding)}. The fee is ${grouped(fee)}.`),
-        ],
+        parts: [text(`Account ${from} opens a new account funded with ${money(funding)}. The fee is ${money(fee)}.`)],
         label: "Sign and open",
         sign: async () => wallet.sign(from, open(await wallet.newPublicKey()), { feeMax: fee }),
         done: () => "",
@@ -174,8 +179,8 @@ function openAnother(wallet, accounts) {
   return more("Create a new account", checked);
 }
 
-/** @param {Wallet} wallet */
-function addById(wallet) {
+/** @param {Wallet} wallet @param {string} key the wallet's checked key */
+function addById(wallet, key) {
   const added = form([addressField("Address or ID", { name: "account" })], "Add", async ({ account }) => {
     const uid = await accountOf(wallet.client.network, account);
     await (wallet.keyring.has((await wallet.client.recipient(uid))?.owner) ? wallet.add(uid) : wallet.groups.add(uid));
@@ -184,7 +189,7 @@ function addById(wallet) {
   return more(
     "Find an existing account",
     hint("For a shared account, or one of this public key that does not appear by itself."),
-    make("code", { class: "key" }, wallet.publicKey),
+    make("code", { class: "key" }, key),
     added,
   );
 }

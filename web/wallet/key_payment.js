@@ -1,22 +1,28 @@
 // @ts-check
 // The review of a payment to "key:KEY", which opens an account for a public key.
 
-import { addressOf, NotPossible } from "../../sdk/index.js";
+import { addressOf, checkedKey, NotPossible } from "../../sdk/index.js";
 import { accountLink, addressLink, searchByKey } from "../addresses.js";
 import { copyButton } from "../components.js";
-import { facts, grouped, later, make, note, text } from "../dom.js";
-import { actionRow, hint, strong } from "../layout.js";
+import { facts, later, make, note, text } from "../dom.js";
+import { actionRow, strong } from "../layout.js";
+import { money } from "../money.js";
 import { keyIn } from "./links.js";
 import { paidNote } from "./parts.js";
+import { refuseExpired } from "./payment_review.js";
 
 /**
  * @typedef {import("./wallet.js").Wallet} Wallet
  * @typedef {import("./payment_review.js").Draft} Draft
  */
 
+const bareKeyWarning =
+  "This key has no check characters. If one digit is wrong, the funds are lost. Ask its holder for the checked key, " +
+  "which ends with a hyphen and four characters.";
+
 /** @param {Wallet} wallet @param {Draft} draft @param {bigint} funding @returns {import("./wallet.js").Operation} */
-const opening = (wallet, draft, funding) => (signing) =>
-  wallet.client.open({ from: draft.from, owner: keyIn(draft.to), funding, ...signing });
+const opening = (wallet, draft, funding) => async (signing) =>
+  wallet.client.open({ from: draft.from, owner: (await keyIn(draft.to)).key, funding, ...signing });
 
 /** The balance less the fee. @param {Wallet} wallet @param {Draft} draft */
 export async function keyAmountMax(wallet, draft) {
@@ -32,19 +38,20 @@ export async function keyAmountMax(wallet, draft) {
 export async function reviewKeyPayment(wallet, draft, onPaid) {
   const { client } = wallet;
   const { from } = draft;
-  const key = keyIn(draft.to);
+  const { key, isChecked } = await keyIn(draft.to);
+  refuseExpired(draft.link);
   if (draft.memo !== "") throw new RangeError("a payment to a key cannot carry a memo; remove the memo");
   const amount = draft.amount === "max" ? await keyAmountMax(wallet, draft) : draft.amount;
-  if (amount < 1n) throw new NotPossible("the minimum amount is 1");
+  if (amount < 1n) throw new NotPossible(`the minimum amount is ${money(1n)}`);
   const operation = opening(wallet, draft, amount);
   const { fee, cost } = await wallet.check(from, operation);
   const [existing] = (await searchByKey(client, [key], 1)) ?? [];
   const parts = [
-    text(`Account ${from} opens a new account with `, strong(grouped(amount)), " for this public key:"),
-    make("code", {}, key),
+    text(`Account ${from} opens a new account with `, strong(money(amount)), " for this public key:"),
+    make("code", {}, isChecked ? await checkedKey(key) : key),
     facts([
-      ["Fee", grouped(cost - amount)],
-      ["Total", strong(grouped(cost))],
+      ["Fee", money(cost - amount)],
+      ["Total", strong(money(cost))],
     ]),
     existing
       ? note(
@@ -53,7 +60,8 @@ export async function reviewKeyPayment(wallet, draft, onPaid) {
           await accountLink(client.network, existing),
           ". You can pay that account instead.",
         )
-      : hint("A key has no check characters. If it is wrong, the funds are lost."),
+      : "",
+    isChecked || wallet.keyring.has(key) ? "" : note("warn", bareKeyWarning),
   ];
   const done = (/** @type {any} */ request) => {
     onPaid();
@@ -61,7 +69,8 @@ export async function reviewKeyPayment(wallet, draft, onPaid) {
     const account = OpenAccount?.new_id ?? Transfer.payments[0].recipient.Account.uid;
     return [later(addressOf(client.network, account).then((it) => [paid(amount, it)]))];
   };
-  return { amount, parts, label: "Sign and send", sign: () => wallet.sign(from, operation, { feeMax: fee }), done };
+  const sign = () => wallet.sign(from, operation, { feeMax: fee, guard: async () => refuseExpired(draft.link) });
+  return { amount, parts, label: "Sign and send", sign, done };
 }
 
 /** @param {bigint} amount @param {string} address */

@@ -1,15 +1,18 @@
 // @ts-check
 // Payment links. Pure. Anyone can write a link, so nothing in one is verified.
 //
-// RECIPIENT is a checked address, a bare account ID, or "key:" and a public key.
+// RECIPIENT is a checked address, a bare account ID, or "key:" and a public key. UNITS are base units on every network.
 //
 //   #pay=RECIPIENT[&amount=UNITS][&memo=TEXT][&from=ACCOUNT][&invoice=ID][&expires=UNIX_SECONDS][&label=TEXT][&description=TEXT]
-//       [&return=URL]
+//       [&return=URL][&paid=UNITS]
+
+import { parseAmount, readKey } from "../../sdk/index.js";
 
 /**
- * `to`, `amount` and `memo` are the link's exact text; the payment form validates them.
- * @typedef {{ to: string, amount: string, memo: string, from: string, isInvoice: boolean, expiresMs: number | null,
- *             label: string, description: string, returnUrl: URL | null }} PaymentLink
+ * `to` and `memo` are the link's exact text; the payment form validates them. `paid`: what an invoice had received when
+ * this link was written for the rest.
+ * @typedef {{ to: string, amount: bigint | null, paid: bigint, memo: string, from: string, isInvoice: boolean,
+ *             expiresMs: number | null, label: string, description: string, returnUrl: URL | null }} PaymentLink
  */
 
 const memoBytesMax = 64;
@@ -28,7 +31,8 @@ export function readLink(params) {
     throw new RangeError("this payment link has an invalid expiry time; ask the recipient for a new link");
   return {
     to: value("pay"),
-    amount: value("amount"),
+    amount: unitsOf(value("amount")),
+    paid: unitsOf(value("paid")) ?? 0n,
     memo: value("memo"),
     from: value("from"),
     isInvoice: params.has("invoice") || params.has("expires"),
@@ -39,27 +43,28 @@ export function readLink(params) {
   };
 }
 
+/** A link's amount never means coins, so the network's currency has no part in it. @param {string} text */
+function unitsOf(text) {
+  try {
+    return text === "" ? null : parseAmount(text, null);
+  } catch {
+    throw new RangeError("this payment link’s amount is not a whole number of units; ask the recipient for a new link");
+  }
+}
+
+/** The fragment of a pasted payment link, without "#"; "" for any other text. @param {string} text */
+export const linkIn = (text) => /^[<"“]?(?:[^#\s]*#)?(pay=.+?)[>"”]?$/.exec(text)?.[1] ?? "";
+
 /** Null unless the text is the URL of a web page, without a user name that could pass for its host. @param {string} text */
 function webUrl(text) {
   const url = URL.canParse(text) ? new URL(text) : null;
   return url && /^https?:$/.test(url.protocol) && !url.username && !url.password ? url : null;
 }
 
-/**
- * The command that makes a payment, for a POSIX shell; "" if the memo is not safe to paste into a terminal.
- * @param {{ address: string, amount: bigint | null, memo: string }} payment
- */
-export function payCommand({ address, amount, memo }) {
-  if (/[\p{C}\\]/u.test(memo)) return "";
-  const flag = memo === "" ? "" : ` --memo='${memo.replaceAll("'", `'"'"'`)}'`;
-  return `zef wallet transfer YOUR_ACCOUNT ${address} ${amount ?? "AMOUNT"}${flag}`;
-}
-
 /** "14:05 left", or coarser from an hour on. @param {number} ms */
 export function timeLeft(ms) {
-  const seconds = Math.ceil(ms / 1000);
+  const seconds = Math.max(0, Math.ceil(ms / 1000));
   const [minutes, hours, days] = [60, 3600, 86_400].map((it) => Math.floor(seconds / it));
-  if (seconds <= 0) return "Expired";
   if (days >= 2) return `${days} days left`;
   return hours > 0 ? `${hours} h ${minutes % 60} min left` : `${minutes}:${String(seconds % 60).padStart(2, "0")} left`;
 }
@@ -73,18 +78,22 @@ export function writeLink({ to, amount = null, memo = "", from = "" }) {
   return parts.join("&");
 }
 
-/** The public key in a recipient "key:KEY", or "" for another recipient. Throws RangeError. @param {string} recipient */
-export function keyIn(recipient) {
+/** Whether a recipient is meant as a public key: "key:KEY", or a checked key alone. @param {string} recipient */
+export const isKey = (recipient) => /^(key:|[0-9a-f]{64})/i.test(recipient);
+
+/** The public key of a recipient that `isKey`. Throws RangeError. @param {string} recipient */
+export async function keyIn(recipient) {
   if (/^[0-9a-f]{64}$/i.test(recipient))
     throw new RangeError("to open an account for a public key, write “key:” before it");
-  const key = /^key:(.*)$/is.exec(recipient)?.[1].replace(/[\s\p{QMark}`]/gu, "");
-  if (key !== undefined && !/^[0-9a-f]{64}$/i.test(key))
-    throw new RangeError("64 hexadecimal digits must follow “key:”; copy the whole public key");
-  return key?.toLowerCase() ?? "";
+  const text = recipient.replace(/^key:|[\s\p{QMark}`]/giu, "");
+  return { key: await readKey(text, "the key"), isChecked: /\p{Pd}|\u2212/u.test(text) };
 }
 
 /** @param {PaymentLink} link @param {number} nowMs */
 export const isExpired = ({ expiresMs }, nowMs) => expiresMs !== null && nowMs >= expiresMs;
+
+/** Whether an invoice asks for nothing more, once it has received this total. @param {PaymentLink} link @param {bigint} total */
+export const isCovered = ({ isInvoice, amount, paid }, total) => isInvoice && !!amount && total >= paid + amount;
 
 /** Returns the memo, or throws RangeError if it does not fit into a payment. @param {string} memo */
 export function checkMemo(memo) {

@@ -4,8 +4,9 @@
 
 import { costOf, paymentTo, sampleRequest, sum } from "../../sdk/rules.js";
 import { withTag } from "../../sdk/tags.js";
-import { ask, grouped, note, sentence, showAgain, quietButton, text } from "../dom.js";
+import { ask, note, sentence, showAgain, quietButton, text } from "../dom.js";
 import { counted } from "../format.js";
+import { money } from "../money.js";
 
 /**
  * @typedef {import("./wallet.js").Wallet} Wallet
@@ -69,7 +70,7 @@ export function mergeOffer(wallet, accounts, to, needed, onMerged) {
   };
   const [moved, fees] = [sum(steps.map((it) => it.amount)), sum(steps.map((it) => it.fee))];
   const words =
-    `A payment comes from one account, and your balance is spread over several. Merging moves ${grouped(moved)} from ` +
-    `${counted(steps.length, "other account")} into account ${to}, for a fee of ${grouped(fees)}.`;
+    `A payment comes from one account, and your balance is spread over several. Merging moves ${money(moved)} from ` +
+    `${counted(steps.length, "other account")} into account ${to}, for a fee of ${money(fees)}.`;
   return ask([text(words)], "Merge accounts", merge);
 }

@@ -2,9 +2,10 @@
 // Moving all accounts to a new recovery phrase (move.js): first the phrase, then the accounts.
 
 import { buttonLink, card, empty } from "../components.js";
-import { ask, facts, form, grouped, link, listOf, note, sentence, table, text } from "../dom.js";
+import { ask, facts, form, link, listOf, note, sentence, table, text } from "../dom.js";
 import { sum } from "../../sdk/rules.js";
 import { hint, narrow, stack } from "../layout.js";
+import { money } from "../money.js";
 import { phraseCard } from "./begin_view.js";
 import { readSecret } from "./keyring.js";
 import { planMove, runMove } from "./move.js";
@@ -90,10 +91,10 @@ async function progress(wallet, box, notices) {
     return [];
   };
   const fees = steps.flatMap((it) => it.fee ?? []);
-  const rows = steps.map((it) => [link(it.account), grouped(it.balance), it.fee === null ? "" : grouped(it.fee)]);
+  const rows = steps.map((it) => [link(it.account), money(it.balance), it.fee === null ? "" : money(it.fee)]);
   const actions =
     fees.length > 0
-      ? [ask([facts([["Total fees", grouped(sum(fees))]])], "Sign and move", attempt)]
+      ? [ask([facts([["Total fees", money(sum(fees))]])], "Sign and move", attempt)]
       : [
           form([], "Try again", attempt),
           ...(leftCount > 0 && swaps.length === 0 && !hasOrders ? [giveUp(wallet)] : []),

@@ -8,6 +8,7 @@ import { badge, cardWith, listRow, verified } from "../components.js";
 import { facts, grouped, link, make, note, quoted, sentence, text } from "../dom.js";
 import { icon } from "../icons.js";
 import { strong } from "../layout.js";
+import { money } from "../money.js";
 import { nameOf } from "./contacts.js";
 
 /**
@@ -23,10 +24,10 @@ export async function orderSummary(wallet, review) {
   const lines = [
     ["Shared account", await accountLink(wallet.client.network, account)],
     ["Operation number", grouped(request.sequence_number)],
-    ["Fee", grouped(request.operation.Transfer ? cost - sum(review.payments.map((it) => it.amount)) : fee)],
+    ["Fee", money(request.operation.Transfer ? cost - sum(review.payments.map((it) => it.amount)) : fee)],
   ];
-  lines.push(["Total", strong(grouped(cost))]);
-  if (status === "open") lines.push(["Balance now", grouped(balance)]);
+  lines.push(["Total", strong(money(cost))]);
+  if (status === "open") lines.push(["Balance now", money(balance)]);
   const state = (/** @type {string} */ key) => (approvedBy.includes(key) ? badge("good", "Approved", "check") : "");
   const count = badge("accent", `${approvedBy.length} of ${group.threshold} approvals`);
   return [
@@ -56,7 +57,7 @@ async function effects(wallet, { request, payments, describes, newOwner, settlem
     return [...(payments.length > 0 ? [await paymentList(wallet, payments)] : []), ...record];
   }
   if (OpenAccount) {
-    const funding = strong(grouped(OpenAccount.funding));
+    const funding = strong(money(OpenAccount.funding));
     return [text("Opens account ", await address(OpenAccount.new_id), " with ", funding, "."), ...owner];
   }
   if (ChangeOwner) return [text(strong("Gives the account and its whole balance to a new owner.")), ...owner];
@@ -86,7 +87,7 @@ async function paymentList(wallet, payments) {
     const name = uid && nameOf(contacts, uid);
     const to = uid ? ["To ", await accountLink(wallet.client.network, uid)] : ["Burned"];
     const heading = make("span", {}, ...to, name ? make("bdi", {}, ` (${name})`) : "");
-    return listRow(icon("send"), heading, memo ? quoted(memo) : "", strong(grouped(amount)));
+    return listRow(icon("send"), heading, memo ? quoted(memo) : "", strong(money(amount)));
   });
   return make("ul", { class: "list" }, ...(await Promise.all(rows)));
 }
@@ -95,7 +96,7 @@ async function paymentList(wallet, payments) {
 async function legList(wallet, legs) {
   const rows = legs.map(async ({ from, recipient, amount }) => {
     const [payer, payee] = await Promise.all([from, recipient].map((it) => accountLink(wallet.client.network, it)));
-    return listRow(icon("arrow"), make("span", {}, payer, " pays ", payee), "", strong(grouped(amount)));
+    return listRow(icon("arrow"), make("span", {}, payer, " pays ", payee), "", strong(money(amount)));
   });
   return make("ul", { class: "list" }, ...(await Promise.all(rows)));
 }

@@ -3,9 +3,10 @@
 
 import { within } from "../../sdk/gateways.js";
 import { buttonLink, pageHead } from "../components.js";
-import { choice, describe, field, grouped, labelled, make, note, quietButton, sentence } from "../dom.js";
+import { choice, describe, field, labelled, make, note, quietButton, sentence } from "../dom.js";
 import { icon } from "../icons.js";
 import { actionRow, stack, strong } from "../layout.js";
+import { money } from "../money.js";
 import { nameOf } from "./contacts.js";
 import { requestOf } from "./history.js";
 import { lock } from "./session.js";
@@ -56,7 +57,7 @@ export function taskHead(title, parent = "wallet") {
 
 /** @param {bigint} amount @param {string} to @param {...Part} rest */
 export const paidNote = (amount, to, ...rest) =>
-  note("good", strong("✓ Paid. "), `${grouped(amount)} went to ${to}`, ...rest);
+  note("good", strong("✓ Paid. "), `${money(amount)} went to ${to}`, ...rest);
 
 /** A local date and time. @param {number} ms */
 export const timeText = (ms) => new Date(ms).toLocaleString("en-GB", { dateStyle: "medium", timeStyle: "short" });
@@ -111,7 +112,7 @@ export function live(stay, ms, update) {
  * @returns {{ element: HTMLElement, update: () => Promise<void> }}
  */
 export function payerChoice(wallet, accounts, stay, chosen) {
-  const label = (/** @type {Account} */ it) => `account ${it.account}: ${grouped(it.balance)}`;
+  const label = (/** @type {Account} */ it) => `account ${it.account}: ${money(it.balance)}`;
   const ids = accounts.map((it) => it.account);
   const element = choice("From", "from", ids, (_, i) => label(accounts[i]), chosen);
   const update = async () => {
@@ -125,10 +126,6 @@ export function payerChoice(wallet, accounts, stay, chosen) {
   void stay.every(balancesMs, update);
   return { element, update };
 }
-
-/** @param {Record<string, string>} [attributes] */
-export const amountField = (attributes) =>
-  field("Amount", { name: "amount", inputmode: "numeric", required: "", ...attributes });
 
 /** @param {string} label @param {Record<string, string>} attributes @param {Part} [help] */
 export const addressField = (label, attributes, help) =>

@@ -3,13 +3,16 @@
 
 import { toHex, utf8 } from "../../sdk/bytes.js";
 import { addressOf, NotPossible } from "../../sdk/index.js";
+import { sum } from "../../sdk/rules.js";
 import { addressText } from "../addresses.js";
-import { facts, grouped, link, make, note, quoted, text } from "../dom.js";
+import { facts, link, make, note, quoted, text } from "../dom.js";
 import { actionRow, strong } from "../layout.js";
+import { money } from "../money.js";
 import { Outdated } from "./confirm.js";
 import { nameOf } from "./contacts.js";
 import { proofOf } from "./history.js";
-import { isExpired } from "./links.js";
+import { rememberLabel } from "./labels.js";
+import { isCovered, isExpired } from "./links.js";
 import { describeOrder, paidNote, timeText } from "./parts.js";
 
 /**
@@ -31,7 +34,7 @@ export async function amountMax(wallet, { from, to, memo }) {
   const probe = { from, to, amount: least, memoText: memo, newAccount: true };
   const { cost } = await wallet.check(from, (signing) => client.pay({ ...probe, ...signing }));
   const amount = ((await client.account(from))?.balance ?? 0n) - (cost - least);
-  if (amount < least) throw new NotPossible(`account ${from} cannot pay the fee of ${grouped(cost - least)}`);
+  if (amount < least) throw new NotPossible(`account ${from} cannot pay the fee of ${money(cost - least)}`);
   return amount;
 }
 
@@ -40,16 +43,15 @@ export const earlierNotice = ({ id, amount, isPending }) =>
   isPending
     ? note(
         "bad",
-        `A payment of ${grouped(amount)} to this account with this memo is still pending. The wallet retries it.`,
+        `A payment of ${money(amount)} to this account with this memo is still pending. The wallet retries it.`,
       )
-    : note("bad", `You already paid ${grouped(amount)} to this account with this memo. `, link(id, "View payment"));
+    : note("bad", `You already paid ${money(amount)} to this account with this memo. `, link(id, "View payment"));
 
-/** @param {number} expiresMs */
-const expiryNotice = (expiresMs) =>
-  note(
-    "bad",
-    `This invoice expired on ${timeText(expiresMs)}. The recipient may not honour a payment. Ask for a new link.`,
-  );
+/** @param {Draft["link"]} link */
+export function refuseExpired(link) {
+  if (link && isExpired(link, Date.now()))
+    throw new Outdated(`this invoice expired on ${timeText(link.expiresMs ?? 0)}; ask the seller for a new link`);
+}
 
 /**
  * @param {Wallet} wallet @param {Draft} draft @param {(paid: import("./wallet.js").Signed) => void} onPaid
@@ -72,6 +74,9 @@ export async function reviewPayment(wallet, draft, onPaid) {
     findEarlier(),
     wallet.keyOf(from),
   ]);
+  const cover = (/** @type {Earlier[]} */ all) => !!origin && isCovered(origin, sum(all.map((it) => it.amount)));
+  if (cover(earlier.filter((it) => !it.isPending))) throw new Outdated("this wallet has already paid this invoice");
+  refuseExpired(origin);
   const isOpen = !!recipient?.owner;
   const payment = { from, to, amount, memo, newAccount: !isOpen };
   const key = () => wallet.keyring.get(publicKey); // not kept, because the wallet may lock
@@ -80,12 +85,12 @@ export async function reviewPayment(wallet, draft, onPaid) {
   const { fee, cost } = quote;
   /** @type {import("./wallet.js").Operation} */
   const operation = (signing) => client.pay({ ...payment, ...signing, wait: "certificate", quote });
-  const wasExpired = !!origin && isExpired(origin, Date.now());
 
   const guard = async (/** @type {any} */ request) => {
-    if (origin && !wasExpired && isExpired(origin, Date.now())) throw new Outdated("the invoice has just expired");
+    if (origin && isExpired(origin, Date.now())) throw new Outdated("the invoice has just expired");
     if ((await findEarlier(request)).some(({ id }) => !earlier.some((it) => it.id === id)))
       throw new Outdated("another tab or device has just made this payment");
+    if (origin?.label) await rememberLabel(wallet, request, to, origin.label);
   };
 
   const state = await wallet.state();
@@ -94,8 +99,8 @@ export async function reviewPayment(wallet, draft, onPaid) {
   const address = await addressOf(client.network, to);
   /** @type {[string, Node | string][]} */
   const costs = [
-    ["Fee", grouped(cost - amount)],
-    ["Total", strong(grouped(cost))],
+    ["Fee", money(cost - amount)],
+    ["Total", strong(money(cost))],
   ];
   // The checkout page shows the recipient and the amount itself.
   const terms = origin?.isInvoice
@@ -103,7 +108,7 @@ export async function reviewPayment(wallet, draft, onPaid) {
     : [
         text(
           `Account ${from} pays `,
-          strong(grouped(amount)),
+          strong(money(amount)),
           " to account ",
           strong(to),
           ...(memo ? [", ", quoted(memo)] : []),
@@ -114,7 +119,6 @@ export async function reviewPayment(wallet, draft, onPaid) {
   const parts = [
     ...terms,
     ...earlier.map(earlierNotice),
-    ...(wasExpired ? [expiryNotice(origin.expiresMs ?? 0)] : []),
     ...(pending ? [note("bad", "An earlier operation is still pending: ", ...describeOrder(pending), ".")] : []),
     ...(isOpen
       ? []
@@ -129,8 +133,9 @@ export async function reviewPayment(wallet, draft, onPaid) {
     ];
     return [paidNote(amount, `account ${to}. The payment is final.`, actionRow(...next))];
   };
-  const usual = origin?.isInvoice ? `Pay ${grouped(amount)}` : "Sign and send";
-  const label = earlier.length > 0 ? "Pay again" : wasExpired || !isOpen ? "Send anyway" : usual;
+  const usual = origin?.isInvoice ? `Pay ${money(amount)}` : "Sign and send";
+  const isRepeat = origin?.isInvoice && origin.amount ? cover(earlier) : earlier.length > 0;
+  const label = isRepeat ? "Pay again" : isOpen ? usual : "Send anyway";
   const sign = async () => wallet.sign(from, operation, { feeMax: fee, guard, key: key() });
   return { amount, parts, label, sign, refresh: async () => (quote = await newQuote()), done };
 }

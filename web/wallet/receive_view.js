@@ -1,25 +1,15 @@
 // @ts-check
 // The Receive screen: a payment link with its QR code, and each payment that arrives while the screen is open.
 
-import { addressOf } from "../../sdk/index.js";
+import { addressOf, checkedKey } from "../../sdk/index.js";
 import { accountOf, addressText } from "../addresses.js";
 import { checkoutReminder } from "../checkout/view.js";
 import { card, copyButton, redraw } from "../components.js";
-import {
-  accountChoice,
-  amountOf,
-  cleanText,
-  errorNote,
-  field,
-  grouped,
-  link,
-  make,
-  note,
-  quoted,
-  siteUrl,
-} from "../dom.js";
+import { accountChoice, cleanText, errorNote, field, link, make, note, quoted, siteUrl } from "../dom.js";
 import { emblem, halves, hint, stack, strong } from "../layout.js";
+import { money } from "../money.js";
 import { watchAccount } from "../watch.js";
+import { amountField, amountOf } from "./amount_field.js";
 import { idOf, totalOf } from "./entries.js";
 import { creditEntries } from "./history.js";
 import { checkMemo, writeLink } from "./links.js";
@@ -42,7 +32,7 @@ export async function showReceive(app, params, stay) {
   const { wallet, client } = app;
   const own = (await wallet?.owned())?.map((it) => it.account) ?? [];
   const named = params.get("receive") || own[0];
-  if (!named) return page("narrow", taskHead("Receive"), firstAccountCard(wallet?.publicKey));
+  if (!named) return page("narrow", taskHead("Receive"), await firstAccountCard(wallet?.publicKey ?? ""));
   const account = await accountOf(client.network, named);
   const address = await addressOf(client.network, account);
   const warnings = own.includes(account)
@@ -65,9 +55,9 @@ export async function showReceive(app, params, stay) {
 /** @param {"narrow" | "stack"} layout @param {...Node} parts */
 const page = (layout, ...parts) => [make("div", { class: `wallet ${layout}` }, ...checkoutReminder(), ...parts)];
 
-/** A wallet without an account is paid at its public key. @param {string | undefined} publicKey */
-function firstAccountCard(publicKey) {
-  const url = siteUrl(`#${writeLink({ to: `key:${publicKey}` })}`);
+/** A wallet without an account is paid at its public key. @param {string} publicKey */
+async function firstAccountCard(publicKey) {
+  const url = siteUrl(`#${writeLink({ to: `key:${await checkedKey(publicKey)}` })}`);
   const how = hint(
     "This wallet has no account yet. A payment through this link opens one, which then appears in the ",
     link("wallet", "overview"),
@@ -87,7 +77,7 @@ function requestForm(account, address, own, code) {
     "form",
     {},
     own.length > 1 && own.includes(account) ? into : "",
-    field("Amount", { name: "amount", inputmode: "numeric" }, "Optional."),
+    amountField({}, "Amount", "Optional."),
     field("Memo", { name: "memo" }, "Optional and public. Helps you identify the payment."),
     hint("The link fills in the payment form. The payer still has to sign."),
   );
@@ -145,12 +135,12 @@ function arrival(credit, wanted, contacts) {
   const matching = payments.filter((it) => wanted.memo === "" || it.memo === memoBytes(wanted.memo));
   let mismatch = "";
   if (matching.length === 0) mismatch = " It does not have the memo that you asked for.";
-  else if (totalOf(matching) < (wanted.amount ?? 0n)) mismatch = ` You asked for ${grouped(wanted.amount ?? 0n)}.`;
+  else if (totalOf(matching) < (wanted.amount ?? 0n)) mismatch = ` You asked for ${money(wanted.amount ?? 0n)}.`;
   const memos = payments
     .filter((it) => it.memo)
     .slice(0, 3)
     .flatMap((it) => [", ", quoted(it.memo)]);
-  const received = strong(`${mismatch ? "" : "✓ "}Received ${grouped(totalOf(payments))}`);
+  const received = strong(`${mismatch ? "" : "✓ "}Received ${money(totalOf(payments))}`);
   return note(
     mismatch ? "warn" : "good",
     received,

@@ -5,26 +5,26 @@ import { addressOf, NotPossible } from "../../sdk/index.js";
 import { accountOf } from "../addresses.js";
 import { avatar, buttonLink, card, empty } from "../components.js";
 import {
-  amountOf,
   cleanText,
   errorNote,
   field,
   form,
-  grouped,
   link as linkTo,
   make,
   note,
   quietButton,
   sentence,
+  showAgain,
 } from "../dom.js";
 import { narrow, stack } from "../layout.js";
+import { amountField, amountOf, fieldText } from "./amount_field.js";
 import { confirmation } from "./confirm.js";
 import { contactNamed } from "./contacts.js";
 import { keyAmountMax, reviewKeyPayment } from "./key_payment.js";
-import { checkMemo, keyIn, readLink } from "./links.js";
+import { checkMemo, isKey, keyIn, linkIn, readLink } from "./links.js";
 import { mergeOffer, paymentFee } from "./merge.js";
-import { addressField, amountField, payerChoice, taskHead } from "./parts.js";
-import { amountMax, memoBytes, reviewPayment } from "./payment_review.js";
+import { addressField, payerChoice, taskHead } from "./parts.js";
+import { amountMax, memoBytes, refuseExpired, reviewPayment } from "./payment_review.js";
 
 /**
  * @typedef {import("./wallet.js").Wallet} Wallet
@@ -39,6 +39,7 @@ const shortcutsMax = 6;
 /** @type {import("./parts.js").WalletView} */
 export async function showSend({ wallet }, params, stay) {
   const link = readLink(params);
+  refuseExpired(link);
   const head = taskHead("Send");
   let accounts = await wallet.owned();
   if (accounts.length === 0) {
@@ -48,8 +49,7 @@ export async function showSend({ wallet }, params, stay) {
   if (accounts.length === 0)
     return [narrow(head, card("", empty("wallet", "This wallet has no account yet", buttonLink("wallet", "Add one"))))];
   const from = link.from && (await accountOf(wallet.client.network, link.from));
-  const wanted = /^[0-9]+$/.test(link.amount) ? BigInt(link.amount) : 0n;
-  const chosen = accounts.find((it) => it.account === from) ?? accounts.find((it) => it.balance > wanted);
+  const chosen = accounts.find((it) => it.account === from) ?? accounts.find((it) => it.balance > (link.amount ?? 0n));
   const payer = payerChoice(wallet, accounts, stay, chosen?.account);
   return [narrow(head, card("", await sendForm(wallet, link, payer)))];
 }
@@ -58,7 +58,7 @@ export async function showSend({ wallet }, params, stay) {
 async function sendForm(wallet, link, payer) {
   const contacts = await wallet.contacts();
   const { network } = wallet.client;
-  const placeholder = contacts.length > 0 ? "3/0/17-k7qm or a contact’s name" : "3/0/17-k7qm";
+  const placeholder = contacts.length > 0 ? "Address, contact or payment link" : "Address or payment link";
   const noAccount = make(
     "span",
     {},
@@ -72,7 +72,7 @@ async function sendForm(wallet, link, payer) {
       { name: "to", value: link.to, placeholder, list: "contact-names", autocapitalize: "none", spellcheck: "false" },
       noAccount,
     ),
-    amount: amountField({ value: link.amount, placeholder: "0" }),
+    amount: amountField({ value: link.amount === null ? "" : fieldText(link.amount), placeholder: "0", required: "" }),
     memo: field("Memo", { name: "memo", value: link.memo }, "Optional and public. Up to 64 bytes."),
   };
   /** @type {HTMLInputElement[]} */
@@ -83,15 +83,17 @@ async function sendForm(wallet, link, payer) {
   let isMax = false;
   amount.addEventListener("input", () => (isMax = false));
 
-  /** An account, or "key:" and a public key. @param {string} text */
+  /** An account, or the text of a valid key. @param {string} text */
   const recipientOf = async (text) => {
-    const key = keyIn(cleanText(text));
-    return key ? `key:${key}` : (contactNamed(contacts, cleanText(text))?.account ?? accountOf(network, text));
+    const clean = cleanText(text);
+    if (isKey(clean)) return keyIn(clean).then(() => clean);
+    return contactNamed(contacts, clean)?.account ?? accountOf(network, text);
   };
   const problem = stack();
   const report = (/** @type {Error} */ error) => problem.replaceChildren(errorNote(error));
   const linkRecipient = link.to && (await recipientOf(link.to).catch(report));
   to.addEventListener("input", () => problem.replaceChildren());
+  followPastedLinks(to, payer.element, link.from !== "");
 
   /** @param {string} recipient @param {Draft["amount"]} sum @returns {Promise<Draft>} */
   const draftOf = async (recipient, sum) => {
@@ -107,7 +109,7 @@ async function sendForm(wallet, link, payer) {
     max.disabled = true;
     try {
       const draft = await draftOf(to.value || fromOf(payer.element), "max");
-      enter(amount, grouped(await (keyIn(draft.to) ? keyAmountMax : amountMax)(wallet, draft)));
+      enter(amount, fieldText(await (isKey(draft.to) ? keyAmountMax : amountMax)(wallet, draft)));
       isMax = true;
     } catch (error) {
       report(/** @type {Error} */ (error));
@@ -125,13 +127,13 @@ async function sendForm(wallet, link, payer) {
         isMax = false;
         void Promise.allSettled([paid?.executed]).then(payer.update);
       };
-      const reviewed = await (keyIn(draft.to) ? reviewKeyPayment : reviewPayment)(wallet, draft, onPaid);
-      if (isMax) amount.value = grouped(reviewed.amount);
+      const reviewed = await (isKey(draft.to) ? reviewKeyPayment : reviewPayment)(wallet, draft, onPaid);
+      if (isMax) amount.value = fieldText(reviewed.amount);
       return reviewed;
     };
     const confirm = async () => [await confirmation(wallet, review)];
     return confirm().catch(async (error) => {
-      if (!(error instanceof NotPossible) || draft.amount === "max" || keyIn(draft.to)) throw error;
+      if (!(error instanceof NotPossible) || draft.amount === "max" || isKey(draft.to)) throw error;
       const needed = draft.amount + paymentFee(wallet, draft.from, draft.to, memoBytes(draft.memo));
       const others = (await wallet.owned()).filter((it) => it.account !== draft.to);
       const offer = mergeOffer(wallet, others, draft.from, needed, () => payer.update().then(confirm));
@@ -142,6 +144,28 @@ async function sendForm(wallet, link, payer) {
 
 /** @param {HTMLElement} payer */
 const fromOf = (payer) => /** @type {HTMLSelectElement} */ (payer.querySelector("select")).value;
+
+/**
+ * Opens a payment link that is entered as the recipient, so that an invoice gets the checks of its checkout.
+ * @param {HTMLInputElement} to @param {HTMLElement} payer @param {boolean} isPayerChosen
+ */
+function followPastedLinks(to, payer, isPayerChosen) {
+  payer.addEventListener("change", () => (isPayerChosen = true));
+  let followed = "";
+  const follow = () => {
+    const fragment = linkIn(cleanText(to.value));
+    if (!fragment || fragment === followed) return;
+    followed = fragment;
+    const keepsPayer = isPayerChosen && !new URLSearchParams(fragment).has("from");
+    const before = location.hash;
+    location.hash = keepsPayer ? `${fragment}&from=${fromOf(payer)}` : fragment;
+    if (location.hash === before) showAgain();
+  };
+  // A link that is typed is complete only when the user leaves the field.
+  const isTyped = (/** @type {InputEvent} */ it) => it.data?.length === 1 || it.inputType?.startsWith("delete");
+  to.addEventListener("input", (event) => isTyped(/** @type {InputEvent} */ (event)) || follow());
+  to.addEventListener("change", follow);
+}
 
 /** Fills an input as typing would, which withdraws a review of the old value. @param {HTMLInputElement} input @param {string} value */
 function enter(input, value) {

@@ -3,15 +3,17 @@
 
 import { InvalidOrder } from "../../sdk/index.js";
 import { accountOf, addressText } from "../addresses.js";
-import { avatar, badge, card, cardWith, empty, listRow, redraw } from "../components.js";
-import { amountOf, cleanText, describe, field, form, grouped, link, make, more, sentence } from "../dom.js";
+import { avatar, badge, card, cardWith, empty, largeMoney, listRow, redraw } from "../components.js";
+import { cleanText, describe, field, form, link, make, more, sentence } from "../dom.js";
 import { icon } from "../icons.js";
-import { entryList, halves, hint, largeAmount, small, stack, strong } from "../layout.js";
+import { entryList, halves, hint, small, stack, strong } from "../layout.js";
+import { money } from "../money.js";
+import { amountField, amountOf } from "./amount_field.js";
 import { inBatches } from "./batches.js";
 import { contactNamed, nameLengthMax } from "./contacts.js";
 import { checkMemo } from "./links.js";
 import { keyList } from "./order_summary.js";
-import { addressField, amountField, live, taskHead } from "./parts.js";
+import { addressField, live, taskHead } from "./parts.js";
 
 /**
  * @typedef {import("./wallet.js").Wallet} Wallet
@@ -34,7 +36,7 @@ export async function drawSharedAccounts(box, wallet) {
       avatar(account, "users"),
       title,
       `${threshold} of ${keys.length}: ${members.join(", ")}`,
-      strong(grouped(balance)),
+      strong(money(balance)),
     );
   };
   redraw(box, [accounts, names], () =>
@@ -54,7 +56,7 @@ export async function showShared({ wallet }, params, stay) {
     return found;
   };
   const shared = await read();
-  const [balance, orders] = [largeAmount(grouped(shared.balance)), stack()];
+  const [balance, orders] = [stack(largeMoney(shared.balance)), stack()];
   /** @type {Map<string, Review>} the orders whose number is used */
   const ended = new Map();
   const { status, ready } = live(stay, updateMs, async () => {
@@ -64,7 +66,7 @@ export async function showShared({ wallet }, params, stay) {
       if (review && review.status !== "open") ended.set(order, review);
       return review ? [review] : [];
     });
-    balance.textContent = grouped(now.balance);
+    redraw(balance, now.balance, () => [largeMoney(now.balance)]);
     redraw(orders, reviews, () => [orderList(reviews.flat())]);
   });
   await ready;

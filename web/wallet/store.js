@@ -7,6 +7,7 @@
 //   cheques           the cheques that the wallet wrote (written_cheques.js)
 //   approvals         the last order that the wallet approved for each shared account (approvals.js)
 //   shared, members   shared accounts with their orders, and the names of their members (groups.js)
+//   labels            the sellers' names in the links that were paid (labels.js)
 //   contacts, seen, lockMinutes
 //
 // Every release reads `state` and `keys`, so their formats only gain optional fields.

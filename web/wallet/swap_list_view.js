@@ -3,9 +3,11 @@
 
 import { accountOf } from "../addresses.js";
 import { badge, card, empty, pageHead } from "../components.js";
-import { accountChoice, amountOf, cleanText, field, form, grouped, link, listOf } from "../dom.js";
+import { accountChoice, cleanText, field, form, link, listOf } from "../dom.js";
 import { make, more, note, quietButton, table, text } from "../dom.js";
 import { halves, stack } from "../layout.js";
+import { money } from "../money.js";
+import { amountField, amountOf } from "./amount_field.js";
 import { confirmation } from "./confirm.js";
 
 /** @typedef {import("./wallet.js").Wallet} Wallet */
@@ -73,7 +75,7 @@ function proposeSettlement(wallet, own) {
       { class: "row" },
       field("From", { name: `from${count}`, value: count === 0 ? (own[0] ?? "") : "" }),
       field("To", { name: `to${count}` }),
-      field("Amount", { name: `amount${count}`, inputmode: "numeric" }),
+      amountField({ name: `amount${count}` }),
     );
     payments.append(make("fieldset", {}, make("legend", {}, `Payment ${++count}`), row));
   };
@@ -92,7 +94,7 @@ function proposeSettlement(wallet, own) {
     const payers = [...new Set(legs.map((it) => it.from))];
     if (payers.length < 2) throw new RangeError("a settlement needs at least two paying accounts; use “Send” for one");
     const lines = legs.map((it) =>
-      make("li", {}, `account ${it.from} pays ${grouped(it.amount)} to account ${it.recipient}`),
+      make("li", {}, `account ${it.from} pays ${money(it.amount)} to account ${it.recipient}`),
     );
     const meaning = [
       text(`If the owners of accounts ${listOf(payers)} accept, these payments are made together:`),
@@ -108,7 +110,7 @@ async function proposal(wallet, wish, meaning) {
   const operation = (signing) => wallet.proposals.swaps.propose({ ...wish, ...signing });
   const review = async () => {
     const { fee } = await wallet.check(wish.from, operation);
-    const price = text(`Account ${wish.from} pays a fee of ${grouped(fee)}. Proposing does not lock any account.`);
+    const price = text(`Account ${wish.from} pays a fee of ${money(fee)}. Proposing does not lock any account.`);
     return {
       parts: [...meaning, price],
       label: "Sign and propose",

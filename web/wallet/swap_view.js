@@ -4,8 +4,9 @@
 import { objection, Swaps } from "../../sdk/index.js";
 import { accountOf } from "../addresses.js";
 import { badge, card, pageHead, redraw } from "../components.js";
-import { ask, grouped, link, listOf, make, more, note, siteUrl, table, text } from "../dom.js";
+import { ask, link, listOf, make, more, note, siteUrl, table, text } from "../dom.js";
 import { narrow, stack } from "../layout.js";
+import { money } from "../money.js";
 import { live } from "./parts.js";
 import { shareable } from "./qr.js";
 
@@ -41,10 +42,10 @@ function parts(wallet, report, own) {
   const isMine = (/** @type {Party} */ it) =>
     signed(it) || (!report.decided && !it.locked && !!wallet?.keyring.has(it.owner));
   const lines = report.parties.map((it) => {
-    const holds = it.owner && !report.decided ? grouped(it.balance) : "";
+    const holds = it.owner && !report.decided ? money(it.balance) : "";
     return [link(it.account), holds, isMine(it) ? "You" : "Other", stateOf(report, it)];
   });
-  const legs = report.legs.map((it) => [link(it.from), link(it.recipient), grouped(it.amount)]);
+  const legs = report.legs.map((it) => [link(it.from), link(it.recipient), money(it.amount)]);
   const mine = report.parties.filter(isMine);
   const unsigned = mine.filter((it) => !signed(it));
   const consequences = make("ul", { class: "list" }, ...mine.map((it) => make("li", {}, consequence(report, it))));
@@ -89,11 +90,10 @@ function stateOf({ decided }, party) {
 /** What it means for the owner of an account. @param {Report} report @param {Party} party */
 function consequence(report, { account, receives, pays, gets, fee }) {
   // The report's fee is an upper bound at today's prices. What a decided proposal did cost is in the activity list.
-  const price = report.decided ? "the fee" : `a fee of up to ${grouped(fee)}`;
-  if (!report.swap) return `Account ${account} pays ${grouped(pays)} plus ${price}, and receives ${grouped(gets)}.`;
+  const price = report.decided ? "the fee" : `a fee of up to ${money(fee)}`;
+  if (!report.swap) return `Account ${account} pays ${money(pays)} plus ${price}, and receives ${money(gets)}.`;
   const comes = report.parties.find((it) => it.account === receives);
-  const holds =
-    comes?.owner && !report.decided ? `, which holds at least ${grouped(comes.balance)} before its fee` : "";
+  const holds = comes?.owner && !report.decided ? `, which holds at least ${money(comes.balance)} before its fee` : "";
   return `You give account ${account} and receive account ${receives}${holds}. Account ${account} pays ${price}.`;
 }
 
@@ -121,7 +121,7 @@ function acceptBox(wallet, report, { account, receives, fee }) {
   const comes = report.parties.find((it) => it.account === receives);
   const meaning = text(
     `Accepting locks account ${account} until the proposal is confirmed or aborted. `,
-    `You can abort until all accounts are locked. Either outcome costs a fee of up to ${grouped(fee)}.`,
+    `You can abort until all accounts are locked. Either outcome costs a fee of up to ${money(fee)}.`,
   );
   return ask([meaning], `Accept and lock account ${account}`, async () => {
     const delay = await wallet.proposals.accept(report.instance, account, {

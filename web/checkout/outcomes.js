@@ -1,0 +1,54 @@
+// @ts-check
+// What the checkout reports: that it is paid or has expired, and payments that do not settle it.
+
+import { buttonLink, card } from "../components.js";
+import { link as linkTo, make, note } from "../dom.js";
+import { icon } from "../icons.js";
+import { actionRow, hint, strong } from "../layout.js";
+import { money } from "../money.js";
+import { timeText } from "../wallet/parts.js";
+import { totalOf } from "./state.js";
+
+/**
+ * @typedef {import("./view.js").Invoice} Invoice
+ * @typedef {import("./credit_checks.js").Arrival} Arrival
+ */
+
+/** @param {Invoice} invoice @param {Arrival[]} payments @param {boolean} mayBeLate */
+export function paidCard(invoice, payments, mayBeLate) {
+  const words = `${money(totalOf(payments))} went to account ${invoice.to}. The payment is final. `;
+  return card(
+    "",
+    make("div", { class: "emblem paid" }, icon("check")),
+    note("good", strong("Paid. "), words, linkTo(payments[0].id, "View payment")),
+    mayBeLate ? hint("The invoice’s deadline has passed. Only the shop knows whether the payment was in time.") : "",
+    wayOn(invoice),
+  );
+}
+
+/** @param {Invoice} invoice */
+export function expiredCard(invoice) {
+  const words = `This invoice expired on ${timeText(invoice.link.expiresMs ?? 0)}. `;
+  return card(
+    "",
+    make("div", { class: "emblem expired" }, icon("clock")),
+    note("bad", words, "If you have not paid it, ask the seller for a new link."),
+    wayOn(invoice),
+  );
+}
+
+/** Only the recipient knows what these payments mean: they may be partial, late, or another person's. @param {Invoice} invoice @param {Arrival[]} payments */
+export function arrivalNotice({ link }, payments) {
+  if (payments.length === 0) return [];
+  const words = `The recipient has already received ${money(totalOf(payments))} with this reference.`;
+  const view = linkTo(payments[0].id, "View payment");
+  if (!link.isInvoice) return [note("", words, " Other people may use the same link.", actionRow(view))];
+  const back = link.returnUrl ? make("a", { href: link.returnUrl.href }, "Ask the shop what is due") : "";
+  return [note("warn", words, actionRow(view, back))];
+}
+
+/** @param {Invoice} invoice */
+const wayOn = ({ link: { returnUrl } }) =>
+  returnUrl
+    ? make("a", { href: returnUrl.href, class: "button" }, `Return to ${returnUrl.host}`)
+    : buttonLink("wallet", "Open the wallet", "wallet", true);
