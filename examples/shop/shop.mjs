@@ -1,80 +1,190 @@
-// A shop back end for `zef wallet serve` (docs/develop/shop.md). Each paid order is shipped once, which here means one
-// line in shipped.txt. Either process can be killed at any time, and the wallet can be restored from an older backup.
-//   WALLET=http://127.0.0.1:9090 TOKEN=... ACCOUNT=1 node shop.mjs
-//   curl -X PUT -d '{"amount": 1000}' http://127.0.0.1:8000/orders/17    # returns the invoice to pay
-//   curl -X DELETE http://127.0.0.1:8000/orders/17                       # refunds it
+// A bakery that sells through the merchant API (docs/develop/shop.md):
+//
+//   zef net up --dir demo --live --currency DEMO:6
+//   node examples/shop/shop.mjs demo
+//   curl -X PUT -d '{"amount": "12.50 DEMO"}' http://127.0.0.1:8000/orders/17   # staff: bill an order at any price
+//   curl -X DELETE http://127.0.0.1:8000/orders/17                              # staff: refund an order
+//
+// Each paid order is shipped once, which here means one line in shipped.txt. Any process can be killed at any time, and
+// the wallet can be restored from an older backup. To use a `zef wallet serve` of your own, set WALLET (its URL), TOKEN,
+// ACCOUNT and GENESIS (the file).
+import { randomBytes } from "node:crypto";
+import { once } from "node:events";
 import { fsyncSync, openSync, readFileSync, writeSync } from "node:fs";
 import { createServer } from "node:http";
+import { json } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 
-const { WALLET, TOKEN, ACCOUNT, PORT = "8000", SHIPPED = "shipped.txt" } = process.env;
+import { formatAmount, Network } from "../../sdk/js/src/index.js";
+import { serveLocalWallet } from "./local_wallet.mjs";
 
-async function call(path, body, extraHeaders) {
-  const headers = { Authorization: `Bearer ${TOKEN}`, ...extraHeaders };
-  const response = await fetch(WALLET + path, { method: body ? "POST" : "GET", headers, body: JSON.stringify(body) });
-  const result = await response.json();
+/** @typedef {{ status: number, headers: Record<string, string>, body?: string }} Reply */
+
+const name = "Corner Bakery";
+const products = [
+  { title: "Sourdough loaf", cents: 450n },
+  { title: "Six croissants", cents: 720n },
+  { title: "Apple tart", cents: 1250n },
+];
+
+const directory = process.argv[2] ?? "demo";
+const { WALLET, TOKEN, ACCOUNT, GENESIS = `${directory}/genesis.json`, PORT = "8000" } = process.env;
+const { SHIPPED = WALLET ? "shipped.txt" : `${directory}/shipped.txt` } = process.env;
+
+/** The API counts base units. Without a currency, a cent is 100 of them. @param {bigint} cents */
+async function priceOf(cents) {
+  const { currency } = await Network.fromGenesis(readFileSync(GENESIS, "utf8"));
+  const units = (cents * 10n ** BigInt(currency?.decimals ?? 4)) / 100n;
+  return { units, text: formatAmount(units, currency) };
+}
+
+const wallet = WALLET
+  ? { url: WALLET, token: TOKEN, account: ACCOUNT }
+  : await serveLocalWallet(directory, name, async () => (await priceOf(500_00n)).units);
+
+/** Calls the merchant API. @param {string} path @param {object} [body] @param {object} [extraHeaders] @returns {Promise<any>} */
+async function api(path, body, extraHeaders) {
+  const request = {
+    method: body ? "POST" : "GET",
+    headers: { Authorization: `Bearer ${wallet.token}`, ...extraHeaders },
+  };
+  const response = await fetch(wallet.url + path, { ...request, body: JSON.stringify(body) });
+  const result = /** @type {any} */ (await response.json());
   if (!response.ok) throw Object.assign(new Error(result.detail), { status: response.status, title: result.title });
   return result;
 }
 
-// A durable map from an order's reference to a number. It takes the place of the shop's database.
+// ---- orders
+
+/** A durable map from an order's reference to a value. It takes the place of the shop's database. @param {string} path */
 function table(path) {
   const file = openSync(path, "a+");
-  const rows = new Map([...readFileSync(path, "utf8").matchAll(/^(\d+) (.*)$/gm)].map((row) => [row[2], row[1]]));
-  const insertOnce = (reference, number) => {
+  const lines = [...readFileSync(path, "utf8").matchAll(/^(\S+) (.*)$/gm)];
+  const rows = new Map(lines.map(([, value, reference]) => [reference, JSON.parse(decodeURIComponent(value))]));
+  const insertOnce = (/** @type {string} */ reference, /** @type {unknown} */ value) => {
     if (rows.has(reference)) return;
-    writeSync(file, `${number} ${reference}\n`);
+    writeSync(file, `${encodeURIComponent(JSON.stringify(value))} ${reference}\n`);
     fsyncSync(file);
-    rows.set(reference, String(number));
+    rows.set(reference, value);
   };
   return { rows, insertOnce };
 }
-const orders = table(`${SHIPPED}.orders`); // the amount
+const orders = table(`${SHIPPED}.orders`); // the invoice's terms
 const shipped = table(SHIPPED); // the id of the event
 
-// Idempotent. It also brings back an invoice that a restore has lost, together with its payments.
-const createInvoice = (reference, amount = orders.rows.get(reference)) =>
-  call("/v1/invoices", { reference, account: ACCOUNT, amount, count_earlier: true });
-
-async function handle(request) {
-  const reference = request.url.replace("/orders/", "order ");
-  if (request.method === "DELETE") {
-    await createInvoice(reference);
-    const key = { "Idempotency-Key": `refund ${reference}` };
-    return call(`/v1/invoices/${encodeURIComponent(reference)}/refunds`, {}, key);
-  }
-  const invoice = await createInvoice(reference, JSON.parse(Buffer.concat(await request.toArray()).toString()).amount);
-  orders.insertOnce(reference, invoice.amount);
+/** Idempotent. It also brings back an invoice that a restore has lost, with its payments. @param {string} reference @param {object} [terms] */
+async function invoiceFor(reference, terms = orders.rows.get(reference)) {
+  if (!terms) throw Object.assign(new Error(`There is no ${reference}.`), { status: 404 });
+  const invoice = await api("/v1/invoices", { ...terms, reference, account: wallet.account, count_earlier: true });
+  orders.insertOnce(reference, terms);
   return invoice;
 }
 
-const server = createServer((request, response) =>
-  handle(request).then(
-    (result) => response.end(JSON.stringify(result)),
-    (error) => response.writeHead(error.status ?? 503).end(JSON.stringify({ error: error.message })),
-  ),
-);
-server.listen(Number(PORT), "127.0.0.1", () =>
-  console.log(`shop listening on http://127.0.0.1:${server.address().port}`),
-);
+/** Idempotent, because the key follows from the order. @param {string} reference */
+async function refund(reference) {
+  await invoiceFor(reference);
+  return api(`/v1/invoices/${encodeURIComponent(reference)}/refunds`, {}, { "Idempotency-Key": `refund ${reference}` });
+}
 
-let after = [...shipped.rows.values()].at(-1) ?? 0;
-for (;;) {
-  try {
-    const { events } = await call(`/v1/events?after=${after}`);
-    for (const { id, data } of events) {
-      for (const { memo, invoice } of data.payments) {
-        if (invoice?.settled_now) shipped.insertOnce(invoice.reference, id);
-        else if (!invoice && orders.rows.has(memo) && (await createInvoice(memo)).settled) shipped.insertOnce(memo, id);
+/** Follows the wallet's events. A crash or a restore repeats some, so `shipped` decides what is new. */
+async function shipPaidOrders() {
+  for (let after = [...shipped.rows.values()].at(-1) ?? 0; ;) {
+    try {
+      const { events } = await api(`/v1/events?after=${after}`);
+      for (const { id, data } of events) {
+        for (const { memo, invoice } of data.payments) {
+          if (invoice?.settled_now) shipped.insertOnce(invoice.reference, id);
+          else if (!invoice && orders.rows.has(memo) && (await invoiceFor(memo)).settled) shipped.insertOnce(memo, id);
+        }
+        after = id;
       }
-      after = id;
+      if (events.length === 0) await sleep(500);
+    } catch (/** @type {any} */ error) {
+      const wasRestored = error.title === "ForeignCursor";
+      if (!wasRestored && error.status < 500) throw error; // such as a wrong token
+      if (wasRestored) after = 0;
+      else await sleep(500);
     }
-    if (events.length === 0) await sleep(500);
-  } catch (error) {
-    if (error.title === "ForeignCursor")
-      after = 0; // the wallet was restored
-    else if (error.status < 500)
-      throw error; // such as a wrong token
-    else await sleep(500);
   }
 }
+
+// ---- pages
+
+/** @param {string} text */
+const escaped = (text) => text.replace(/[&<>"]/g, (it) => `&#${it.charCodeAt(0)};`);
+
+/** @param {string} html @returns {Reply} */
+const page = (html, status = 200) => ({
+  status,
+  headers: { "content-type": "text/html" },
+  body: `<!doctype html><html lang="en"><meta charset="utf-8"><title>${name}</title><link rel="icon" href="data:,">
+<meta name="viewport" content="width=device-width, initial-scale=1">
+<style>
+  body { max-width: 32rem; margin: 3rem auto; padding: 0 1rem; background: #fbf6ee; color: #33261a; font: 1rem/1.5 system-ui }
+  form { display: flex; gap: 1rem; align-items: center; margin: 0.75rem 0; padding: 1rem; background: #fff; border-radius: 0.75rem }
+  button { padding: 0.6rem 1.25rem; background: #8a4516; border: 0; border-radius: 0.5rem; color: #fff; font: inherit }
+  form p { flex: 1; margin: 0 } strong { display: block } a { color: #8a4516 }
+</style><main><h1>${name}</h1>${html}</main></html>`,
+});
+
+/** @param {object} result @returns {Reply} */
+const data = (result, status = 200) => ({
+  status,
+  headers: { "content-type": "application/json" },
+  body: JSON.stringify(result),
+});
+
+async function catalogue() {
+  const rows = products.map(
+    async ({ title, cents }, i) => `<form method="post" action="/buy/${i}">
+      <p><strong>${title}</strong> ${(await priceOf(cents)).text}</p><button aria-label="Buy: ${title}">Buy</button></form>`,
+  );
+  return page((await Promise.all(rows)).join(""));
+}
+
+/** Creates the invoice, and sends the customer to its checkout. @param {(typeof products)[number]} product @returns {Promise<Reply>} */
+async function buy({ title, cents }) {
+  const id = randomBytes(6).toString("hex");
+  const terms = { amount: String((await priceOf(cents)).units), description: title, expires_in: 15 * 60 };
+  const { link } = await invoiceFor(`order ${id}`, { ...terms, return_url: `${site}/orders/${id}` });
+  return { status: 303, headers: { location: link } };
+}
+
+/** A customer's return proves nothing: only the invoice shows whether it is paid. @param {string} reference */
+async function orderPage(reference) {
+  const { status, description, link, paid_late, refunded } = await invoiceFor(reference);
+  const rest = `<p>${escaped(description || "Your purchase")}, ${reference}</p><p><a href="/">Continue shopping</a></p>`;
+  if (refunded !== "0" && !link) return page(`<h2>We have refunded your payment</h2>${rest}`);
+  if (status === "settled") return page(`<h2>Thank you. Your order is paid.</h2>${rest}`);
+  if (paid_late) return page(`<h2>Your payment arrived too late. Ask us for a refund.</h2>${rest}`);
+  if (!link) return page(`<h2>This order can no longer be paid</h2>${rest}`);
+  const reload = "<script>setTimeout(() => location.reload(), 2000)</script>";
+  return page(`<h2>Not paid yet</h2><p><a href="${escaped(link)}">Go to the checkout</a></p>${rest}${reload}`);
+}
+
+/** @param {import("node:http").IncomingMessage} request @returns {Promise<Reply>} */
+async function route(request) {
+  const { method, url = "" } = request;
+  const [path] = url.split("?");
+  const product = products[Number(/^\/buy\/(\d+)$/.exec(path)?.[1])];
+  const reference = /^\/orders\/[\w-]+$/.test(path) && path.replace("/orders/", "order ");
+  // A real shop requires its staff to sign in for these two.
+  if (method === "PUT" && reference)
+    return data(await invoiceFor(reference, { amount: /** @type {any} */ (await json(request)).amount }));
+  if (method === "DELETE" && reference) return data(await refund(reference));
+  if (method === "POST" && product) return buy(product);
+  if (reference) return orderPage(reference);
+  return path === "/" ? catalogue() : page('<p>There is no such page. <a href="/">Go to the shop</a></p>', 404);
+}
+
+const server = createServer(async (request, response) => {
+  const isStaff = request.method === "PUT" || request.method === "DELETE";
+  const { status, headers, body } = await route(request).catch(({ message, status = 503 }) =>
+    isStaff ? data({ error: message }, status) : page(`<p>${escaped(message)}</p>`, status),
+  );
+  response.writeHead(status, headers).end(body);
+});
+await once(server.listen(Number(PORT), "127.0.0.1"), "listening");
+const site = `http://127.0.0.1:${/** @type {{ port: number }} */ (server.address()).port}`;
+console.log(`${name} is open at ${site}/`);
+await shipPaidOrders();
