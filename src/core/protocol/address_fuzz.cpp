@@ -1,10 +1,12 @@
-// Whatever a user types as an account: parsing ends, an accepted address is the account's own, and messages are short
-// and printable.
+// Whatever a user types as an account, a key or an amount: parsing ends, an accepted address is the account's own, its
+// messages are short and printable, and an accepted key or amount reads back the same when printed.
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
 
 #include "protocol/address.h"
+#include "protocol/checked_key.h"
+#include "protocol/currency.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace zef;
@@ -23,5 +25,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     ZEF_CHECK(std::ranges::all_of(error.message, [](char c) { return c >= ' ' && c <= '~'; }));
   }
   if (written) ZEF_CHECK(parse_address(network, format_address(network, written->account)).value() == written->account);
+  if (const auto key = read_key(text)) ZEF_CHECK(read_key(checked_key(key->key)).value().key == key->key);
+  const Currency currency{"EUR", static_cast<unsigned>(size % 10)};
+  if (const auto amount = currency.read(text)) ZEF_CHECK(currency.read(currency.format(*amount)).value() == *amount);
   return 0;
 }

@@ -16,6 +16,7 @@ namespace zef::protocol {
 struct WrittenKey {
   PublicKey key;
   bool is_checked = false;
+  friend bool operator==(const WrittenKey&, const WrittenKey&) = default;
 };
 
 enum class KeyError {

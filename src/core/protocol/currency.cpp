@@ -19,8 +19,8 @@ constexpr std::string_view capitals = "ABCDEFGHIJKLMNOPQRSTUVWXYZ";
 constexpr std::size_t quoted_bytes_max = 60;
 
 // The members of our JSON results that hold base units, under this name or with "_text" appended.
-constexpr std::array amount_keys{"amount",  "balance",  "burned", "due",      "fee",
-                                 "funding", "overpaid", "paid",   "refunded", "total"};
+constexpr std::array amount_keys{"amount", "balance",  "burned",     "claim_fee", "due",  "fee",  "fees",     "funding",
+                                 "gets",   "leftover", "open_total", "overpaid",  "paid", "pays", "refunded", "total"};
 
 std::unexpected<AmountError> refuse_amount(Kind kind, std::string_view text, std::string_view why) {
   const std::string quoted = text.size() <= quoted_bytes_max ? fmt::format("'{}'", text) : "the text";
@@ -60,6 +60,8 @@ WrittenAmount split_amount(std::string_view text) {
   if (before.empty() == after.empty()) return {text, {}};
   return {text.substr(first, last + 1 - first), before.empty() ? after : before};
 }
+
+bool is_amount_member(std::string_view name) { return std::ranges::count(amount_keys, name) > 0; }
 
 std::optional<Currency> Currency::parse(std::string_view text) {
   const std::size_t letters = text.find_first_not_of(capitals);

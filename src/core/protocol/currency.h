@@ -34,6 +34,9 @@ struct WrittenAmount {
 };
 [[nodiscard]] WrittenAmount split_amount(std::string_view text);
 
+// Whether our JSON has base units under this name.
+[[nodiscard]] bool is_amount_member(std::string_view name);
+
 // The default value stands for a network without a currency, whose amounts are plain base units.
 struct Currency {
   std::string code;

@@ -2,8 +2,6 @@
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
-#include <filesystem>
-#include <fstream>
 #include <map>
 #include <sstream>
 
@@ -12,22 +10,12 @@
 #include "protocol/effects.h"
 #include "protocol/group.h"
 #include "protocol/testing/fixture.h"
+#include "protocol/testing/source_files.h"
 
 namespace zef::protocol {
 namespace {
 
 // ---- the page and its test vectors
-
-// `path` is relative to the repository's root, which is the working directory or one of its parents.
-std::string read_source(const std::string& path) {
-  for (std::filesystem::path at = std::filesystem::current_path();; at = at.parent_path()) {
-    if (std::ifstream file(at / path); file)
-      return {std::istreambuf_iterator<char>(file), std::istreambuf_iterator<char>()};
-    if (at == at.root_path()) break;
-  }
-  ADD_FAILURE() << "no " << path << " here or above: run this test inside the repository";
-  return {};
-}
 
 // A listing starts with the line "[name]" and ends at an empty line.
 std::map<std::string, std::string> listings_of(const std::string& vectors) {
@@ -42,8 +30,9 @@ std::map<std::string, std::string> listings_of(const std::string& vectors) {
 }
 
 struct PageTest : ::testing::Test {
-  const std::string page = read_source("docs/reference/protocol.md");
-  const std::map<std::string, std::string> listings = listings_of(read_source("src/core/protocol/test_vectors.txt"));
+  const std::string page = testing::read_source("docs/reference/protocol.md");
+  const std::map<std::string, std::string> listings =
+      listings_of(testing::read_source("src/core/protocol/test_vectors.txt"));
 
   // Each line is hexadecimal, or <name> for the bytes of another listing; two spaces begin a remark.
   [[nodiscard]] Bytes bytes_of(const std::string& name) const {

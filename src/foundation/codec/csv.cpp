@@ -34,7 +34,8 @@ std::expected<std::string, std::string> CsvReader::read_cell() {
   };
   while (rest_.starts_with(' ')) rest_.remove_prefix(1);
   if (rest_.starts_with("=\"")) rest_.remove_prefix(1);  // how exports keep leading zeros
-  if (!rest_.starts_with('"')) return std::string(read_unquoted());
+  quoted_.push_back(rest_.starts_with('"'));
+  if (!quoted_.back()) return std::string(read_unquoted());
   std::string cell;
   for (rest_.remove_prefix(1); !rest_.starts_with('"') || rest_.starts_with("\"\"");) {
     if (rest_.empty()) return std::unexpected("a quotation mark is never closed");
@@ -53,6 +54,7 @@ std::expected<std::string, std::string> CsvReader::read_cell() {
 
 std::expected<std::vector<std::string>, std::string> CsvReader::next() {
   std::vector<std::string> cells;
+  quoted_.clear();
   while (true) {
     auto cell = cells.size() < csv_cells_max ? read_cell() : std::unexpected("the row has too many cells");
     if (!cell) {

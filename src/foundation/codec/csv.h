@@ -24,6 +24,8 @@ class CsvReader {
   [[nodiscard]] std::size_t line() const { return line_; }
   // The cells without surrounding white space. An error ends the reading.
   [[nodiscard]] std::expected<std::vector<std::string>, std::string> next();
+  // Whether this cell of the last record was in quotation marks.
+  [[nodiscard]] bool was_quoted(std::size_t cell) const { return cell < quoted_.size() && quoted_[cell]; }
 
  private:
   bool skip_line_end();
@@ -32,6 +34,7 @@ class CsvReader {
   std::string_view rest_;
   char separator_;
   std::size_t line_ = 1;
+  std::vector<bool> quoted_;
 };
 
 }  // namespace zef::codec
