@@ -123,7 +123,7 @@ zef_layer(app)
 zef_module(config OPTIMIZE none USES base files codec LIBRARIES PkgConfig::toml)
 
 # What every command has: flags, exit codes, tables, JSON, progress, Ctrl-C.
-zef_module(terminal OPTIMIZE none USES base files codec crypto net config LIBRARIES CLI11::CLI11 nlohmann_json::nlohmann_json)
+zef_module(terminal OPTIMIZE none USES base files codec crypto protocol net config LIBRARIES CLI11::CLI11 nlohmann_json::nlohmann_json)
 
 # What wallet commands do between their flags and their output: the open wallet, account names, signing, and its text.
 zef_module(wallet_app OPTIMIZE none USES base files codec crypto protocol net client wallet terminal)

@@ -16,6 +16,7 @@
 #include "crypto/sealed.h"
 #include "crypto/verify.h"
 #include "files/files.h"
+#include "protocol/checked_key.h"
 
 ZEF_OPTION_TYPES(ZEF_OPTION_TEMPLATE)
 
@@ -60,14 +61,25 @@ bool steers(std::uint32_t code) {
          (code >= 0x2028 && code <= 0x202e) || (code >= 0x2066 && code <= 0x2069);
 }
 
-// The output of `zef wallet key`, with or without --json.
-std::optional<crypto::PublicKey> pasted_key(std::string_view text) {
-  const auto json = codec::parse_json(text);
-  if (json && json->size() == 1 && json->contains("public_key") && json->front().is_string())
-    text = json->front().get_ref<const std::string&>();
+std::expected<protocol::WrittenKey, protocol::KeyError> pasted_key(std::string_view text) {
   text = codec::trim_pasted(text);
   if (text.ends_with('.') || text.ends_with(',')) text.remove_suffix(1);
-  return crypto::PublicKey::parse_hex(codec::trim_pasted(text));
+  return protocol::read_key(codec::trim_pasted(text));
+}
+
+// The output of `zef wallet key`, with or without --json.
+std::expected<protocol::WrittenKey, protocol::KeyError> printed_key(std::string_view text) {
+  const auto json = codec::parse_json(text);
+  if (!json || !json->is_object() || json->empty()) return pasted_key(text);
+  std::optional<protocol::WrittenKey> found;
+  for (const auto& [name, value] : json->items()) {
+    if (!is_one_of(name, {"public_key", "checked_key"}) || !value.is_string())
+      return std::unexpected(protocol::KeyError::malformed);
+    ZEF_TRY_ASSIGN(const auto& one, pasted_key(value.get_ref<const std::string&>()));
+    if (found && found->key != one.key) return std::unexpected(protocol::KeyError::mistyped);
+    if (!found || one.is_checked) found = one;
+  }
+  return found.value();
 }
 
 // Passphrases and tokens are often 64 hexadecimal digits too, and half of those are valid keys.
@@ -177,20 +189,31 @@ Result<crypto::Passphrase> PassphraseOptions::read(std::string_view prompt, cryp
 }
 
 Result<crypto::PublicKey> public_key_from(const std::string& text) {
-  auto key = pasted_key(text);
-  if (!key) {
+  using protocol::KeyError;
+  auto written = printed_key(text);
+  if (!written && written.error() == KeyError::malformed) {
     const auto content = files::read_file(text, crypto::sealed_size_max);
     if (!content)
       return invalid_usage("'{}' is neither a public key (64 hexadecimal digits) nor a readable key file: {}",
                            visible(text), content.error().message);
-    key = pasted_key(codec::plain_text(as_text(*content)).value_or(""));
-    if (!key) return attributed_to(text, crypto::sealed_public_key(*content));
+    written = printed_key(codec::plain_text(as_text(*content)).value_or(""));
+    if (!written) {
+      auto sealed = crypto::sealed_public_key(*content);
+      if (sealed || written.error() == KeyError::malformed) return attributed_to(text, std::move(sealed));
+    }
     if (is_named_as_secret(text))
       return invalid_usage("{} is named like a secret; if it holds a public key, give it the extension .pub",
                            visible(text));
   }
-  if (!crypto::is_usable(*key)) return fail(ErrorKind::invalid_input, visible(text) + " is not a usable Ed25519 key");
-  return *key;
+  if (!written) return invalid_usage("{}: {}", visible(text), describe(written.error()));
+  if (!crypto::is_usable(written->key))
+    return fail(ErrorKind::invalid_input, visible(text) + " is not a usable Ed25519 key");
+  return written->key;
+}
+
+std::optional<crypto::PublicKey> unchecked_key_in(const std::string& text) {
+  const auto written = printed_key(text);
+  return written && !written->is_checked ? std::optional(written->key) : std::nullopt;
 }
 
 void print_json(const codec::Json& json) {

@@ -148,8 +148,11 @@ struct PassphraseOptions {
                                                 crypto::Confirm confirm = crypto::Confirm::no) const;
 };
 
-// A public key from the command line: 64 hexadecimal digits, or the name of an encrypted key file.
+// A public key from the command line: a checked key, 64 hexadecimal digits, or the name of a file with either or with an
+// encrypted key.
 [[nodiscard]] Result<crypto::PublicKey> public_key_from(const std::string& text);
+// The key, if `text` is bare hexadecimal digits, in which nothing would reveal a typing error.
+[[nodiscard]] std::optional<crypto::PublicKey> unchecked_key_in(const std::string& text);
 
 // One JSON object in one line on stdout, flushed.
 void print_json(const codec::Json& json);

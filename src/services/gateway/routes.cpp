@@ -9,6 +9,7 @@
 #include "base/result.h"
 #include "base/text.h"
 #include "codec/json_text.h"
+#include "protocol/checked_key.h"
 
 namespace zef::gateway {
 
@@ -102,10 +103,10 @@ std::optional<OwnedAccount> parse_owned_cursor(std::string_view text) {
 }
 
 Understood ask_owned(const rest::Request& asked) {
-  const auto owner = PublicKey::parse_hex(asked.argument);
+  const auto owner = read_key(asked.argument);
   // The text is not echoed: a user may have pasted a secret by mistake.
-  if (!owner) return bad_request("the key in the path is not a public key: give 64 hexadecimal digits");
-  OwnerCursor cursor{*owner, std::nullopt};
+  if (!owner) return bad_request(fmt::format("the key in the path is not a public key: {}", describe(owner.error())));
+  OwnerCursor cursor{owner->key, std::nullopt};
   if (const auto after = asked.parameters.find("after"); after != asked.parameters.end()) {
     cursor.after = parse_owned_cursor(after->second);
     if (!cursor.after)
@@ -230,7 +231,10 @@ std::span<const Route> routes() {
       Route{get("/v1/owners/{key}/accounts",
                 "The open accounts that a public key owns, the richest first. An unsigned hint: verify each account",
                 schema_of<OwnedPages>,
-                {{"key", "The owner's Ed25519 public key", {{"type", "string"}, {"pattern", "^[0-9a-f]{64}$"}}, "path"},
+                {{"key",
+                  "The owner's Ed25519 public key, with or without check characters",
+                  {{"type", "string"}, {"pattern", "^[0-9a-f]{64}(-[0-9a-z]{4})?$"}},
+                  "path"},
                  {"after",
                   "The magnitude and the account of the previous page's last entry, for example 12:3/0/17",
                   {{"type", "string"}, {"pattern", "^[0-9]{1,3}:[0-9]+(/[0-9]+){0,31}$"}}}}),

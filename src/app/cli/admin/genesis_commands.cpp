@@ -11,6 +11,7 @@
 #include "localnet/new_genesis.h"
 #include "net/loop.h"
 #include "net/system_rng.h"
+#include "protocol/checked_key.h"
 #include "reconfig/descriptor.h"
 #include "setup/new_key.h"
 #include "wallet/wallet.h"
@@ -69,7 +70,7 @@ Result<void> collect_validators(const CreateFlags& flags, Collected& all) {
       return invalid_usage("--validator '{}': expected NAME:KEY or NAME:KEY:REWARD_KEY", text);
     ZEF_TRY_ASSIGN(const auto& key, public_key_from(parts[1]));
     ZEF_TRY_ASSIGN(const auto& reward, parts.size() == 3 ? public_key_from(parts[2]) : key);
-    if (parts.size() == 2 && crypto::PublicKey::parse_hex(parts[1]))  // such a key may be anywhere
+    if (parts.size() == 2 && protocol::read_key(parts[1]))  // such a key may be anywhere
       print_err("warning: {}\n", setup::unspendable_reward(visible(parts[0])));
     all.seats.push_back({.name = parts[0], .key = key, .reward_owner = reward});
   }
@@ -88,10 +89,11 @@ Result<void> collect_validators(const CreateFlags& flags, Collected& all) {
 Result<void> collect_accounts(const CreateFlags& flags, Collected& all) {
   for (const std::string& text : flags.accounts) {
     const auto at = text.rfind(':');
-    const auto balance = at == std::string::npos ? std::nullopt : parse_integer<std::uint64_t>(text.substr(at + 1));
-    if (!balance) return invalid_usage("--account '{}': expected KEY:BALANCE", text);
+    if (at == std::string::npos) return invalid_usage("--account '{}': expected KEY:BALANCE", text);
+    const auto balance = protocol::Currency::of_network(flags.full_name()).read(text.substr(at + 1));
+    if (!balance) return invalid_usage("--account '{}': expected KEY:BALANCE, but {}", text, balance.error().message);
     ZEF_TRY_ASSIGN(const auto& key, public_key_from(text.substr(0, at)));
-    all.accounts.push_back({.owner = key, .balance = protocol::Amount(*balance)});
+    all.accounts.push_back({.owner = key, .balance = *balance});
   }
   const wallet::PhraseKeys keys(all.phrase);
   for (std::uint64_t i = 0; i < flags.wallet_accounts; ++i) {
@@ -238,9 +240,9 @@ void add_create(Program& program, CLI::App& genesis) {
   app.add_option("--validators", flags.generate,
                  "Number of validators to add with newly generated, encrypted keys. Needs --keys-dir. 0: none");
   app.add_option("--keys-dir", flags.keys_dir, "Directory for the key files that --validators generates");
-  app.add_option(
-      "--account", flags.accounts,
-      "Add an account, as KEY:BALANCE. The key is 64 hexadecimal digits or a key file, and the balance is in units");
+  app.add_option("--account", flags.accounts,
+                 "Add an account, as KEY:BALANCE. The key is 64 hexadecimal digits or a key file, and the balance is "
+                 "in units unless it has the currency's code");
   app.add_option("--accounts", flags.wallet_accounts,
                  "Number of accounts to add with newly generated keys. Needs --wallet. 0: none");
   app.add_option("--balance", flags.balance, "Initial balance, in units, of each account that --accounts generates");
