@@ -117,6 +117,7 @@ Result<ExitCode> run_demo(const DemoFlags& flags) {
                      {.validators = flags.validators,
                       .workers = flags.workers,
                       .accounts = demo_accounts,
+                      .currency = protocol::Currency{"DEMO", demo_decimals},
                       .fee_period_ms = demo_fee_period_ms,
                       .gateway = flags.keep},
                      flags.dir));

@@ -110,7 +110,7 @@ bool Demo::done(const client::Outcome<client::Completed>& outcome, const std::st
 Task<bool> Demo::pay(Uid from, std::vector<client::Payment> payments) {
   const auto outcome = co_await wallet_.transfer(from, std::move(payments));
   if (!done(outcome, "payment from account " + from.text())) co_return false;
-  print_(fmt::format("   the payment is final; fee {}", grouped(outcome->fee.value())));
+  print_(fmt::format("   the payment is final; fee {}", currency_.format(outcome->fee.value())));
   co_return true;
 }
 
@@ -121,7 +121,7 @@ Task<bool> Demo::wait_for_balance(Uid account) {
     if (summary && summary->balance == book_.balance(account)) co_return true;
     if (loop_.now() >= give_up)
       co_return holds(false, fmt::format("account {} did not reach the expected balance of {}", account.text(),
-                                         grouped(book_.balance(account))));
+                                         currency_.format(book_.balance(account))));
     co_await sleep_for(loop_, poll_period);
   }
 }
@@ -181,13 +181,14 @@ Task<void> Demo::pay_across_workers() {
   Uid to = account(1);
   for (std::uint64_t i = 1; i < network_.settings().accounts && workers.at(to) == workers.at(from); ++i)
     to = account(i);
-  constexpr std::uint64_t amount = 25'000;
+  constexpr std::uint64_t amount = 25 * demo_coin;
   print_(fmt::format("1. Payment across workers: account {} (on {}) pays {} to account {} (on {}).", from.text(),
-                     workers.at(from), grouped(amount), to.text(), workers.at(to)));
+                     workers.at(from), currency_.format(amount), to.text(), workers.at(to)));
   results_.payment_ok =
       co_await pay(from, one_payment(to, amount)) && co_await wait_for_balance(to) && co_await wait_for_balance(from);
   if (results_.payment_ok)
-    print_(fmt::format("   account {} now holds {}, confirmed by a quorum", to.text(), grouped(book_.balance(to))));
+    print_(fmt::format("   account {} now holds {}, confirmed by a quorum", to.text(),
+                       currency_.format(book_.balance(to))));
 }
 
 Task<void> Demo::pay_many_at_once() {
@@ -195,7 +196,7 @@ Task<void> Demo::pay_many_at_once() {
       fmt::format("2. Batch: one transfer with {} payments, from account 1 to {} accounts.", batch_size, batch_size));
   std::vector<Payment> payments;
   for (std::size_t i = 0; i < batch_size; ++i)
-    payments.push_back(Payment{Account{account(10 + i)}, Amount(100 + i), {}});
+    payments.push_back(Payment{Account{account(10 + i)}, Amount((1 + i) * demo_coin / 10), {}});
   results_.batch_ok = co_await pay(account(1), payments);
   for (std::size_t i = 0; i < batch_size && results_.batch_ok; ++i)
     results_.batch_ok = co_await wait_for_balance(account(10 + i));
@@ -203,15 +204,16 @@ Task<void> Demo::pay_many_at_once() {
 }
 
 Task<void> Demo::open_child() {
-  constexpr std::uint64_t funding = 50'000;
+  constexpr std::uint64_t funding = 50 * demo_coin;
   print_(fmt::format("3. New account: account 2 opens a child account with its own key and a balance of {}.",
-                     grouped(funding)));
+                     currency_.format(funding)));
   const auto opened = co_await wallet_.open_account(account(2), Amount(funding), "child of 2");
   if (!succeeded(opened, "opening a child account: ")) co_return;
   enter(opened->completed.request);
-  print_(fmt::format("   account {} is open; it pays 1,000 to account 3", opened->uid.text()));
+  print_(
+      fmt::format("   account {} is open; it pays {} to account 3", opened->uid.text(), currency_.format(demo_coin)));
   results_.child_ok = co_await wait_for_balance(opened->uid) &&
-                      co_await pay(opened->uid, one_payment(account(3), 1'000)) &&
+                      co_await pay(opened->uid, one_payment(account(3), demo_coin)) &&
                       co_await wait_for_balance(opened->uid);
 }
 
@@ -360,17 +362,18 @@ Task<void> Demo::compare_validators() {
     if (states[0] && states[0]->balance == book_.balance(uid)) continue;
     results_.nothing_lost = false;
     holds(false, fmt::format("account {} holds {}, but its confirmed operations add up to {}", uid.text(),
-                             states[0] ? grouped(states[0]->balance) : "nothing", grouped(book_.balance(uid))));
+                             states[0] ? currency_.format(states[0]->balance) : "nothing",
+                             currency_.format(book_.balance(uid))));
     break;
   }
   Table table({{"   validator"}, {"executed", true}, {"balances", true}, {"burned", true}, {"supply", true}});
   for (std::size_t i = 0; i < check.totals.size(); ++i) {
     const Totals& totals = check.totals[i];
-    table.add({"   " + name_of(i), grouped(totals.executed), grouped(totals.balances), grouped(totals.burned),
-               grouped(supply_in(totals))});
+    table.add({"   " + name_of(i), grouped(totals.executed), currency_.format(totals.balances),
+               currency_.format(totals.burned), currency_.format(supply_in(totals))});
   }
   print_(table.text() +
-         fmt::format("   {} accounts compared; the genesis supply is {}", check.accounts, grouped(supply)));
+         fmt::format("   {} accounts compared; the genesis supply is {}", check.accounts, currency_.format(supply)));
 }
 
 }  // namespace zef::demo

@@ -59,6 +59,9 @@ class DemoBook {
   std::map<protocol::Uid, std::uint64_t> shares_of_;
 };
 
+inline constexpr unsigned demo_decimals = 6;
+inline constexpr std::uint64_t demo_coin = 1'000'000;  // in base units
+
 class Demo {
  public:
   using Print = std::function<void(const std::string& text)>;
@@ -113,6 +116,7 @@ class Demo {
   wallet::Wallet& wallet_;
   std::uint64_t payments_;
   Print print_;
+  protocol::Currency currency_ = protocol::Currency::of_network(network_.genesis().network_name);
   DemoResults results_;
   DemoBook book_;
   std::uint64_t confirmed_down_ = 0;  // payments while a validator was down

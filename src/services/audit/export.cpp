@@ -19,15 +19,16 @@ using codec::to_decimal;
 // Amounts are cast from text into columns without a type, so they are numbers as far as SQLite can count.
 constexpr const char* export_tables =
     "CREATE TABLE account (uid TEXT PRIMARY KEY, owner TEXT, requests INTEGER, credits INTEGER, balance, "
-    "closed INTEGER, fees, address TEXT, opening, received, sent, fees_paid, burned) WITHOUT ROWID;"
+    "closed INTEGER, fees, address TEXT, opening, received, sent, fees_paid, burned, balance_coins TEXT) WITHOUT ROWID;"
     "CREATE TABLE audit (head INTEGER, verdict TEXT, network TEXT, network_name TEXT, epoch INTEGER, supply, "
-    "quorum INTEGER, unconfirmed_requests INTEGER);"
+    "quorum INTEGER, unconfirmed_requests INTEGER, currency TEXT, decimals INTEGER);"
     "CREATE TABLE source (url TEXT, validator TEXT, key TEXT, verdict TEXT, proven_head INTEGER, newest_head INTEGER);"
     "CREATE TABLE request (account TEXT, number INTEGER, hash TEXT, operation TEXT, epoch INTEGER, fee, weight, "
     "authentic INTEGER, PRIMARY KEY (account, number)) WITHOUT ROWID;"
     "CREATE TABLE credit (recipient TEXT, arrival INTEGER, sender TEXT, number INTEGER, amount, "
     "PRIMARY KEY (recipient, arrival)) WITHOUT ROWID;"
-    "CREATE TABLE movement (sender TEXT, number INTEGER, kind TEXT, recipient TEXT, amount, memo TEXT);"
+    "CREATE TABLE movement (sender TEXT, number INTEGER, kind TEXT, recipient TEXT, amount, memo TEXT, amount_coins "
+    "TEXT);"
     "BEGIN;";
 
 // Whether an English spreadsheet may read it as a number, a date or a truth value: 000123, 3/1, May-1 or true.
@@ -75,21 +76,21 @@ Result<void> AuditExport::add_account(const LedgerAccount& account) {
   const books::AccountRow& row = account.state;
   return database_->run(
       "INSERT INTO account VALUES (?, ?, ?, ?, CAST(? AS NUMERIC), ?, CAST(? AS NUMERIC), ?, CAST(? AS NUMERIC), "
-      "CAST(? AS NUMERIC), CAST(? AS NUMERIC), CAST(? AS NUMERIC), CAST(? AS NUMERIC))",
+      "CAST(? AS NUMERIC), CAST(? AS NUMERIC), CAST(? AS NUMERIC), CAST(? AS NUMERIC), ?)",
       row.account.text(), row.owner ? row.owner->hex() : "", row.next.value(), row.received, to_decimal(row.balance),
       row.closed, to_decimal(row.fees), format_address(network_.id, row.account), to_decimal(account.opening),
-      to_decimal(account.received), to_decimal(account.sent), to_decimal(account.fees_paid),
-      to_decimal(account.burned));
+      to_decimal(account.received), to_decimal(account.sent), to_decimal(account.fees_paid), to_decimal(account.burned),
+      currency_.plain(row.balance));
 }
 
 Result<void> AuditExport::add_movements(const LedgerRequest& entry) {
   const Request& request = entry.request;
   const std::string sender = format_address(network_.id, request.account);
   const auto add = [&](const char* kind, const Uid* recipient, Balance amount, ByteView memo = {}) {
-    return database_->run("INSERT INTO movement VALUES (?, ?, ?, ?, CAST(? AS NUMERIC), ?)", sender,
+    return database_->run("INSERT INTO movement VALUES (?, ?, ?, ?, CAST(? AS NUMERIC), ?, ?)", sender,
                           request.sequence_number.value(), kind,
                           recipient != nullptr ? format_address(network_.id, *recipient) : "", to_decimal(amount),
-                          text_cell(as_text(memo)));
+                          text_cell(as_text(memo)), currency_.plain(amount));
   };
   if (const auto* transfer = std::get_if<Transfer>(&request.operation))
     for (const Payment& payment : transfer->payments) {
@@ -123,10 +124,11 @@ LedgerVisitor AuditExport::writer() {
 }
 
 Result<void> AuditExport::finish(const Report& report) {
-  ZEF_TRY(database_->run("INSERT INTO audit VALUES (?, ?, ?, ?, ?, CAST(? AS NUMERIC), ?, ?)",
+  ZEF_TRY(database_->run("INSERT INTO audit VALUES (?, ?, ?, ?, ?, CAST(? AS NUMERIC), ?, ?, ?, ?)",
                          report.sources.front().statistics.head, name_of(report.verdict()), network_.id.hex(),
                          text_cell(genesis_.network_name), network_.newest().epoch.value(),
-                         to_decimal(supply_of(genesis_)), report.quorum, report.unconfirmed_requests));
+                         to_decimal(supply_of(genesis_)), report.quorum, report.unconfirmed_requests, currency_.code,
+                         std::uint64_t{currency_.decimals}));
   for (const SourceReport& source : report.sources)
     ZEF_TRY(database_->run("INSERT INTO source VALUES (?, ?, ?, ?, ?, ?)", text_cell(source.url),
                            text_cell(source.name), source.key ? source.key->hex() : "", name_of(source.verdict()),

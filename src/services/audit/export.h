@@ -6,6 +6,7 @@
 #include <memory>
 
 #include "audit/auditor.h"
+#include "protocol/currency.h"
 
 namespace zef::wallet {
 class Database;
@@ -34,6 +35,7 @@ class AuditExport {
   [[nodiscard]] Result<void> add_movements(const LedgerRequest& entry);
 
   const protocol::Genesis& genesis_;
+  protocol::Currency currency_ = protocol::Currency::of_network(genesis_.network_name);
   const protocol::Network& network_;
   Printable printable_;
   std::unique_ptr<wallet::Database> database_;

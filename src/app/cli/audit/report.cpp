@@ -8,6 +8,7 @@
 #include <set>
 
 #include "cli/program.h"
+#include "protocol/currency.h"
 #include "terminal/html.h"
 
 namespace zef::cli {
@@ -244,17 +245,18 @@ codec::Json to_json(const AuditReport& report, const audit::ProvenAccount& proof
 
 std::string to_text(const AuditReport& report, const audit::ProvenAccount& proof) {
   const books::AccountRow& state = proof.state;
+  const auto currency = protocol::Currency::of_network(report.network_name);
   std::string text = fmt::format("{}\naccount {}{}\n", conclusion_of(report), state.account.text(),
                                  state.closed  ? ", closed"
                                  : state.owner ? ""
                                                : ", not opened yet");
   if (report.faults() == 0 && report.gaps.empty()) {
-    text +=
-        fmt::format("balance at least {}, unless the account has made request {}\nafter {} requests and {} credits\n",
-                    grouped(state.balance), state.next.value(), grouped(state.next.value()), grouped(state.received));
+    text += fmt::format(
+        "balance at least {}, unless the account has made request {}\nafter {} requests and {} credits\n",
+        currency.format(state.balance), state.next.value(), grouped(state.next.value()), grouped(state.received));
     if (proof.unconfirmed_credits > 0)
       text += fmt::format("not counted: {} in {} credits that too few sources publish\n",
-                          grouped(proof.unconfirmed_amount), grouped(proof.unconfirmed_credits));
+                          currency.format(proof.unconfirmed_amount), grouped(proof.unconfirmed_credits));
     if (report.ledger_requests > state.next.value()) text += "a later head shows that it has made that request\n";
     if (state.next.value() > 0) text += fmt::format("the last request is {}\n", state.head.hex());
   }
