@@ -15,7 +15,19 @@ Outcome<Request> advance(const Network& network, ChainState& chain, const Step& 
   return std::move(request);
 }
 
+Outcome<void> refuse_network_id(const NetworkId& network, const Operation& operation,
+                                const std::optional<Group>& new_group) {
+  std::vector<PublicKey> keys;
+  if (const PublicKey* owner = new_owner_of(operation)) keys.push_back(*owner);
+  for (const auto& group : {new_group, described_by(operation)})
+    if (group) keys.insert(keys.end(), group->keys.begin(), group->keys.end());
+  if (std::ranges::none_of(keys, [&](const PublicKey& key) { return key.bytes == network.bytes; })) return {};
+  return failed(FailureKind::invalid,
+                "the key is the network's ID, for which nobody can sign; use a key from 'zef wallet key'");
+}
+
 Outcome<Request> as_approved_before(WalletFile& file, Request request, bool any_tag) {
+  any_tag &= !is_batch(request.operation);  // whose tags are references
   ZEF_TRY_ASSIGN(auto& approved, or_storage(file.approved(request.account, request.sequence_number)));
   for (Request& earlier : approved) {
     if (earlier.previous != request.previous) continue;

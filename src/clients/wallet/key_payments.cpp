@@ -44,13 +44,14 @@ KeyPaid paid_by_opening(Completed done) {
 
 Outcome<void> check_affordable(const KeyPayment& payment, const KeyQuote& quote, Balance least) {
   if (payment.fee_max && quote.fee > payment.fee_max->value())
-    return failed(FailureKind::invalid, fmt::format("the fee is now {}, above the limit of {}, so nothing was signed; "
-                                                    "check the fee and try again",
-                                                    codec::to_decimal(quote.fee), payment.fee_max->value()));
+    return failed(FailureKind::invalid,
+                  fmt::format("the fee is now {} units, above the limit of {}, so nothing was signed; "
+                              "check the fee and try again",
+                              codec::to_decimal(quote.fee), payment.fee_max->value()));
   if (quote.amount >= least && quote.amount + quote.fee <= quote.balance) return {};
   return failed(
       FailureKind::insufficient_funds,
-      fmt::format("account {} holds {}, but the payment and its fee need {}", payment.from.text(),
+      fmt::format("account {} holds {} units, but the payment and its fee need {}", payment.from.text(),
                   codec::to_decimal(quote.balance), codec::to_decimal(std::max(quote.amount, least) + quote.fee)));
 }
 

@@ -13,6 +13,7 @@
 #include "protocol/instance_rules.h"
 #include "protocol/signing.h"
 #include "protocol/verification.h"
+#include "wallet/drafting.h"
 #include "wallet/openings.h"
 #include "wallet/shared_accounts.h"
 #include "wallet/spending.h"
@@ -46,10 +47,19 @@ Outcome<void> refuse_shared_swap(WalletFile& file, const Request& request) {
 constexpr const char* foreign_delegate =
     "the key that may confirm or abort the settlement for the account is no member's key";
 
-std::unexpected<Failure> no_key_for(const DraftOrder& order) {
-  return failed(FailureKind::not_owner,
-                fmt::format("no key of this wallet {}owns account {}",
-                            order.is_shared() ? "is a member of the group that " : "", order.request.account.text()));
+// A locked wallet knows only the keys that its file has used, which after a restore may be none.
+std::unexpected<Failure> no_key_for(const DraftOrder& order, Wallet::Impl& wallet) {
+  const std::string role = fmt::format("{}owns account {}", order.is_shared() ? "is a member of the group that " : "",
+                                       order.request.account.text());
+  if (!wallet.vault && wallet.file->phrase().value_or(std::nullopt))
+    return failed(
+        FailureKind::not_owner,
+        fmt::format("a dry run does not unlock the wallet, so it cannot search the recovery phrase for a key "
+                    "that {}. Without --dry-run and --yes, the command shows the order and asks before it signs",
+                    role));
+  return failed(
+      FailureKind::not_owner,
+      fmt::format("no key of this wallet {}; check that this is the right order file and the right wallet", role));
 }
 
 std::string single_key_warning(const DraftOrder& order) {
@@ -169,7 +179,7 @@ Task<Outcome<OrderReview>> SharedAccounts::review(DraftOrder order) {
   review.fee = fee_with_tag(fee_of(quorum.network(), request), request.operation);
   ZEF_CO_TRY(review_record(order, review));
   const auto view = wallet_.account(request.account);
-  if (review.members.empty() && !order.is_complete() && (!view || !view->watched)) co_return no_key_for(order);
+  if (review.members.empty() && !order.is_complete() && (!view || !view->watched)) co_return no_key_for(order, impl_);
   if (!view && !review.members.empty())
     review.warnings.push_back(fmt::format("account {} is new to this wallet; approving adds it", account));
   if (order.is_shared()) ZEF_CO_TRY(refuse_shared_swap(*impl_.file, request));
@@ -194,7 +204,7 @@ Outcome<OrderReview> SharedAccounts::review_offline(const DraftOrder& order) {
   const Request& request = order.request;
   OrderReview review;
   ZEF_TRY(review_record(order, review));
-  if (review.members.empty()) return no_key_for(order);
+  if (review.members.empty()) return no_key_for(order, impl_);
   ZEF_TRY(check_own_history(*impl_.file, request, review.warnings));
   if (order.is_shared()) ZEF_TRY(refuse_shared_swap(*impl_.file, request));
   review.knows_fee = impl_.network.find(request.epoch) != nullptr;
@@ -213,6 +223,7 @@ Outcome<OrderReview> SharedAccounts::review_offline(const DraftOrder& order) {
 // What the wallet's own file has on the group, the account and this number.
 Outcome<void> SharedAccounts::review_record(const DraftOrder& order, OrderReview& review) {
   const Request& request = order.request;
+  ZEF_TRY(refuse_network_id(impl_.network.id, request.operation, order.new_group));
   for (std::size_t member = 0; member < order.group.keys.size(); ++member) {
     ZEF_TRY_ASSIGN(const bool mine, or_storage(impl_.recognise(order.group.keys[member])));
     if (mine) review.members.push_back(static_cast<std::uint8_t>(member));

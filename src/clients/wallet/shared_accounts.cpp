@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "client/groups.h"
+#include "client/tags.h"
 #include "protocol/signing.h"
 #include "wallet/drafting.h"
 #include "wallet/openings.h"
@@ -56,6 +57,7 @@ Task<Outcome<std::vector<Step>>> SharedAccounts::plan_opening(Uid parent, Group 
 
 Task<Outcome<std::vector<Step>>> SharedAccounts::plan(Uid account, Group group, Operation giving) {
   QuorumDriver& quorum = *impl_.quorum;
+  ZEF_CO_TRY(refuse_network_id(impl_.network.id, giving, group));
   ZEF_CO_TRY_ASSIGN(const auto& driver, impl_.signer_of(account));
   if (const auto finished = co_await driver->finish_pending(); !finished && driver->pending())
     co_return std::unexpected(finished.error());
@@ -150,20 +152,30 @@ Task<Outcome<Request>> SharedAccounts::draft(Uid account, Operation operation, s
 }
 
 Task<Outcome<void>> SharedAccounts::check_reference(Request request, std::string reference) {
-  if (reference.empty()) co_return Outcome<void>{};
   const Uid& account = request.account;
+  std::vector<Payment> tags;
+  if (!reference.empty()) tags.push_back(reference_tag(impl_.network.id, account, reference));
+  if (is_batch(request.operation))
+    for (const Payment* tag : tags_of(request.operation)) tags.push_back(*tag);
+  if (tags.empty()) co_return Outcome<void>{};
   SyncReport ignored;
   ZEF_CO_TRY(co_await impl_.sync_history(account, request.sequence_number, ignored));
-  ZEF_CO_TRY_ASSIGN(const bool allowed,
-                    or_storage(may_sign(*impl_.file, request, reference_tag(impl_.network.id, account, reference))));
-  if (allowed) co_return Outcome<void>{};
-  co_return failed(FailureKind::out_of_date,
-                   fmt::format("account {} has already made the payment '{}'", account.text(), reference));
+  for (const Payment& tag : tags) {
+    ZEF_CO_TRY_ASSIGN(const bool allowed, or_storage(may_sign(*impl_.file, request, tag)));
+    if (allowed) continue;
+    co_return failed(
+        FailureKind::out_of_date,
+        reference.empty()
+            ? fmt::format("account {} has just made a payment of this batch; repeat the command", account.text())
+            : fmt::format("account {} has already made the payment '{}'", account.text(), reference));
+  }
+  co_return Outcome<void>{};
 }
 
 Task<Outcome<std::vector<DraftOrder>>> SharedAccounts::propose(Uid account, std::vector<Step> steps,
                                                                ProposalOptions options) {
   ZEF_CHECK(!steps.empty());
+  for (const Step& step : steps) ZEF_CO_TRY(refuse_network_id(impl_.network.id, step.operation, step.new_group));
   ZEF_CO_TRY_ASSIGN(const auto& view, co_await refresh(account));
   if (view.watched) co_return co_await propose_unsigned(account, std::move(steps), std::move(options));
   ZEF_CO_TRY_ASSIGN(const auto& start, co_await start_for(steps.front().operation));

@@ -263,7 +263,7 @@ void Wallet::limit_fees(Amount most) {
     const Amount fee = fee_with_tag(fee_of(network, request), request.operation);
     if (fee <= most) return {};
     return fail(ErrorKind::refused,
-                fmt::format("the fee is now {}, above the limit of {}, so the operation was not sent; "
+                fmt::format("the fee is now {} units, above the limit of {}, so the operation was not sent; "
                             "check the fee and try again",
                             fee.value(), most.value()));
   });

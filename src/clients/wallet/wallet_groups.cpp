@@ -2,6 +2,7 @@
 #include <fmt/core.h>
 
 #include "client/groups.h"
+#include "wallet/drafting.h"
 #include "wallet/recovery.h"
 #include "wallet/shared_accounts.h"
 #include "wallet/wallet_impl.h"
@@ -57,6 +58,7 @@ Outcome<AccountDriver*> Wallet::Impl::with_membership(AccountDriver& driver) {
 }
 
 Outcome<void> Wallet::Impl::refuse_group_key(const PublicKey& owner) {
+  ZEF_TRY(refuse_network_id(network.id, ChangeOwner{owner}));
   ZEF_TRY_ASSIGN(const auto& stored, or_storage(file->group(owner)));
   if (!stored) return {};
   return failed(FailureKind::invalid,
