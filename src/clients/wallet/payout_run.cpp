@@ -1,13 +1,12 @@
 #include "wallet/payout_run.h"
 
-#include <set>
-
 #include "base/concurrent.h"
 #include "base/parallel.h"
 #include "client/groups.h"
 #include "client/tags.h"
 #include "protocol/effects.h"
 #include "wallet/recipients.h"
+#include "wallet/rewritten_references.h"
 #include "wallet/spending.h"
 #include "wallet/storage_failure.h"
 
@@ -27,13 +26,13 @@ Task<void> note_refusal(Task<Outcome<void>> check, Uid recipient, Outcome<std::m
 
 Task<Outcome<std::map<Uid, Failure>>> PayoutRun::refused_recipients(std::span<const Payout> payouts) {
   constexpr std::size_t checks_at_once = 512;
-  std::set<Uid> recipients;
-  for (const Payout& payout : payouts) recipients.insert(payee_of(payout));
+  std::map<Uid, bool> recipients;  // whether each must be open
+  for (const Payout& payout : payouts) recipients[payee_of(payout)] |= payout.must_be_open || !options_.allow_unopened;
   Outcome<std::map<Uid, Failure>> refused;
   auto next = recipients.begin();
   co_await in_parallel(quorum_.executor(), recipients.size(), checks_at_once, [&](std::size_t) {
-    const Uid& recipient = *next++;
-    return note_refusal(check_recipient(quorum_, recipient, options_.allow_unopened), recipient, refused);
+    const auto& [recipient, must_be_open] = *next++;
+    return note_refusal(check_recipient(quorum_, recipient, !must_be_open), recipient, refused);
   });
   co_return refused;
 }
@@ -58,19 +57,26 @@ Outcome<void> PayoutRun::refuse_twin(std::span<const Payout> payouts) {
   return alone;
 }
 
+Task<Outcome<void>> PayoutRun::find_rewritten(std::span<const Payout> payouts, SequenceNumber end, PayoutPlan& plan) {
+  KnownReferences known;
+  RewrittenReferences rewritten(quorum_.network().id, from_, payouts, plan.positions, known);
+  if (!rewritten.has_candidates()) co_return Outcome<void>{};
+  ZEF_CO_TRY_SET(known, or_storage(payouts_.known_references()));
+  ZEF_CO_TRY(co_await payouts_.visit_history(end, [&](const Request& request) { rewritten.compare(request); }));
+  plan.problems.insert(rewritten.problems().begin(), rewritten.problems().end());
+  co_return Outcome<void>{};
+}
+
 Task<Outcome<PayoutPlan>> PayoutRun::plan(std::vector<Payout> payouts) {
   ZEF_CO_TRY(refuse_twin(payouts));
-  if (!options_.dry_run) {
-    ZEF_CO_TRY(co_await payouts_.finish_pending());
-    ZEF_CO_TRY(co_await wallet_.catch_up(from_));
-  }
+  if (!options_.dry_run && !options_.by_order) ZEF_CO_TRY(co_await payouts_.finish_pending());
+  if (!options_.dry_run) ZEF_CO_TRY(co_await wallet_.catch_up(from_));
   std::vector<std::string> references;
   for (const Payout& payout : payouts) references.push_back(payout.reference);
   Concurrent payer(quorum_.executor(), quorum_.read_account(from_, Fresh::credits));
   ZEF_CO_TRY_ASSIGN(auto& on_ledger, co_await wallet_.peek_references(from_, std::move(references)));
   ZEF_CO_TRY_ASSIGN(const auto& state, co_await payer.result());
   PayoutPlan plan{.balance = state.proven_balance};
-  std::vector<std::size_t> positions;  // of `unpaid`
   for (std::size_t i = 0; i < payouts.size(); ++i) {
     ZEF_CO_TRY_ASSIGN(auto& earlier, or_storage(wallet_.find_reference(from_, payouts[i].reference)));
     if (on_ledger[i] && !(earlier && earlier->done && earlier->request.account == from_))
@@ -79,21 +85,28 @@ Task<Outcome<PayoutPlan>> PayoutRun::plan(std::vector<Payout> payouts) {
                          is_signed_for(earlier->request.operation, Transfer{{payouts[i].payment}});
     if (is_same && is_final(wallet_, *earlier)) {
       ++plan.paid;
+      plan.paid_by[i] = earlier->request.sequence_number;
     } else if (earlier && !is_same) {
       plan.problems[i] = reference_conflict(payouts[i].reference, earlier->request);
     } else if (const auto refusal = broken_rule(payouts[i].payment)) {
       plan.problems[i] =
           std::holds_alternative<InsufficientFunds>(*refusal) ? "the amount is too large" : describe(*refusal);
     } else {
-      positions.push_back(i);
+      plan.positions.push_back(i);
       plan.amount += payouts[i].payment.amount.value();
-      plan.unpaid.push_back(std::move(payouts[i]));
+      plan.unpaid.push_back(payouts[i]);
     }
   }
+  ZEF_CO_TRY(co_await find_rewritten(payouts, state.next, plan));
   ZEF_CO_TRY_ASSIGN(const auto& refused, co_await refused_recipients(plan.unpaid));
-  for (std::size_t i = 0; i < positions.size(); ++i)
-    if (const auto found = refused.find(payee_of(plan.unpaid[i])); found != refused.end())
-      plan.problems[positions[i]] = found->second.message;
+  for (std::size_t i = 0; i < plan.unpaid.size(); ++i) {
+    const auto found = refused.find(payee_of(plan.unpaid[i]));
+    if (found == refused.end()) continue;
+    std::string& problem = plan.problems[plan.positions[i]] = found->second.message;
+    if (plan.unpaid[i].must_be_open && found->second.kind == FailureKind::not_found)
+      problem +=
+          ". A spreadsheet may have turned another ID into this date; write the address with its check characters";
+  }
   for (std::span<const Payout> rest = plan.unpaid; !rest.empty(); ++plan.transfers) {
     const Request batch = next_batch(quorum_.network(), from_, rest, Amount::max);
     plan.fees += fee_with_tag(fee_of(quorum_.network(), batch), batch.operation).value();

@@ -7,8 +7,10 @@ namespace zef::wallet {
 
 struct PayoutPlan {
   std::vector<Payout> unpaid;
-  std::map<std::size_t, std::string> problems;  // by position in the list
-  std::size_t paid = 0;                         // earlier; a dry run also counts those that are only signed
+  std::vector<std::size_t> positions;             // of `unpaid` in the list
+  std::map<std::size_t, SequenceNumber> paid_by;  // the operation of each payout that was paid earlier, by position
+  std::map<std::size_t, std::string> problems;    // by position in the list
+  std::size_t paid = 0;                           // earlier; a dry run also counts those that are only signed
   std::size_t transfers = 0;
   Balance amount = 0;
   Balance fees = 0;
@@ -20,6 +22,7 @@ class PayoutRun {
   struct Options {
     bool dry_run = false;  // neither the wallet nor the account changes
     bool allow_unopened = false;
+    bool by_order = false;  // other keys must approve, so the wallet completes nothing
   };
   PayoutRun(Wallet& wallet, QuorumDriver& quorum, const Uid& from, Options options)
       : wallet_(wallet), quorum_(quorum), from_(from), options_(options), payouts_(wallet, from) {}
@@ -34,6 +37,7 @@ class PayoutRun {
   Outcome<void> refuse_twin(std::span<const Payout> payouts);
   // The recipients that must not be paid, with the reasons.
   Task<Outcome<std::map<Uid, Failure>>> refused_recipients(std::span<const Payout> payouts);
+  Task<Outcome<void>> find_rewritten(std::span<const Payout> payouts, SequenceNumber end, PayoutPlan& plan);
   [[nodiscard]] std::optional<Refusal> broken_rule(const Payment& payment) const;
 
   Wallet& wallet_;

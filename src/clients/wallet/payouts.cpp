@@ -32,6 +32,27 @@ Amount fee_share(const Network& network, const ReferencedPayment& payment) {
 
 Task<Outcome<void>> Payouts::finish_pending() { return finish_pending_of(impl_, from_); }
 
+Result<KnownReferences> Payouts::known_references() {
+  ZEF_TRY_ASSIGN(const auto& references, impl_.file->references_of(from_));
+  return KnownReferences(impl_.network.id, from_, references);
+}
+
+Task<Outcome<void>> Payouts::visit_history(SequenceNumber end, std::function<void(const Request&)> visit) {
+  const SequenceNumber missing = impl_.file->first_missing(from_, end).value_or(SequenceNumber(0));
+  for (std::uint64_t number = 0; number < missing.value(); ++number) {
+    ZEF_CO_TRY_ASSIGN(const auto& stored, or_storage(impl_.file->request(from_, SequenceNumber(number))));
+    if (stored) visit(stored->request);
+  }
+  for (SequenceNumber next = missing; next < end;) {
+    ZEF_CO_TRY_ASSIGN(const auto& page, co_await fetch_operations(*impl_.quorum, from_, next, end));
+    next = SequenceNumber(page.back().sequence_number.value() + 1);
+    std::ranges::for_each(page, visit);
+  }
+  ZEF_CO_TRY_ASSIGN(const auto& pending, or_storage(impl_.file->unfinished(from_)));
+  if (pending && pending->request.sequence_number >= end) visit(pending->request);
+  co_return Outcome<void>{};
+}
+
 Result<std::size_t> Payouts::count_unused(std::span<const Payout> payouts) {
   std::set<std::string_view> unused;
   for (const Payout& payout : payouts.first(std::min(payouts.size(), batch_payouts_max))) {

@@ -5,13 +5,14 @@
 #include <deque>
 #include <span>
 
-#include "wallet/wallet.h"
+#include "wallet/known_references.h"
 
 namespace zef::wallet {
 
 struct Payout {
   Payment payment;  // to an account
   std::string reference;
+  bool must_be_open = false;  // even if unopened recipients are allowed: its ID may be a date that a spreadsheet wrote
 };
 
 inline constexpr std::size_t batch_payouts_max = decltype(Transfer::payments)::max_size_allowed / 2;
@@ -36,6 +37,10 @@ class Payouts {
   [[nodiscard]] Task<Outcome<void>> pay(Payout payout);
   // Completes the pending operation of the account, if any.
   [[nodiscard]] Task<Outcome<void>> finish_pending();
+  [[nodiscard]] Result<KnownReferences> known_references();
+  // Visits each request of the account below `end`, from the file or else from the validators, and then the one that the
+  // wallet has signed and not completed. Changes nothing.
+  [[nodiscard]] Task<Outcome<void>> visit_history(SequenceNumber end, std::function<void(const Request&)> visit);
 
  private:
   // Nothing: the first payout must be made alone. Sets `count` once the batch is chosen.

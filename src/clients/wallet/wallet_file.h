@@ -264,6 +264,7 @@ class WalletFile final : public AccountStorage, public ApprovalStorage, public P
                                                              SequenceNumber number);  // without its proof
   [[nodiscard]] Result<std::vector<Contact>> contacts();
   [[nodiscard]] Result<std::optional<ReferencedRequest>> referenced(const std::string& reference);
+  [[nodiscard]] Result<std::vector<std::pair<SequenceNumber, std::string>>> references_of(const Uid& account);
   // What the account did and received, newest first.
   [[nodiscard]] Result<std::vector<StoredEvent>> events(const Uid& uid, std::size_t skip, std::size_t limit);
   [[nodiscard]] Result<bool> has_credit(const Uid& uid, const ReceivedCredit& credit);

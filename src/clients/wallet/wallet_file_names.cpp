@@ -31,6 +31,13 @@ Result<std::optional<ReferencedRequest>> WalletFile::referenced(const std::strin
       reference);
 }
 
+Result<std::vector<std::pair<SequenceNumber, std::string>>> WalletFile::references_of(const Uid& account) {
+  const auto read = [](const Statement& row) -> Result<std::pair<SequenceNumber, std::string>> {
+    return std::pair(SequenceNumber(static_cast<std::uint64_t>(row.integer(0))), row.text(1));
+  };
+  return database_->all("SELECT number, reference FROM payment_references WHERE uid = ?", read, account.text());
+}
+
 Result<bool> WalletFile::has_reference(const Request& request) {
   return has_row(*database_, "SELECT 1 FROM payment_references WHERE uid = ? AND number = ?", request.account.text(),
                  request.sequence_number.value());
