@@ -62,8 +62,22 @@ class ColdKeys(WithMembers):
         files = (*self.people.files("restored")[:4], "--passphrase-file", f"{self.net.dir}/passphrase")
         done("wallet", "restore", "--empty", "--phrase-file", self.second, *files)
         self.do("empty", "skip", 7, "--out", self.order)
+        self.assertIn("a dry run does not unlock", self.offline("restored", self.order, "--dry-run").err)
         done("wallet", "approve", "--offline", "--yes", self.order, *files)
         self.assertEqual(self.approve("empty")["state"], "done")
+
+    def test_a_wrong_file_is_named(self):
+        account = self.do("bank", "open", 10, "--funding", 5000, "--owner", self.keys[0])["new_account"]
+        self.do("empty", "adopt", account, "--watch-only")
+        self.do("empty", "skip", account, "--out", self.order)
+        genesis = f"{self.net.dir}/genesis.json"
+        Path(self.second).write_text(self.keys[0])
+        wrong = {genesis: "a genesis", self.second: "a public key", self.people.path("alice"): "a wallet"}
+        for file, kind in wrong.items():
+            self.assertRegex(self.offline("alice", file, "--yes").err, f"is {kind}.*but an order file is needed")
+        self.refused(2, "is an order file, but a public key", "bank", "give", 8, self.order)
+        self.assertIn("add --offline", run("wallet", "approve", self.order, *self.people.files("alice")[:4]).err)
+        self.assertIn("this file is unsigned", done("wallet", "approve", self.order, *self.people.files("empty")).out)
 
     def test_the_submitter_verifies_what_the_signer_could_not(self):
         self.watch(2)

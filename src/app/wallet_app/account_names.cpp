@@ -1,6 +1,5 @@
 #include "wallet_app/account_names.h"
 
-#include "client/genesis_file.h"
 #include "protocol/address.h"
 
 namespace zef::wallet_app {
@@ -50,7 +49,7 @@ void AccountNames::open() {
   session_ = WalletSession::open(flags_, Reach::offline, Keys::locked);
   if (session_)
     network_ = (*session_)->network.id;
-  else if (const auto genesis = client::read_known_genesis(flags_.with_directory().genesis))
+  else if (const auto genesis = flags_.read_genesis())
     network_ = protocol::network_id_of(*genesis);
 }
 

@@ -6,6 +6,7 @@
 #include "wallet_app/instance_text.h"
 #include "wallet_app/order_text.h"
 #include "wallet_app/signing.h"
+#include "wallet_app/wrong_file.h"
 
 namespace zef::wallet_app {
 
@@ -14,9 +15,12 @@ using namespace terminal;
 namespace {
 
 Result<client::DraftOrder> read_copies(const std::vector<std::string>& files, const protocol::NetworkId& network) {
-  ZEF_TRY_ASSIGN(auto& order, client::read_order_file(files.front(), network));
+  const auto read = [&](const std::string& file) {
+    return naming_wrong_file(file, FileKind::order, client::read_order_file(file, network));
+  };
+  ZEF_TRY_ASSIGN(auto& order, read(files.front()));
   for (const std::string& file : std::span(files).subspan(1)) {
-    ZEF_TRY_ASSIGN(const auto& copy, client::read_order_file(file, network));
+    ZEF_TRY_ASSIGN(const auto& copy, read(file));
     if (!order.merge(copy))
       return invalid_usage("{} and {} hold different orders; approve one after the other", files.front(), file);
   }
@@ -31,16 +35,18 @@ std::vector<wallet::Contact> known_names(wallet::Wallet& wallet) {
   return names;
 }
 
-client::Outcome<void> check_loss(const protocol::Request& request, const wallet::OrderReview& review, bool burn) {
-  if (review.loss.empty() || burn) return {};
+client::Outcome<void> check_loss(const protocol::Request& request, const wallet::OrderReview& review,
+                                 const ApproveFlags& flags) {
+  if (review.loss.empty() || flags.burn) return {};
   if (!std::holds_alternative<protocol::CloseAccount>(request.operation))
     return client::failed(
         client::FailureKind::closed,
         review.loss + "; pass --burn to agree. 'zef wallet skip' cancels the order only if it was never submitted");
-  return client::failed(client::FailureKind::invalid,
-                        fmt::format("closing account {0} destroys its balance of {1}; pass --burn to agree, or "
-                                    "propose 'zef wallet close {0} --to ACCOUNT' in place of this order",
-                                    request.account.text(), grouped(review.balance - review.fee.value())));
+  return client::failed(
+      client::FailureKind::invalid,
+      fmt::format("closing account {0} destroys its balance of {1}; pass --burn to agree, or "
+                  "propose 'zef wallet close {0} --to ACCOUNT' in place of this order",
+                  request.account.text(), flags.currency.format(review.balance - review.fee.value())));
 }
 
 class Approving {
@@ -54,11 +60,12 @@ class Approving {
                                         : session_.run("verifying the order", shared_.review(order_)));
     if (review_.executed) return print_executed(*review_.executed);
     if (review_.locked) return print_locked();
-    const std::string text = review_text(session_.network.id, order_, review_, known_names(*session_.wallet));
+    const std::string text =
+        review_text(session_.network.id, order_, review_, known_names(*session_.wallet), flags_.currency);
     if (!flags_.json) print_out(text + "\n");
     if (flags_.json && !flags_.yes && !flags_.dry_run) print_err(text + "\n");
     if (review_.instance && !flags_.offline)
-      if (const std::string what = objection(*review_.instance, protocol::Amount(0)); !what.empty())
+      if (const std::string what = objection(*review_.instance, protocol::Amount(0), flags_.currency); !what.empty())
         return reject("not_acceptable", what);
     if (flags_.dry_run)
       return flags_.print(json_with(result("waiting"), {{"dry_run", true}}), "dry run, nothing was signed\n");
@@ -67,7 +74,7 @@ class Approving {
     if (!flags_.yes && !flags_.offline) {  // the prompt may have waited for hours
       ZEF_TRY_SET(review_, session_.run("verifying the order", shared_.review(order_)));
       if (review_.executed) return print_executed(*review_.executed);
-      ZEF_TRY(check_loss(order_.request, review_, flags_.burn));
+      ZEF_TRY(check_loss(order_.request, review_, flags_));
     }
     return sign_and_submit();
   }
@@ -84,12 +91,19 @@ class Approving {
     const auto written = client::write_order_file(file, order_, session_.network.id);
     if (flags_.offline || !order_.is_complete()) {
       ZEF_TRY(written);
-      const char* who = order_.is_complete() ? "an online wallet" : order_.is_shared() ? "another member" : "its owner";
-      return flags_.print(result("waiting"),
-                          fmt::format("{}next, {} runs: zef wallet approve {}\n", waiting_text(order_), who, file));
+      return flags_.print(result("waiting"), waiting_text(order_) + next_step(file));
     }
     if (!written) print_err("the order file was not updated: {}\n", written.error().message);
     return submit();
+  }
+
+  [[nodiscard]] std::string next_step(const std::string& file) const {
+    if (order_.is_complete()) return fmt::format("next, an online wallet runs: zef wallet approve {}\n", file);
+    if (order_.is_shared()) return fmt::format("next, another member runs: zef wallet approve {}\n", file);
+    return fmt::format(
+        "this file is unsigned. If the order is signed already, bring back the file that the cold wallet has updated\n"
+        "next, on the machine with the key: zef wallet approve --offline {}\n",
+        file);
   }
 
   Exit submit() {
@@ -111,7 +125,8 @@ class Approving {
   }
 
   [[nodiscard]] ExitCode print_executed(const client::Completed& completed) const {
-    std::string text = completed_text(completed) + addresses_line(session_.network.id, completed.request.operation);
+    std::string text =
+        completed_text(completed, flags_.currency) + addresses_line(session_.network.id, completed.request.operation);
     if (client::described_by(completed.request.operation))
       text += fmt::format("next, approve the order that gives the account to this group: zef wallet approve {}\n",
                           second_order_path(flags_.files.front()).string());
@@ -142,7 +157,7 @@ client::Outcome<std::string> check_approval(const ApproveFlags& flags, const cli
   const bool signs = !order.is_complete() && unsigned_keys > 0;
   if (signs && review.rival) ZEF_TRY(client::may_approve(order.request, std::span(&*review.rival, 1), flags.instead));
   if (!signs && (flags.offline || !order.is_complete())) return "";
-  ZEF_TRY(check_loss(order.request, review, flags.burn));
+  ZEF_TRY(check_loss(order.request, review, flags));
   if (flags.yes) return "";
   if (!signs) return "Submit this order?";
   const bool last = !flags.offline && order.approvals.size() + unsigned_keys >= order.group.threshold;
@@ -151,12 +166,14 @@ client::Outcome<std::string> check_approval(const ApproveFlags& flags, const cli
 }
 
 Exit approve_order(const ApproveFlags& flags) {
+  if (!flags.offline && flags.complete(Reach::offline) && !flags.complete(Reach::online))
+    return invalid_usage("--network is missing; give it, or on a machine without a network, add --offline");
   ZEF_TRY_ASSIGN(const auto& session, WalletSession::open(flags, flags.offline ? Reach::offline : Reach::online,
                                                           flags.dry_run ? Keys::locked : Keys::unlocked));
   ZEF_TRY_ASSIGN(auto& order, read_copies(flags.files, session->network.id));
   Exit exit = Approving(flags, *session, std::move(order)).run();
   if (const auto* failure = exit ? nullptr : std::get_if<client::Failure>(&exit.error()))
-    return reject(naming_rival(*failure), "; nothing was signed");
+    return reject(naming_rival(*failure, flags.currency), "; nothing was signed");
   return exit;
 }
 

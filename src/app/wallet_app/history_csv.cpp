@@ -25,10 +25,11 @@ std::string cell(std::string_view text) {
 struct Line {
   std::string what;
   std::string other;  // account; in words, as 3/1 would become a date
-  std::string in;
-  std::string out;
-  std::string memo;
+  std::optional<Balance> in{};
+  std::optional<Balance> out{};
+  std::string memo{};
   Balance change = 0;  // of the balance, without the fee
+  std::string reference{};
 };
 
 std::string account_text(const Address& address) {
@@ -36,54 +37,73 @@ std::string account_text(const Address& address) {
   return account ? "account " + account->uid.text() : "nobody (destroyed)";
 }
 
-std::string amount_text(Amount amount) { return std::to_string(amount.value()); }
 std::string memo_text(const Payment& payment) { return terminal::visible(as_text(payment.memo)); }
 
-std::vector<Line> lines_of(const wallet::HistoryEntry& entry) {
+std::vector<Line> lines_of(const wallet::HistoryEntry& entry, const wallet::KnownReferences& references) {
   std::vector<Line> lines;
   if (entry.kind == wallet::HistoryEntry::Kind::received) {
     const std::string sender = "account " + entry.sender.text();
     for (const Payment& payment : entry.payments)
-      lines.push_back(
-          {"received", sender, amount_text(payment.amount), "", memo_text(payment), payment.amount.value()});
-    if (lines.empty()) lines.push_back({"received", sender, amount_text(entry.amount), "", "", entry.amount.value()});
+      lines.push_back({"received", sender, payment.amount.value(), {}, memo_text(payment), payment.amount.value()});
+    if (lines.empty()) lines.push_back({"received", sender, entry.amount.value(), {}, "", entry.amount.value()});
     return lines;
   }
-  if (!entry.request) return {{"?", "", "", "", ""}};
+  if (!entry.request) return {{"?", ""}};
   const std::string what(name_of(entry.request->operation));
   const Operation operation = client::without_tag(entry.request->operation);
   if (const auto* transfer = std::get_if<Transfer>(&operation)) {
+    const std::vector<std::string> known = references.of(*entry.request);
     for (const Payment& payment : transfer->payments)
-      lines.push_back({what, account_text(payment.recipient), "", amount_text(payment.amount), memo_text(payment),
-                       -Balance{payment.amount.value()}});
+      lines.push_back({what,
+                       account_text(payment.recipient),
+                       {},
+                       payment.amount.value(),
+                       memo_text(payment),
+                       -Balance{payment.amount.value()},
+                       terminal::visible(known.at(lines.size()))});
     return lines;
   }
   if (std::holds_alternative<CloseAccount>(operation) && entry.amount.value() > 0)
-    return {{what, account_text(Burn{}), "", amount_text(entry.amount), ""}};
+    return {{what, account_text(Burn{}), {}, entry.amount.value()}};
   const auto* open = std::get_if<OpenAccount>(&entry.request->operation);
   const bool funded = open != nullptr && open->funding.value() > 0;
-  return {{what, open ? "account " + open->new_id.text() : "", "", funded ? amount_text(open->funding) : "", ""}};
+  return {{what,
+           open ? "account " + open->new_id.text() : "",
+           {},
+           funded ? std::optional<Balance>(open->funding.value()) : std::nullopt}};
 }
 
 }  // namespace
 
-std::string csv_heading() {
-  return "\xef\xbb\xbf\"time (UTC)\",\"what\",\"operation\",\"other "
-         "account\",\"in\",\"out\",\"fee\",\"memo\",\"state\",\"balance\",\"time is when\"\r\n";
+std::string csv_heading(const Currency& currency) {
+  std::string text =
+      "\xef\xbb\xbf"
+      R"x("time (UTC)","what","operation","other account","in","out","fee","memo","state","balance","time is when","reference")x";
+  if (currency)
+    for (const char* column : {"in", "out", "fee", "balance"})
+      text += fmt::format(",\"{} ({})\"", column, currency.code);
+  return text + "\r\n";
 }
 
-std::string csv_lines(const wallet::HistoryEntry& entry) {
+std::string csv_lines(const wallet::HistoryEntry& entry, const Currency& currency,
+                      const wallet::KnownReferences& references) {
+  const auto units = [](std::optional<Balance> amount) { return amount ? codec::to_decimal(*amount) : ""; };
   std::string text;
-  Balance fee = entry.fee.value();
+  std::optional<Balance> fee;
+  if (entry.fee.value() > 0) fee = entry.fee.value();
   std::optional<Balance> balance = entry.balance;
-  for (const Line& line : lines_of(entry)) {
-    text += fmt::format(
-        "{},{},{},{},{},{},{},{},{},{},{}\r\n", time_text(entry.at_ms), cell(line.what), entry.sequence_number.value(),
-        cell(line.other), line.in, line.out, fee > 0 ? codec::to_decimal(fee) : "", cell(line.memo),
-        cell(entry.confirmed ? "confirmed" : "not confirmed yet"), balance ? codec::to_decimal(*balance) : "",
-        cell(entry.signed_here ? "signed by this wallet" : "first seen by this wallet"));
-    if (balance) *balance -= line.change - fee;
-    fee = 0;
+  for (const Line& line : lines_of(entry, references)) {
+    text += fmt::format("{},{},{},{},{},{},{},{},{},{},{},{}", time_text(entry.at_ms), cell(line.what),
+                        entry.sequence_number.value(), cell(line.other), units(line.in), units(line.out), units(fee),
+                        cell(line.memo), cell(entry.confirmed ? "confirmed" : "not confirmed yet"), units(balance),
+                        cell(entry.signed_here ? "signed by this wallet" : "first seen by this wallet"),
+                        cell(line.reference));
+    if (currency)
+      for (const auto& amount : {line.in, line.out, fee, balance})
+        text += ',' + (amount ? currency.plain(*amount) : "");
+    text += "\r\n";
+    if (balance) *balance -= line.change - fee.value_or(0);
+    fee.reset();
   }
   return text;
 }

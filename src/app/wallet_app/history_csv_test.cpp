@@ -24,11 +24,24 @@ TEST(HistoryCsv, has_a_line_for_each_payment_and_the_fee_once) {
   entry.request = Request{first_epoch, Uid::genesis(0), SequenceNumber(12), {}, std::move(transfer)};
   entry.signed_here = true;
   entry.balance = 1000;
-  EXPECT_EQ(
-      csv_lines(entry),
-      "2026-12-23 04:26:40,\"transfer\",12,\"account 1\",,1500,300,\"rent\",\"confirmed\",1000,\"signed by this "
-      "wallet\"\r\n"
-      "2026-12-23 04:26:40,\"transfer\",12,\"account 2\",,7,,\"\",\"confirmed\",2800,\"signed by this wallet\"\r\n");
+  EXPECT_EQ(csv_lines(entry, {}, {}),
+            "2026-12-23 04:26:40,\"transfer\",12,\"account 1\",,1500,300,\"rent\",\"confirmed\",1000,\"signed by this "
+            "wallet\",\"\"\r\n"
+            "2026-12-23 04:26:40,\"transfer\",12,\"account 2\",,7,,\"\",\"confirmed\",2800,\"signed by this "
+            "wallet\",\"\"\r\n");
+}
+
+TEST(HistoryCsv, appends_the_reference_and_the_amounts_in_the_currency) {
+  wallet::HistoryEntry entry;
+  entry.fee = Amount(3);
+  entry.balance = 100'000;
+  entry.request = Request{first_epoch, Uid::genesis(0), {}, {}, Transfer{{payment(1, 1250, "")}}};
+  const wallet::KnownReferences references({}, Uid::genesis(0), {{SequenceNumber(0), "=may"}});
+  const Currency euro{"EUR", 2};
+  EXPECT_TRUE(csv_heading(euro).ends_with(R"x("reference","in (EUR)","out (EUR)","fee (EUR)","balance (EUR)")x"
+                                          "\r\n"));
+  const std::string text = csv_lines(entry, euro, references);
+  EXPECT_TRUE(text.contains(",,1250,3,") && text.ends_with("\"'=may\",,12.50,0.03,1000.00\r\n")) << text;
 }
 
 TEST(HistoryCsv, text_of_others_stays_text) {
@@ -36,7 +49,7 @@ TEST(HistoryCsv, text_of_others_stays_text) {
   entry.kind = wallet::HistoryEntry::Kind::received;
   entry.sender = Uid::genesis(3).child(SequenceNumber(1));
   entry.payments = {payment(0, 5, "=1+2"), payment(0, 6, "say \"hi\", now\r\nyes")};
-  const std::string text = csv_lines(entry);
+  const std::string text = csv_lines(entry, {}, {});
   EXPECT_NE(text.find(",\"account 3/1\",5,,,\"'=1+2\","), std::string::npos) << text;
   EXPECT_NE(text.find(",6,,,\"say \"\"hi\"\", now\\x0d\\x0ayes\","), std::string::npos) << text;
 }
@@ -46,7 +59,7 @@ TEST(HistoryCsv, has_no_formula_for_a_spreadsheet_that_splits_on_semicolons) {
   entry.kind = wallet::HistoryEntry::Kind::received;
   entry.sender = Uid::genesis(3);
   entry.payments = {payment(0, 5, R"( @a;=1+2; -3;"+4;b=5)")};
-  EXPECT_TRUE(csv_lines(entry).contains(R"(" '@a;'=1+2; '-3;""'+4;b=5")")) << csv_lines(entry);
+  EXPECT_TRUE(csv_lines(entry, {}, {}).contains(R"(" '@a;'=1+2; '-3;""'+4;b=5")")) << csv_lines(entry, {}, {});
 }
 
 }  // namespace

@@ -4,6 +4,8 @@
 
 #include <array>
 
+#include "wallet_app/amounts.h"
+
 namespace zef::wallet_app {
 
 using namespace terminal;
@@ -52,17 +54,17 @@ std::string owner_text(const InstanceReport& report, const InstanceParty& party)
   return party.mine ? "other now" : "other";
 }
 
-std::string share_text(const InstanceReport& report, const InstanceShare& share) {
+std::string share_text(const InstanceReport& report, const InstanceShare& share, const Currency& currency) {
   if (report.swap) {
     if (!share.receives) return fmt::format("account {} takes part", share.account.text());
     const InstanceParty* received = party_of(report, *share.receives);
     const bool known = !report.decided && received != nullptr && (received->ready || received->locked);
     return fmt::format("this wallet gives account {} and receives account {}{}", share.account.text(),
                        share.receives->text(),
-                       known ? fmt::format(" (balance at least {})", grouped(received->balance)) : "");
+                       known ? fmt::format(" (balance at least {})", currency.format(received->balance)) : "");
   }
-  return fmt::format("account {} pays {} plus its fee, and receives {}", share.account.text(), grouped(share.pays),
-                     grouped(share.gets));
+  return fmt::format("account {} pays {} plus its fee, and receives {}", share.account.text(),
+                     currency.format(share.pays), currency.format(share.gets));
 }
 
 }  // namespace
@@ -81,17 +83,16 @@ Result<std::vector<Uid>> parse_participants(const std::vector<std::string>& text
   return uids;
 }
 
-Result<std::vector<Leg>> parse_legs(const std::vector<std::string>& texts) {
+Result<std::vector<Leg>> parse_legs(const std::vector<std::string>& texts, const Currency& currency) {
   std::vector<Leg> legs;
   for (const std::string& text : texts) {
     const auto first = text.find(':');
     const auto second = first == std::string::npos ? first : text.find(':', first + 1);
     if (second == std::string::npos) return invalid_usage("'{}' is not a valid leg; use FROM:TO:AMOUNT", text);
-    ZEF_TRY_ASSIGN(auto& from, parse_account(text.substr(0, first)));
-    ZEF_TRY_ASSIGN(auto& recipient, parse_account(text.substr(first + 1, second - first - 1)));
-    ZEF_TRY_ASSIGN(const auto& amount, parse_amount(text.substr(second + 1)));
-    if (amount.value() == 0)
-      return invalid_usage("'{}': a payment of 0 is not allowed; amounts are whole numbers of the smallest unit", text);
+    const std::string place = fmt::format("leg {} ('{}')", legs.size() + 1, visible(text));
+    ZEF_TRY_ASSIGN(auto& from, attributed_to(place, parse_account(text.substr(0, first))));
+    ZEF_TRY_ASSIGN(auto& recipient, attributed_to(place, parse_account(text.substr(first + 1, second - first - 1))));
+    ZEF_TRY_ASSIGN(const auto& amount, attributed_to(place, parse_paid_amount(text.substr(second + 1), currency)));
     legs.push_back({std::move(from), std::move(recipient), amount});
   }
   if (legs.empty() || legs.size() > legs_max)
@@ -138,7 +139,7 @@ bool is_dead(const InstanceReport& report) {
   return report.expired || std::ranges::any_of(report.parties, &InstanceParty::gone);
 }
 
-std::string objection(const InstanceReport& report, Amount at_least) {
+std::string objection(const InstanceReport& report, Amount at_least, const Currency& currency) {
   if (report.expired)
     return fmt::format(
         "the epoch in which this {} was proposed has ended, so it can only be aborted; propose a new one",
@@ -159,26 +160,27 @@ std::string objection(const InstanceReport& report, Amount at_least) {
     if (!party.owner) return fmt::format("account {} is closed and can never lock; do not accept", name);
     if (!report.swap && party.balance < paid_by(report, party.account))
       return fmt::format("account {} holds {} but must pay {}; it cannot lock until it is funded", name,
-                         grouped(party.balance), grouped(paid_by(report, party.account)));
+                         currency.format(party.balance), currency.format(paid_by(report, party.account)));
   }
   for (const InstanceShare& share : report.shares) {
     const InstanceParty* received = share.receives ? party_of(report, *share.receives) : nullptr;
     if (received != nullptr && received->balance < static_cast<Balance>(at_least.value()))
       return fmt::format(
           "account {}, offered for account {}, holds {}, less than {}; do not accept, or lower --at-least",
-          received->account.text(), share.account.text(), grouped(received->balance), grouped(at_least.value()));
+          received->account.text(), share.account.text(), currency.format(received->balance),
+          currency.format(at_least));
   }
   return {};
 }
 
-std::string report_text(const InstanceReport& report) {
+std::string report_text(const InstanceReport& report, const Currency& currency) {
   std::string text = fmt::format("{} {}, proposed by account {}: {}\n\n", name_of_kind(report.swap),
                                  report.instance.text(), report.creator.text(), in_words(report.decided));
   const std::string unknown = report.decided ? "" : "?";
   Table table({{"account"}, {"at operation", true}, {"balance", true}, {"owner"}, {"state"}});
   for (const InstanceParty& party : report.parties) {
     const bool known = !report.decided && (party.ready || party.locked);  // the balance at its operation number
-    table.add({party.account.text(), grouped(party.number.value()), known ? grouped(party.balance) : unknown,
+    table.add({party.account.text(), grouped(party.number.value()), known ? currency.format(party.balance) : unknown,
                owner_text(report, party), state_text(report, party)});
   }
   text += table.text();
@@ -186,7 +188,7 @@ std::string report_text(const InstanceReport& report) {
     text += "\n";
     Table legs({{"payment"}, {"to"}, {"amount", true}});
     for (std::size_t i = 0; i < std::min(report.legs.size(), legs_shown_max); ++i)
-      legs.add({report.legs[i].from.text(), report.legs[i].recipient.text(), grouped(report.legs[i].amount.value())});
+      legs.add({report.legs[i].from.text(), report.legs[i].recipient.text(), currency.format(report.legs[i].amount)});
     text += legs.text();
     if (report.legs.size() > legs_shown_max)
       text += fmt::format("and {} more (--json lists all)\n", report.legs.size() - legs_shown_max);
@@ -195,7 +197,7 @@ std::string report_text(const InstanceReport& report) {
   const bool dead = is_dead(report);
   if (!report.shares.empty() && !aborted && !dead) {
     text += report.decided ? "\nconfirmed for this wallet:\n" : "\nif confirmed:\n";
-    for (const InstanceShare& share : report.shares) text += "  " + share_text(report, share) + "\n";
+    for (const InstanceShare& share : report.shares) text += "  " + share_text(report, share, currency) + "\n";
   }
   if (dead)
     text += fmt::format("\nthis {} {}; propose a new one\n", name_of_kind(report.swap), report.summary);

@@ -14,7 +14,8 @@ namespace zef::wallet_app {
 // Refuses an account that is named twice.
 [[nodiscard]] Result<std::vector<protocol::Uid>> parse_participants(const std::vector<std::string>& texts);
 // {"1:2:500", ...}: FROM:TO:AMOUNT each.
-[[nodiscard]] Result<std::vector<protocol::Leg>> parse_legs(const std::vector<std::string>& texts);
+[[nodiscard]] Result<std::vector<protocol::Leg>> parse_legs(const std::vector<std::string>& texts,
+                                                            const Currency& currency);
 [[nodiscard]] codec::Json legs_json(const std::vector<protocol::Leg>& legs);
 // Those that pay, each once, in the order of the legs: they have to take part. At least two, at most 16.
 [[nodiscard]] Result<std::vector<protocol::Uid>> payers_of(const std::vector<protocol::Leg>& legs);
@@ -32,10 +33,11 @@ namespace zef::wallet_app {
 // What is wrong with joining, if the wallet's accounts are to lock or to keep waiting: an account that can never lock,
 // one that could still change before it locks, one that cannot pay, one that holds less than `at_least` and would
 // be received. One line that says what to do; empty: nothing is wrong.
-[[nodiscard]] std::string objection(const wallet::InstanceReport& report, protocol::Amount at_least);
+[[nodiscard]] std::string objection(const wallet::InstanceReport& report, protocol::Amount at_least,
+                                    const Currency& currency);
 
 // Lines with the participants and their states, the effect on this wallet, and the missing locks.
-[[nodiscard]] std::string report_text(const wallet::InstanceReport& report);
+[[nodiscard]] std::string report_text(const wallet::InstanceReport& report, const Currency& currency);
 // The commands that this wallet can give next, complete; `flags` as the person gave them ("--dir town").
 [[nodiscard]] std::vector<std::string> next_commands(const wallet::InstanceReport& report, const std::string& flags);
 

@@ -57,36 +57,36 @@ TEST(InstanceText, reads_an_instance_by_its_number) {
 }
 
 TEST(InstanceText, reads_payments_with_both_ends) {
-  const auto legs = parse_legs({"1:2:1,500", "3/0:1:7"});
+  const auto legs = parse_legs({"1:2:1,500", "3/0:1:7"}, {});
   ASSERT_TRUE(legs);
   ASSERT_EQ(legs->size(), 2U);
   EXPECT_EQ((*legs)[0], (Leg{Uid::genesis(1), Uid::genesis(2), Amount(1'500)}));
   EXPECT_EQ((*legs)[1], (Leg{Uid({3, 0}), Uid::genesis(1), Amount(7)}));
   for (const char* bad : {"", "1", "1:2", "1:2:", "1:2:0", "1:2:-3", "1:2:3:4", ":2:3", "a:2:3", "1:burn:3"}) {
-    const auto parsed = parse_legs({bad});
+    const auto parsed = parse_legs({bad}, {});
     ASSERT_FALSE(parsed) << bad;
     EXPECT_EQ(parsed.error().kind, ErrorKind::invalid_input);
   }
-  EXPECT_FALSE(parse_legs({}));
-  EXPECT_TRUE(parse_legs(std::vector<std::string>(256, "1:2:3")));
-  EXPECT_FALSE(parse_legs(std::vector<std::string>(257, "1:2:3")));
+  EXPECT_FALSE(parse_legs({}, {}));
+  EXPECT_TRUE(parse_legs(std::vector<std::string>(256, "1:2:3"), {}));
+  EXPECT_FALSE(parse_legs(std::vector<std::string>(257, "1:2:3"), {}));
 }
 
 TEST(InstanceText, payers_take_part_once_each_and_are_at_least_two) {
-  const auto payers = payers_of(*parse_legs({"2:1:5", "1:3:5", "2:3:5"}));
+  const auto payers = payers_of(*parse_legs({"2:1:5", "1:3:5", "2:3:5"}, {}));
   ASSERT_TRUE(payers);
   EXPECT_THAT(*payers, ElementsAre(Uid::genesis(2), Uid::genesis(1)));
-  const auto alone = payers_of(*parse_legs({"1:2:5", "1:3:5"}));
+  const auto alone = payers_of(*parse_legs({"1:2:5", "1:3:5"}, {}));
   ASSERT_FALSE(alone);
   EXPECT_THAT(alone.error().message, HasSubstr("zef wallet transfer"));
   std::vector<std::string> many;
   for (int i = 0; i < 17; ++i) many.push_back(std::to_string(i) + ":99:1");
-  EXPECT_FALSE(payers_of(*parse_legs(many)));
+  EXPECT_FALSE(payers_of(*parse_legs(many, {})));
 }
 
 TEST(InstanceText, nothing_is_objected_to_when_all_stand_at_their_numbers) {
-  EXPECT_THAT(objection(swap_report(), Amount(7'000)), IsEmpty());
-  EXPECT_THAT(objection(settlement_report(), Amount(0)), IsEmpty());
+  EXPECT_THAT(objection(swap_report(), Amount(7'000), {}), IsEmpty());
+  EXPECT_THAT(objection(settlement_report(), Amount(0), {}), IsEmpty());
 }
 
 TEST(InstanceText, objects_to_an_account_that_has_gone_on_or_could_still_change) {
@@ -94,22 +94,22 @@ TEST(InstanceText, objects_to_an_account_that_has_gone_on_or_could_still_change)
   report.parties[1].gone = true;
   report.parties[1].ready = false;
   report.parties[1].next = SequenceNumber(5);
-  EXPECT_THAT(objection(report, Amount(0)), HasSubstr("account 2 had to lock at operation 4"));
+  EXPECT_THAT(objection(report, Amount(0), {}), HasSubstr("account 2 had to lock at operation 4"));
   report.parties[1].gone = false;
   report.parties[1].next = SequenceNumber(3);
-  EXPECT_THAT(objection(report, Amount(0)), HasSubstr("could still empty it"));
+  EXPECT_THAT(objection(report, Amount(0), {}), HasSubstr("could still empty it"));
   report.parties[1].locked = true;
-  EXPECT_THAT(objection(report, Amount(0)), IsEmpty());
+  EXPECT_THAT(objection(report, Amount(0), {}), IsEmpty());
 }
 
 TEST(InstanceText, objects_to_closed_and_poor_accounts) {
   InstanceReport report = swap_report();
-  EXPECT_THAT(objection(report, Amount(7'001)), HasSubstr("holds 7,000, less than 7,001"));
+  EXPECT_THAT(objection(report, Amount(7'001), {}), HasSubstr("holds 7,000, less than 7,001"));
   report.parties[1].owner.reset();
-  EXPECT_THAT(objection(report, Amount(0)), HasSubstr("account 2 is closed"));
+  EXPECT_THAT(objection(report, Amount(0), {}), HasSubstr("account 2 is closed"));
   InstanceReport settlement = settlement_report();
   settlement.parties[1].balance = 19;
-  EXPECT_THAT(objection(settlement, Amount(0)), HasSubstr("holds 19 but must pay 20"));
+  EXPECT_THAT(objection(settlement, Amount(0), {}), HasSubstr("holds 19 but must pay 20"));
 }
 
 TEST(InstanceText, shows_who_waits_for_whom_and_what_it_means) {
@@ -117,12 +117,12 @@ TEST(InstanceText, shows_who_waits_for_whom_and_what_it_means) {
   report.parties[0].locked = true;
   report.shares[0].locked = true;
   report.waits_for = {Uid::genesis(2)};
-  const std::string text = report_text(report);
+  const std::string text = report_text(report, {});
   EXPECT_THAT(text, HasSubstr("swap 1/3, proposed by account 1: open"));
   EXPECT_THAT(text, HasSubstr("locked, waiting for 2"));
   EXPECT_THAT(text, HasSubstr("gives account 1 and receives account 2 (balance at least 7,000)"));
   EXPECT_THAT(text, HasSubstr("waiting for account 2 to lock"));
-  EXPECT_THAT(report_text(settlement_report()), HasSubstr("account 1 pays 1,500 plus its fee, and receives 20"));
+  EXPECT_THAT(report_text(settlement_report(), {}), HasSubstr("account 1 pays 1,500 plus its fee, and receives 20"));
 }
 
 TEST(InstanceText, names_the_exact_next_commands) {
@@ -148,7 +148,7 @@ TEST(InstanceText, shows_a_report_as_json) {
   EXPECT_EQ(json["legs"][0]["to"], "2");
   EXPECT_EQ(json["shares"][0]["pays"], "1500");
   EXPECT_EQ(json["parties"][1]["balance"], "7000");
-  EXPECT_THAT(report_text(report), Not(HasSubstr("waiting for")));
+  EXPECT_THAT(report_text(report, {}), Not(HasSubstr("waiting for")));
 }
 
 TEST(InstanceText, lists_accounts_as_people_do) {

@@ -2,6 +2,8 @@
 
 #include "wallet_app/instances.h"
 
+#include "wallet_app/amounts.h"
+
 namespace zef::wallet_app {
 
 using namespace terminal;
@@ -100,7 +102,7 @@ std::string decision_text(const InstanceFlags& flags, const DriveReport& driven)
 
 // Prints the next commands for an instance that is still open, or not executed yet, at the time limit.
 Exit out_of_time(const InstanceFlags& flags, const DriveReport& driven, const Uid* locked) {
-  if (flags.json) print_result(drive_json(driven, false));
+  if (flags.json) print_result(drive_json(driven, false), flags.currency);
   const std::string where = flags.as_given();
   const std::string_view group = group_of_kind(flags.swap);
   const std::string uid = driven.instance.text();
@@ -156,8 +158,9 @@ Attempt<std::optional<ExitCode>> lock(WalletSession& session, const InstanceFlag
     ZEF_TRY_SET(by_order, needs_order(session, account, flags.order));
   }
   if (!unsigned_yet.empty()) {
-    if (!flags.json) print_out(report_text(about));
-    if (const std::string what = objection(about, at_least); !what.empty()) return reject("not_acceptable", what);
+    if (!flags.json) print_out(report_text(about, flags.currency));
+    if (const std::string what = objection(about, at_least, flags.currency); !what.empty())
+      return reject("not_acceptable", what);
     if (!flags.yes)
       ZEF_TRY(
           confirm(fmt::format("\nLock {} {}? The lock lasts until all participants have locked or one of them aborts.",
@@ -180,6 +183,7 @@ Attempt<std::optional<ExitCode>> lock(WalletSession& session, const InstanceFlag
 }  // namespace
 
 Result<void> InstanceFlags::replace_names(AccountNames names) {
+  ZEF_TRY(complete(Reach::offline));  // without a network, no currency code could be read
   for (std::string* text : {&mine, &payer}) ZEF_TRY(names.replace(*text));
   for (std::vector<std::string>* texts : {&others, &accounts}) ZEF_TRY(names.replace(*texts));
   return names.replace(legs, 2);
@@ -213,7 +217,7 @@ Exit propose_swap(const InstanceFlags& flags) {
 }
 
 Exit propose_settlement(const InstanceFlags& flags) {
-  ZEF_TRY_ASSIGN(const auto& legs, parse_legs(flags.legs));
+  ZEF_TRY_ASSIGN(const auto& legs, parse_legs(flags.legs, flags.currency));
   ZEF_TRY_ASSIGN(const auto& accounts, payers_of(legs));
   ZEF_TRY_ASSIGN(auto& session, WalletSession::open(flags, Reach::online, Keys::unlocked));
   ZEF_TRY_ASSIGN(const auto& payer, payer_of(*session, flags, accounts));
@@ -245,7 +249,7 @@ Exit accept_instance(const InstanceFlags& flags) {
   ZEF_TRY_ASSIGN(const auto& accounts, parse_participants(flags.accounts));
   if (!flags.order.out.empty() && accounts.size() > 1)
     return invalid_usage("--out writes the order of one shared account; accept for the other accounts separately");
-  ZEF_TRY_ASSIGN(const auto& at_least, parse_amount(flags.at_least));
+  ZEF_TRY_ASSIGN(const auto& at_least, parse_amount(flags.at_least, flags.currency));
   ZEF_TRY_ASSIGN(auto& opened, WalletSession::open(flags, Reach::online, Keys::unlocked));
   WalletSession& session = *opened;
   ZEF_TRY_ASSIGN(const auto& about, look_at_instance(session, flags, instance));

@@ -5,7 +5,9 @@
 #include <fmt/core.h>
 
 #include "wallet/cheques.h"
+#include "wallet_app/amounts.h"
 #include "wallet_app/order_text.h"
+#include "wallet_app/owner_keys.h"
 
 namespace zef::wallet_app {
 
@@ -27,6 +29,18 @@ void warn_of_open_cheques(WalletSession& session, const Uid& writer) {
         "account {0} has written {1}, which can still be claimed or cancelled. A wallet restored from the phrase may "
         "need 'zef wallet cheque list --from {0}' to find them\n",
         writer.text(), counted(static_cast<std::size_t>(count), "open cheque"));
+}
+
+// Before the whole account goes to these keys.
+Attempt<> confirm_unchecked_owners(const Signing& signing, const std::vector<std::string>& texts) {
+  WalletSession& session = *signing.session;
+  if (signing.resumed || !warn_of_unchecked_keys(texts, session.wallet.get())) return {};
+  if (!is_interactive(signing.flags)) return {};
+  ZEF_TRY_ASSIGN(const auto& state, session.query("querying the balance",
+                                                  session.quorum->read_account(signing.uid, client::Fresh::credits)));
+  return confirm(fmt::format("Hand over account {} with its balance of {}? This cannot be undone.", signing.uid.text(),
+                             session.currency.format(state.balance)),
+                 "hand it over");
 }
 
 void warn_of_threshold(const protocol::Group& group) {
@@ -107,9 +121,10 @@ Exit close_and_burn(Signing& signing) {
                  session.query("querying the balance", signing.spending().before_closing(std::nullopt)));
   const protocol::Balance burned = std::max<protocol::Balance>(rest.balance - rest.fee, 0);
   signing.more["burned_text"] = codec::to_decimal(burned);
-  signing.note = fmt::format("The remaining balance of {} was destroyed.\n", grouped(burned));
-  const std::string text = fmt::format("closing account {} destroys its balance of {}, after a fee of {}",
-                                       signing.uid.text(), grouped(burned), grouped(rest.fee));
+  signing.note = fmt::format("The remaining balance of {} was destroyed.\n", signing.flags.currency.format(burned));
+  const std::string text =
+      fmt::format("closing account {} destroys its balance of {}, after a fee of {}", signing.uid.text(),
+                  signing.flags.currency.format(burned), signing.flags.currency.format(rest.fee));
   if (signing.flags.dry_run)
     return signing.flags.print(
         json_with({{"ok", true}, {"dry_run", true}, {"fee_text", codec::to_decimal(rest.fee)}, {"message", text}},
@@ -129,9 +144,9 @@ Task<Outcome<Completed>> completion_of(Task<Outcome<wallet::Opened>> opening) {
 }  // namespace
 
 Exit open_account(const OperationFlags& flags) {
-  ZEF_TRY_ASSIGN(const auto& funding, parse_amount(flags.funding));
+  ZEF_TRY_ASSIGN(const auto& funding, parse_amount(flags.funding, flags.currency));
   std::optional<protocol::PublicKey> owner;
-  if (!flags.owner.empty()) ZEF_TRY_SET(owner, public_key_from(flags.owner));
+  if (!flags.owner.empty()) ZEF_TRY_SET(owner, parse_key(flags.owner));
   std::optional<protocol::Group> group;
   if (flags.group.given()) ZEF_TRY_SET(group, flags.group.parse());
   const Repeats repeats = [&](const wallet::Unfinished& before) {
@@ -143,6 +158,7 @@ Exit open_account(const OperationFlags& flags) {
   };
   ZEF_TRY_ASSIGN(auto& signing, prepare(flags, repeats));
   WalletSession& session = *signing.session;
+  warn_of_unchecked_keys(owner ? std::vector{flags.owner} : flags.group.members, session.wallet.get());
   ZEF_TRY_ASSIGN(const auto& parent, session.wallet->account(signing.uid));
   if (!group && !owner && parent.watched)
     return invalid_usage("account {} is watch-only; name the new account's owner with --owner or --member",
@@ -186,14 +202,16 @@ Exit rotate_key(const OperationFlags& flags) {
 }
 
 Exit give_account(const OperationFlags& flags) {
-  ZEF_TRY_ASSIGN(const auto& owner, public_key_from(flags.owner));
+  ZEF_TRY_ASSIGN(const auto& owner, parse_key(flags.owner));
   ZEF_TRY_ASSIGN(auto& signing, prepare(flags, repeats_exactly(protocol::ChangeOwner{owner})));
+  ZEF_TRY(confirm_unchecked_owners(signing, {flags.owner}));
   wallet::Wallet& wallet = *signing.session->wallet;
   const auto inspect = [&](const Outcome<Completed>& done) -> Result<void> {
     if (done) warn_of_open_cheques(*signing.session, signing.uid);
     ZEF_TRY_ASSIGN(const auto& view, wallet.account(signing.uid));
     signing.more["balance"] = codec::to_decimal(view.chain.balance);
-    signing.note = fmt::format("Its balance of {} went with the account.\n", grouped(view.chain.balance));
+    signing.note =
+        fmt::format("Its balance of {} went with the account.\n", signing.flags.currency.format(view.chain.balance));
     return {};
   };
   return signing.run("changing the owner", {{protocol::ChangeOwner{owner}}}, wallet.give(signing.uid, owner), inspect);
@@ -225,10 +243,10 @@ Exit close_account(const OperationFlags& flags) {
       const std::string why =
           recipient
               ? fmt::format("{} more than the closing fee, which is too little to transfer; use --burn to destroy it",
-                            grouped(rest.balance - rest.fee))
+                            signing.flags.currency.format(rest.balance - rest.fee))
               : fmt::format(
                     "{}, and the closing fee is {}; transfer the rest with --to ACCOUNT, or destroy it with --burn",
-                    grouped(rest.balance), grouped(rest.fee));
+                    signing.flags.currency.format(rest.balance), signing.flags.currency.format(rest.fee));
       return reject({client::FailureKind::invalid, fmt::format("account {} holds {}", uid.text(), why)});
     }
   }
@@ -261,6 +279,7 @@ Exit share_account(const ShareFlags& flags) {
     ZEF_TRY_ASSIGN(const auto& view, signing.session->wallet->account(signing.uid));
     ZEF_TRY_SET(group, changed_group(flags, view.uid, view.group));
   }
+  ZEF_TRY(confirm_unchecked_owners(signing, changes ? flags.add : flags.group.members));
   return give_to_group(signing, *group);
 }
 

@@ -12,7 +12,8 @@ struct ShareFlags : OperationFlags {
 };
 
 [[nodiscard]] Exit make_transfer(const OperationFlags& flags);
-[[nodiscard]] Exit pay_file(OperationFlags flags);
+[[nodiscard]] Exit pay_file(const OperationFlags& flags);
+[[nodiscard]] Exit pay_link(OperationFlags flags);
 [[nodiscard]] Exit open_account(const OperationFlags& flags);
 [[nodiscard]] Exit rotate_key(const OperationFlags& flags);
 [[nodiscard]] Exit give_account(const OperationFlags& flags);
@@ -23,6 +24,7 @@ struct ShareFlags : OperationFlags {
 // Whether a recipient among the words of a transfer is a key. "key:500" alone is a payment to a contact named "key".
 [[nodiscard]] bool pays_key(const std::vector<std::string>& words);
 // Reads {"key:KEY", AMOUNT} or {"key:KEY:AMOUNT"} into the members `key` and `amount`.
-[[nodiscard]] Result<wallet::KeyPayment> parse_key_payment(const std::vector<std::string>& words);
+[[nodiscard]] Result<wallet::KeyPayment> parse_key_payment(const std::vector<std::string>& words,
+                                                           const Currency& currency);
 
 }  // namespace zef::wallet_app

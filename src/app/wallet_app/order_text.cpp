@@ -18,8 +18,8 @@ namespace {
 class OperationText {
  public:
   OperationText(const protocol::NetworkId& network, const protocol::Group& group, const wallet::OrderReview& review,
-                const std::vector<wallet::Contact>& contacts)
-      : network_(network), group_(group), review_(review), contacts_(contacts) {}
+                const std::vector<wallet::Contact>& contacts, const Currency& currency)
+      : network_(network), group_(group), review_(review), contacts_(contacts), currency_(currency) {}
 
   [[nodiscard]] std::string account(const protocol::Uid& uid) const {
     const auto known = std::ranges::find(contacts_, uid, &wallet::Contact::account);
@@ -29,21 +29,21 @@ class OperationText {
 
   std::string operator()(const protocol::Transfer& transfer) const {
     if (const auto group = client::described_by(transfer))
-      return fmt::format("  burns {} to record a group on the ledger, which changes no owner: {}",
+      return fmt::format("  burns {} units to record a group on the ledger, which changes no owner: {}",
                          transfer.payments.size(), group_text(*group));
     std::string text;
     protocol::Balance total = 0;
     for (const protocol::Payment& payment : transfer.payments) {
       const auto* to = std::get_if<protocol::Account>(&payment.recipient);
-      const std::string amount = grouped(payment.amount.value());
+      const std::string amount = currency_.format(payment.amount);
       text += to != nullptr ? fmt::format("  pays {} to {}", amount, account(to->uid)) : "  destroys " + amount;
       text += payment.memo.empty() ? "\n" : fmt::format(", memo {}\n", quoted_memo(payment.memo));
       total += payment.amount.value();
     }
-    return transfer.payments.size() > 1 ? text + fmt::format("  in all {}\n", grouped(total)) : text;
+    return transfer.payments.size() > 1 ? text + fmt::format("  in all {}\n", currency_.format(total)) : text;
   }
   std::string operator()(const protocol::OpenAccount& open) const {
-    return fmt::format("  opens {} with a balance of {}, for {}", account(open.new_id), grouped(open.funding.value()),
+    return fmt::format("  opens {} with a balance of {}, for {}", account(open.new_id), currency_.format(open.funding),
                        owner(open.new_owner));
   }
   std::string operator()(const protocol::ChangeOwner& change) const {
@@ -60,7 +60,7 @@ class OperationText {
   std::string operator()(const protocol::CloseAccount& /*close*/) const {
     if (!review_.unverified.empty()) return "  closes the account permanently, and destroys whatever it holds then\n";
     return fmt::format("  closes the account permanently, and destroys its remaining balance of {}\n",
-                       grouped(review_.balance - review_.fee.value()));
+                       currency_.format(review_.balance - review_.fee.value()));
   }
   std::string operator()(const protocol::Skip& /*skip*/) const {
     return "  does nothing but use this operation number, so no other order for it can be executed\n";
@@ -90,8 +90,8 @@ class OperationText {
   [[nodiscard]] std::string legs(const std::vector<protocol::Leg>& all) const {
     std::string text;
     for (const protocol::Leg& leg : all)
-      text +=
-          fmt::format("    {} pays {} to {}\n", account(leg.from), grouped(leg.amount.value()), account(leg.recipient));
+      text += fmt::format("    {} pays {} to {}\n", account(leg.from), currency_.format(leg.amount),
+                          account(leg.recipient));
     return text;
   }
 
@@ -99,6 +99,7 @@ class OperationText {
   const protocol::Group& group_;
   const wallet::OrderReview& review_;
   const std::vector<wallet::Contact>& contacts_;
+  const Currency& currency_;
 };
 
 }  // namespace
@@ -122,15 +123,16 @@ codec::Json group_json(const protocol::Group& group) {
 }
 
 std::string review_text(const protocol::NetworkId& network, const client::DraftOrder& order,
-                        const wallet::OrderReview& review, const std::vector<wallet::Contact>& contacts) {
-  const OperationText words(network, order.group, review, contacts);
+                        const wallet::OrderReview& review, const std::vector<wallet::Contact>& contacts,
+                        const Currency& currency) {
+  const OperationText words(network, order.group, review, contacts, currency);
   const std::string operation = fmt::format("operation {} of {}", grouped(order.request.sequence_number.value()),
                                             words.account(order.request.account));
   std::string text = review.unverified.empty() ? fmt::format("Verified with the validators: {}, which holds {},\n\n",
-                                                             operation, grouped(review.balance))
+                                                             operation, currency.format(review.balance))
                                                : fmt::format("Decoded offline: {}\n\n", operation);
   text += std::visit(words, client::without_tag(order.request.operation));
-  text += review.knows_fee ? fmt::format("  pays a fee of {}\n\n", grouped(review.fee.value())) : "  pays a fee\n\n";
+  text += review.knows_fee ? fmt::format("  pays a fee of {}\n\n", currency.format(review.fee)) : "  pays a fee\n\n";
   text += order.is_shared()
               ? group_text(order.group, review.members, &order)
               : fmt::format("key {} {}\n", order.owner().hex(), order.is_complete() ? "has signed" : "must sign");
@@ -138,7 +140,7 @@ std::string review_text(const protocol::NetworkId& network, const client::DraftO
   for (const std::string& warning : review.warnings) text += fmt::format("warning: {}\n", warning);
   if (review.rival)
     text += fmt::format("warning: this wallet has approved another order for this operation, which {}\n",
-                        in_words(review.rival->operation));
+                        in_words(review.rival->operation, currency));
   return text;
 }
 

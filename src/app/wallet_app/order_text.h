@@ -17,7 +17,8 @@ namespace zef::wallet_app {
 
 // `contacts` name the accounts that the wallet knows.
 [[nodiscard]] std::string review_text(const protocol::NetworkId& network, const client::DraftOrder& order,
-                                      const wallet::OrderReview& review, const std::vector<wallet::Contact>& contacts);
+                                      const wallet::OrderReview& review, const std::vector<wallet::Contact>& contacts,
+                                      const Currency& currency);
 [[nodiscard]] codec::Json order_json(const protocol::NetworkId& network, const client::DraftOrder& order);
 [[nodiscard]] codec::Json review_json(const wallet::OrderReview& review);
 

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "wallet_app/order_text.h"
+#include "wallet_app/owner_keys.h"
 #include "wallet_app/text.h"
 
 namespace zef::wallet_app {
@@ -34,9 +35,9 @@ Result<void> check_order_path(WalletSession& session, const std::filesystem::pat
 }  // namespace
 
 CLI::Option* GroupOptions::add_to(CLI::App& app) {
-  CLI::Option* member = app.add_option(
-      "--member", members,
-      "Public key (hex, from 'zef wallet key') or key file of a member of the group. Give 2 to 16 of them");
+  CLI::Option* member =
+      app.add_option("--member", members,
+                     "Public key (from 'zef wallet key') or key file of a member of the group. Give 2 to 16 of them");
   app.add_option("--threshold", threshold, "Number of members who must approve each operation, from 1 to all of them");
   return member;
 }
@@ -49,7 +50,7 @@ Result<protocol::Group> GroupOptions::parse() const {
 
 Result<std::vector<protocol::PublicKey>> parse_keys(std::string_view flag, const std::vector<std::string>& texts) {
   std::vector<protocol::PublicKey> keys;
-  for (const std::string& text : texts) ZEF_TRY_SET(keys.emplace_back(), attributed_to(flag, public_key_from(text)));
+  for (const std::string& text : texts) ZEF_TRY_SET(keys.emplace_back(), attributed_to(flag, parse_key(text)));
   return keys;
 }
 
@@ -81,10 +82,10 @@ Resumed resume_repeated(WalletSession& session, const protocol::Uid& account, co
   return std::move(*done);
 }
 
-client::Failure naming_rival(client::Failure failure) {
+client::Failure naming_rival(client::Failure failure, const Currency& currency) {
   if (const auto* rival = failure.refusal ? std::get_if<protocol::PreviousRequestPending>(&*failure.refusal) : nullptr)
-    failure.message += ". The other order " + in_words(rival->pending.operation);
-  return failure;
+    failure.message += ". The other order " + in_words(rival->pending.operation, currency);
+  return in_currency(std::move(failure), currency);
 }
 
 namespace {
@@ -128,7 +129,7 @@ Result<bool> needs_order(WalletSession& session, const protocol::Uid& account, c
 
 Exit write_orders(WalletSession& session, const WalletFlags& flags, const OrderOptions& options,
                   const protocol::Uid& account, const client::Outcome<std::vector<wallet::Step>>& steps,
-                  wallet::ProposalOptions proposal) {
+                  wallet::ProposalOptions proposal, const codec::Json& more, const std::string& note) {
   if (!steps) return reject(steps.error());
   std::vector<std::filesystem::path> paths{options.out};
   if (steps->size() > 1) paths.push_back(second_order_path(options.out));
@@ -142,7 +143,7 @@ Exit write_orders(WalletSession& session, const WalletFlags& flags, const OrderO
     ZEF_TRY(confirm("Approve this order? An approval cannot be withdrawn.", "approve it"));
   proposal.instead = options.instead;
   auto orders = session.run("preparing the order", shared.propose(account, *steps, std::move(proposal)));
-  if (!orders) return reject(naming_rival(orders.error()));
+  if (!orders) return reject(naming_rival(orders.error(), flags.currency));
   codec::Json files = codec::Json::array();
   codec::Json written = codec::Json::array();
   std::string text;
@@ -153,7 +154,7 @@ Exit write_orders(WalletSession& session, const WalletFlags& flags, const OrderO
     written.push_back(order_json(session.network.id, order));
     text += fmt::format("wrote {}: operation {} of account {} {}\n", paths[i].string(),
                         grouped(order.request.sequence_number.value()), session.address(account),
-                        in_words(order.request.operation));
+                        in_words(order.request.operation, flags.currency));
   }
   if (orders->back().new_group) text += "\nthe new group: " + group_text(*orders->back().new_group) + "\n";
   text += waiting_text(orders->front());
@@ -166,7 +167,7 @@ Exit write_orders(WalletSession& session, const WalletFlags& flags, const OrderO
   json["warnings"] = warnings;
   json["files"] = std::move(files);
   json["orders"] = std::move(written);
-  return flags.print(json, text);
+  return flags.print(json_with(std::move(json), more), text + note);
 }
 
 }  // namespace zef::wallet_app

@@ -40,17 +40,18 @@ using Resumed = std::optional<client::Outcome<client::Completed>>;
 [[nodiscard]] Resumed resume_repeated(WalletSession& session, const protocol::Uid& account, const Repeats& repeats);
 
 // Adds what the other order does, if a rival order caused the failure.
-[[nodiscard]] client::Failure naming_rival(client::Failure failure);
+[[nodiscard]] client::Failure naming_rival(client::Failure failure, const Currency& currency);
 
 // Whether the operation needs the approval of keys in other wallets. Fails if the options contradict that.
 [[nodiscard]] Result<bool> needs_order(WalletSession& session, const protocol::Uid& account,
                                        const OrderOptions& options, bool dry_run = false);
 
 // Approves the steps, writes the first order to --out and a second one beside it, and prints what to do next.
-// `proposal.instead` is taken from `options`.
+// `proposal.instead` is taken from `options`. `more` and `note` are added to the JSON result and to the text.
 [[nodiscard]] Exit write_orders(WalletSession& session, const WalletFlags& flags, const OrderOptions& options,
                                 const protocol::Uid& account, const client::Outcome<std::vector<wallet::Step>>& steps,
-                                wallet::ProposalOptions proposal = {});
+                                wallet::ProposalOptions proposal = {}, const codec::Json& more = codec::Json::object(),
+                                const std::string& note = {});
 
 // "order.2.json" for "order.json".
 [[nodiscard]] std::filesystem::path second_order_path(const std::filesystem::path& first);

@@ -1,44 +1,15 @@
 // `zef wallet transfer FROM --file`: payouts from a table.
 #include <fmt/core.h>
 
-#include "files/files.h"
-#include "wallet/payout_file.h"
-#include "wallet/payout_run.h"
+#include "wallet_app/amounts.h"
 #include "wallet_app/operations.h"
-#include "wallet_app/text.h"
+#include "wallet_app/payout_rows.h"
 
 namespace zef::wallet_app {
 
 using namespace terminal;
 
 namespace {
-
-struct FilePayouts {
-  std::vector<wallet::Payout> payouts;
-  std::vector<std::size_t> lines;  // of each
-  std::vector<wallet::RowProblem> problems;
-};
-
-Result<FilePayouts> read_payouts(const OperationFlags& flags) {
-  ZEF_TRY_ASSIGN(const auto& content, files::read_file(flags.file, wallet::payout_file_bytes_max));
-  ZEF_TRY_ASSIGN(auto& table, attributed_to(flags.file, wallet::read_payout_table(as_text(content))));
-  for (const std::string& column : table.ignored_columns) print_err("ignoring the column '{}'\n", visible(column));
-  FilePayouts read{.problems = std::move(table.problems)};
-  AccountNames names(flags);
-  for (wallet::PayoutRow& row : table.rows) {
-    const auto replaced = names.replace(row.recipient);
-    const auto to = replaced ? parse_account(row.recipient) : std::unexpected(replaced.error());
-    if (!to) {
-      read.problems.push_back({row.line, to.error().message});
-      continue;
-    }
-    client::Payment payment{protocol::Account{*to}, protocol::Amount(row.amount), {}};
-    payment.memo.assign(row.memo.begin(), row.memo.end());
-    read.payouts.push_back({std::move(payment), std::move(row.reference)});
-    read.lines.push_back(row.line);
-  }
-  return read;
-}
 
 Exit reject_rows(const OperationFlags& flags, std::vector<wallet::RowProblem> problems) {
   std::ranges::sort(problems, {}, &wallet::RowProblem::line);
@@ -53,67 +24,137 @@ Exit reject_rows(const OperationFlags& flags, std::vector<wallet::RowProblem> pr
   return reject("invalid", message, ExitCode::usage, {{"problems", rows}});
 }
 
-// Never the status of bad input, which promises that no row was paid.
-Exit reject_stopped(client::Failure why, std::size_t rows, std::size_t paid, std::size_t paid_earlier) {
-  why.message += fmt::format("; {} of {} rows are confirmed, and repeating the command pays only the others",
-                             grouped(paid_earlier + paid), grouped(rows));
-  const ExitCode status = exit_code_for(why.kind);
-  return reject(client::to_string(why.kind), why.message, status == ExitCode::usage ? ExitCode::failed : status,
-                {{"rows", rows}, {"paid", paid}, {"paid_earlier", paid_earlier}});
-}
+// A file whose rows have all passed their checks.
+class FilePayment {
+ public:
+  FilePayment(Signing& signing, wallet::PayoutRun& run, const FilePayouts& file, const wallet::PayoutPlan& plan)
+      : signing_(signing), flags_(signing.flags), run_(run), file_(file), plan_(plan) {}
+
+  Exit run() {
+    const Currency& currency = flags_.currency;
+    const protocol::Balance total = plan_.amount + plan_.fees;
+    const std::string what =
+        fmt::format("pays {} for {} in {}{}", currency.format(plan_.amount), counted(plan_.unpaid.size(), "row"),
+                    counted(plan_.transfers, "transfer"),
+                    plan_.paid > 0 ? fmt::format(", and skips {} paid earlier", grouped(plan_.paid)) : "");
+    const bool has_doubts = print_doubts();
+    if (flags_.dry_run) {
+      signing_.more = listed();
+      return signing_.print_quote(what, {.balance = plan_.balance, .fee = plan_.fees, .total = total});
+    }
+    print_err("account {} {}; fees {}, total {}; balance {}\n", signing_.uid.text(), what, currency.format(plan_.fees),
+              currency.format(total), currency.format(plan_.balance));
+    if (total > 0 && total > plan_.balance)
+      return reject("insufficient_funds",
+                    fmt::format("the account lacks {}; nothing new was signed", currency.format(total - plan_.balance)),
+                    ExitCode::failed, listed());
+    if (signing_.max_fee && plan_.fees > signing_.max_fee->value())
+      return reject("invalid", "the fees exceed --max-fee; nothing new was signed", ExitCode::failed, listed());
+    if (has_doubts && is_interactive(flags_)) ZEF_TRY(confirm("Is that the total that you meant?", "pay it"));
+    return signing_.by_order && !plan_.unpaid.empty() ? write_order() : pay();
+  }
+
+ private:
+  // Prints the list as text, and returns it as JSON.
+  [[nodiscard]] codec::Json listed() const {
+    PayoutListing listing = list_payouts(signing_, file_, plan_);
+    print_out(listing.text);
+    return json_with({{"rows", file_.lines.size()}, {"paid_earlier", plan_.paid}}, listing.json);
+  }
+
+  // Where the file may mean other amounts than it says.
+  [[nodiscard]] bool print_doubts() const {
+    if (plan_.unpaid.empty()) return false;
+    const Currency& currency = flags_.currency;
+    const bool in_units = currency.decimals > 0 && !file_.table.in_coins;
+    if (in_units)
+      print_err("the amounts are in the smallest unit, because the header is not 'amount ({})': {}\n", currency.code,
+                units_line(plan_.amount, currency));
+    if (!file_.table.assumption.empty())
+      print_err("{}, so the rows total {}\n", file_.table.assumption, currency.format(plan_.amount));
+    return in_units || !file_.table.assumption.empty();
+  }
+
+  // For the next batch only, because the tags of a later one can be checked only once this one is executed.
+  Exit write_order() {
+    WalletSession& session = *signing_.session;
+    protocol::Request batch =
+        wallet::next_batch(session.quorum->network(), signing_.uid, plan_.unpaid, protocol::Amount::max);
+    auto& payments = std::get<protocol::Transfer>(batch.operation).payments;
+    const std::size_t count = std::max<std::size_t>(payments.size() / 2, 1);
+    wallet::ProposalOptions proposal;
+    if (count == 1) {
+      payments = {plan_.unpaid.front().payment};
+      proposal.reference = plan_.unpaid.front().reference;
+    }
+    const std::size_t remaining = plan_.unpaid.size() - count;
+    const std::string note = fmt::format(
+        "the order pays the first {} that {} due{}\n", counted(count, "row"), count == 1 ? "is" : "are",
+        remaining > 0 ? fmt::format("; once it is executed, repeat this command for the other {}", grouped(remaining))
+                      : "");
+    return write_orders(session, flags_, flags_.order, signing_.uid, std::vector<wallet::Step>{{batch.operation}},
+                        proposal, json_with(listed(), {{"in_order", count}, {"remaining", remaining}}), note);
+  }
+
+  Exit pay() {
+    WalletSession& session = *signing_.session;
+    std::size_t paid = 0;
+    std::uint64_t fees = 0;
+    std::optional<Progress> progress(std::in_place, session.loop, "rows paid");
+    auto outcome = net::run_flow(session.loop, run_.pay(plan_.unpaid, [&](std::size_t count, protocol::Amount fee) {
+      paid += count;
+      fees += fee.value();
+      if (signing_.max_fee) session.wallet->limit_fees(protocol::Amount(signing_.max_fee->value() - fees));
+      progress->update(paid, plan_.unpaid.size());
+    }));
+    progress.reset();
+    const codec::Json rows = json_with({{"paid", paid}}, listed());
+    if (!outcome) return reject_stopped(in_currency(outcome.error(), flags_.currency), paid, rows);
+    codec::Json json = {{"ok", true},
+                        {"account", signing_.uid.text()},
+                        {"amount_text", codec::to_decimal(plan_.amount)},
+                        {"fee_text", std::to_string(fees)}};
+    if (signing_.by_order) json.update({{"state", "done"}, {"remaining", 0}});
+    flags_.print(json_with(std::move(json), rows),
+                 fmt::format("done: {} paid now, {} earlier; amount {}, fees {}. The payments are final.\n",
+                             counted(paid, "row"), grouped(plan_.paid), flags_.currency.format(plan_.amount),
+                             flags_.currency.format(fees)));
+    session.update_other_validators();
+    return ExitCode::ok;
+  }
+
+  // Never the status of bad input, which promises that no row was paid.
+  [[nodiscard]] Exit reject_stopped(client::Failure why, std::size_t paid, const codec::Json& rows) const {
+    why.message += fmt::format("; {} of {} rows are confirmed, and repeating the command pays only the others",
+                               grouped(plan_.paid + paid), grouped(file_.lines.size()));
+    const ExitCode status = exit_code_for(why.kind);
+    return reject(client::to_string(why.kind), why.message, status == ExitCode::usage ? ExitCode::failed : status,
+                  rows);
+  }
+
+  Signing& signing_;
+  const OperationFlags& flags_;
+  wallet::PayoutRun& run_;
+  const FilePayouts& file_;
+  const wallet::PayoutPlan& plan_;
+};
 
 }  // namespace
 
-Exit pay_file(OperationFlags flags) {
-  flags.order.unsupported =
-      "such an account cannot pay a file. Pay each row with its own 'zef wallet transfer' and its reference";
+Exit pay_file(const OperationFlags& flags) {
   ZEF_TRY_ASSIGN(auto& file, read_payouts(flags));
-  ZEF_TRY_ASSIGN(const auto& signing, prepare(flags, [](const wallet::Unfinished&) { return false; }));
+  ZEF_TRY_ASSIGN(auto& signing, prepare(flags, [](const wallet::Unfinished&) { return false; }));
   WalletSession& session = *signing.session;
+  if (signing.by_order && !flags.dry_run) ZEF_TRY(signing.complete_submitted_order());
   wallet::PayoutRun run(*session.wallet, *session.quorum, signing.uid,
-                        {.dry_run = flags.dry_run, .allow_unopened = flags.new_account});
-  const auto plan = session.run("checking the rows", run.plan(std::move(file.payouts)));
+                        {.dry_run = flags.dry_run, .allow_unopened = flags.new_account, .by_order = signing.by_order});
+  const auto plan = session.run("checking the rows", run.plan(file.payouts));
+  std::vector<wallet::RowProblem>& problems = file.table.problems;
   if (plan)
-    for (const auto& [position, message] : plan->problems) file.problems.push_back({file.lines[position], message});
-  if (!file.problems.empty()) return reject_rows(flags, std::move(file.problems));
+    for (const auto& [position, message] : plan->problems) problems.push_back({file.lines[position], message});
+  if (!problems.empty()) return reject_rows(flags, std::move(problems));
   if (!plan) return std::unexpected(plan.error());
-
-  const protocol::Balance total = plan->amount + plan->fees;
-  const std::string what =
-      fmt::format("pays {} for {} in {}{}", grouped(plan->amount), counted(plan->unpaid.size(), "row"),
-                  counted(plan->transfers, "transfer"),
-                  plan->paid > 0 ? fmt::format(", and skips {} paid earlier", grouped(plan->paid)) : "");
-  if (flags.dry_run) return signing.print_quote(what, {.balance = plan->balance, .fee = plan->fees, .total = total});
-  print_err("account {} {}; fees {}, total {}; balance {}\n", signing.uid.text(), what, grouped(plan->fees),
-            grouped(total), grouped(plan->balance));
-  if (total > 0 && total > plan->balance)
-    return reject("insufficient_funds",
-                  fmt::format("the account lacks {}; nothing new was signed", grouped(total - plan->balance)));
-  if (signing.max_fee && plan->fees > signing.max_fee->value())
-    return reject("invalid", "the fees exceed --max-fee; nothing new was signed");
-
-  std::size_t paid = 0;
-  std::uint64_t fees = 0;
-  std::optional<Progress> progress(std::in_place, session.loop, "rows paid");
-  auto outcome = net::run_flow(session.loop, run.pay(plan->unpaid, [&](std::size_t count, protocol::Amount fee) {
-    paid += count;
-    fees += fee.value();
-    if (signing.max_fee) session.wallet->limit_fees(protocol::Amount(signing.max_fee->value() - fees));
-    progress->update(paid, plan->unpaid.size());
-  }));
-  progress.reset();
-  if (!outcome) return reject_stopped(outcome.error(), file.lines.size(), paid, plan->paid);
-  flags.print({{"ok", true},
-               {"account", signing.uid.text()},
-               {"rows", file.lines.size()},
-               {"paid", paid},
-               {"paid_earlier", plan->paid},
-               {"amount_text", codec::to_decimal(plan->amount)},
-               {"fee_text", std::to_string(fees)}},
-              fmt::format("done: {} paid now, {} earlier; amount {}, fees {}. The payments are final.\n",
-                          counted(paid, "row"), grouped(plan->paid), grouped(plan->amount), grouped(fees)));
-  session.update_other_validators();
-  return ExitCode::ok;
+  return FilePayment(signing, run, file, *plan).run();
 }
 
 }  // namespace zef::wallet_app

@@ -13,6 +13,7 @@
 #include "protocol/address.h"
 #include "wallet/spending.h"
 #include "wallet_app/text.h"
+#include "wallet_app/wrong_file.h"
 
 namespace zef::wallet_app {
 
@@ -61,6 +62,28 @@ Result<WalletFlags> WalletFlags::complete(Reach reach) const {
   return all;
 }
 
+Result<protocol::Genesis> WalletFlags::read_genesis() const {
+  if (loaded) return *loaded;
+  const fs::path path = with_directory().genesis;
+  return naming_wrong_file(path, FileKind::genesis, client::read_known_genesis(path));
+}
+
+Result<protocol::Genesis> WalletFlags::read_new_genesis() const {
+  ZEF_TRY_ASSIGN(auto& read, read_genesis());
+  if (const auto good = protocol::check_genesis(read); !good)
+    return invalid_usage("{} is not a valid genesis file: {}; use the file that this network was created with",
+                         with_directory().genesis.string(), good.error());
+  return std::move(read);
+}
+
+Result<void> WalletFlags::load_genesis() {
+  if (with_directory().genesis.empty()) return {};
+  ZEF_TRY_ASSIGN(auto& read, read_genesis());
+  currency = Currency::of_network(read.network_name);
+  loaded = std::make_shared<const protocol::Genesis>(std::move(read));
+  return {};
+}
+
 Result<crypto::Passphrase> WalletFlags::read_passphrase() const {
   if (passphrase.file.empty() && passphrase.descriptor < 0 && !wallet::Wallet::has_passphrase(wallet))
     return crypto::Passphrase(crypto::SecretBytes(1));  // such a wallet accepts any
@@ -81,26 +104,27 @@ std::vector<protocol::Request>& finished_requests() {
   return requests;
 }
 
-void print_finished(const protocol::Request& request) {
+void print_finished(const Currency& currency, const protocol::Request& request) {
   if (std::ranges::count(finished_requests(), request) > 0) return;
   finished_requests().push_back(request);
   print_err("completed an earlier order: account {} {}; operation {}\n", request.account.text(),
-            in_words(request.operation), grouped(request.sequence_number.value()));
+            in_words(request.operation, currency), grouped(request.sequence_number.value()));
 }
 
 }  // namespace
 
-void print_result(codec::Json result) {
+void print_result(codec::Json result, const Currency& currency) {
   for (const protocol::Request& request : finished_requests()) {
     const codec::Json other = request_json(request);
     const auto is_same = [&](const char* key) { return result.value(key, codec::Json()) == other.at(key); };
     if (!is_same("account") || !is_same("sequence_number")) result["also_completed"].push_back(other);
   }
+  currency.add_displays(result);
   print_json(result);
 }
 
 ExitCode WalletFlags::print(const codec::Json& object, std::string_view text) const {
-  json ? print_result(object) : print_out(text);
+  json ? print_result(object, currency) : print_out(text);
   return ExitCode::ok;
 }
 
@@ -114,21 +138,24 @@ std::unexpected<Rejection> reject(const client::Failure& failure, const std::str
   return reject(client::to_string(failure.kind), failure.message + suffix, exit_code_for(failure.kind));
 }
 
-Result<ExitCode> conclude(const Exit& exit, bool json) {
+Result<ExitCode> conclude(const Exit& exit, const WalletFlags& flags) {
   if (exit) return *exit;
   if (const auto* error = std::get_if<Error>(&exit.error())) return std::unexpected(*error);
-  const auto* failure = std::get_if<client::Failure>(&exit.error());
+  std::optional<client::Failure> failure;
+  if (const auto* given = std::get_if<client::Failure>(&exit.error())) failure = in_currency(*given, flags.currency);
   const Rejection rejection = failure ? reject(*failure).error() : std::get<Rejection>(exit.error());
-  if (json) print_result(rejection.object);
+  if (flags.json) print_result(rejection.object, flags.currency);
   print_err("zef: {}\n", failure ? in_words(*failure) : rejection.words);
   return rejection.status;
 }
 
-ExitCode report_unsigned(const client::Failure& failure, bool json) { return *conclude(reject(failure), json); }
+ExitCode report_unsigned(const client::Failure& failure, bool json) {
+  return *conclude(reject(failure), {.json = json});
+}
 
 Result<std::unique_ptr<WalletSession>> WalletSession::open(const WalletFlags& given, Reach reach, Keys keys) {
   ZEF_TRY_ASSIGN(const auto& flags, given.complete(reach));
-  ZEF_TRY_ASSIGN(auto& genesis, client::read_known_genesis(flags.genesis));
+  ZEF_TRY_ASSIGN(auto& genesis, flags.read_genesis());
   std::unique_ptr<WalletSession> session(new WalletSession(std::move(genesis)));
   if (!flags.network.empty()) ZEF_TRY(client::read_epochs_file(client::epochs_path(flags.network), session->network));
   // A command that writes waits for any process that has the wallet open, even one that is itself waiting.
@@ -142,7 +169,7 @@ Result<std::unique_ptr<WalletSession>> WalletSession::open(const WalletFlags& gi
   if (reach == Reach::online) {
     ZEF_TRY(session->connect(flags.network));
     session->wallet->connect(*session->quorum);
-    session->wallet->on_finished(print_finished);
+    session->wallet->on_finished(std::bind_front(print_finished, session->currency));
   }
   if (keys == Keys::unlocked) session->report_interruption(flags.json);
   return session;
@@ -155,13 +182,13 @@ void WalletSession::report_interruption(bool json) {
     for (const auto& account : wallet->accounts().value_or(std::vector<wallet::AccountView>()))
       if (account.pending && !account.locked_into)
         signed_now += fmt::format("{}account {} {}", signed_now.empty() ? "" : "; ", account.uid.text(),
-                                  in_words(account.pending->operation));
+                                  in_words(account.pending->operation, currency));
     const std::string message =
         signed_now.empty()
             ? "interrupted; no signed operation is unfinished"
             : "interrupted after signing; 'zef wallet sync' or the account's next operation will complete it: " +
                   signed_now;
-    if (json) print_result({{"ok", false}, {"error", "interrupted"}, {"message", message}});
+    if (json) print_result({{"ok", false}, {"error", "interrupted"}, {"message", message}}, currency);
     print_err("\nzef: {}\n", message);
     ::_exit(128 + signal);
   });
@@ -181,7 +208,7 @@ Result<std::unique_ptr<WalletSession>> WalletSession::open_network(const WalletF
   const WalletFlags flags = given.with_directory();
   if (flags.genesis.empty() || flags.network.empty())
     return invalid_usage("no network specified; use --dir for a local network, or --genesis and --network");
-  ZEF_TRY_ASSIGN(auto& genesis, client::read_known_genesis(flags.genesis));
+  ZEF_TRY_ASSIGN(auto& genesis, flags.read_genesis());
   std::unique_ptr<WalletSession> session(new WalletSession(std::move(genesis)));
   ZEF_TRY(session->connect(flags.network));
   return session;
@@ -231,6 +258,10 @@ Attempt<> confirm(std::string_view question, std::string_view action) {
   std::getline(std::cin, answer);
   if (answer == "y" || answer == "Y" || answer == "yes") return {};
   return reject("declined", "nothing was signed");
+}
+
+bool is_interactive(const WalletFlags& flags) {
+  return !flags.json && ::isatty(STDIN_FILENO) != 0 && ::isatty(STDERR_FILENO) != 0;
 }
 
 void warn_of_unsaved_keys(wallet::Wallet& wallet) {

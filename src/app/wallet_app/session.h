@@ -6,10 +6,13 @@
 #include <variant>
 
 #include "base/parallel.h"
+#include "protocol/currency.h"
 #include "terminal/command.h"
 #include "wallet/session.h"
 
 namespace zef::wallet_app {
+
+using protocol::Currency;
 
 enum class Reach { offline, online };
 
@@ -21,7 +24,15 @@ struct WalletFlags {
   std::filesystem::path network;
   terminal::PassphraseOptions passphrase;
   bool json = false;
+  std::shared_ptr<const protocol::Genesis> loaded{};  // set by load_genesis(), with `currency`
+  Currency currency{};
 
+  // Reads the genesis, if the flags name one, because amounts in the other arguments depend on its currency.
+  [[nodiscard]] Result<void> load_genesis();
+  // The loaded genesis, or else that of the file.
+  [[nodiscard]] Result<protocol::Genesis> read_genesis() const;
+  // The same with the slow check of all its keys, for a genesis that no wallet has vouched for yet.
+  [[nodiscard]] Result<protocol::Genesis> read_new_genesis() const;
   // Adds the passphrase flags even if nothing is signed, so that a script can pass the same flags to all commands.
   void add_to(CLI::App& app);
   // Fills in the paths that --dir implies.
@@ -35,8 +46,8 @@ struct WalletFlags {
   terminal::ExitCode print(const codec::Json& object, std::string_view text) const;
 };
 
-// Prints a JSON result, with the other orders that the command has completed.
-void print_result(codec::Json result);
+// Prints a JSON result, with the other orders that the command has completed, and its amounts also in the currency.
+void print_result(codec::Json result, const Currency& currency);
 
 // A failure as it is printed: `words` on stderr, and with --json the object on stdout too.
 struct Rejection {
@@ -56,7 +67,7 @@ using Exit = Attempt<terminal::ExitCode>;
 // For a failure that needs no advice beyond `suffix`, as when nothing was signed.
 [[nodiscard]] std::unexpected<Rejection> reject(const client::Failure& failure, const std::string& suffix = {});
 // Prints the failure of a command, unless it is an Error, which the program prints.
-[[nodiscard]] Result<terminal::ExitCode> conclude(const Exit& exit, bool json);
+[[nodiscard]] Result<terminal::ExitCode> conclude(const Exit& exit, const WalletFlags& flags);
 // Prints reject(failure), for commands outside `zef wallet`.
 terminal::ExitCode report_unsigned(const client::Failure& failure, bool json);
 
@@ -76,6 +87,8 @@ class WalletSession : public wallet::Session {
   void learn_epochs();
   // Whether a quorum of the newest committee that is known has responded. Otherwise later epochs may exist.
   [[nodiscard]] bool knows_newest() const { return knows_newest_; }
+
+  const Currency currency = Currency::of_network(genesis.network_name);
 
   // The checked address, such as "3/0/17-k7qm".
   [[nodiscard]] std::string address(const protocol::Uid& account) const;
@@ -142,6 +155,9 @@ class WalletSession : public wallet::Session {
 // Asks a yes-or-no question on the terminal, and fails unless the user agrees. Without a terminal,
 // the error advises --yes to do `action`.
 [[nodiscard]] Attempt<> confirm(std::string_view question, std::string_view action);
+
+// Whether a person can be asked about a doubt that must not stop a script: stdin and stderr are terminals, without --json.
+[[nodiscard]] bool is_interactive(const WalletFlags& flags);
 
 // Warns on stderr, in one line, if keys would be lost with the wallet's file.
 void warn_of_unsaved_keys(wallet::Wallet& wallet);

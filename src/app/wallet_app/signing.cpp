@@ -5,7 +5,7 @@
 #include "client/receipt.h"
 #include "client/tags.h"
 #include "protocol/signing.h"
-#include "wallet_app/text.h"
+#include "wallet_app/amounts.h"
 
 namespace zef::wallet_app {
 
@@ -39,10 +39,11 @@ codec::Json completed_json(const WalletSession& session, const Completed& comple
   return json;
 }
 
-std::string completed_text(const Completed& completed, bool is_early) {
-  const std::string what = fmt::format(
-      "account {} {}; operation {}, fee {}", completed.request.account.text(), in_words(completed.request.operation),
-      grouped(completed.request.sequence_number.value()), grouped(fee_paid(completed).value()));
+std::string completed_text(const Completed& completed, const Currency& currency, bool is_early) {
+  const std::string what =
+      fmt::format("account {} {}; operation {}, fee {}", completed.request.account.text(),
+                  in_words(completed.request.operation, currency), grouped(completed.request.sequence_number.value()),
+                  currency.format(fee_paid(completed)));
   // Completed means that a quorum has certified and executed the request. transfer_once() repeats one without acknowledgements.
   const bool payment = std::holds_alternative<protocol::Transfer>(completed.request.operation);
   return fmt::format("{}: {}. The {} is final.\n",
@@ -54,7 +55,8 @@ std::string completed_text(const Completed& completed, bool is_early) {
 
 Result<Signing> Signing::open(const OperationFlags& flags) {
   std::optional<protocol::Amount> max_fee;
-  if (!flags.max_fee.empty()) ZEF_TRY_SET(max_fee, attributed_to("--max-fee", parse_amount(flags.max_fee)));
+  if (!flags.max_fee.empty())
+    ZEF_TRY_SET(max_fee, attributed_to("--max-fee", parse_amount(flags.max_fee, flags.currency)));
   ZEF_TRY_ASSIGN(auto& session,
                  WalletSession::open(flags, Reach::online, flags.dry_run ? Keys::locked : Keys::unlocked));
   if (max_fee) session->wallet->limit_fees(*max_fee);
@@ -73,7 +75,14 @@ Attempt<> Signing::run_first(std::string what, const char* key, Task<Outcome<Com
   if (by_order) return {};
   ZEF_TRY_ASSIGN(const auto& completed, session->run(std::move(what), std::move(direct)));
   more[key] = completed_json(*session, completed);
-  if (!flags.json) print_out(completed_text(completed));
+  if (!flags.json) print_out(completed_text(completed, flags.currency));
+  return {};
+}
+
+Attempt<> Signing::complete_submitted_order() const {
+  wallet::SharedAccounts shared(*session->wallet);
+  if (const auto before = shared.unfinished(uid); before && *before)
+    ZEF_TRY(session->run("completing the unfinished operation", shared.resume((*before)->request)));
   return {};
 }
 
@@ -83,7 +92,8 @@ Exit Signing::finish(const Outcome<Completed>& outcome, const Inspect& inspect) 
   codec::Json json = json_with(completed_json(*session, *outcome), more);
   if (resumed && !flags.order.out.empty()) json["state"] = "done";
   if (flags.wait == "certificate") json.update(receipt_json(*session, *outcome, "done"));
-  flags.print(json, completed_text(*outcome) + addresses_line(session->network.id, outcome->request.operation) + note);
+  flags.print(json, completed_text(*outcome, flags.currency) +
+                        addresses_line(session->network.id, outcome->request.operation) + note);
   session->update_other_validators();
   return ExitCode::ok;
 }
@@ -95,8 +105,8 @@ Exit Signing::pay(Task<Outcome<Completed>> payment) const {
     if (!printed) return;
     codec::Json json = json_with(completed_json(*session, certified), receipt_json(*session, certified, "final"));
     json.erase("repeated");
-    flags.print(json,
-                completed_text(certified, true) + addresses_line(session->network.id, certified.request.operation));
+    flags.print(json, completed_text(certified, flags.currency, true) +
+                          addresses_line(session->network.id, certified.request.operation));
   });
   const auto outcome = session->run("transferring", std::move(payment));
   session->wallet->on_certified(nullptr);
@@ -115,14 +125,16 @@ ExitCode Signing::print_quote(const std::string& what, const wallet::Spending::Q
   if (const auto view = session->wallet->account(uid); view && !view->held() && (!view->watched || view->chain.closed))
     objection = view->chain.closed ? " (the account is closed)" : " (the account belongs to another key)";
   const bool enough = objection.empty();
-  const std::string text = fmt::format("account {} {}; fee {}, total {}; balance {}{}", uid.text(), what,
-                                       grouped(quote.fee), grouped(quote.total), grouped(quote.balance), objection);
-  flags.print({{"ok", enough},
-               {"dry_run", true},
-               {"fee_text", codec::to_decimal(quote.fee)},
-               {"total_text", codec::to_decimal(quote.total)},
-               {"balance", codec::to_decimal(quote.balance)},
-               {"message", text}},
+  const std::string text =
+      fmt::format("account {} {}; fee {}, total {}; balance {}{}", uid.text(), what, flags.currency.format(quote.fee),
+                  flags.currency.format(quote.total), flags.currency.format(quote.balance), objection);
+  flags.print(json_with({{"ok", enough},
+                         {"dry_run", true},
+                         {"fee_text", codec::to_decimal(quote.fee)},
+                         {"total_text", codec::to_decimal(quote.total)},
+                         {"balance", codec::to_decimal(quote.balance)},
+                         {"message", text}},
+                        more),
               fmt::format("dry run, nothing was signed: {}\n{}", text, note));
   return enough ? ExitCode::ok : ExitCode::failed;
 }
@@ -147,7 +159,8 @@ Result<Signing> prepare(const OperationFlags& flags, const Repeats& repeats,
         "settle status {1}'\n",
         uid.text(), view.locked_into->text());
   else if (view.pending)
-    print_err("account {} has an unfinished operation ({}), which {}\n", uid.text(), in_words(view.pending->operation),
+    print_err("account {} has an unfinished operation ({}), which {}\n", uid.text(),
+              in_words(view.pending->operation, flags.currency),
               flags.dry_run ? "this dry run may not count" : "comes first");
   if (!flags.dry_run) signing.resumed = resume_repeated(*signing.session, uid, repeats);
   if (signing.resumed || (wanted && wanted == view.group && flags.order.out.empty())) return std::move(signing);

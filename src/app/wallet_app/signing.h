@@ -13,6 +13,7 @@ namespace zef::wallet_app {
 struct OperationFlags : WalletFlags {
   std::string account;
   std::vector<std::string> payments;
+  bool payments_are_adjacent = true;  // no flag stands between them, whose value a currency code could belong to
   std::string memo;
   std::string funding = "0";
   std::string label;
@@ -33,7 +34,8 @@ struct OperationFlags : WalletFlags {
 };
 
 [[nodiscard]] codec::Json completed_json(const WalletSession& session, const client::Completed& completed);
-[[nodiscard]] std::string completed_text(const client::Completed& completed, bool is_early = false);
+[[nodiscard]] std::string completed_text(const client::Completed& completed, const Currency& currency,
+                                         bool is_early = false);
 
 // The unlocked wallet, and the account that a command signs for.
 struct Signing {
@@ -61,6 +63,8 @@ struct Signing {
                          Task<client::Outcome<client::Completed>> direct, const Inspect& inspect = {}) const;
   // Runs the first of two operations, unless orders are written. Its JSON result goes under `key`.
   [[nodiscard]] Attempt<> run_first(std::string what, const char* key, Task<client::Outcome<client::Completed>> direct);
+  // Completes an order of other keys that this wallet was submitting, because it may carry a reference.
+  [[nodiscard]] Attempt<> complete_submitted_order() const;
   [[nodiscard]] Exit finish(const client::Outcome<client::Completed>& outcome, const Inspect& inspect = {}) const;
   // The output of --dry-run, for `what` such as "pays 500 to account 1". `failed` if the payment would be refused.
   [[nodiscard]] terminal::ExitCode print_quote(const std::string& what, const wallet::Spending::Quote& quote) const;
@@ -68,7 +72,7 @@ struct Signing {
   [[nodiscard]] Exit pay(Task<client::Outcome<client::Completed>> payment) const;
   [[nodiscard]] Exit propose(const std::vector<wallet::Step>& steps, bool everything = false) const {
     return write_orders(*session, flags, flags.order, uid, steps,
-                        {.reference = flags.reference, .everything = everything});
+                        {.reference = flags.reference, .everything = everything}, more, note);
   }
 };
 

@@ -41,7 +41,7 @@ class SigningBranches : public ::testing::Test {
   // Pays account 2, and keeps the JSON output in `printed`.
   Result<terminal::ExitCode> run_payment() {
     ::testing::internal::CaptureStdout();
-    auto status = conclude(signing.run("paying", {{wallet::transfer_of(payments).value()}}, payment()), flags.json);
+    auto status = conclude(signing.run("paying", {{wallet::transfer_of(payments).value()}}, payment()), flags);
     printed = codec::parse_json(::testing::internal::GetCapturedStdout()).value_or(codec::Json());
     return status;
   }

@@ -24,16 +24,6 @@ std::string address_text(const Address& address) {
   return account ? account->uid.text() : "burn";
 }
 
-Result<Payment> parse_payment(const std::string& to, const std::string& amount, const std::string& memo) {
-  Payment payment;
-  if (to != "burn") ZEF_TRY_SET(payment.recipient.emplace<protocol::Account>().uid, parse_account(to));
-  ZEF_TRY_SET(payment.amount, parse_amount(amount));
-  if (payment.amount == Amount(0))
-    return invalid_usage("a payment of 0 is not allowed; amounts are whole numbers of the smallest unit");
-  for (const char c : memo) payment.memo.push_back(static_cast<std::uint8_t>(c));
-  return payment;
-}
-
 // ', memo "rent"', or nothing.
 std::string memos_text(const std::vector<Payment>& payments) {
   std::vector<std::string> memos;
@@ -55,27 +45,13 @@ codec::Json payments_json(const std::vector<Payment>& payments) {
   return json;
 }
 
-std::string paid_text(const Transfer& transfer) {
+std::string paid_text(const Transfer& transfer, const Currency& currency) {
   std::vector<std::string> parts;
   for (const Payment& payment : transfer.payments) {
     const auto* to = std::get_if<protocol::Account>(&payment.recipient);
-    parts.push_back(grouped(payment.amount.value()) + (to ? " to account " + to->uid.text() : " to burn (destroyed)"));
+    parts.push_back(currency.format(payment.amount) + (to ? " to account " + to->uid.text() : " to burn (destroyed)"));
   }
   return "pays " + abridged(parts);
-}
-
-// "1,000" without its comma. Nothing if separators are anywhere but between groups of three: in much of the world
-// 1,50 is one and a half.
-std::string without_separators(std::string_view text) {
-  const std::size_t first = text.find_first_of(",_ ");
-  if (first == std::string_view::npos) return std::string(text);
-  if (first == 0 || first > 3 || (text.size() - first) % 4 != 0) return "";
-  std::string digits(text.substr(0, first));
-  for (std::size_t at = first; at < text.size(); at += 4) {
-    if (text[at] != text[first]) return "";
-    digits += text.substr(at + 1, 3);
-  }
-  return digits;
 }
 
 }  // namespace
@@ -94,35 +70,6 @@ Result<std::vector<Uid>> parse_account_list(const std::vector<std::string>& text
   std::vector<Uid> uids;
   for (const std::string& text : texts) ZEF_TRY_SET(uids.emplace_back(), parse_account(text));
   return uids;
-}
-
-Result<Amount> parse_amount(const std::string& text) {
-  const std::string digits = without_separators(text);
-  const bool good = !digits.empty() && std::ranges::all_of(digits, [](char c) { return c >= '0' && c <= '9'; });
-  const auto value = good ? codec::parse_decimal(digits) : std::nullopt;
-  if (!value || *value > static_cast<__int128>(Amount::max))
-    return invalid_usage(
-        "'{}' is not a valid amount; use a whole number of the smallest unit, such as 1500 or 1,500, at most {}", text,
-        grouped(std::uint64_t{Amount::max}));
-  return Amount(static_cast<std::uint64_t>(*value));
-}
-
-Result<std::vector<client::Payment>> parse_payments(const std::vector<std::string>& words, const std::string& memo) {
-  constexpr std::size_t memo_max = decltype(Payment::memo)::max_size_allowed;
-  constexpr std::size_t payments_max = decltype(Transfer::payments)::max_size_allowed;
-  if (memo.size() > memo_max) return invalid_usage("the memo has {} bytes; the limit is {}", memo.size(), memo_max);
-  if (words.size() == 2 && !words[0].contains(':')) return parse_payments({words[0] + ":" + words[1]}, memo);
-  std::vector<client::Payment> payments;
-  for (const std::string& word : words) {
-    const auto colon = word.find(':');
-    if (colon == std::string::npos)
-      return invalid_usage("'{}' is not a valid payment; use TO AMOUNT, or TO:AMOUNT for each of several payments",
-                           word);
-    ZEF_TRY_SET(payments.emplace_back(), parse_payment(word.substr(0, colon), word.substr(colon + 1), memo));
-  }
-  if (payments.empty() || payments.size() > payments_max)
-    return invalid_usage("a transfer carries 1 to {} payments, not {}", payments_max, payments.size());
-  return payments;
 }
 
 codec::Json with_addresses(const NetworkId& network, codec::Json object) {
@@ -172,14 +119,14 @@ std::string_view name_of(const Operation& operation) {
       operation);
 }
 
-std::string in_words(const Operation& operation) {
+std::string in_words(const Operation& operation, const Currency& currency) {
   if (const auto group = client::described_by(operation))
     return fmt::format("records a group of {} members with a threshold of {}", group->keys.size(), group->threshold);
   return std::visit(
-      Overload{[](const Transfer& transfer) { return paid_text(transfer); },
-               [](const OpenAccount& open) {
+      Overload{[&](const Transfer& transfer) { return paid_text(transfer, currency); },
+               [&](const OpenAccount& open) {
                  return fmt::format("opens account {} with a balance of {}", open.new_id.text(),
-                                    grouped(open.funding.value()));
+                                    currency.format(open.funding));
                },
                [](const ChangeOwner& change) { return "changes its owner to key " + change.new_owner.hex(); },
                [](const CloseAccount&) { return std::string("closes"); },
@@ -187,6 +134,13 @@ std::string in_words(const Operation& operation) {
                [](const StartInstance& start) { return "starts instance " + start.new_id.text(); },
                [](const LockInto& lock) { return "locks into instance " + lock.instance.text(); }},
       client::without_tag(operation));
+}
+
+client::Failure in_currency(client::Failure failure, const Currency& currency) {
+  if (const auto* lack = failure.refusal && currency ? std::get_if<InsufficientFunds>(&*failure.refusal) : nullptr)
+    failure.message = fmt::format("the account holds {}, but the operation needs {} including its fee",
+                                  currency.format(lack->balance), currency.format(lack->needed));
+  return failure;
 }
 
 std::string in_words(const client::Failure& failure) {
@@ -301,15 +255,15 @@ codec::Json history_json(const wallet::HistoryEntry& entry) {
   return json;
 }
 
-std::vector<std::string> history_row(const wallet::HistoryEntry& entry) {
+std::vector<std::string> history_row(const wallet::HistoryEntry& entry, const Currency& currency) {
   if (entry.kind == wallet::HistoryEntry::Kind::received)
     return {time_text(entry.at_ms),
             "received",
             grouped(entry.sequence_number.value()),
-            "+" + grouped(entry.amount.value()),
+            "+" + currency.format(entry.amount),
             "",
             "from account " + entry.sender.text() + memos_text(entry.payments)};
-  std::string what = entry.request ? in_words(entry.request->operation) : "?";
+  std::string what = entry.request ? in_words(entry.request->operation, currency) : "?";
   if (entry.request && std::holds_alternative<Transfer>(entry.request->operation) &&
       !client::described_by(entry.request->operation))
     what += memos_text(std::get<Transfer>(client::without_tag(entry.request->operation)).payments);
@@ -317,12 +271,12 @@ std::vector<std::string> history_row(const wallet::HistoryEntry& entry) {
   return {time_text(entry.at_ms),
           std::string(entry.request ? name_of(entry.request->operation) : "?"),
           grouped(entry.sequence_number.value()),
-          entry.request && entry.amount.value() > 0 ? "-" + grouped(entry.amount.value()) : "",
-          grouped(entry.fee.value()),
+          entry.request && entry.amount.value() > 0 ? "-" + currency.format(entry.amount) : "",
+          currency.format(entry.fee),
           std::move(what)};
 }
 
-std::string status_text(const wallet::AccountView& account) {
+std::string status_text(const wallet::AccountView& account, const Currency& currency) {
   std::string text = account.chain.closed ? "closed" : "open";
   if (!account.announced)
     text = "being opened";
@@ -333,9 +287,9 @@ std::string status_text(const wallet::AccountView& account) {
   if (account.locked_into)
     text += fmt::format(", locked into {}", account.locked_into->text());
   else if (account.pending)
-    text += fmt::format(", pending: {}", in_words(account.pending->operation));
+    text += fmt::format(", pending: {}", in_words(account.pending->operation, currency));
   else if (account.approved)
-    text += fmt::format(", approved here: {}", in_words(account.approved->operation));
+    text += fmt::format(", approved here: {}", in_words(account.approved->operation, currency));
   return text;
 }
 

@@ -1,14 +1,17 @@
-// Text of the wallet's commands: payments from arguments, operations and failures in words and as JSON. Values only.
+// Text of the wallet's commands: accounts from arguments, operations and failures in words and as JSON. Values only.
 #pragma once
 
 #include <algorithm>
 #include <string>
 #include <vector>
 
+#include "protocol/currency.h"
 #include "terminal/command.h"
 #include "wallet/wallet.h"
 
 namespace zef::wallet_app {
+
+using protocol::Currency;
 
 template <class T>
 [[nodiscard]] bool contains(const std::vector<T>& all, const T& one) {
@@ -18,11 +21,6 @@ template <class T>
 // "3/0/17". Names and checked addresses are replaced by such UIDs beforehand (account_names.h).
 [[nodiscard]] Result<protocol::Uid> parse_account(const std::string& text);
 [[nodiscard]] Result<std::vector<protocol::Uid>> parse_account_list(const std::vector<std::string>& texts);
-// Digits, perhaps with ",", "_" or " " between groups of three; in the smallest unit.
-[[nodiscard]] Result<protocol::Amount> parse_amount(const std::string& text);
-// {"1", "500"}, or any number of "ACCOUNT:AMOUNT"; the account may be "burn". The memo goes with each payment.
-[[nodiscard]] Result<std::vector<client::Payment>> parse_payments(const std::vector<std::string>& words,
-                                                                  const std::string& memo);
 
 // Adds the checked `address` beside the member `account`, and `new_address` beside `new_account`.
 [[nodiscard]] codec::Json with_addresses(const protocol::NetworkId& network, codec::Json object);
@@ -38,8 +36,10 @@ template <class T>
 // "transfer", "open", ...
 [[nodiscard]] std::string_view name_of(const protocol::Operation& operation);
 // "pays 500 to account 1", "opens account 2/0 with a balance of 100", ...
-[[nodiscard]] std::string in_words(const protocol::Operation& operation);
+[[nodiscard]] std::string in_words(const protocol::Operation& operation, const Currency& currency);
 
+// The failure with its amounts in the currency, if it is a lack of funds.
+[[nodiscard]] client::Failure in_currency(client::Failure failure, const Currency& currency);
 // What became of an operation, and what to do about it; one line.
 [[nodiscard]] std::string in_words(const client::Failure& failure);
 [[nodiscard]] terminal::ExitCode exit_code_for(client::FailureKind kind);
@@ -50,11 +50,11 @@ void put_amount(codec::Json& json, const std::string& key, protocol::Amount amou
 [[nodiscard]] codec::Json request_json(const protocol::Request& request);
 [[nodiscard]] codec::Json account_json(const wallet::AccountView& account);
 [[nodiscard]] codec::Json history_json(const wallet::HistoryEntry& entry);
-[[nodiscard]] std::vector<std::string> history_row(const wallet::HistoryEntry& entry);
+[[nodiscard]] std::vector<std::string> history_row(const wallet::HistoryEntry& entry, const Currency& currency);
 // "2026-11-27 21:05:09", UTC.
 [[nodiscard]] std::string time_text(std::uint64_t at_ms);
 // "open", "being opened", "given away", "closed", and whether an operation is pending.
-[[nodiscard]] std::string status_text(const wallet::AccountView& account);
+[[nodiscard]] std::string status_text(const wallet::AccountView& account, const Currency& currency);
 // An object with these members of `value`, under their own names.
 template <auto... Members>
 [[nodiscard]] codec::Json members_json(const auto& value) {

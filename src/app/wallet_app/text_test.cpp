@@ -15,65 +15,13 @@ TEST(WalletText, abridges_only_lists_beyond_the_limit) {
   EXPECT_EQ(abridged({"a", "b", "c"}, 1), "a and 2 more");
 }
 
-TEST(WalletText, reads_one_payment_as_two_words) {
-  const auto payments = parse_payments({"3/0", "1,500"}, "rent");
-  ASSERT_TRUE(payments);
-  ASSERT_EQ(payments->size(), 1U);
-  EXPECT_EQ(std::get<Account>(payments->front().recipient).uid.text(), "3/0");
-  EXPECT_EQ(payments->front().amount.value(), 1500U);
-  EXPECT_EQ(as_text(payments->front().memo), "rent");
-}
-
-TEST(WalletText, reads_a_batch_and_burning) {
-  const auto payments = parse_payments({"1:10", "burn:5", "2/7:1_000"}, "");
-  ASSERT_TRUE(payments);
-  ASSERT_EQ(payments->size(), 3U);
-  EXPECT_TRUE(std::holds_alternative<Burn>((*payments)[1].recipient));
-  EXPECT_EQ((*payments)[2].amount.value(), 1000U);
-}
-
-TEST(WalletText, refuses_what_is_no_payment) {
-  const std::vector<std::vector<std::string>> bad = {
-      {},          {"1"},        {"1", "2", "3"}, {"1", "0"},   {"1:0"},
-      {"1", "-5"}, {"1", "1.5"}, {"one", "5"},    {"1:2", "3"}, {"1", "18446744073709551616"},
-      {":5"},      {"1:"}};
-  for (const auto& words : bad) {
-    const auto payments = parse_payments(words, "");
-    ASSERT_FALSE(payments) << (words.empty() ? "nothing" : words.front());
-    EXPECT_EQ(payments.error().kind, ErrorKind::invalid_input);
-  }
-}
-
-TEST(WalletText, refuses_a_long_memo_and_too_many_payments) {
-  EXPECT_TRUE(parse_payments({"1", "1"}, std::string(64, 'x')));
-  EXPECT_FALSE(parse_payments({"1", "1"}, std::string(65, 'x')));
-  EXPECT_TRUE(parse_payments(std::vector<std::string>(256, "1:1"), ""));
-  EXPECT_FALSE(parse_payments(std::vector<std::string>(257, "1:1"), ""));
-}
-
-TEST(WalletText, takes_the_largest_amount) {
-  EXPECT_EQ(parse_amount("18446744073709551615")->value(), Amount::max);
-  EXPECT_FALSE(parse_amount(""));
-  EXPECT_FALSE(parse_amount(","));
-  EXPECT_FALSE(parse_amount("99999999999999999999999999999999999999999999999999"));
-}
-
-TEST(WalletText, takes_separators_between_groups_of_three_only) {
-  for (const char* text : {"1500", "1,500", "1_500", "1 500", "01,500"})
-    EXPECT_EQ(parse_amount(text)->value(), 1500) << text;
-  EXPECT_EQ(parse_amount("12,345,678")->value(), 12'345'678);
-  for (const char* text : {"1,50", "0,5", "12,99", "1,5000", "1234,567", "1,234_567", ",500", "1,", "1,,500", "1, 500",
-                           "1.50", "1.500", " 15", "15 ", "1,5 0", "-1", "1e3"})
-    EXPECT_FALSE(parse_amount(text)) << text;
-}
-
 TEST(WalletText, names_operations_in_words) {
   Transfer transfer;
   for (std::uint64_t i = 1; i <= 5; ++i)
     transfer.payments.push_back(Payment{Account{Uid::genesis(i)}, Amount(1000 * i), {}});
-  EXPECT_EQ(in_words(Operation(transfer)),
+  EXPECT_EQ(in_words(Operation(transfer), {}),
             "pays 1,000 to account 1, 2,000 to account 2, 3,000 to account 3 and 2 more");
-  EXPECT_EQ(in_words(Operation(OpenAccount{Uid({2, 0}), {}, Amount(7)})), "opens account 2/0 with a balance of 7");
+  EXPECT_EQ(in_words(Operation(OpenAccount{Uid({2, 0}), {}, Amount(7)}), {}), "opens account 2/0 with a balance of 7");
   EXPECT_EQ(name_of(Operation(CloseAccount{})), "close");
 }
 
@@ -130,9 +78,9 @@ TEST(WalletText, shows_the_memos_of_what_came_in) {
   entry.kind = wallet::HistoryEntry::Kind::received;
   entry.sender = Uid::genesis(0);
   entry.amount = Amount(15);
-  EXPECT_EQ(history_row(entry).back(), "from account 0");
+  EXPECT_EQ(history_row(entry, {}).back(), "from account 0");
   entry.payments = {paid("INV-4711"), paid(""), paid("INV-4711"), paid("a\x1b[2J")};
-  EXPECT_EQ(history_row(entry).back(), "from account 0, memo \"INV-4711\", \"a\\x1b[2J\"");
+  EXPECT_EQ(history_row(entry, {}).back(), "from account 0, memo \"INV-4711\", \"a\\x1b[2J\"");
   const auto json = history_json(entry);
   EXPECT_EQ(json["payments"][0]["memo"], "494e562d34373131");
   EXPECT_EQ(json["payments"][0]["memo_text"], "INV-4711");
@@ -142,7 +90,7 @@ TEST(WalletText, shows_the_memos_of_what_came_in) {
   transfer.payments.push_back(paid("rent"));
   wallet::HistoryEntry paying;
   paying.request = Request{first_epoch, Uid::genesis(0), SequenceNumber(2), {}, transfer};
-  EXPECT_EQ(history_row(paying).back(), "pays 5 to account 1, memo \"rent\"");
+  EXPECT_EQ(history_row(paying, {}).back(), "pays 5 to account 1, memo \"rent\"");
 }
 
 TEST(WalletText, shows_times_in_utc) { EXPECT_EQ(time_text(86'400'000ULL * 365), "1971-01-01 00:00:00"); }
@@ -151,7 +99,7 @@ TEST(WalletText, marks_a_locked_account) {
   wallet::AccountView account;
   account.locked_into = Uid({3, 7});
   account.pending = Request{first_epoch, Uid::genesis(3), SequenceNumber(8), {}, LockInto{Uid({3, 7}), {}}};
-  EXPECT_EQ(status_text(account), "open, locked into 3/7");
+  EXPECT_EQ(status_text(account, {}), "open, locked into 3/7");
   EXPECT_EQ(account_json(account)["locked_into"], "3/7");
   EXPECT_EQ(request_json(*account.pending)["instance"], "3/7");
 }
@@ -160,9 +108,9 @@ TEST(WalletText, a_closed_account_is_not_called_given_away) {
   wallet::AccountView account;
   account.announced = true;
   account.owned = false;
-  EXPECT_EQ(status_text(account), "given away");
+  EXPECT_EQ(status_text(account, {}), "given away");
   account.chain.closed = true;  // nobody owns it any more
-  EXPECT_EQ(status_text(account), "closed");
+  EXPECT_EQ(status_text(account, {}), "closed");
 }
 
 }  // namespace

@@ -3,9 +3,12 @@
 
 #include "base/concurrent.h"
 #include "client/tags.h"
+#include "protocol/checked_key.h"
 #include "protocol/signing.h"
+#include "wallet/payment_link.h"
+#include "wallet_app/amounts.h"
 #include "wallet_app/operations.h"
-#include "wallet_app/text.h"
+#include "wallet_app/owner_keys.h"
 
 namespace zef::wallet_app {
 
@@ -23,7 +26,7 @@ Exit print_earlier(const WalletFlags& flags, const protocol::Request& before, bo
   const std::string text =
       fmt::format("the reference belongs to {}: operation {} of account {}, which {}",
                   same ? fmt::format("this payment, so {}", effect) : "another payment", before.sequence_number.value(),
-                  before.account.text(), in_words(before.operation));
+                  before.account.text(), in_words(before.operation, flags.currency));
   if (!same) return reject({client::FailureKind::invalid, text + "; use a new reference for a new payment"});
   return flags.print(
       json_with({{"ok", true}, {"dry_run", true}, {"repeated", true}, {"message", text}}, request_json(before)),
@@ -42,13 +45,14 @@ Exit pay_key(const WalletFlags& flags, WalletSession& session, const wallet::Key
   put_amount(json, "fee", protocol::Amount(static_cast<std::uint64_t>(paid.fee)));
   json["request_hash"] = protocol::hash_of(session.network.id, request).hex();
   if (repeated) json["repeated"] = true;
-  flags.print(session.with_addresses(std::move(json)),
-              fmt::format("{}: account {} pays {} to key {}; operation {}, fee {}. The payment is final.\n"
-                          "address of the new account: {}\n"
-                          "The key's owner finds it with 'zef wallet sync'.\n",
-                          repeated ? "already done, not repeated" : "done", request.account.text(),
-                          grouped(paid.amount.value()), payment.key.hex(), grouped(request.sequence_number.value()),
-                          grouped(paid.fee), session.address(paid.account)));
+  flags.print(
+      session.with_addresses(std::move(json)),
+      fmt::format("{}: account {} pays {} to key {}; operation {}, fee {}. The payment is final.\n"
+                  "address of the new account: {}\n"
+                  "The key's owner finds it with 'zef wallet sync'.\n",
+                  repeated ? "already done, not repeated" : "done", request.account.text(),
+                  flags.currency.format(paid.amount), payment.key.hex(), grouped(request.sequence_number.value()),
+                  flags.currency.format(paid.fee), session.address(paid.account)));
   session.update_other_validators();
   return ExitCode::ok;
 }
@@ -56,7 +60,7 @@ Exit pay_key(const WalletFlags& flags, WalletSession& session, const wallet::Key
 Exit transfer_to_key(const OperationFlags& flags) {
   if (flags.wait == "certificate")
     return invalid_usage("--wait certificate needs an account as the recipient, not a key");
-  ZEF_TRY_ASSIGN(auto& payment, parse_key_payment(flags.payments));
+  ZEF_TRY_ASSIGN(auto& payment, parse_key_payment(flags.payments, flags.currency));
   // KeyPayments resumes what a wallet signs alone.
   const Repeats repeats = [&](const wallet::Unfinished& before) {
     const auto* open = std::get_if<protocol::OpenAccount>(&before.request.operation);
@@ -65,6 +69,8 @@ Exit transfer_to_key(const OperationFlags& flags) {
   };
   ZEF_TRY_ASSIGN(auto& signing, prepare(flags, repeats));
   if (signing.resumed) return signing.finish(*signing.resumed);
+  const std::string written = flags.payments.front().substr(key_prefix.size());
+  warn_of_unchecked_keys({written.substr(0, written.find(':'))}, signing.session->wallet.get());
   payment.from = signing.uid;
   payment.memo = flags.memo;
   payment.reference = flags.reference;
@@ -86,8 +92,9 @@ Exit transfer_to_key(const OperationFlags& flags) {
   ZEF_TRY_ASSIGN(const auto& quote, signing.session->query("querying the balance", payments.quote(payment)));
   const protocol::Balance amount = std::max<protocol::Balance>(quote.amount, 1);
   if (flags.dry_run)
-    return signing.print_quote(fmt::format("pays {} to a new account of key {}", grouped(amount), payment.key.hex()),
-                               {.balance = quote.balance, .fee = quote.fee, .total = amount + quote.fee});
+    return signing.print_quote(
+        fmt::format("pays {} to a new account of key {}", flags.currency.format(amount), payment.key.hex()),
+        {.balance = quote.balance, .fee = quote.fee, .total = amount + quote.fee});
   const protocol::Amount funding(static_cast<std::uint64_t>(amount));
   return signing.propose({{protocol::OpenAccount{{}, payment.key, funding}}});
 }
@@ -95,8 +102,10 @@ Exit transfer_to_key(const OperationFlags& flags) {
 }  // namespace
 
 Result<void> OperationFlags::replace_names(AccountNames names) {
+  ZEF_TRY(complete(Reach::offline));  // without a network, no currency code could be read
+  if (payments_are_adjacent) payments = with_codes_joined(payments);
   for (std::string* text : {&account, &recipient}) ZEF_TRY(names.replace(*text));
-  if (pays_key(payments)) return {};
+  if (pays_key(payments) || std::ranges::any_of(payments, wallet::is_payment_link)) return {};
   return payments.size() == 2 && !payments[0].contains(':') ? names.replace(payments[0]) : names.replace(payments, 1);
 }
 
@@ -104,31 +113,33 @@ bool pays_key(const std::vector<std::string>& words) {
   if (words.size() == 2 && words[0].starts_with(key_prefix) && !words[1].contains(':')) return true;
   return std::ranges::any_of(words, [](const std::string& word) {
     return word.starts_with(key_prefix) &&
-           (std::ranges::count(word, ':') > 1 || protocol::PublicKey::parse_hex(word.substr(key_prefix.size())));
+           (std::ranges::count(word, ':') > 1 ||
+            protocol::read_key(word.substr(key_prefix.size())) != std::unexpected(protocol::KeyError::malformed));
   });
 }
 
-Result<wallet::KeyPayment> parse_key_payment(const std::vector<std::string>& words) {
+Result<wallet::KeyPayment> parse_key_payment(const std::vector<std::string>& words, const Currency& currency) {
   const bool apart = words.size() == 2 && !words[1].contains(':');
   const std::string text = apart ? words[0] + ":" + words[1] : words.front();
   const std::size_t colon = text.rfind(':');
   if ((!apart && words.size() > 1) || !text.starts_with(key_prefix) || colon < key_prefix.size())
     return invalid_usage("a payment to a key is written 'key:KEY AMOUNT', and cannot be combined with other payments");
-  ZEF_TRY_ASSIGN(const auto& key, public_key_from(text.substr(key_prefix.size(), colon - key_prefix.size())));
+  ZEF_TRY_ASSIGN(const auto& key, parse_key(text.substr(key_prefix.size(), colon - key_prefix.size())));
   wallet::KeyPayment payment{.from = {}, .key = key, .amount = std::nullopt};
   if (const std::string amount = text.substr(colon + 1); amount != "everything")
-    ZEF_TRY_SET(payment.amount, parse_amount(amount));
+    ZEF_TRY_SET(payment.amount, parse_amount(amount, currency));
   return payment;
 }
 
 Exit make_transfer(const OperationFlags& flags) {
   if (!flags.file.empty()) return pay_file(flags);
   if (flags.payments.empty()) return invalid_usage("payments is required: give TO AMOUNT, or --file");
+  if (std::ranges::any_of(flags.payments, wallet::is_payment_link)) return pay_link(flags);
   if (pays_key(flags.payments)) return transfer_to_key(flags);
   std::vector<std::string> words = flags.payments;
   const bool everything = words.size() == 2 && words[1] == "everything";
-  if (everything) words[1] = "1";  // until the balance is known
-  ZEF_TRY_ASSIGN(auto& payments, parse_payments(words, flags.memo));
+  if (everything) words[1] = flags.currency.format(protocol::Amount(1));  // until the balance is known
+  ZEF_TRY_ASSIGN(auto& payments, parse_payments(words, flags.memo, flags.currency));
   const Repeats repeats = [&](const wallet::Unfinished& before) {
     const auto* paid = std::get_if<protocol::Transfer>(&before.request.operation);
     if (paid == nullptr || !flags.reference.empty()) return false;  // a reference identifies its payment
@@ -165,12 +176,7 @@ Exit make_transfer(const OperationFlags& flags) {
                         signing.spending().repeated_by((*known)->request, flags.reference, payments, everything)));
       resumes = !repeated.empty();
     }
-    if (resumes) {  // an order that this wallet was submitting may carry the reference
-      wallet::SharedAccounts shared(*session.wallet);
-      if (const auto before = shared.unfinished(signing.uid); before && *before) {
-        ZEF_TRY(session.run("completing the unfinished operation", shared.resume((*before)->request)));
-      }
-    }
+    if (resumes) ZEF_TRY(signing.complete_submitted_order());
     const auto found =
         session.run("checking the reference", signing.spending().earlier(flags.reference, payments, everything));
     if (!found && flags.dry_run) return reject(found.error());
@@ -200,9 +206,10 @@ Exit make_transfer(const OperationFlags& flags) {
     ZEF_TRY_ASSIGN(const auto& all,
                    session.query("querying the balance", signing.spending().everything(payments.front())));
     if (!all.payment)
-      return reject({client::FailureKind::insufficient_funds,
-                     fmt::format("account {} holds {}, which leaves too little to send after the fee of {}",
-                                 signing.uid.text(), grouped(all.balance), grouped(all.fee))});
+      return reject(
+          {client::FailureKind::insufficient_funds,
+           fmt::format("account {} holds {}, which leaves too little to send after the fee of {}", signing.uid.text(),
+                       flags.currency.format(all.balance), flags.currency.format(all.fee))});
     payments = {*all.payment};
   }
   if (!signing.by_order && !flags.dry_run) return pay();
@@ -210,7 +217,7 @@ Exit make_transfer(const OperationFlags& flags) {
   if (!flags.dry_run) return signing.propose({{transfer}}, everything);
   ZEF_TRY_ASSIGN(const auto& quote, session.query("querying the balance", signing.spending().quote(transfer)));
   signing.note = addresses_line(session.network.id, transfer);
-  return signing.print_quote(in_words(transfer), quote);
+  return signing.print_quote(in_words(transfer, flags.currency), quote);
 }
 
 }  // namespace zef::wallet_app

@@ -1,4 +1,4 @@
-// Reads a table of payouts as spreadsheets save it (docs/develop/latency.md, "Pay from a file"). Pure; any thread.
+// Reads a table of payouts as spreadsheets save it (docs/develop/payouts.md). Pure; any thread.
 #pragma once
 
 #include <string>
@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "protocol/currency.h"
 
 namespace zef::wallet {
 
@@ -19,6 +20,7 @@ struct PayoutRow {
   std::uint64_t amount = 0;
   std::string memo;
   std::string reference;
+  std::string from{};  // the paying account, if the file names one
 };
 
 struct RowProblem {
@@ -30,9 +32,11 @@ struct PayoutTable {
   std::vector<PayoutRow> rows;  // those without a problem; their references differ
   std::vector<RowProblem> problems;
   std::vector<std::string> ignored_columns;
+  bool in_coins = false;     // the file names the currency; the rows have base units all the same
+  std::string assumption{};  // how an ambiguous amount was read, for the user to check
 };
 
 // invalid_input: the file as a whole cannot be read.
-[[nodiscard]] Result<PayoutTable> read_payout_table(std::string_view content);
+[[nodiscard]] Result<PayoutTable> read_payout_table(std::string_view content, const protocol::Currency& currency);
 
 }  // namespace zef::wallet

@@ -5,13 +5,19 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "wallet/payout_file.h"
+#include "wallet/spreadsheet_values.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-  const auto table = zef::wallet::read_payout_table(zef::as_text({data, size}));
+  const auto currency =
+      size % 2 == 0 ? zef::protocol::Currency() : zef::protocol::Currency{"EUR", size % 4 == 1 ? 2U : 6U};
+  const auto table = zef::wallet::read_payout_table(zef::as_text({data, size}), currency);
   if (!table) return 0;
   std::set<std::string> references{""};
-  for (std::size_t line = 0; const auto& row : table->rows)
+  for (std::size_t line = 0; const auto& row : table->rows) {
+    ZEF_CHECK(!zef::wallet::are_distinct_values(row.reference, row.reference) ||
+              !zef::wallet::looks_like_value(row.reference));
     ZEF_CHECK(std::exchange(line, row.line) < row.line && row.amount > 0 && row.memo.size() <= 64 &&
               references.insert(row.reference).second);
+  }
   return 0;
 }

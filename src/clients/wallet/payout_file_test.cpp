@@ -6,8 +6,8 @@
 namespace zef::wallet {
 namespace {
 
-std::string read_as_text(std::string_view content) {
-  const auto table = read_payout_table(content);
+std::string read_as_text(std::string_view content, const protocol::Currency& currency = {}) {
+  const auto table = read_payout_table(content, currency);
   if (!table) return table.error().message;
   std::string text;
   for (const PayoutRow& row : table->rows)
@@ -56,6 +56,58 @@ TEST(PayoutFile, never_drops_a_payment_silently) {
   EXPECT_TRUE(read_as_text("to,amount,ref,memo\n2,1,500,may,\n").contains("5 cells"));
   EXPECT_TRUE(read_as_text("to,amount,ref\n2,\"1,500\",a\n2,\"2,00\",b").contains("could be a fraction"));
   EXPECT_TRUE(read_as_text("PK\3\4").contains("workbook"));
+}
+
+// The amounts of a file, or the first problem.
+std::string amounts_of(const std::string& content, const protocol::Currency& currency = {}) {
+  const auto table = read_payout_table(content, currency);
+  if (!table) return table.error().message;
+  if (!table->problems.empty()) return table->problems.front().message;
+  std::string text;
+  for (const PayoutRow& row : table->rows) text += fmt::format("{} ", row.amount);
+  return text + (table->assumption.empty() ? "" : "assumed");
+}
+
+using FileCases = std::vector<std::pair<std::string, std::string>>;
+
+TEST(PayoutFile, has_one_number_convention) {
+  for (const auto& [rows, result] : FileCases{{"1,\"250,000\",a\n2,900,b", "250000 900 assumed"},
+                                              {"1,\"1,500\",a\n2,\"1,250,000\",b\n3,2500,c", "1500 1250000 2500 "},
+                                              {"1,1.500,a\n2,1.250.000,b", "1500 1250000 "},
+                                              {"1,1500.00,a\n2,\"1500,00\",b", "1500 1500 "}})
+    EXPECT_EQ(amounts_of("to,amount,ref\n" + rows), result) << rows;
+  for (const char* rows : {"1,\"187,125\",a\n2,1500,b", "1,\"187,125\",a\n2,1 500,b", "1,\"187,000\",a\n2,1.250.000,b",
+                           "1,\"187,125\",a,\"0,5 %\"", "1,187.125,a\n2,1500,b"})
+    EXPECT_TRUE(amounts_of(std::string("to,amount,ref,rate\n") + rows).contains("could be a fraction")) << rows;
+}
+
+TEST(PayoutFile, has_one_unit) {
+  const protocol::Currency euro{"EUR", 2};
+  for (const char* content :
+       {"to,Amount (EUR),ref\n1,1500,a\n2,12.5,b", "to;amount_eur;ref\n1;1.500;a\n2;12,50;b",
+        "to,amount,currency,ref\n1,1'500.00,EUR,a\n2,12.50,eur,b", "to,amount,ref\n1,\"1,500.00 EUR\",a\n2,EUR 12.50,b",
+        "to,amount,ref\n1,150000,a\n2,1250,b", "to,amount (units),ref\n1,150000,a\n2,1250,b",
+        "to,amount,amount (USD),ref\n1,150000,1.5,a\n2,1250,7,b"})
+    EXPECT_EQ(amounts_of(content, euro), "150000 1250 ") << content;
+  for (const auto& [content, cause] : FileCases{{"to,amount,ref\n1,12.00,a", "header 'amount (EUR)'"},
+                                                {"to,amount (USD),ref\n1,12,a", "currency is EUR"},
+                                                {"to,amount,ref\n1,12 €,a", "currency is EUR"},
+                                                {"to,amount,ref\n1,12 EUR,a\n2,13,b", "other rows are in EUR"},
+                                                {"to,amount,ccy,ref\n1,12,EUR,a", "looks like a currency"},
+                                                {"to,amount (EUR),ref\n1,\"1,500\",a", "could be a fraction"},
+                                                {"to,amount (EUR),ref\n1,0.125,a", "2 decimals"},
+                                                {"to,amount (EUR),ref,memo\n1,12,50,a", "split"}})
+    EXPECT_TRUE(amounts_of(content, euro).contains(cause)) << amounts_of(content, euro);
+  EXPECT_TRUE(amounts_of("to,amount,currency,ref\n1,25.00,USD,a").contains("no currency"));
+  EXPECT_TRUE(amounts_of("1,25.00,USD,a").contains("looks like a currency"));
+}
+
+TEST(PayoutFile, refuses_an_amount_that_a_comma_may_have_split) {
+  for (const char* content : {"1,1,500,a", "to,amount,ref,memo\n1,1,500,a\n2,900,b", "to,amount,ref,memo\n1,1,500,a"})
+    EXPECT_TRUE(amounts_of(content).contains("'1,500' may be one amount")) << content;
+  for (const char* content : {"1,\"1\",500,a", "1;1;500;a", "to,amount,memo,ref\n1,1,500,a", "to,amount,ref\n1,1,500",
+                              "to,amount,ref,memo\n1,1,500,", "1,1,17,a"})
+    EXPECT_EQ(amounts_of(content), "1 ") << content;
 }
 
 }  // namespace

@@ -9,8 +9,8 @@
 #include "files/files.h"
 #include "wallet/cheques.h"
 #include "wallet/pasted_link.h"
+#include "wallet_app/amounts.h"
 #include "wallet_app/signing.h"
-#include "wallet_app/text.h"
 
 namespace zef::cli {
 
@@ -47,7 +47,7 @@ codec::Json cheque_json(const WalletSession& session, const Uid& cheque, protoco
 
 Exit write_cheque(const NewChequeFlags& flags) {
   ZEF_TRY_ASSIGN(const auto& from, parse_account(flags.account));
-  ZEF_TRY_ASSIGN(const auto& amount, parse_amount(flags.amount));
+  ZEF_TRY_ASSIGN(const auto& amount, parse_amount(flags.amount, flags.currency));
   if (amount.value() == 0) return invalid_usage("a cheque of 0 is not allowed; the amount must be at least 1");
   ZEF_TRY(attributed_to("--url", wallet::check_link_base(flags.url)));
   ZEF_TRY_ASSIGN(const auto& signing, Signing::open(flags));
@@ -62,13 +62,13 @@ Exit write_cheque(const NewChequeFlags& flags) {
   if (flags.dry_run) {
     ZEF_TRY_ASSIGN(const auto& quote, session->query("querying the balance", cheques.quote(from, amount)));
     return signing.print_quote(
-        fmt::format("writes a cheque of {}, plus {} for claiming it", grouped(amount.value()),
-                    grouped(quote.claim_fee)),
+        fmt::format("writes a cheque of {}, plus {} for claiming it", flags.currency.format(amount),
+                    flags.currency.format(quote.claim_fee)),
         {.balance = quote.balance, .fee = quote.fee, .total = amount.value() + quote.claim_fee + quote.fee});
   }
   if (view.pending && !view.locked_into)
     print_err("account {} has an unfinished operation ({}), which comes first\n", from.text(),
-              in_words(view.pending->operation));
+              in_words(view.pending->operation, flags.currency));
 
   ZEF_TRY_ASSIGN(const auto& written, session->run("writing the cheque", cheques.write(from, amount)));
   const Uid& cheque = written.link.cheque;
@@ -84,7 +84,8 @@ Exit write_cheque(const NewChequeFlags& flags) {
         "{}: account {} writes cheque {} of {}; fee {}, plus {} for claiming it.\n"
         "Anyone who has this link can claim the cheque, until you run 'zef wallet cheque cancel {}':\n",
         written.resumed ? "resumed an interrupted command" : "done", from.text(), session->address(cheque),
-        grouped(written.amount.value()), grouped(written.fee.value()), grouped(claim_fee.value()), cheque.text());
+        flags.currency.format(written.amount), flags.currency.format(written.fee), flags.currency.format(claim_fee),
+        cheque.text());
   flags.print(json, link + "\n");
   ZEF_TRY(check_output());
   ZEF_TRY(cheques.delivered(cheque));
@@ -117,9 +118,9 @@ Exit reject_ending(client::Failure failure) {
   return reject(failure);
 }
 
-std::string spent_text(const ChequeEnd& end) {
+std::string spent_text(const ChequeEnd& end, const Currency& currency) {
   return fmt::format("cheque {} is spent: a holder of its link used it for another operation ({})",
-                     end.request.account.text(), in_words(end.request.operation));
+                     end.request.account.text(), in_words(end.request.operation, currency));
 }
 
 Exit print_ending(const ChequeFlags& flags, WalletSession& session, const ChequeEnd& end, codec::Json json,
@@ -147,13 +148,13 @@ Exit claim_cheque(const ChequeFlags& flags) {
   if (end->kind == ChequeEnd::Kind::ours && end->is_new)
     return print_ending(flags, *session, *end, {{"account", cheque.text()}},
                         fmt::format("done: claimed {}. The payment is final.\naddress of the new account: {}\n",
-                                    grouped(end->amount.value()), session->address(cheque)));
+                                    flags.currency.format(end->amount), session->address(cheque)));
   session->update_other_validators();
   if (end->kind == ChequeEnd::Kind::refunded)
     return reject("cancelled",
                   fmt::format("cheque {} was cancelled by its writer; nothing was received", cheque.text()));
   if (end->kind == ChequeEnd::Kind::spent)
-    return reject("spent", fmt::format("{}; nothing was received", spent_text(*end)));
+    return reject("spent", fmt::format("{}; nothing was received", spent_text(*end, flags.currency)));
   if (end->kind == ChequeEnd::Kind::taken)
     return reject("claimed", fmt::format("cheque {} was already claimed by another wallet, which may be its "
                                          "writer's; nothing was received",
@@ -188,20 +189,21 @@ Exit cancel_cheque(const ChequeFlags& flags) {
     return reject("claimed",
                   late ? fmt::format("a holder of its link has taken what was left in cheque {}", cheque.text())
                        : fmt::format("cheque {} was already claimed, so it cannot be cancelled", cheque.text()));
-  const std::string more =
-      end->leftover > 0 ? fmt::format("It still holds {}; repeat the command to recover that", grouped(end->leftover))
-                        : "Nothing is left to recover";
-  if (end->kind == ChequeEnd::Kind::spent) return reject("spent", fmt::format("{}. {}", spent_text(*end), more));
+  const std::string more = end->leftover > 0 ? fmt::format("It still holds {}; repeat the command to recover that",
+                                                           flags.currency.format(end->leftover))
+                                             : "Nothing is left to recover";
+  if (end->kind == ChequeEnd::Kind::spent)
+    return reject("spent", fmt::format("{}. {}", spent_text(*end, flags.currency), more));
   const bool refunded = end->kind == ChequeEnd::Kind::refunded;
   const Uid holder = refunded ? cheque.parent().value() : cheque;
-  const std::string amount = grouped(end->amount.value());
+  const std::string amount = flags.currency.format(end->amount);
   std::string text =
       fmt::format("{}: {} cheque {}; {}, fee {}. It can no longer be claimed.\n",
                   end->is_new ? "done" : "already done, not repeated",
                   late ? "recovered what was left in" : "cancelled", cheque.text(),
                   refunded ? fmt::format("{} went back to account {}", amount, holder.text())
                            : fmt::format("it became an account of this wallet with a balance of {}", amount),
-                  grouped(end->fee.value()));
+                  flags.currency.format(end->fee));
   if (refunded)
     text += end->leftover > 0 ? more + ".\n"
                               : "Do not pay into it: its link could take that money, until you repeat this command.\n";
@@ -224,13 +226,14 @@ Exit print_cheques(const ChequeFlags& flags, WalletSession& session, const std::
   std::size_t open_count = 0;
   for (const wallet::Cheque& one : all) {
     const std::string state(wallet::to_string(one.state));
-    table.add({one.uid.text(), grouped(one.amount.value()), state, time_text(one.at_ms), session.address(one.uid)});
+    table.add(
+        {one.uid.text(), flags.currency.format(one.amount), state, time_text(one.at_ms), session.address(one.uid)});
     codec::Json& json = items.emplace_back(cheque_json(session, one.uid, one.amount));
     json.update({{"from", one.uid.parent().value().text()}, {"state", state}, {"at_ms", one.at_ms}});
     if (!flags.offline) json["leftover"] = codec::to_decimal(one.leftover);
     if (one.leftover > 0)
       notes += fmt::format("{0} cheque {1} holds {2}; recover it with 'zef wallet cheque cancel {1}'\n", state,
-                           one.uid.text(), grouped(one.leftover));
+                           one.uid.text(), flags.currency.format(one.leftover));
     if (one.state != ChequeState::open) continue;
     ++open_count;
     open_total += one.amount.value();
@@ -244,7 +247,8 @@ Exit print_cheques(const ChequeFlags& flags, WalletSession& session, const std::
   }
   flags.print(
       {{"ok", true}, {"offline", flags.offline}, {"open_total", codec::to_decimal(open_total)}, {"cheques", items}},
-      fmt::format("{}\n{}, total {}, {}\n{}", table.text(), counted(open_count, "open cheque"), grouped(open_total),
+      fmt::format("{}\n{}, total {}, {}\n{}", table.text(), counted(open_count, "open cheque"),
+                  flags.currency.format(open_total),
                   flags.offline ? "as last recorded in this wallet" : "confirmed by a quorum of validators",
                   notes + links));
   ZEF_TRY(check_output());
@@ -281,11 +285,13 @@ void add_wallet_cheques(Program& program, CLI::App& wallet) {
       "write", "Write a cheque and print its secret link. Repeating an interrupted run resumes it", write_cheque);
   app->add_option("from", fresh.account, "Paying account (address, ID or name), which also pays the fee for claiming")
       ->required();
-  app->add_option("amount", fresh.amount, "Amount that the recipient gets, in the smallest unit")->required();
+  app->add_option("amount", fresh.amount,
+                  "Amount that the recipient gets, in the smallest unit or with the currency's code")
+      ->required();
   app->add_option("--url", fresh.url, url_help);
   app->add_flag("--dry-run", fresh.dry_run, "Show the fees and check the balance without signing. Needs no passphrase");
   add_nonempty(*app, "--max-fee", fresh.max_fee,
-               "Sign nothing if the fee for writing exceeds this amount, in the smallest unit. 0: only if it is "
+               "Sign nothing if the fee for writing exceeds this amount. 0: only if it is "
                "free. Default: no limit");
 
   auto [flags, add] = wallet_commands<ChequeFlags>(program, group);

@@ -53,9 +53,10 @@ auto wallet_commands(terminal::Program& program, CLI::App& parent) {
   const auto flags = std::make_shared<Flags>();
   const auto add = [&program, &parent, flags](std::string name, std::string description, auto action) {
     CLI::App& app = terminal::add_command(program, parent, name, description, [=]() -> Result<terminal::ExitCode> {
+      ZEF_TRY(flags->load_genesis());
       if constexpr (requires { &Flags::replace_names; })
         ZEF_TRY(flags->replace_names(wallet_app::AccountNames(*flags)));
-      return wallet_app::conclude(action(*flags), flags->json);
+      return wallet_app::conclude(action(*flags), *flags);
     });
     flags->add_to(app);
     return &app;

@@ -57,7 +57,7 @@ Exit get_test_money(const WalletFaucetFlags& flags) {
   return flags.print(
       session->with_addresses(json),
       fmt::format("the faucet {} account {} {} {}{}\n", opens ? "opened" : "paid", session->address(grant.account),
-                  opens ? "for this wallet with a balance of" : "an amount of", grouped(grant.amount.value()),
+                  opens ? "for this wallet with a balance of" : "an amount of", flags.currency.format(grant.amount),
                   claimed.repeated && !opens ? " earlier, and pays nothing more today" : ""));
 }
 

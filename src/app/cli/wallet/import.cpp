@@ -86,8 +86,8 @@ void import_accounts(WalletSession& session, const std::vector<Uid>& uids, const
     if (view->chain.owner != key) continue;
     taken.push_back(uid.text());
     imported.accounts.push_back(session.with_addresses(account_json(*view)));
-    imported.text +=
-        fmt::format("imported account {} with a balance of {}\n", uid.text(), grouped(view->chain.balance));
+    imported.text += fmt::format("imported account {} with a balance of {}\n", uid.text(),
+                                 session.currency.format(view->chain.balance));
   }
   if (taken.empty())
     imported.text += fmt::format(

@@ -24,7 +24,7 @@ Exit status_of_one(const InstanceFlags& flags) {
   ZEF_TRY_ASSIGN(auto& session, WalletSession::open(flags, Reach::online, Keys::locked));
   ZEF_TRY_ASSIGN(const auto& about, session->run("querying the validators", session->wallet->inspect(instance)));
   const auto commands = next_commands(about, flags.as_given());
-  std::string text = report_text(about) + (commands.empty() ? "" : "\nnext steps:\n");
+  std::string text = report_text(about, flags.currency) + (commands.empty() ? "" : "\nnext steps:\n");
   for (const std::string& command : commands) text += "  " + command + "\n";
   return flags.print(json_with(json_with({{"ok", true}}, report_json(about)), {{"next", commands}}), text);
 }

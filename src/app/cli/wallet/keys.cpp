@@ -3,7 +3,7 @@
 #include <unistd.h>
 
 #include "cli/wallet/commands.h"
-#include "client/genesis_file.h"
+#include "wallet_app/owner_keys.h"
 #include "wallet_app/text.h"
 
 namespace zef::cli {
@@ -35,7 +35,7 @@ Exit create_wallet(const WalletKeyFlags& flags) {
   const WalletFlags files = flags.genesis.empty() ? flags.with_directory() : WalletFlags(flags);
   if (flags.wallet.empty() || files.genesis.empty())
     return invalid_usage("--wallet (the file to create) and --genesis or --dir (its network) are required");
-  ZEF_TRY_ASSIGN(const auto& genesis, client::read_genesis(files.genesis));
+  ZEF_TRY_ASSIGN(const auto& genesis, files.read_new_genesis());
   ZEF_TRY_ASSIGN(const auto& passphrase, files.passphrase.read("New wallet passphrase: ", crypto::Confirm::yes));
   const protocol::NetworkId network = protocol::network_id_of(genesis);
   const net::Loop clock;
@@ -59,7 +59,7 @@ Exit create_wallet(const WalletKeyFlags& flags) {
 Exit make_key(const WalletKeyFlags& flags) {
   ZEF_TRY_ASSIGN(auto& session, WalletSession::open(flags, Reach::offline, Keys::unlocked));
   ZEF_TRY_ASSIGN(const auto& key, session->wallet->make_key());
-  flags.print({{"public_key", key.hex()}}, key.hex() + "\n");
+  print_checked_key(key, {{"public_key", key.hex()}}, flags.json);
   warn_of_unsaved_keys(*session->wallet);
   return ExitCode::ok;
 }

@@ -4,6 +4,7 @@
 #include "cli/wallet/commands.h"
 #include "wallet_app/approval.h"
 #include "wallet_app/order_text.h"
+#include "wallet_app/owner_keys.h"
 
 namespace zef::cli {
 
@@ -19,16 +20,14 @@ struct GroupFlags {
 
 Result<void> print_group(const GroupFlags& flags) {
   ZEF_TRY_ASSIGN(const auto& group, flags.group.parse());
-  if (flags.json)
-    print_json(group_json(group));
-  else
-    print_out(protocol::group_key(group).hex() + "\n");
+  warn_of_unchecked_keys(flags.group.members, nullptr);
+  print_checked_key(protocol::group_key(group), group_json(group), flags.json);
   return {};
 }
 
 void add_signing_options(CLI::App& command, OperationFlags& flags) {
   add_nonempty(command, "--max-fee", flags.max_fee,
-               "Sign nothing whose fee exceeds this amount, in the smallest unit, such as the fee that "
+               "Sign nothing whose fee exceeds this amount, such as the fee that "
                "--dry-run showed. 0: only free operations. Default: no limit");
   flags.order.add_to(command);
 }
@@ -41,11 +40,19 @@ void add_wallet_operations(Program& program, CLI::App& wallet) {
       add("transfer", "Pay one or more accounts. The payment is final when the command succeeds", make_transfer);
   app->alias("send")->alias("pay");
   app->add_option("from", flags.account, "Paying account (address, ID or name)")->required();
-  CLI::Option* payments = app->add_option(
-      "payments", flags.payments,
-      "TO AMOUNT, 'TO everything', or up to 256 TO:AMOUNT pairs. TO is an address, an account ID, a name or 'burn'. "
-      "'key:KEY AMOUNT' opens an account for a public key (hex, from 'zef wallet key'). Amounts are in the smallest "
-      "unit");
+  CLI::Option* payments =
+      app->add_option("payments", flags.payments,
+                      "TO AMOUNT, 'TO everything', a payment link in quotes, or up to 256 TO:AMOUNT pairs. TO is an "
+                      "address, an account ID, a name or 'burn'. "
+                      "'key:KEY AMOUNT' opens an account for a public key (from 'zef wallet key'). A bare amount is in "
+                      "the smallest unit, and one with the currency's code, such as 12.50EUR, in whole coins");
+  payments->each([&given = flags, app, payments](const std::string& /*word*/) {
+    const auto& order = app->parse_order();
+    const auto first = std::ranges::find(order, payments);
+    given.payments_are_adjacent =
+        std::find(std::ranges::find_if(first, order.end(), std::bind_front(std::not_equal_to(), payments)), order.end(),
+                  payments) == order.end();
+  });
   add_nonempty(
       *app, "--reference", flags.reference,
       "Idempotency key, such as an invoice number. Repeating the command with the same reference does not "
@@ -63,17 +70,18 @@ void add_wallet_operations(Program& program, CLI::App& wallet) {
       *app, "--file", flags.file,
       "CSV file with the columns recipient, amount, memo and reference. Each row is paid once, however often the "
       "command is repeated. Upgrade all copies of the wallet first")
-      ->excludes(payments, "--reference", "--memo", "--out", "--wait");
+      ->excludes(payments, "--reference", "--memo", "--wait");
 
   app = add("open", "Open a child account for a new key of this wallet, another key or a group", open_account);
   app->add_option("from", flags.account, "Parent account (address, ID or name), which pays the fee and the funding")
       ->required();
-  app->add_option("--funding", flags.funding,
-                  "Initial balance of the new account, in the smallest unit. 0: open it empty");
+  app->add_option(
+      "--funding", flags.funding,
+      "Initial balance of the new account, in the smallest unit or with the currency's code. 0: open it empty");
   app->add_option("--label", flags.label, "Name for the new account in this wallet");
   CLI::Option* member = flags.group.add_to(*app);
   app->add_option("--owner", flags.owner,
-                  "Public key (hex) or key file of the new account's owner. Default: a new key of this wallet, or the "
+                  "Public key or key file of the new account's owner. Default: a new key of this wallet, or the "
                   "group of a shared parent")
       ->excludes(member)
       ->excludes("--threshold");
@@ -89,7 +97,7 @@ void add_wallet_operations(Program& program, CLI::App& wallet) {
   app = add("give", "Transfer the ownership of an account to another key", give_account);
   add_signing_options(*app, flags);
   app->add_option("account", flags.account, "Account to give away (address, ID or name)")->required();
-  app->add_option("owner", flags.owner, "New owner's public key (hex, from 'zef wallet key') or encrypted key file")
+  app->add_option("owner", flags.owner, "New owner's public key (from 'zef wallet key') or encrypted key file")
       ->required();
 
   app = add("skip", "Skip an account's next operation number, which cancels other orders for it", skip_number);
@@ -117,9 +125,8 @@ void add_wallet_share(Program& program, CLI::App& wallet) {
       share_account);
   app->add_option("account", flags.account, "Account to share (address, ID or name)")->required();
   CLI::Option* member = flags.group.add_to(*app);
-  app->add_option("--add", flags.add, "Public key (hex) to add to the account's current group. Repeatable")
-      ->excludes(member);
-  app->add_option("--remove", flags.remove, "Public key (hex) to remove from the account's current group. Repeatable")
+  app->add_option("--add", flags.add, "Public key to add to the account's current group. Repeatable")->excludes(member);
+  app->add_option("--remove", flags.remove, "Public key to remove from the account's current group. Repeatable")
       ->excludes(member);
   add_signing_options(*app, flags);
 

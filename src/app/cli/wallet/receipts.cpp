@@ -2,7 +2,6 @@
 #include <fmt/core.h>
 
 #include "cli/wallet/commands.h"
-#include "client/genesis_file.h"
 #include "client/receipt.h"
 #include "files/files.h"
 #include "protocol/address.h"
@@ -46,9 +45,10 @@ Exit make_receipt(const ReceiptFlags& flags) {
 }
 
 Exit verify(const ReceiptFlags& given) {
-  const WalletFlags flags = given.with_directory();
+  WalletFlags flags = given.with_directory();
   if (flags.genesis.empty()) return invalid_usage("specify the network with --genesis or --dir");
-  ZEF_TRY_ASSIGN(const auto& genesis, client::read_genesis(flags.genesis));
+  ZEF_TRY(flags.load_genesis());
+  ZEF_TRY_ASSIGN(const auto& genesis, flags.read_new_genesis());
   ZEF_TRY_ASSIGN(const auto& content, files::read_file(given.file, receipt_bytes_max));
   std::unique_ptr<WalletSession> session;  // it learns of epochs first: a receipt may bring false ones
   if (!given.network.empty() || path_exists(flags.network)) ZEF_TRY_SET(session, WalletSession::open_newest(flags));
@@ -72,9 +72,9 @@ Exit verify(const ReceiptFlags& given) {
                 with_addresses(alone.id, request_json(request))),
       fmt::format("valid: account {} {}; operation {}, signed by a quorum of the validators of network {}\n"
                   "payer's address: {}\n{}",
-                  request.account.text(), history_row({.request = request}).back(), request.sequence_number.value(),
-                  visible(genesis.network_name), protocol::format_address(alone.id, request.account),
-                  addresses_line(alone.id, request.operation)));
+                  request.account.text(), history_row({.request = request}, flags.currency).back(),
+                  request.sequence_number.value(), visible(genesis.network_name),
+                  protocol::format_address(alone.id, request.account), addresses_line(alone.id, request.operation)));
   if (!asks && !flags.json)
     print_err(
         "the signers are the validators of epoch {}; if the committee may have changed since, check with "
@@ -83,7 +83,7 @@ Exit verify(const ReceiptFlags& given) {
   return ExitCode::ok;
 }
 
-Result<ExitCode> run_verify(const ReceiptFlags& flags) { return conclude(verify(flags), flags.json); }
+Result<ExitCode> run_verify(const ReceiptFlags& flags) { return conclude(verify(flags), flags); }
 
 }  // namespace
 

@@ -55,9 +55,10 @@ Result<std::vector<protocol::Uid>> worthless_cheques(wallet::Wallet& wallet, con
   return worthless;
 }
 
-std::string rekey_text(const wallet::RekeyReport& done, const std::vector<protocol::Uid>& worthless) {
+std::string rekey_text(const wallet::RekeyReport& done, const std::vector<protocol::Uid>& worthless,
+                       const Currency& currency) {
   std::string text = fmt::format("moved {} to the new recovery phrase; fees {}\n",
-                                 counted(done.moved.size(), "account"), grouped(done.fees));
+                                 counted(done.moved.size(), "account"), currency.format(done.fees));
   for (const protocol::Uid& instance : done.aborted)
     text += fmt::format("aborted {}, because the old phrase could act in it; propose it again\n", instance.text());
   for (const protocol::Uid& cheque : done.cancelled_cheques)
@@ -109,7 +110,7 @@ Exit rekey(const RekeyFlags& flags) {
   if (flags.show_phrase) json["phrase"] = as_text(phrase->text().view());
   const client::Failure failure = rekey_failure(done);
   if (!done.finished()) json.update({{"error", client::to_string(failure.kind)}, {"message", failure.message}});
-  flags.print(json, rekey_text(done, worthless));
+  flags.print(json, rekey_text(done, worthless, flags.currency));
   if (done.discovery.coverage != client::Coverage::partial) warn_of_undiscovered(done.discovery);
   session->update_other_validators();
   if (done.finished()) return ExitCode::ok;

@@ -2,7 +2,6 @@
 #include <fmt/core.h>
 
 #include "cli/wallet/commands.h"
-#include "client/genesis_file.h"
 #include "crypto/secret_text.h"
 #include "wallet/cheques.h"
 #include "wallet/recovery.h"
@@ -72,10 +71,10 @@ void print_recovery(const RestoreFlags& flags, const WalletSession& session, con
       sum += chain.balance;
     accounts.push_back(
         session.with_addresses(members_json<&ChainState::account, &ChainState::balance, &ChainState::next>(chain)));
-    table.add({chain.account.text(), grouped(chain.balance), grouped(chain.next.value())});
+    table.add({chain.account.text(), flags.currency.format(chain.balance), grouped(chain.next.value())});
   }
   std::string text = fmt::format("{}\nrestored {} with a total of {} into {}\n", table.text(),
-                                 counted(found.accounts.size(), "account"), grouped(sum), file.string());
+                                 counted(found.accounts.size(), "account"), flags.currency.format(sum), file.string());
   if (!shared.empty())
     text += fmt::format("shared with other members, and not part of the total: {}\n", list_of(shared));
   if (!found.gone.empty())
@@ -102,7 +101,7 @@ void print_recovery(const RestoreFlags& flags, const WalletSession& session, con
 
 // For a cold wallet, which finds its keys when it reads an order.
 Exit restore_offline(const RestoreFlags& flags, const WalletFlags& files) {
-  ZEF_TRY_ASSIGN(const auto& genesis, client::read_genesis(files.genesis));
+  ZEF_TRY_ASSIGN(const auto& genesis, files.read_new_genesis());
   const net::Loop clock;
   ZEF_TRY_ASSIGN(const auto& passphrase, files.passphrase.read("New wallet passphrase: ", crypto::Confirm::yes));
   ZEF_TRY_ASSIGN(const auto& phrase, read_phrase(flags));

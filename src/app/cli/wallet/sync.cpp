@@ -93,7 +93,7 @@ Result<Finished> finish_orders(WalletSession& session) {
     } else {
       finished.lost.push_back(request_json(request));
       print_err("this order did not happen and never will: account {} {}; operation {}\n", request.account.text(),
-                in_words(request.operation), grouped(request.sequence_number.value()));
+                in_words(request.operation, session.currency), grouped(request.sequence_number.value()));
     }
   }
   return finished;
@@ -179,7 +179,8 @@ Exit sync(const SyncFlags& flags) {
         session->with_addresses({{"account", uid}}),
         members_json<&SyncReport::balance, &SyncReport::received, &SyncReport::executed, &SyncReport::unverified>(
             *one)));
-    table.add({uid, grouped(one->balance), grouped(one->received), grouped(one->executed), grouped(one->unverified)});
+    table.add({uid, flags.currency.format(one->balance), grouped(one->received), grouped(one->executed),
+               grouped(one->unverified)});
   }
   codec::Json json = {{"ok", failure == nullptr},
                       {"finished", finished.count},

@@ -5,6 +5,7 @@
 #include "client/groups.h"
 #include "files/files.h"
 #include "files/private_file.h"
+#include "wallet/payouts.h"
 #include "wallet_app/history_csv.h"
 #include "wallet_app/order_text.h"
 
@@ -79,7 +80,7 @@ Result<void> show_one(WalletSession& session, const AccountView& stored, const S
   codec::Json& json =
       shown.accounts.emplace_back(json_with(account_json(view), {{"address", address}, {"source", "wallet"}}));
   std::string next = grouped(view.chain.next.value());
-  std::string status = status_text(view);
+  std::string status = status_text(view, session.currency);
   if (answer && !*answer && (view.announced || answer->error().kind != client::FailureKind::not_found)) {
     json["error"] = answer->error().message;
     ++shown.unanswered;
@@ -118,19 +119,20 @@ Result<void> show_one(WalletSession& session, const AccountView& stored, const S
     ++shown.foreign;
   if (view.group)
     shown.groups += fmt::format("account {}: {}\n", view.uid.text(), group_text(*view.group, view.members));
-  shown.table.add({view.uid.text(), view.label, grouped(balance), next, status, address});
+  shown.table.add({view.uid.text(), view.label, session.currency.format(balance), next, status, address});
   return {};
 }
 
-std::string sum_text(const Shown& shown, bool offline) {
+std::string sum_text(const Shown& shown, bool offline, const Currency& currency) {
   std::string text = counted(shown.accounts.size(), "account") + ", ";
   if (shown.unanswered == 0)
-    text += "total " + grouped(shown.sum) + ", " +
+    text += "total " + currency.format(shown.sum) + ", " +
             (offline ? "as last recorded in this wallet" : "confirmed by a quorum of validators");
   else if (shown.unanswered == shown.accounts.size())
     text += "total unknown: no quorum responded";
   else
-    text += fmt::format("total at least {}: no quorum responded for {} of them", grouped(shown.sum), shown.unanswered);
+    text += fmt::format("total at least {}: no quorum responded for {} of them", currency.format(shown.sum),
+                        shown.unanswered);
   if (shown.shared > 0) text += fmt::format("; not counted: {} shared", shown.shared);
   if (shown.watched > 0) text += fmt::format("; not counted: {} watch-only", shown.watched);
   if (shown.foreign > 0) text += fmt::format("; not counted: {} with another owner", shown.foreign);
@@ -157,8 +159,8 @@ Exit show_accounts(const ViewFlags& flags) {
                       {"total", shown.unanswered == 0 ? codec::Json(codec::to_decimal(shown.sum)) : codec::Json()},
                       {"accounts", shown.accounts}};
   if (shown.unanswered > 0) json.update({{"error", "unavailable"}, {"message", unanswered}});
-  flags.print(
-      json, shown.table.text() + "\n" + (flags.accounts.empty() ? "" : shown.groups) + sum_text(shown, flags.offline));
+  flags.print(json, shown.table.text() + "\n" + (flags.accounts.empty() ? "" : shown.groups) +
+                        sum_text(shown, flags.offline, flags.currency));
   warn_of_unsaved_keys(*session->wallet);
   if (views.empty()) print_err("'zef wallet sync' finds accounts that others have opened for this wallet\n");
   if (session->wallet->is_rekeying().value_or(false))
@@ -180,9 +182,10 @@ Exit history_csv(WalletSession& session, const protocol::Uid& uid) {
         "The balance column is empty, because the entries do not explain the account's balance: a sync is needed, or "
         "the account receives a validator's fees, which have no entries.\n");
   constexpr std::size_t buffer_bytes = 1 << 20;
-  std::string lines = csv_heading();
+  ZEF_TRY_ASSIGN(const auto& references, wallet::Payouts(*session.wallet, uid).known_references());
+  std::string lines = csv_heading(session.currency);
   for (const wallet::HistoryEntry& entry : entries) {
-    lines += csv_lines(entry);
+    lines += csv_lines(entry, session.currency, references);
     if (lines.size() > buffer_bytes) print_out(std::exchange(lines, {}));
   }
   print_out(lines);
@@ -207,7 +210,7 @@ Exit history(const ViewFlags& flags) {
   codec::Json json = codec::Json::array();
   for (std::size_t i = 0; i < std::min(entries.size(), flags.limit); ++i) {
     json.push_back(history_json(entries[i]));
-    table.add(history_row(entries[i]));
+    table.add(history_row(entries[i], flags.currency));
   }
   return flags.print(
       {{"account", uid.text()},

@@ -43,7 +43,7 @@ void print_arrival(const WatchFlags& flags, const WalletSession& session, const 
                                    .sender = arrival.credit.sender,
                                    .amount = arrival.credit.amount,
                                    .payments = arrival.payments};
-  const auto row = history_row(entry);
+  const auto row = history_row(entry, flags.currency);
   flags.print(
       json_with(session.with_addresses({{"account", arrival.account.text()}}), history_json(entry)),
       fmt::format("{}  account {}  {}  {}, operation {}\n", row[0], arrival.account.text(), row[3], row[5], row[2]));

@@ -1,0 +1,123 @@
+#include "wallet_app/payout_rows.h"
+
+#include "files/files.h"
+#include "wallet/spreadsheet_values.h"
+#include "wallet_app/text.h"
+
+namespace zef::wallet_app {
+
+using namespace terminal;
+
+namespace {
+
+using protocol::Uid;
+
+// A spreadsheet saves the ID 3/1 as 3/1/27, which is an ID too.
+bool may_be_saved_date(const std::string& cell) {
+  const auto id = Uid::parse(cell);
+  return id && id->depth() == 3 && id->parts()[0] > 0 && id->parts()[1] > 0 && wallet::looks_like_date(cell);
+}
+
+// Looks up each distinct text once.
+class CellAccounts {
+ public:
+  explicit CellAccounts(const WalletFlags& flags) : names_(flags) {}
+
+  const Result<Uid>& find(const std::string& cell) {
+    if (const auto known = found_.find(cell); known != found_.end()) return known->second;
+    return found_.emplace(cell, resolve(cell)).first->second;
+  }
+
+ private:
+  Result<Uid> resolve(const std::string& cell) {
+    std::string text = cell;
+    const auto replaced = names_.replace(text);
+    auto account = replaced ? parse_account(text) : std::unexpected(replaced.error());
+    const bool has_leading_zero = account && text == cell && account->text() != cell;
+    if ((!account || has_leading_zero) && wallet::looks_like_date(cell))
+      return invalid_usage(
+          "'{}' is a date, which a spreadsheet has made of an account's ID; write the address with its check "
+          "characters",
+          cell);
+    if (has_leading_zero) return invalid_usage("the ID '{}' has a leading zero; remove it", cell);
+    return account;
+  }
+
+  AccountNames names_;
+  std::map<std::string, Result<Uid>> found_;
+};
+
+struct RowState {
+  std::string_view name = "due";
+  std::optional<protocol::SequenceNumber> operation{};
+};
+
+RowState state_of_unpaid(const Signing& signing, const wallet::Payout& payout) {
+  wallet::Wallet& wallet = *signing.session->wallet;
+  const auto found = wallet.find_reference(signing.uid, payout.reference);
+  if (!found) return {"unknown"};
+  if (!*found) return {};
+  return {wallet::is_final(wallet, **found) ? "paid" : "unknown", (*found)->request.sequence_number};
+}
+
+}  // namespace
+
+Result<FilePayouts> read_payouts(const OperationFlags& flags) {
+  ZEF_TRY_ASSIGN(const auto& content, files::read_file(flags.file, wallet::payout_file_bytes_max));
+  ZEF_TRY_ASSIGN(const auto& payer, parse_account(flags.account));
+  FilePayouts read;
+  ZEF_TRY_SET(read.table, attributed_to(flags.file, wallet::read_payout_table(as_text(content), flags.currency)));
+  for (const std::string& column : read.table.ignored_columns) print_err("ignoring the column '{}'\n", visible(column));
+  CellAccounts accounts(flags);
+  for (wallet::PayoutRow& row : std::exchange(read.table.rows, {})) {
+    const Result<Uid>& to = accounts.find(row.recipient);
+    // A column of that name may also hold a date or a person.
+    const Uid from = may_be_saved_date(row.from) ? payer : accounts.find(row.from).value_or(payer);
+    if (!to) {
+      read.table.problems.push_back({row.line, to.error().message});
+    } else if (from != payer) {
+      read.table.problems.push_back(
+          {row.line,
+           fmt::format("the column 'from' names account {}, but account {} pays; use one file for each account",
+                       from.text(), payer.text())});
+    } else {
+      client::Payment payment{protocol::Account{*to}, protocol::Amount(row.amount), {}};
+      payment.memo.assign(row.memo.begin(), row.memo.end());
+      read.payouts.push_back({std::move(payment), std::move(row.reference), may_be_saved_date(row.recipient)});
+      read.lines.push_back(row.line);
+    }
+  }
+  return read;
+}
+
+PayoutListing list_payouts(const Signing& signing, const FilePayouts& file, const wallet::PayoutPlan& plan) {
+  codec::Json rows = codec::Json::array();
+  Table table(
+      {{"line", true}, {"reference"}, {"recipient"}, {"amount", true}, {"state"}, {"operation", true}, {"memo"}});
+  for (std::size_t i = 0; i < file.payouts.size(); ++i) {
+    const wallet::Payout& payout = file.payouts[i];
+    const auto earlier = plan.paid_by.find(i);
+    const RowState state =
+        earlier != plan.paid_by.end() ? RowState{"paid_earlier", earlier->second} : state_of_unpaid(signing, payout);
+    const Uid& to = std::get<protocol::Account>(payout.payment.recipient).uid;
+    const std::string address = signing.session->address(to);
+    const std::string memo(as_text(payout.payment.memo));
+    if (!signing.flags.json) {
+      table.add({std::to_string(file.lines[i]), payout.reference, address,
+                 signing.flags.currency.format(payout.payment.amount), std::string(state.name),
+                 state.operation ? grouped(state.operation->value()) : "", memo});
+      continue;
+    }
+    codec::Json& row =
+        rows.emplace_back(codec::Json{{"line", file.lines[i]}, {"account", to.text()}, {"address", address}});
+    put_amount(row, "amount", payout.payment.amount);
+    row.update({{"memo", memo},
+                {"reference", payout.reference},
+                {"sequence_number", state.operation ? codec::Json(state.operation->value()) : codec::Json()},
+                {"status", state.name}});
+  }
+  return {{{"payouts", std::move(rows)}, {"ignored_columns", file.table.ignored_columns}},
+          signing.flags.json ? "" : table.text() + "\n"};
+}
+
+}  // namespace zef::wallet_app
