@@ -66,6 +66,7 @@ zef_script_test(e2e/page/Accounts page.py ARGUMENTS Accounts LABELS e2e long TIM
 zef_script_test(e2e/page/Storefront page.py ARGUMENTS Storefront LABELS e2e long TIMEOUT 600)
 zef_script_test(e2e/both_clients/Tables both_clients.py ARGUMENTS Tables LABELS e2e TIMEOUT 600)
 zef_script_test(e2e/both_clients/Random both_clients.py ARGUMENTS Random LABELS e2e long TIMEOUT 600)
+zef_script_test(e2e/currency currency.py LABELS e2e TIMEOUT 600)
 zef_script_test(e2e/cold_keys cold_keys.py LABELS e2e TIMEOUT 300)
 zef_script_test(e2e/web/Pages web.py ARGUMENTS Pages LABELS e2e TIMEOUT 600
   ENVIRONMENT "NGINX=${PROJECT_SOURCE_DIR}/tests/proxy/nginx/usr/sbin/nginx")

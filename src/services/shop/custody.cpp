@@ -31,13 +31,14 @@ bool is_leaving(wallet::Wallet& ours, const wallet::AccountView& view) {
 }  // namespace
 
 std::string_view name_of(Custody custody) {
-  constexpr std::array<std::string_view, 4> names{"owned", "shared", "taken", "closed"};
+  constexpr std::array<std::string_view, 5> names{"owned", "shared", "watched", "taken", "closed"};
   return names.at(static_cast<std::size_t>(custody));
 }
 
 Custody custody_of(const wallet::AccountView& view) {
   if (view.chain.closed) return Custody::closed;
   if (view.group) return Custody::shared;
+  if (view.watched) return Custody::watched;
   return view.owned ? Custody::owned : Custody::taken;
 }
 

@@ -13,8 +13,9 @@
 namespace zef::shop {
 
 enum class Custody {
-  owned,   // by a key of the wallet or of its recovery phrase
-  shared,  // by a group that includes such a key
+  owned,    // by a key of the wallet or of its recovery phrase
+  shared,   // by a group that includes such a key
+  watched,  // by the key or group that the wallet adopted it with as watch-only
   taken,
   closed,
 };

@@ -2,6 +2,8 @@
 
 #include <initializer_list>
 
+#include "protocol/currency.h"
+
 namespace zef::shop {
 namespace {
 
@@ -12,7 +14,8 @@ Schema text_like(std::string_view pattern) { return {{"type", "string"}, {"patte
 Schema uid_schema() { return text_like("^[0-9]+(/[0-9]+){0,31}$"); }
 Schema decimal_schema() { return text_like("^-?[0-9]+$"); }
 Schema either(Schema one, Schema other) { return {{"oneOf", Schema::array({std::move(one), std::move(other)})}}; }
-Schema amount_schema() { return either(decimal_schema(), of_type("integer")); }
+// In base units, or in whole coins with the currency's code.
+Schema amount_schema() { return either(text_like("^-?[0-9]+$|^[0-9][0-9., ]*[A-Za-z]{3,8}$"), of_type("integer")); }
 Schema list_schema(Schema items) { return {{"type", "array"}, {"items", std::move(items)}}; }
 
 Schema nullable(Schema schema) { return either(std::move(schema), of_type("null")); }
@@ -36,7 +39,11 @@ Schema delivery_status_schema() { return one_of_texts({"pending", "delivered", "
 Schema object_schema(std::string_view title, std::initializer_list<std::pair<std::string_view, Schema>> members) {
   Schema schema{{"title", title}, {"type", "object"}, {"additionalProperties", false}};
   for (const auto& [name, member] : members) {
-    schema["properties"][std::string(name.substr(0, name.find('?')))] = member;
+    const std::string bare(name.substr(0, name.find('?')));
+    schema["properties"][bare] = member;
+    if (!title.starts_with("New") && protocol::is_amount_member(bare))
+      schema["properties"][bare + "_display"] =
+          described(of_type("string"), "In the network's currency, if it has one");
     if (!name.ends_with('?')) schema["required"].push_back(name);
   }
   return schema;
@@ -86,7 +93,7 @@ Schema accounts_schema() {
       {{"account", uid_schema()},
        {"address", address_schema()},
        {"name", of_type("string")},
-       {"status", one_of_texts({"owned", "shared", "taken", "closed"})},
+       {"status", one_of_texts({"owned", "shared", "watched", "taken", "closed"})},
        {"balance", described(nullable(decimal_schema()), "null: unknown, or the account is taken or closed")}});
   return object_schema("AccountList", {{"accounts", list_schema(account)}});
 }
@@ -197,7 +204,7 @@ Schema grant_request_schema() {
   return object_schema("GrantRequest", {{"challenge", of_type("string")},
                                         {"solution", of_type("string")},
                                         {"account?", account_schema()},
-                                        {"public_key?", text_like("^[0-9a-f]{64}$")}});
+                                        {"public_key?", text_like("^[0-9a-f]{64}(-[0-9a-z]{4})?$")}});
 }
 
 Schema grant_schema() {

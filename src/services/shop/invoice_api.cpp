@@ -8,7 +8,6 @@
 namespace zef::shop {
 
 using codec::Json;
-using rest::json_page;
 using rest::problem;
 using rest::Response;
 
@@ -34,15 +33,16 @@ Json incoming_json(const IncomingPayment& payment) {
 
 std::expected<void, Problem> InvoiceApi::check_payable(const protocol::Uid& account) const {
   const auto custody = accounts_.custody(account);
-  if (!custody && session_.wallet->account(account).value_or(wallet::AccountView{}).watched)
-    return problem(404, "NotFound",
-                   fmt::format("account {} is watch-only, and the shop serves only accounts with a key in its wallet",
-                               account.text()));
   if (!custody)
     return problem(404, "NotFound",
                    fmt::format("account {} is closed, is ignored, or does not belong to this wallet", account.text()));
   if (is_lost(*custody)) return account_lost(account, *custody);
   return {};
+}
+
+net::Page InvoiceApi::page_of(Json json) const {
+  file_.currency().add_displays(json);
+  return rest::json_page(json);
 }
 
 Json InvoiceApi::present(const Invoice& invoice) const {
@@ -80,15 +80,15 @@ Response InvoiceApi::details_of(const Result<Invoice>& invoice) {
     json["refunds"].push_back({{"sequence_number", std::to_string(refunds[i].sequence_number)},
                                {"to", refunds[i].recipient},
                                {"amount", std::to_string(refunds[i].amount.value())}});
-  return json_page(json);
+  return page_of(std::move(json));
 }
 
 void InvoiceApi::create(const rest::Request& request, rest::Reply reply) {
-  const auto wanted = invoice_in(request, session_.network.id, session_.loop.wall_now());
+  const auto wanted = invoice_in(request, session_.network.id, file_.currency(), session_.loop.wall_now());
   if (!wanted) return reply.send(std::unexpected(wanted.error()));
   const protocol::Uid& account = wanted->invoice.account;
   if (!accounts_.custody(account))
-    if (const auto added = accounts_.add_found(); !added) return reply.send(problem_of(added.error()));
+    if (const auto added = accounts_.add_found(account); !added) return reply.send(problem_of(added.error()));
   if (const auto payable = check_payable(account); !payable) return reply.send(std::unexpected(payable.error()));
   Change add = [this, wanted = *wanted] {
     return file_.add_invoice(wanted.invoice, wanted.count_earlier, session_.loop.wall_now());
@@ -111,7 +111,7 @@ Response InvoiceApi::list(const rest::Request& request) {
   ZEF_TRY_ASSIGN(const auto& invoices, or_problem(file_.invoices(status, page)));
   Json items = Json::array();
   for (const Invoice& invoice : invoices) items.push_back(present(invoice));
-  return json_page(list_json("invoices", std::move(items), page, invoices.empty() ? 0 : invoices.back().number));
+  return page_of(list_json("invoices", std::move(items), page, invoices.empty() ? 0 : invoices.back().number));
 }
 
 Response InvoiceApi::get(const rest::Request& request) { return details_of(file_.invoice(request.argument)); }
@@ -158,7 +158,7 @@ Response InvoiceApi::unmatched(const rest::Request& request) {
     items.push_back(incoming_json(payment));
     items.back()["similar_invoice"] = similar ? Json(*similar) : Json(nullptr);
   }
-  return json_page(list_json("payments", std::move(items), page, payments.empty() ? 0 : payments.back().number));
+  return page_of(list_json("payments", std::move(items), page, payments.empty() ? 0 : payments.back().number));
 }
 
 }  // namespace zef::shop

@@ -27,6 +27,7 @@ class InvoiceApi {
   [[nodiscard]] rest::Response unmatched(const rest::Request& request);
 
  private:
+  [[nodiscard]] net::Page page_of(codec::Json json) const;
   using Change = std::function<Result<Invoice>()>;
   // Applies a change that may settle an invoice, once the invoice's account is verified.
   Task<> settle(protocol::Uid account, Change change, rest::Reply reply);

@@ -33,7 +33,8 @@ std::optional<protocol::Payment> single_payment(const protocol::Request& request
 
 const Uid& recipient_of(const protocol::Payment& payment) { return std::get<protocol::Account>(payment.recipient).uid; }
 
-Json payment_json(std::string_view key, const wallet::ReferencedPayment& paid, const protocol::Network& network) {
+Json payment_json(std::string_view key, const wallet::ReferencedPayment& paid, const protocol::Network& network,
+                  const protocol::Currency& currency) {
   const protocol::Request& request = paid.request;
   Json json{{"key", key},
             {"status", paid.done ? "done" : "pending"},
@@ -44,6 +45,7 @@ Json payment_json(std::string_view key, const wallet::ReferencedPayment& paid, c
     json["amount"] = std::to_string(payment->amount.value());
   }
   json["fee"] = std::to_string(wallet::fee_share(network, paid).value());
+  currency.add_displays(json);
   return json;
 }
 
@@ -209,7 +211,7 @@ Task<> Payer::report(std::string key, const Token& token, rest::Reply reply) {
   if (!uses) co_return reply.send(std::unexpected(uses.error()));
   const auto [use, certain] = use_to_report(*uses, rights_, token);
   if (use != nullptr && certain)
-    co_return reply.send(rest::json_page(payment_json(key, use->payment, session_.network)));
+    co_return reply.send(rest::json_page(payment_json(key, use->payment, session_.network, file_.currency())));
   if (in_flight_.contains(key)) co_return reply.send(key_in_flight());
   if (use != nullptr)
     co_return reply.send(problem(409, "AmbiguousKey",
@@ -249,7 +251,7 @@ void Payer::respond_early(const client::Completed& certified) {
 
 // Of a payment that is certified, for the call in flight.
 Json Payer::result_of(const std::string& key, const wallet::ReferencedPayment& payment) {
-  Json json = payment_json(key, payment, session_.network);
+  Json json = payment_json(key, payment, session_.network, file_.currency());
   if (!in_flight_.at(key).early) return json;
   if (!payment.done) json["status"] = "final";
   const protocol::Request& request = payment.request;
@@ -259,7 +261,7 @@ Json Payer::result_of(const std::string& key, const wallet::ReferencedPayment& p
 }
 
 void Payer::pay(const rest::Request& request, const Token& token, rest::Reply reply) {
-  const auto order = order_in(request, session_.network.id);
+  const auto order = order_in(request, session_.network.id, file_.currency());
   if (!order) return reply.send(std::unexpected(order.error()));
   if (const auto admitted = admit(order->key, order->from, token); !admitted)
     return reply.send(std::unexpected(admitted.error()));
@@ -294,14 +296,17 @@ Task<Payer::Paid> Payer::repeat(const std::string& key, const Lookup& earlier, c
 Task<Payer::Paid> Payer::pay_new(const PaymentOrder& order, const std::string& reference, const Token& token,
                                  wallet::Wallet::HistoryCheck check) {
   if (session_.wallet->account(order.from).value_or(wallet::AccountView{}).watched)
-    co_return problem(422, "Invalid",
-                      fmt::format("account {} is watch-only, and the shop cannot sign for it", order.from.text()));
+    co_return problem(
+        422, "Invalid",
+        fmt::format("account {} is watch-only, so the shop cannot sign for it; pay with 'zef wallet transfer --out'",
+                    order.from.text()));
   const auto day = std::chrono::floor<std::chrono::days>(session_.loop.wall_now()).time_since_epoch().count();
   ZEF_CO_TRY_ASSIGN(const bool allowed,
                     or_problem(file_.reserve(reference, token.name, day, order.payment.amount, token.a_day)));
   if (!allowed)
-    co_return problem(403, "LimitReached",
-                      fmt::format("the payment would exceed this token's limit of {} per day", token.a_day.value()));
+    co_return problem(
+        403, "LimitReached",
+        fmt::format("the payment would exceed this token's limit of {} per day", file_.currency().format(token.a_day)));
   co_return co_await transfer(order.key, order.from, order.payment, reference, std::move(check));
 }
 
@@ -345,7 +350,7 @@ Result<Uid> Payer::account_of(const RefundOrder& order) {
 }
 
 void Payer::refund(const rest::Request& request, const Token& token, rest::Reply reply, bool is_return) {
-  const auto order = refund_in(request, session_.network.id, is_return);
+  const auto order = refund_in(request, session_.network.id, file_.currency(), is_return);
   if (!order) return reply.send(std::unexpected(order.error()));
   const auto account = account_of(*order);
   if (!account && account.error().kind != ErrorKind::not_found) return reply.send(problem_of(account.error()));

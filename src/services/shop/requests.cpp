@@ -12,6 +12,7 @@
 #include "codec/json_parser.h"
 #include "net/crowds.h"
 #include "protocol/address.h"
+#include "protocol/checked_key.h"
 #include "wallet/recipients.h"
 
 namespace zef::shop {
@@ -60,9 +61,14 @@ std::expected<Uid, Problem> account_in(const Json& json, const char* name, const
     return bad_request(fmt::format("'{}' is not an account: {}", name, account.error().message));
   return bad_request(fmt::format("{}: {}", name, account.error().message));
 }
-std::expected<Amount, Problem> amount_in(const Json& json) {
+std::expected<Amount, Problem> amount_in(const Json& json, const protocol::Currency& currency) {
   const auto found = json.find("amount");
-  const auto amount = found == json.end() ? std::nullopt : amount_of(*found);
+  auto amount = found == json.end() ? std::nullopt : amount_of(*found);
+  if (!amount && currency && found != json.end()) {
+    const auto coins = currency.read(found->is_string() ? found->get<std::string>() : found->dump());
+    if (!coins) return bad_request("'amount': " + coins.error().message);
+    amount = *coins;
+  }
   if (amount && amount->value() > 0) return *amount;
   return bad_request("'amount' is missing or is not a positive whole number of the smallest unit");
 }
@@ -111,13 +117,14 @@ std::string unquote_key(std::string_view text) {
 
 std::string quote_key(std::string_view key) { return (std::ostringstream() << std::quoted(key)).str(); }
 
-std::expected<PaymentOrder, Problem> order_in(const net::HttpRequest& request, const protocol::NetworkId& network) {
+std::expected<PaymentOrder, Problem> order_in(const net::HttpRequest& request, const protocol::NetworkId& network,
+                                              const protocol::Currency& currency) {
   ZEF_TRY_ASSIGN(auto& key, key_in(request));
   ZEF_TRY_ASSIGN(const auto& json, object_of(request, {"from", "to", "amount", "memo", "new_account", "wait"}));
   PaymentOrder order{.key = std::move(key)};
   ZEF_TRY_SET(order.from, account_in(json, "from", network));
   ZEF_TRY_SET(order.payment.recipient.emplace<protocol::Account>().uid, account_in(json, "to", network));
-  ZEF_TRY_SET(order.payment.amount, amount_in(json));
+  ZEF_TRY_SET(order.payment.amount, amount_in(json, currency));
   order.new_account = json.contains("new_account") && json.at("new_account") == true;
   if (const auto wait = json.find("wait"); wait != json.end()) {
     order.early = *wait == "certificate";
@@ -133,17 +140,17 @@ std::expected<PaymentOrder, Problem> order_in(const net::HttpRequest& request, c
 }
 
 std::expected<RefundOrder, Problem> refund_in(const rest::Request& request, const protocol::NetworkId& network,
-                                              bool is_return) {
+                                              const protocol::Currency& currency, bool is_return) {
   ZEF_TRY_ASSIGN(auto& key, key_in(request));
   ZEF_TRY_ASSIGN(const auto& json, is_return ? object_of(request, {"to"}) : object_of(request, {"amount", "to"}));
   RefundOrder order{.key = std::move(key), .subject = request.argument, .is_return = is_return};
-  if (json.contains("amount")) ZEF_TRY_SET(order.amount, amount_in(json));
+  if (json.contains("amount")) ZEF_TRY_SET(order.amount, amount_in(json, currency));
   if (json.contains("to")) ZEF_TRY_SET(order.to, account_in(json, "to", network));
   return order;
 }
 
 std::expected<NewInvoice, Problem> invoice_in(const net::HttpRequest& request, const protocol::NetworkId& network,
-                                              WallTime now) {
+                                              const protocol::Currency& currency, WallTime now) {
   ZEF_TRY_ASSIGN(const auto& json, object_of(request, {"reference", "account", "amount", "description", "expires_in",
                                                        "expires_at", "count_earlier", "return_url"}));
   Invoice invoice;
@@ -152,7 +159,7 @@ std::expected<NewInvoice, Problem> invoice_in(const net::HttpRequest& request, c
     return bad_request(
         fmt::format("'reference' is the memo that payments of the invoice carry: 1 to {} bytes", memo_bytes_max));
   ZEF_TRY_SET(invoice.account, account_in(json, "account", network));
-  ZEF_TRY_SET(invoice.amount, amount_in(json));
+  ZEF_TRY_SET(invoice.amount, amount_in(json, currency));
   ZEF_TRY_SET(invoice.expires_at, expiry_in(json, now));
   if (json.contains("expires_in")) invoice.created_at = unix_seconds(now);
   if (json.contains("description")) {
@@ -217,8 +224,9 @@ std::expected<GrantRequest, Problem> grant_request_in(const net::HttpRequest& re
     ZEF_TRY_SET(ask.account, account_in(json, "account", network));
     return ask;
   }
-  ask.key = protocol::PublicKey::parse_hex(ask.written);
-  if (!ask.key) return bad_request("'public_key' must be 64 hexadecimal digits");
+  const auto key = protocol::read_key(ask.written);
+  if (!key) return bad_request(fmt::format("'public_key': {}", describe(key.error())));
+  ask.key = key->key;
   return ask;
 }
 

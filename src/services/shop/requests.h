@@ -1,12 +1,14 @@
 // The requests of the shop and the faucet, read from their JSON bodies, and the problem details of what can go wrong.
 //
-// An account is a UID or a checked address of `network`. Values only, but for check_recipient().
+// An account is a UID or a checked address of `network`. An amount is base units, or a string such as "12.50 EUR".
+// Values only, but for check_recipient().
 #pragma once
 
 #include <expected>
 #include <string>
 
 #include "client/quorum_driver.h"
+#include "protocol/currency.h"
 #include "rest/request.h"
 #include "shop/shop_file.h"
 
@@ -22,7 +24,8 @@ struct PaymentOrder {
   bool early = false;  // respond at the certificate
 };
 [[nodiscard]] std::expected<PaymentOrder, Problem> order_in(const net::HttpRequest& request,
-                                                            const protocol::NetworkId& network);
+                                                            const protocol::NetworkId& network,
+                                                            const protocol::Currency& currency);
 
 // An idempotency key without the quotes of a structured field (RFC 8941), which the IETF draft prescribes. Any other text
 // is the key itself.
@@ -38,14 +41,16 @@ struct RefundOrder {
   [[nodiscard]] std::string memo() const { return is_return ? return_memo(subject) : refund_memo(subject); }
 };
 [[nodiscard]] std::expected<RefundOrder, Problem> refund_in(const rest::Request& request,
-                                                            const protocol::NetworkId& network, bool is_return = false);
+                                                            const protocol::NetworkId& network,
+                                                            const protocol::Currency& currency, bool is_return = false);
 
 struct NewInvoice {
   Invoice invoice;
   bool count_earlier = false;
 };
 [[nodiscard]] std::expected<NewInvoice, Problem> invoice_in(const net::HttpRequest& request,
-                                                            const protocol::NetworkId& network, WallTime now);
+                                                            const protocol::NetworkId& network,
+                                                            const protocol::Currency& currency, WallTime now);
 struct Assignment {
   std::string payment;           // its id
   std::string unrelated_refund;  // a memo, or empty

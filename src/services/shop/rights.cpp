@@ -24,13 +24,18 @@ struct TokenEntry {
                                                &TokenEntry::pay_from, &TokenEntry::a_day>;
 };
 
-std::expected<std::vector<Token>, std::string> parse_tokens(std::string_view text, const protocol::NetworkId& network) {
+std::expected<std::vector<Token>, std::string> parse_tokens(std::string_view text, const protocol::NetworkId& network,
+                                                            const protocol::Currency& currency) {
   ZEF_TRY_ASSIGN(auto& json, codec::parse_json(text, codec::RepeatedNames::refuse_different));
   for (codec::Json& entry : json) {
     if (!entry.is_object()) continue;
     entry.emplace("invoices", false);
     entry.emplace("pay_from", codec::Json::array());
-    entry.emplace("a_day", 0);
+    codec::Json& limit = entry.emplace("a_day", 0).first.value();
+    if (!limit.is_string()) continue;
+    const auto units = currency.read(limit.get_ref<const std::string&>());
+    if (!units) return std::unexpected("a_day: " + units.error().message);
+    limit = units->value();
   }
   ZEF_TRY_ASSIGN(const auto& entries, codec::from_json<std::vector<TokenEntry>>(json.dump()));
   std::vector<Token> tokens;
@@ -47,10 +52,11 @@ std::expected<std::vector<Token>, std::string> parse_tokens(std::string_view tex
 
 }  // namespace
 
-Result<Rights> Rights::read(const std::filesystem::path& path, const protocol::NetworkId& network) {
+Result<Rights> Rights::read(const std::filesystem::path& path, const protocol::NetworkId& network,
+                            const protocol::Currency& currency) {
   ZEF_TRY(files::open_private_file(path));
   ZEF_TRY_ASSIGN(const auto& text, files::read_file(path, file_bytes_max));
-  auto tokens = parse_tokens(as_text(text), network);
+  auto tokens = parse_tokens(as_text(text), network, currency);
   const auto wrong = [&](std::string_view what) {
     return fail(ErrorKind::invalid_input, fmt::format("{}: {}", path.string(), what));
   };

@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "base/result.h"
-#include "protocol/types.h"
+#include "protocol/currency.h"
 
 namespace zef::shop {
 
@@ -31,7 +31,8 @@ struct Token {
 class Rights {
  public:
   // refused: others may read the file; invalid_input, with the place. Checked addresses must be of `network`.
-  [[nodiscard]] static Result<Rights> read(const std::filesystem::path& path, const protocol::NetworkId& network);
+  [[nodiscard]] static Result<Rights> read(const std::filesystem::path& path, const protocol::NetworkId& network,
+                                           const protocol::Currency& currency = {});
   // Of "Authorization: Bearer <token>"; nullptr: it is none. Takes the same time whatever is wrong.
   [[nodiscard]] const Token* find(std::string_view authorization) const;
   // A name may occur several times, as while its secret is being replaced.

@@ -28,23 +28,31 @@ std::string loss_message(const std::map<Uid, Custody>& accounts) {
   return fmt::format(
       "another wallet has {}, so this wallet cannot spend payments to {}. If you ran 'zef wallet rekey' in a copy, or "
       "restored a backup from before a rekey, serve the wallet that has the new phrase. After a theft, stop the server "
-      "and run 'zef wallet rekey'. Only if you gave away or closed an account, restart with --ignore-account ACCOUNT",
+      "and run 'zef wallet rekey'. If you gave a watch-only account another key, adopt it again. Only if you gave away "
+      "or closed an account, restart with --ignore-account ACCOUNT",
       losses, count > 1 ? "them" : "it");
+}
+
+bool ServedAccounts::was_served(const Uid& account) const {
+  return saved_.contains(fmt::format(" {} ", account.text()));
 }
 
 Result<void> ServedAccounts::load() {
   ZEF_TRY_SET(saved_, file_.setting(served_setting));
   ZEF_TRY_ASSIGN(const auto& lost, session_.wallet->lost_accounts());
   for (const wallet::AccountView& view : lost)
-    if (saved_.contains(fmt::format(" {} ", view.uid.text())) && !ignored_.contains(view.uid))
-      record(view.uid, custody_of(view));
+    if (was_served(view.uid) && !ignored_.contains(view.uid)) record(view.uid, custody_of(view));
   return add_found();
 }
 
-Result<void> ServedAccounts::add_found() {
+Result<void> ServedAccounts::add_found(const std::optional<Uid>& invoiced) {
   ZEF_TRY_ASSIGN(const auto& views, session_.wallet->accounts());
-  for (const wallet::AccountView& view : views)
-    if (!is_lost(custody_of(view)) && !ignored_.contains(view.uid)) accounts_.try_emplace(view.uid, custody_of(view));
+  const bool only_watches = std::ranges::all_of(views, &wallet::AccountView::watched);
+  for (const wallet::AccountView& view : views) {
+    if (is_lost(custody_of(view)) || ignored_.contains(view.uid) || accounts_.contains(view.uid)) continue;
+    if (!view.watched || only_watches || view.uid == invoiced || was_served(view.uid))
+      accounts_.emplace(view.uid, custody_of(view));
+  }
   return save();
 }
 
@@ -68,15 +76,18 @@ void ServedAccounts::record(const Uid& account, Custody custody) {
     log::error("shop", "{}", loss_message({{account, custody}}));
   else
     log::warning("shop", "account {} has a new owner, and is {}", account.text(),
-                 custody == Custody::shared ? "shared with a group that includes this wallet" : "this wallet's again");
+                 custody == Custody::shared    ? "shared with a group that includes this wallet"
+                 : custody == Custody::watched ? "watched again"
+                                               : "this wallet's again");
 }
 
 Task<> ServedAccounts::check(Uid account) {
   const auto holding = co_await check_.read(account);
   if (!holding) co_return;
   record(account, holding->custody);
-  // Other members make the refunds of a shared account. The next check retries a failure.
-  if (holding->custody == Custody::shared && !co_await refunds_.update(account, holding->next)) co_return;
+  // Other wallets make the refunds of such an account. The next check retries a failure.
+  const bool others_sign = holding->custody == Custody::shared || holding->custody == Custody::watched;
+  if (others_sign && !co_await refunds_.update(account, holding->next)) co_return;
   checked_at_[account] = holding->next;
 }
 

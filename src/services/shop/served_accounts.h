@@ -1,6 +1,7 @@
 // The accounts that the shop serves, and whether the wallet still controls each of them.
 //
-// These are the wallet's own and shared accounts. An account that another wallet takes or closes stays in the list as
+// These are the wallet's own and shared accounts, and those of a wallet that has only watch-only ones. Beside other accounts, a
+// watch-only account is served from its first invoice on: it may be a treasury, whose income is no sale. An account that another wallet takes or closes stays in the list as
 // lost, also across restarts, until the operator runs `zef wallet rekey` or ignores the account.
 //
 // Thread rule: the loop's thread.
@@ -21,7 +22,7 @@ class ServedAccounts {
 
   [[nodiscard]] Result<void> load();
   // Adds the accounts that the wallet has found since load(). The list never shrinks.
-  [[nodiscard]] Result<void> add_found();
+  [[nodiscard]] Result<void> add_found(const std::optional<protocol::Uid>& invoiced = std::nullopt);
 
   // As of the last check.
   [[nodiscard]] const std::map<protocol::Uid, Custody>& all() const { return accounts_; }
@@ -39,6 +40,7 @@ class ServedAccounts {
   [[nodiscard]] Task<client::Outcome<Custody>> verify(protocol::Uid account);
 
  private:
+  [[nodiscard]] bool was_served(const protocol::Uid& account) const;
   void record(const protocol::Uid& account, Custody custody);
   Result<void> save();
   Task<> check_each(std::vector<protocol::Uid> accounts);

@@ -26,6 +26,7 @@ class Shop final : public Service {
  public:
   Shop(wallet::Session& session, ShopFile& file, Rights rights, ShopOptions options)
       : session_(session), file_(file), rights_(std::move(rights)), options_(std::move(options)) {
+    file_.set_currency(protocol::Currency::of_network(session.genesis.network_name));
     const ShopEndpoints endpoints = shop_endpoints();
     add(endpoints.pay, std::bind_front(&Payer::pay, &payer_));
     add(endpoints.payment, std::bind_front(&Payer::find, &payer_));
@@ -151,6 +152,7 @@ class Shop final : public Service {
            {"name", view.label},
            {"status", name_of(custody)},
            {"balance", summary && !is_lost(custody) ? Json(codec::to_decimal(summary->balance)) : Json(nullptr)}};
+    file_.currency().add_displays(out);
   }
 
   wallet::Session& session_;

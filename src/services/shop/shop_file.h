@@ -25,6 +25,7 @@
 #include <vector>
 
 #include "client/arrivals.h"
+#include "protocol/currency.h"
 #include "shop/invoice.h"
 #include "wallet/database.h"
 
@@ -201,6 +202,10 @@ class ShopFile {
   // Keeps an unmatched payment from invoices while its return may be signed.
   [[nodiscard]] Result<void> set_returning(const std::string& payment_id, bool returning);
 
+  // The network's, in which events also show their amounts.
+  void set_currency(protocol::Currency currency) { currency_ = std::move(currency); }
+  [[nodiscard]] const protocol::Currency& currency() const { return currency_; }
+
  private:
   ShopFile(std::unique_ptr<wallet::Database> database, const protocol::NetworkId& network)
       : database_(std::move(database)), network_(network) {}
@@ -236,6 +241,7 @@ class ShopFile {
 
   std::unique_ptr<wallet::Database> database_;
   protocol::NetworkId network_;
+  protocol::Currency currency_;
   std::map<std::pair<std::int64_t, std::string>, protocol::Balance> spent_;  // cached totals, by day and token
 };
 

@@ -53,6 +53,7 @@ Result<void> ShopFile::add_event(std::string_view type, const std::string& subje
       "evt_" +
       crypto::sha256(network_.view(), as_bytes(fmt::format("{} {}", type, subject))).hex().substr(0, key_digits);
   const auto account = data.at("account").get<std::string>();
+  currency_.add_displays(data);
   const Json event{{"type", type},
                    {"timestamp", fmt::format("{:%Y-%m-%dT%H:%M:%S}Z", fmt::gmtime(unix_seconds(now)))},
                    {"data", std::move(data)}};

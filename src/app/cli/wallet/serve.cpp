@@ -3,7 +3,6 @@
 #include "base/log.h"
 #include "cli/service_health.h"
 #include "cli/wallet/commands.h"
-#include "client/genesis_file.h"
 #include "daemon/server_flags.h"
 #include "daemon/service_metrics.h"
 #include "daemon/version.h"
@@ -78,16 +77,21 @@ Result<std::set<protocol::Uid>> ignored_accounts(const ServeFlags& flags, wallet
 
 Exit run_shop(const ServeFlags& given) {
   ZEF_TRY_ASSIGN(const auto& files, given.complete());
-  ZEF_TRY_ASSIGN(const auto& genesis, client::read_known_genesis(files.genesis));
-  ZEF_TRY_ASSIGN(auto& rights, shop::Rights::read(given.tokens, protocol::network_id_of(genesis)));
+  ZEF_TRY_ASSIGN(const auto& genesis, files.read_genesis());
+  ZEF_TRY_ASSIGN(auto& rights, shop::Rights::read(given.tokens, protocol::network_id_of(genesis), given.currency));
   ZEF_TRY_ASSIGN(auto& webhooks, webhooks_of(given));
   const auto state = given.state.empty() ? std::filesystem::path(files.wallet.string() + ".shop") : given.state;
   ZEF_TRY(check_checkout(given.checkout));
-  ZEF_TRY_ASSIGN(const auto& passphrase, files.read_passphrase());
   ZEF_TRY_ASSIGN(const auto& session,
                  wallet::Session::open({.wallet = files.wallet, .genesis = files.genesis, .network = files.network},
                                        wait_for_wallet(std::chrono::seconds(10))));
-  ZEF_TRY(session->unlock(passphrase));
+  ZEF_TRY_ASSIGN(const auto& accounts, session->wallet->accounts());
+  const bool only_watches = std::ranges::any_of(accounts, &wallet::AccountView::watched) &&
+                            std::ranges::none_of(accounts, &wallet::AccountView::held);
+  if (!only_watches) {
+    ZEF_TRY_ASSIGN(const auto& passphrase, files.read_passphrase());
+    ZEF_TRY(session->unlock(passphrase));
+  }
   if (given.sole_signer) session->wallet->act_as_sole_signer();
   ZEF_TRY_ASSIGN(auto& ignored, ignored_accounts(given, *session));
   ZEF_TRY_ASSIGN(auto& file, shop::ShopFile::open(state, session->network.id));  // under the wallet's lock
