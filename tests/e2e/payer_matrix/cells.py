@@ -19,7 +19,7 @@ _TABLES = {
     "cli": {
         "transfer": (YES, YES, YES),
         "reference": (YES, YES, YES),
-        "payouts": (YES, SHARED, COLD),
+        "payouts": (YES, YES, YES),
         "everything": (YES, YES, YES),
         "open": (YES, YES, YES),
         "close": (YES, YES, YES),
@@ -36,7 +36,7 @@ _TABLES = {
         "close": (NONE, NONE, NONE),
         "cheque": (NONE, NONE, NONE),
         "swap": (NONE, NONE, NONE),
-        "invoice": (YES, SHARED, COLD),  # a shared account sells, but cannot refund
+        "invoice": (YES, SHARED, COLD),  # every account sells, but only a plain one refunds
     },
     "js": {  # the SDK reads no order file of an account that is not shared
         "transfer": (YES, YES, NONE),

@@ -71,7 +71,7 @@ class CliPayer(Payer):
         return self.case.people.path(f"order-{self.name}-{next(self.numbers)}.json")
 
     def out(self, action):
-        has_flag = action.operation not in ("payouts", "cheque", "swap")
+        has_flag = action.operation not in ("cheque", "swap")
         return ("--out", self.new_file()) if self.by_order and has_flag else ()
 
     def begin(self, action):

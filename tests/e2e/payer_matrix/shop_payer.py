@@ -69,8 +69,7 @@ class ShopPayer(Payer):
         status, body = self.insist(
             "POST", "invoices", {"reference": INVOICE, "account": account, "amount": action.amount}
         )
-        if status >= 400:
-            return self.refusal(status, body)
+        assert status < 400, f"the shop does not sell: {body}"
         assert body["status"] == "open", f"an unpaid invoice is {body['status']}"
         self.case.bank("transfer", action.to, account, action.amount, "--memo", INVOICE)
         invoice = wait_until(lambda: (it := self.invoice())["status"] != "open" and it, "the invoice is settled")
