@@ -7,7 +7,7 @@
 const unitsMax = 2n ** 64n - 1n;
 const decimalsKept = 2; // trailing zeros are dropped only beyond these
 const echoedLengthMax = 40; // less than a key, in case a secret was pasted
-const bareInteger = /^(?:[0-9]+|[1-9][0-9]{0,2}([,_ ])[0-9]{3}(?:\1[0-9]{3})*)$/;
+const bareInteger = /^(?:[0-9]+|[0-9]{1,3}([,_ ])[0-9]{3}(?:\1[0-9]{3})*)$/;
 const wholePart = /^(?:[0-9]+|[1-9][0-9]{0,2}([,._ '\u2019\u00a0\u202f])[0-9]{3}(?:\1[0-9]{3})*)$/;
 const codeAndNumber = /^([\p{L}\p{Sc}]*)\s*([0-9](?:.*[0-9])?)\s*([\p{L}\p{Sc}]*)$/u;
 
@@ -81,13 +81,12 @@ function parseCoins(text, currency, shown) {
   if (!currency) throw invalid("other_currency", "names a currency, but this network has none");
   if (code.toUpperCase() !== currency.code) throw invalid("other_currency", `is not in ${currency.code}`);
 
-  // The readings differ only for one mark before three digits. The English one counts if the other is implausible.
-  if (withPoint && withComma && withPoint.whole !== withComma.whole) {
-    if (number.includes(".") ? currency.decimals < 3 : currency.decimals > 0) {
-      const small = `${number.replace(",", ".").replace(/\.?0+$/, "")} ${currency.code}`;
-      const large = `${digitsOf(number)} ${currency.code}`;
-      throw new InvalidAmount("ambiguous", `${shown} is ambiguous; write ${large} or ${small}`);
-    }
+  // One mark before three digits may also group thousands. formatAmount() prints such a text in just two cases.
+  const mark = /^[1-9][0-9]*([.,])[0-9]{3}$/.exec(number)?.[1];
+  if (mark === "." ? currency.decimals < 3 : mark && (currency.decimals > 0 || !withPoint)) {
+    const small = `${number.replace(",", ".").replace(/\.?0+$/, "")} ${currency.code}`;
+    const large = `${digitsOf(number)} ${currency.code}`;
+    throw new InvalidAmount("ambiguous", `${shown} is ambiguous; write ${large} or ${small}`);
   }
   const fraction = reading.fraction.replace(/0+$/, "");
   if (fraction.length > currency.decimals)

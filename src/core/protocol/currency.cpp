@@ -125,10 +125,10 @@ std::expected<Amount, AmountError> Currency::read(std::string_view text) const {
     return refuse_amount(number.find_first_of(".,") != std::string_view::npos ? Kind::no_code : Kind::malformed, text,
                          how_to_write(*this));
   ZEF_TRY(check_unit(unit));
-  if (!with_point || !with_comma || with_point == with_comma)
-    return units_of(with_point ? *with_point : *with_comma, text);
-  // One separator, and three digits after it. format() prints such texts in just these two cases.
-  if (number.contains('.') ? decimals >= 3 : decimals == 0) return units_of(*with_point, text);
+  // format() prints one separator with three digits after it in just two cases.
+  const bool is_doubtful = (codec::may_be_thousands(number, '.') && decimals < 3) ||
+                           (codec::may_be_thousands(number, ',') && (decimals > 0 || !with_point));
+  if (!is_doubtful) return units_of(with_point ? *with_point : *with_comma, text);
   return refuse_amount(
       Kind::ambiguous, text,
       "its separator may mark thousands or decimals. Leave out a thousands separator, or add a zero to "

@@ -36,6 +36,11 @@ std::optional<Decimal> read_decimal(std::string_view text, char mark) {
   return Decimal{std::move(*whole), std::string(fraction.substr(0, fraction.find_last_not_of('0') + 1))};
 }
 
+bool may_be_thousands(std::string_view text, char mark) {
+  const std::size_t at = text.find(mark);
+  return at != std::string_view::npos && at + 4 == text.size() && text.front() != '0' && is_digits(text.substr(0, at));
+}
+
 std::string with_thousands(std::string number) {
   const std::size_t first = number.starts_with('-') ? 1 : 0;
   for (std::size_t at = std::min(number.find('.'), number.size()); at > first + 3;) number.insert(at -= 3, ",");
