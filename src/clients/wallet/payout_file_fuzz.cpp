@@ -14,8 +14,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (!table) return 0;
   std::set<std::string> references{""};
   for (std::size_t line = 0; const auto& row : table->rows) {
-    ZEF_CHECK(!zef::wallet::are_distinct_values(row.reference, row.reference) ||
-              !zef::wallet::looks_like_value(row.reference));
+    if (zef::wallet::looks_like_value(row.reference)) static_cast<void>(zef::wallet::value_of(row.reference));
     ZEF_CHECK(std::exchange(line, row.line) < row.line && row.amount > 0 && row.memo.size() <= 64 &&
               references.insert(row.reference).second);
   }

@@ -13,8 +13,11 @@ RewrittenReferences::RewrittenReferences(const NetworkId& network, const Uid& fr
     : file_(file), known_(known) {
   for (const std::size_t position : unpaid) {
     const Payment& payment = file[position].payment;
-    if (looks_like_value(file[position].reference))
-      candidates_[{std::get<Account>(payment.recipient).uid, payment.amount}].push_back(position);
+    if (!looks_like_value(file[position].reference)) continue;
+    Terms terms(std::get<Account>(payment.recipient).uid, payment.amount, std::nullopt);
+    if (!looks_like_value(as_text(payment.memo))) std::get<2>(terms) = to_bytes(ByteView(payment.memo));
+    const CellValue cell = value_of(file[position].reference).value_or(CellValue());
+    candidates_[terms][cell.form].emplace(cell.value, position);
   }
   if (candidates_.empty()) return;
   for (const Payout& payout : file) {
@@ -34,26 +37,32 @@ void RewrittenReferences::compare(const Request& request) {
 
 void RewrittenReferences::compare(const Request& request, const Payment& payment, const Payment& tag) {
   const auto* to = std::get_if<Account>(&payment.recipient);
-  const auto found = to == nullptr ? candidates_.end() : candidates_.find({to->uid, payment.amount});
-  if (found == candidates_.end() || tags_.contains(tag.memo)) return;
+  if (to == nullptr || tags_.contains(tag.memo)) return;
   const std::string* earlier = known_.of_tag(tag);
   if (earlier == nullptr &&
       std::ranges::equal(std::span(tag.memo).first(unreferenced_prefix.size()), unreferenced_prefix))
     return;
-  // A row is reported once, so that many equal rows and payments do not take quadratic time.
-  std::erase_if(found->second, [&](std::size_t position) {
-    const Payout& row = file_[position];
-    if (row.payment.memo != payment.memo && !looks_like_value(as_text(row.payment.memo))) return false;
-    if (earlier != nullptr && are_distinct_values(*earlier, row.reference)) return false;
-    problems_[position] = fmt::format(
-        "operation {} made the same payment {}, and a spreadsheet may have changed that reference to '{}'. If the row "
-        "is "
-        "paid, delete it; if it is a new payment, write 'ref-{}'",
-        request.sequence_number.value(),
-        earlier != nullptr ? fmt::format("under the reference '{}'", *earlier) : "under another reference",
-        row.reference, row.reference);
-    return true;
-  });
+  for (const auto& memo : {std::optional(to_bytes(ByteView(payment.memo))), std::optional<Bytes>()})
+    if (const auto found = candidates_.find({to->uid, payment.amount, memo}); found != candidates_.end())
+      report(found->second, request, earlier);
+}
+
+void RewrittenReferences::report(Rows& rows, const Request& request, const std::string* earlier) {
+  const auto cell = earlier != nullptr ? value_of(*earlier) : std::nullopt;
+  for (auto form = rows.begin(); form != rows.end();) {
+    auto& values = form->second;
+    const auto [first, last] =
+        cell && cell->form == form->first ? values.equal_range(cell->value) : std::pair(values.begin(), values.end());
+    for (auto row = first; row != last; ++row)
+      problems_[row->second] = fmt::format(
+          "operation {0} made the same payment {1}, and a spreadsheet may have changed that reference to '{2}'. If the "
+          "row is paid, delete it; if it is a new payment, write 'ref-{2}'",
+          request.sequence_number.value(),
+          earlier != nullptr ? fmt::format("under the reference '{}'", *earlier) : "under another reference",
+          file_[row->second].reference);
+    values.erase(first, last);
+    form = values.empty() ? rows.erase(form) : std::next(form);
+  }
 }
 
 }  // namespace zef::wallet

@@ -22,12 +22,19 @@ class RewrittenReferences {
   [[nodiscard]] const std::map<std::size_t, std::string>& problems() const { return problems_; }
 
  private:
+  // Rows by the form and the value of their references (spreadsheet_values.h). A row leaves once it is reported, so many
+  // equal rows and payments do not take quadratic time.
+  using Rows = std::map<std::string, std::multimap<std::string, std::size_t>>;
+  // The recipient, the amount and the memo, unless a spreadsheet may have changed that too.
+  using Terms = std::tuple<Uid, Amount, std::optional<Bytes>>;
+
   void compare(const Request& request, const Payment& payment, const Payment& tag);
+  void report(Rows& rows, const Request& request, const std::string* earlier);
 
   std::span<const Payout> file_;
   const KnownReferences& known_;
   std::set<Bytes> tags_;  // of the file's rows, in both forms
-  std::map<std::pair<Uid, Amount>, std::vector<std::size_t>> candidates_;
+  std::map<Terms, Rows> candidates_;
   std::map<std::size_t, std::string> problems_;
 };
 

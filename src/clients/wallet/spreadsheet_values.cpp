@@ -25,17 +25,23 @@ std::vector<std::string> runs_of(std::string_view text, bool (*belongs)(char)) {
   return runs;
 }
 
-// In English, German, French, Italian, Spanish, Portuguese or Dutch, and perhaps abbreviated.
-bool is_month(std::string_view word) {
-  constexpr std::string_view months =
-      " january february march april may june july august september october november december"
-      " januar jänner februar märz mrz mai juni juli oktober dezember"
-      " janvier février mars avril juin juillet août septembre octobre novembre décembre"
-      " gennaio febbraio marzo aprile maggio giugno luglio agosto settembre ottobre dicembre"
-      " enero febrero abril mayo junio julio septiembre octubre noviembre diciembre"
-      " janeiro fevereiro março maio junho julho setembro outubro novembro dezembro"
-      " januari februari maart mrt mei augustus";
-  return word.size() >= 3 && months.contains(' ' + std::string(word));
+// From 0. In English, German, French, Italian, Spanish, Portuguese or Dutch, and perhaps abbreviated.
+std::optional<std::size_t> month_of(std::string_view word) {
+  constexpr std::array<std::string_view, 12> months{" january januar jänner janvier gennaio enero janeiro januari",
+                                                    " february februar février febbraio febrero fevereiro februari",
+                                                    " march märz mrz mars marzo março maart mrt",
+                                                    " april avril aprile abril",
+                                                    " may mai maggio mayo maio mei",
+                                                    " june juni juin giugno junio junho",
+                                                    " july juli juillet luglio julio julho",
+                                                    " august août agosto augustus",
+                                                    " september septembre settembre septiembre setembro",
+                                                    " october oktober octobre ottobre octubre outubro",
+                                                    " november novembre noviembre novembro",
+                                                    " december dezember décembre dicembre diciembre dezembro"};
+  for (std::size_t month = 0; month < months.size() && word.size() >= 3; ++month)
+    if (months[month].contains(' ' + std::string(word))) return month;
+  return std::nullopt;
 }
 
 bool looks_like_number(std::string_view text) {
@@ -62,11 +68,12 @@ bool looks_like_date(std::string_view text) {
   std::erase_if(words, [&](const std::string& word) {
     return (has_time && is_one_of(word, {"am", "pm", "t", "z"})) || is_one_of(word, {"\u00a0", "\u202f"});
   });
+  const std::size_t parts = digit_runs.size() + words.size();
+  if (words.size() > 1 || (!words.empty() && !month_of(words.front())) || parts < 2) return false;
+  if (has_time) return true;  // a duration such as 10001:01:00 has any number of hours
   const auto years = std::ranges::count(digit_runs, 4U, &std::string::size);
   const auto others = std::ranges::count_if(digit_runs, [](const std::string& it) { return it.size() <= 2; });
-  const std::size_t parts = digit_runs.size() + words.size();
-  return words.size() <= 1 && std::ranges::all_of(words, is_month) && years <= 1 &&
-         years + others == std::ssize(digit_runs) && parts >= 2 && parts <= (has_time ? 7 : 3);
+  return parts <= 3 && years <= 1 && years + others == std::ssize(digit_runs);
 }
 
 bool looks_like_value(std::string_view text) {
@@ -74,23 +81,24 @@ bool looks_like_value(std::string_view text) {
          is_one_of(lower(text), {"true", "false", "wahr", "falsch", "vrai", "faux", "vero", "falso", "verdadero"});
 }
 
-bool are_distinct_values(std::string_view one, std::string_view other) {
-  if (std::ranges::all_of(one, is_decimal_digit) && std::ranges::all_of(other, is_decimal_digit)) {
-    const auto significant = [](std::string_view it) {
-      return it.substr(std::min(it.find_first_not_of('0'), it.size()));
-    };
-    one = significant(one);
-    other = significant(other);
+std::optional<CellValue> value_of(std::string_view text) {
+  if (std::ranges::all_of(text, is_decimal_digit)) {
+    text.remove_prefix(std::min(text.find_first_not_of('0'), text.size()));
     // Further digits come back as zeros.
-    const auto may_be_rounded = [](std::string_view it) {
-      return it.size() > exact_digits_max && it.find_first_not_of('0', exact_digits_max) == std::string_view::npos;
-    };
-    return one != other && !may_be_rounded(one) && !may_be_rounded(other);
+    if (text.size() > exact_digits_max && text.find_first_not_of('0', exact_digits_max) == std::string_view::npos)
+      return std::nullopt;
+    return CellValue{"integer", std::string(text)};
   }
-  if (shape_of(one) != shape_of(other)) return false;
-  if (shape_of(one) == "9999-99-99") return one != other;
-  // Another locale swaps the day and the month.
-  return !std::ranges::is_permutation(runs_of(one, is_decimal_digit), runs_of(other, is_decimal_digit));
+  CellValue cell{shape_of(text), ""};
+  if (const auto words = runs_of(text, is_letter); words.size() == 1 && month_of(words.front())) {
+    cell.form.replace(lower(cell.form).find(words.front()), words.front().size(), "month");
+    cell.value = std::to_string(*month_of(words.front())) + ' ';
+  }
+  auto digit_runs = runs_of(text, is_decimal_digit);
+  // Except in ISO 8601, another locale swaps the day and the month.
+  if (cell.form != "9999-99-99") std::ranges::sort(digit_runs);
+  for (const std::string& run : digit_runs) cell.value += run + ' ';
+  return cell;
 }
 
 }  // namespace zef::wallet

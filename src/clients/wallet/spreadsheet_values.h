@@ -2,6 +2,8 @@
 // Jun-27. These functions recognise such results. Pure; any thread.
 #pragma once
 
+#include <optional>
+#include <string>
 #include <string_view>
 
 namespace zef::wallet {
@@ -9,7 +11,13 @@ namespace zef::wallet {
 [[nodiscard]] bool looks_like_date(std::string_view text);
 // A number, a date, a time or a truth value.
 [[nodiscard]] bool looks_like_value(std::string_view text);
-// Whether both are values of one form that differ, such as 41 and 42, so that no spreadsheet has made one of the other.
-[[nodiscard]] bool are_distinct_values(std::string_view one, std::string_view other);
+
+// A spreadsheet never turns a cell into one of the same form with another value, such as 41 into 42.
+struct CellValue {
+  std::string form;
+  std::string value;
+};
+// Empty if the text may be the rounded form of any longer number.
+[[nodiscard]] std::optional<CellValue> value_of(std::string_view text);
 
 }  // namespace zef::wallet
