@@ -15,6 +15,11 @@ bool names_base_units(std::string_view unit) {
   return is_one_of(lower(unit), {"", "unit", "units", "base units", "smallest unit"});
 }
 
+// A sign alone names no currency, but a spreadsheet's money format adds it to amounts whose header has the code.
+bool is_sign_of(const Currency& currency, std::string_view sign) {
+  return is_one_of(currency.code + std::string(sign), {"EUR€", "GBP£", "USD$", "JPY¥"});
+}
+
 bool is_common_code(std::string_view cell) {
   return is_one_of(cell, {"USD", "EUR", "GBP", "CHF", "JPY", "CAD",  "AUD",  "CNY", "INR", "BRL", "SEK",
                           "NOK", "DKK", "PLN", "BTC", "ETH", "USDC", "USDT", "$",   "€",   "£"});
@@ -28,7 +33,7 @@ Result<std::string_view> PayoutAmounts::unit_of(const Cells& row) const {
   bool says_units = false;
   for (const std::string_view unit : {std::string_view(layout_.unit), layout_.cell(row, currency_column), code}) {
     says_units |= !unit.empty() && names_base_units(unit);
-    if (names_base_units(unit)) continue;
+    if (names_base_units(unit) || (!found.empty() && is_sign_of(currency_, unit))) continue;
     if (const auto known = currency_.check_unit(unit); !known) return bad_table("{}", known.error().message);
     found = unit;
   }
@@ -100,6 +105,11 @@ Result<protocol::Amount> PayoutAmounts::read(const Cells& row) {
   const Currency unit = in_coins_ ? currency_ : Currency();
   char mark = with_point ? '.' : ',';
   if (with_point && with_comma && with_point != with_comma) ZEF_TRY_SET(mark, decimal_mark_for(number, unit));
+  if (mark == ',' && in_coins_ && has_point_ && !with_point)
+    return bad_table("the amount '{}' has a decimal comma, but others have a decimal point; use one of them throughout",
+                     cell);
+  if (unit.decimals < 3 && codec::may_be_thousands(number, mark))
+    return bad_table("the amount '{}' could be a fraction or thousands; correct its separators", cell);
   if (!in_coins_ && currency_.decimals > 0 && number.contains(mark))
     return bad_table(
         "the amount '{0}' has decimals, but no currency; if the amounts are in {1}, use the header 'amount ({1})'",

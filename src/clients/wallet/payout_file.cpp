@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 
 #include "base/text.h"
 #include "codec/csv.h"
@@ -116,7 +117,14 @@ class SplitAmounts {
     ++rows_;
     has_short_row_ |= cells.size() < layout_.width;
     if (!record.amount_is_bare || at + 1 >= cells.size() || !amounts.could_be_split(cells[at], cells[at + 1])) return;
-    if (layout_.header_line > 0 && !is_complete_without(cells, at + 1)) return;
+    Cells moved = cells;
+    moved.erase(moved.begin() + static_cast<std::ptrdiff_t>(at) + 1);
+    const std::string_view reference = layout_.cell(moved, reference_column);
+    if (layout_.header_line > 0 && (reference.empty() || layout_.cell(moved, recipient_column).empty())) return;
+    moved_references_.emplace(reference);
+    const auto number = parse_integer<std::uint64_t>(cells[at + 1]);
+    is_numbered_ &= number && (suspects_.empty() || *number == last_number_ + 1);
+    last_number_ = number.value_or(0);
     suspects_.emplace(record.line, cells[at] + ',' + cells[at + 1]);
   }
 
@@ -124,21 +132,21 @@ class SplitAmounts {
   [[nodiscard]] std::map<std::size_t, std::string> doubtful() const {
     const std::size_t last = layout_.width - 1;
     const bool last_is_optional = layout_.columns[memo_column] == last || layout_.is_ignored(last);
-    const bool may_have_moved =
-        layout_.header_line == 0 || has_short_row_ || (suspects_.size() == rows_ && last_is_optional);
+    // Not if the references would then repeat, or the cells after the amounts count up like invoice numbers.
+    const bool all_may_lack_a_cell =
+        last_is_optional && moved_references_.size() == rows_ && !(is_numbered_ && rows_ > 1);
+    const bool may_have_moved = layout_.header_line == 0 || has_short_row_ || all_may_lack_a_cell;
     return may_have_moved ? suspects_ : std::map<std::size_t, std::string>();
   }
 
  private:
-  [[nodiscard]] bool is_complete_without(Cells cells, std::size_t position) const {
-    cells.erase(cells.begin() + static_cast<std::ptrdiff_t>(position));
-    return !layout_.cell(cells, recipient_column).empty() && !layout_.cell(cells, reference_column).empty();
-  }
-
   const PayoutLayout& layout_;
   std::map<std::size_t, std::string> suspects_;
   std::size_t rows_ = 0;
   bool has_short_row_ = false;
+  std::set<std::string> moved_references_;  // of the suspects, if their amounts were joined
+  bool is_numbered_ = true;
+  std::uint64_t last_number_ = 0;
 };
 
 }  // namespace

@@ -86,17 +86,20 @@ TEST(PayoutFile, has_one_unit) {
   for (const char* content :
        {"to,Amount (EUR),ref\n1,1500,a\n2,12.5,b", "to;amount_eur;ref\n1;1.500;a\n2;12,50;b",
         "to,amount,currency,ref\n1,1'500.00,EUR,a\n2,12.50,eur,b", "to,amount,ref\n1,\"1,500.00 EUR\",a\n2,EUR 12.50,b",
-        "to,amount,ref\n1,150000,a\n2,1250,b", "to,amount (units),ref\n1,150000,a\n2,1250,b",
-        "to,amount,amount (USD),ref\n1,150000,1.5,a\n2,1250,7,b"})
+        "to,amount,ref\n1,150000,a\n2,1250,b", "to;amount (EUR);ref\n1;1.500,00\u00a0€;a\n2;€12,50;b",
+        "to,amount (units),ref\n1,150000,a\n2,1250,b", "to,amount,amount (USD),ref\n1,150000,1.5,a\n2,1250,7,b"})
     EXPECT_EQ(amounts_of(content, euro), "150000 1250 ") << content;
-  for (const auto& [content, cause] : FileCases{{"to,amount,ref\n1,12.00,a", "header 'amount (EUR)'"},
-                                                {"to,amount (USD),ref\n1,12,a", "currency is EUR"},
-                                                {"to,amount,ref\n1,12 €,a", "currency is EUR"},
-                                                {"to,amount,ref\n1,12 EUR,a\n2,13,b", "other rows are in EUR"},
-                                                {"to,amount,ccy,ref\n1,12,EUR,a", "looks like a currency"},
-                                                {"to,amount (EUR),ref\n1,\"1,500\",a", "could be a fraction"},
-                                                {"to,amount (EUR),ref\n1,0.125,a", "2 decimals"},
-                                                {"to,amount (EUR),ref,memo\n1,12,50,a", "split"}})
+  for (const auto& [content, cause] :
+       FileCases{{"to,amount,ref\n1,12.00,a", "header 'amount (EUR)'"},
+                 {"to,amount (USD),ref\n1,12,a", "currency is EUR"},
+                 {"to,amount,ref\n1,12 €,a", "currency is EUR"},
+                 {"to,amount,ref\n1,12 EUR,a\n2,13,b", "other rows are in EUR"},
+                 {"to,amount,ccy,ref\n1,12,EUR,a", "looks like a currency"},
+                 {"to,amount (EUR),ref\n1,\"1,500\",a", "could be a fraction"},
+                 {"to,amount (EUR),ref\n1,0.125,a", "2 decimals"},
+                 {"to;amount (EUR);ref\n1;2,000.00;a\n2;1,50;b", "one of them throughout"},
+                 {"to;amount (EUR);ref\n1;1500,000;a", "could be a fraction"},
+                 {"to,amount (EUR),ref,memo\n1,12,50,a", "split"}})
     EXPECT_TRUE(amounts_of(content, euro).contains(cause)) << amounts_of(content, euro);
   EXPECT_TRUE(amounts_of("to,amount,currency,ref\n1,25.00,USD,a").contains("no currency"));
   EXPECT_TRUE(amounts_of("1,25.00,USD,a").contains("looks like a currency"));
@@ -108,6 +111,8 @@ TEST(PayoutFile, refuses_an_amount_that_a_comma_may_have_split) {
   for (const char* content : {"1,\"1\",500,a", "1;1;500;a", "to,amount,memo,ref\n1,1,500,a", "to,amount,ref\n1,1,500",
                               "to,amount,ref,memo\n1,1,500,", "1,1,17,a"})
     EXPECT_EQ(amounts_of(content), "1 ") << content;
+  for (const char* rows : {"1,500,101,rent\n2,200,107,rent", "1,500,101,rent\n2,200,102,gas"})
+    EXPECT_EQ(amounts_of(std::string("to,amount,ref,memo\n") + rows), "500 200 ") << rows;
 }
 
 }  // namespace
