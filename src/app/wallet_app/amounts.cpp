@@ -23,6 +23,11 @@ std::string units_line(protocol::Balance units, const Currency& currency) {
 
 Result<protocol::Amount> parse_amount(const std::string& text, const Currency& currency) {
   const auto amount = currency.read(text);
+  if (!amount && !currency && amount.error().kind == protocol::AmountError::Kind::other_currency)
+    return invalid_usage(
+        "'{}' needs a network with that currency; name it with --dir or --genesis, or use a whole number of the "
+        "smallest unit",
+        visible(text));
   if (!amount) return fail(ErrorKind::invalid_input, visible(amount.error().message));
   if (currency.decimals > 0 && amount->value() > 0 && protocol::split_amount(text).unit.empty())
     print_err("{}\n", units_line(amount->value(), currency));
@@ -48,6 +53,9 @@ Result<std::vector<client::Payment>> parse_payments(const std::vector<std::strin
     ZEF_TRY_SET(payments.emplace_back(), parse_payment(words[0], words[1], memo, currency));
     return payments;
   }
+  if (words.size() > 2 && std::ranges::none_of(words, [](const std::string& word) { return word.contains(':'); }))
+    return invalid_usage("expected TO AMOUNT, but '{}' follows; write an amount as one word, such as {}",
+                         visible(words[2]), currency ? "12" + currency.code : "1500");
   for (const std::string& word : words) {
     const auto colon = word.find(':');
     if (colon == std::string::npos)

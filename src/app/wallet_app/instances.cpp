@@ -183,7 +183,6 @@ Attempt<std::optional<ExitCode>> lock(WalletSession& session, const InstanceFlag
 }  // namespace
 
 Result<void> InstanceFlags::replace_names(AccountNames names) {
-  ZEF_TRY(complete(Reach::offline));  // without a network, no currency code could be read
   for (std::string* text : {&mine, &payer}) ZEF_TRY(names.replace(*text));
   for (std::vector<std::string>* texts : {&others, &accounts}) ZEF_TRY(names.replace(*texts));
   return names.replace(legs, 2);

@@ -25,6 +25,10 @@ Result<void> check_order_path(WalletSession& session, const std::filesystem::pat
     const auto dispensable = session.run("checking the existing order", shared.is_dispensable(*order));
     if (!dispensable) return std::unexpected(client::as_error(dispensable.error()));
     if (*dispensable) return {};
+    if (order->is_complete())
+      return fail(ErrorKind::refused, fmt::format("{0} already exists, and is signed; submit it first with 'zef wallet "
+                                                  "approve {0}', or choose another --out",
+                                                  path.string()));
   }
   return fail(ErrorKind::refused,
               fmt::format("{} already exists, and is neither a finished order nor one that this wallet has approved; "

@@ -11,7 +11,7 @@ using namespace terminal;
 
 namespace {
 
-Exit reject_rows(const OperationFlags& flags, std::vector<wallet::RowProblem> problems) {
+Exit reject_rows(const OperationFlags& flags, std::vector<wallet::RowProblem> problems, const codec::Json& others) {
   std::ranges::sort(problems, {}, &wallet::RowProblem::line);
   codec::Json rows = codec::Json::array();
   for (const auto& [line, message] : problems) {
@@ -21,7 +21,7 @@ Exit reject_rows(const OperationFlags& flags, std::vector<wallet::RowProblem> pr
   const std::string message =
       fmt::format("{} cannot be paid, so nothing new was signed; correct the file and repeat the command",
                   counted(problems.size(), "row"));
-  return reject("invalid", message, ExitCode::usage, {{"problems", rows}});
+  return reject("invalid", message, ExitCode::usage, json_with({{"problems", rows}}, others));
 }
 
 // A file whose rows have all passed their checks.
@@ -88,10 +88,9 @@ class FilePayment {
       proposal.reference = plan_.unpaid.front().reference;
     }
     const std::size_t remaining = plan_.unpaid.size() - count;
-    const std::string note = fmt::format(
-        "the order pays the first {} that {} due{}\n", counted(count, "row"), count == 1 ? "is" : "are",
-        remaining > 0 ? fmt::format("; once it is executed, repeat this command for the other {}", grouped(remaining))
-                      : "");
+    const std::string note =
+        fmt::format("the order pays {} of {} due; once it is executed, repeat this command {}\n", grouped(count),
+                    counted(plan_.unpaid.size(), "row"), remaining > 0 ? "for the others" : "to record the result");
     return write_orders(session, flags_, flags_.order, signing_.uid, std::vector<wallet::Step>{{batch.operation}},
                         proposal, json_with(listed(), {{"in_order", count}, {"remaining", remaining}}), note);
   }
@@ -145,14 +144,19 @@ Exit pay_file(const OperationFlags& flags) {
   ZEF_TRY_ASSIGN(auto& file, read_payouts(flags));
   ZEF_TRY_ASSIGN(auto& signing, prepare(flags, [](const wallet::Unfinished&) { return false; }));
   WalletSession& session = *signing.session;
-  if (signing.by_order && !flags.dry_run) ZEF_TRY(signing.complete_submitted_order());
   wallet::PayoutRun run(*session.wallet, *session.quorum, signing.uid,
                         {.dry_run = flags.dry_run, .allow_unopened = flags.new_account, .by_order = signing.by_order});
+  if (signing.by_order && !flags.dry_run && file.table.problems.empty()) {
+    ZEF_TRY(run.refuse_twin(file.payouts));
+    ZEF_TRY(signing.complete_submitted_order());
+  }
   const auto plan = session.run("checking the rows", run.plan(file.payouts));
   std::vector<wallet::RowProblem>& problems = file.table.problems;
   if (plan)
     for (const auto& [position, message] : plan->problems) problems.push_back({file.lines[position], message});
-  if (!problems.empty()) return reject_rows(flags, std::move(problems));
+  if (!problems.empty())
+    return reject_rows(flags, std::move(problems),
+                       plan && flags.json ? list_payouts(signing, file, *plan).json : codec::Json::object());
   if (!plan) return std::unexpected(plan.error());
   return FilePayment(signing, run, file, *plan).run();
 }

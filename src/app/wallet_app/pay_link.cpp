@@ -36,11 +36,15 @@ Exit pay_link(OperationFlags flags) {
   const std::string question = fmt::format("Pay {} to {}{}?", shown, link.to,
                                            flags.memo.empty() ? "" : ", memo " + quoted_memo(as_bytes(flags.memo)));
   flags.payments = {link.to, shown};
-  if (!pays_key(flags.payments)) {
-    ZEF_TRY(AccountNames(flags).replace(flags.payments.front()));
-    ZEF_TRY_ASSIGN(const auto& to, parse_account(flags.payments.front()));
-    if (link.is_invoice && flags.reference.empty()) flags.reference = wallet::invoice_reference(to, amount, flags.memo);
+  std::string to = link.to;
+  if (pays_key(flags.payments)) {
+    ZEF_TRY_ASSIGN(const auto& payment, parse_key_payment(flags.payments, flags.currency));
+    to = "key:" + payment.key.hex();
+  } else {
+    ZEF_TRY(AccountNames(flags).replace(to));
+    flags.payments.front() = to;
   }
+  if (link.is_invoice && flags.reference.empty()) flags.reference = wallet::invoice_reference(to, amount, flags.memo);
   if (is_interactive(flags) && !flags.dry_run) ZEF_TRY(confirm(question, "pay"));
   return make_transfer(flags);
 }

@@ -1,6 +1,9 @@
 #include "wallet_app/payout_rows.h"
 
+#include <set>
+
 #include "files/files.h"
+#include "protocol/address.h"
 #include "wallet/spreadsheet_values.h"
 #include "wallet_app/text.h"
 
@@ -27,11 +30,14 @@ class CellAccounts {
     if (const auto known = found_.find(cell); known != found_.end()) return known->second;
     return found_.emplace(cell, resolve(cell)).first->second;
   }
+  // Whether find() has failed for a wrong address or an ambiguous name, and not for an unknown text.
+  [[nodiscard]] bool is_wrong(const std::string& cell) const { return wrong_.contains(cell); }
 
  private:
   Result<Uid> resolve(const std::string& cell) {
     std::string text = cell;
     const auto replaced = names_.replace(text);
+    if (!replaced) wrong_.insert(cell);
     auto account = replaced ? parse_account(text) : std::unexpected(replaced.error());
     const bool has_leading_zero = account && text == cell && account->text() != cell;
     if ((!account || has_leading_zero) && wallet::looks_like_date(cell))
@@ -45,7 +51,21 @@ class CellAccounts {
 
   AccountNames names_;
   std::map<std::string, Result<Uid>> found_;
+  std::set<std::string> wrong_;
 };
+
+// A column 'from' may also hold the first day of a period, or a person.
+Result<void> check_payer(CellAccounts& accounts, const std::string& cell, const Uid& payer) {
+  const auto id = Uid::parse(cell);
+  const bool is_day = id ? may_be_saved_date(cell) && id->parts().back() > 9
+                         : !protocol::split_address(cell) && wallet::looks_like_date(cell);
+  if (cell.empty() || is_day) return {};
+  const Result<Uid>& named = accounts.find(cell);
+  if (named == payer || (!named && !id && !accounts.is_wrong(cell))) return {};
+  if (!named) return attributed_to("the column 'from'", Result<void>(std::unexpected(named.error())));
+  return invalid_usage("the column 'from' names account {}, but account {} pays; use one file for each account",
+                       named->text(), payer.text());
+}
 
 struct RowState {
   std::string_view name = "due";
@@ -71,15 +91,9 @@ Result<FilePayouts> read_payouts(const OperationFlags& flags) {
   CellAccounts accounts(flags);
   for (wallet::PayoutRow& row : std::exchange(read.table.rows, {})) {
     const Result<Uid>& to = accounts.find(row.recipient);
-    // A column of that name may also hold a date or a person.
-    const Uid from = may_be_saved_date(row.from) ? payer : accounts.find(row.from).value_or(payer);
-    if (!to) {
-      read.table.problems.push_back({row.line, to.error().message});
-    } else if (from != payer) {
-      read.table.problems.push_back(
-          {row.line,
-           fmt::format("the column 'from' names account {}, but account {} pays; use one file for each account",
-                       from.text(), payer.text())});
+    const Result<void> from = check_payer(accounts, row.from, payer);
+    if (!to || !from) {
+      read.table.problems.push_back({row.line, to ? from.error().message : to.error().message});
     } else {
       client::Payment payment{protocol::Account{*to}, protocol::Amount(row.amount), {}};
       payment.memo.assign(row.memo.begin(), row.memo.end());
@@ -95,6 +109,7 @@ PayoutListing list_payouts(const Signing& signing, const FilePayouts& file, cons
   Table table(
       {{"line", true}, {"reference"}, {"recipient"}, {"amount", true}, {"state"}, {"operation", true}, {"memo"}});
   for (std::size_t i = 0; i < file.payouts.size(); ++i) {
+    if (plan.problems.contains(i)) continue;
     const wallet::Payout& payout = file.payouts[i];
     const auto earlier = plan.paid_by.find(i);
     const RowState state =

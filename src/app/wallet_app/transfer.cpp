@@ -6,6 +6,7 @@
 #include "protocol/checked_key.h"
 #include "protocol/signing.h"
 #include "wallet/payment_link.h"
+#include "wallet/payouts.h"
 #include "wallet_app/amounts.h"
 #include "wallet_app/operations.h"
 #include "wallet_app/owner_keys.h"
@@ -31,6 +32,17 @@ Exit print_earlier(const WalletFlags& flags, const protocol::Request& before, bo
   return flags.print(
       json_with({{"ok", true}, {"dry_run", true}, {"repeated", true}, {"message", text}}, request_json(before)),
       fmt::format("dry run, nothing was signed: {}\n", text));
+}
+
+// Names the payment that validators would refuse, also in a dry run.
+Attempt<> check_payments(const Signing& signing, const std::vector<client::Payment>& payments) {
+  for (std::size_t i = 0; i < payments.size(); ++i) {
+    const auto refusal = wallet::broken_rule(signing.session->quorum->network(), signing.uid, payments[i]);
+    if (!refusal || !std::holds_alternative<protocol::InvalidOperation>(*refusal)) continue;
+    return reject({client::FailureKind::invalid,
+                   (payments.size() > 1 ? fmt::format("payment {}: ", i + 1) : "") + describe(*refusal)});
+  }
+  return {};
 }
 
 Exit pay_key(const WalletFlags& flags, WalletSession& session, const wallet::KeyPayment& payment) {
@@ -102,7 +114,6 @@ Exit transfer_to_key(const OperationFlags& flags) {
 }  // namespace
 
 Result<void> OperationFlags::replace_names(AccountNames names) {
-  ZEF_TRY(complete(Reach::offline));  // without a network, no currency code could be read
   if (payments_are_adjacent) payments = with_codes_joined(payments);
   for (std::string* text : {&account, &recipient}) ZEF_TRY(names.replace(*text));
   if (pays_key(payments) || std::ranges::any_of(payments, wallet::is_payment_link)) return {};
@@ -212,6 +223,7 @@ Exit make_transfer(const OperationFlags& flags) {
                        flags.currency.format(all.balance), flags.currency.format(all.fee))});
     payments = {*all.payment};
   }
+  ZEF_TRY(check_payments(signing, payments));
   if (!signing.by_order && !flags.dry_run) return pay();
   const protocol::Transfer transfer = wallet::transfer_of(payments).value();
   if (!flags.dry_run) return signing.propose({{transfer}}, everything);

@@ -58,8 +58,8 @@ Result<PaymentLink> parse_payment_link(std::string_view text) {
   return link;
 }
 
-std::string invoice_reference(const protocol::Uid& to, protocol::Amount amount, std::string_view memo) {
-  return fmt::format("invoice:{}:{}:{}", to.text(), amount.value(), memo);
+std::string invoice_reference(std::string_view to, protocol::Amount amount, std::string_view memo) {
+  return fmt::format("invoice:{}:{}:{}", to, amount.value(), memo);
 }
 
 }  // namespace zef::wallet

@@ -23,7 +23,7 @@ struct PaymentLink {
 // `text` is a URL or its fragment. invalid_input: it is damaged or ambiguous.
 [[nodiscard]] Result<PaymentLink> parse_payment_link(std::string_view text);
 
-// The reference under which an invoice is paid once. The checkout's terminal command has the same.
-[[nodiscard]] std::string invoice_reference(const protocol::Uid& to, protocol::Amount amount, std::string_view memo);
+// The reference under which an invoice is paid once; `to` is a bare UID or key. The checkout's terminal command has the same.
+[[nodiscard]] std::string invoice_reference(std::string_view to, protocol::Amount amount, std::string_view memo);
 
 }  // namespace zef::wallet

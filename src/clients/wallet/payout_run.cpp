@@ -37,21 +37,15 @@ Task<Outcome<std::map<Uid, Failure>>> PayoutRun::refused_recipients(std::span<co
   co_return refused;
 }
 
-std::optional<Refusal> PayoutRun::broken_rule(const Payment& payment) const {
-  const ChainState chain{.account = from_, .balance = Amount::max};
-  const Request request{quorum_.network().epoch, from_, chain.next, chain.head, Transfer{{payment}}};
-  const auto checked = check_rules(quorum_.network(), chain, request, std::nullopt);
-  return checked ? std::nullopt : std::optional(checked.error());
-}
-
 Outcome<void> PayoutRun::refuse_twin(std::span<const Payout> payouts) {
   ZEF_TRY_ASSIGN(const auto& view, or_storage(wallet_.account(from_)));
-  if (!view.pending) return {};
+  const std::optional<Request>& open = view.pending ? view.pending : view.approved;
+  if (!open) return {};
   Outcome<void> alone;
   for (const Payout& payout : payouts) {
-    if (!is_signed_for(view.pending->operation, Transfer{{payout.payment}})) continue;
+    if (!is_signed_for(open->operation, Transfer{{payout.payment}})) continue;
     ZEF_TRY_ASSIGN(const auto& known, or_storage(wallet_.find_reference(from_, payout.reference)));
-    if (known && known->request == *view.pending) return {};
+    if (known && known->request == *open) return {};
     if (!known) alone = refuse_unreferenced_twin(wallet_, from_, Transfer{{payout.payment}});
   }
   return alone;
@@ -88,7 +82,7 @@ Task<Outcome<PayoutPlan>> PayoutRun::plan(std::vector<Payout> payouts) {
       plan.paid_by[i] = earlier->request.sequence_number;
     } else if (earlier && !is_same) {
       plan.problems[i] = reference_conflict(payouts[i].reference, earlier->request);
-    } else if (const auto refusal = broken_rule(payouts[i].payment)) {
+    } else if (const auto refusal = broken_rule(quorum_.network(), from_, payouts[i].payment)) {
       plan.problems[i] =
           std::holds_alternative<InsufficientFunds>(*refusal) ? "the amount is too large" : describe(*refusal);
     } else {

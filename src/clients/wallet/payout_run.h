@@ -27,6 +27,8 @@ class PayoutRun {
   PayoutRun(Wallet& wallet, QuorumDriver& quorum, const Uid& from, Options options)
       : wallet_(wallet), quorum_(quorum), from_(from), options_(options), payouts_(wallet, from) {}
 
+  // Fails while one of the payouts equals an unfinished order without its reference. plan() starts with this.
+  [[nodiscard]] Outcome<void> refuse_twin(std::span<const Payout> payouts);
   // Completes what the account has pending, and signs nothing new.
   [[nodiscard]] Task<Outcome<PayoutPlan>> plan(std::vector<Payout> payouts);
   // Pays in order, and stops at the first failure. `on_paid` receives a number of payouts and the fee that they cost now.
@@ -34,11 +36,9 @@ class PayoutRun {
                                         std::function<void(std::size_t, Amount)> on_paid);
 
  private:
-  Outcome<void> refuse_twin(std::span<const Payout> payouts);
   // The recipients that must not be paid, with the reasons.
   Task<Outcome<std::map<Uid, Failure>>> refused_recipients(std::span<const Payout> payouts);
   Task<Outcome<void>> find_rewritten(std::span<const Payout> payouts, SequenceNumber end, PayoutPlan& plan);
-  [[nodiscard]] std::optional<Refusal> broken_rule(const Payment& payment) const;
 
   Wallet& wallet_;
   QuorumDriver& quorum_;

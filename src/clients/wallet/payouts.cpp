@@ -21,6 +21,13 @@ Request next_batch(const Network& network, const Uid& from, std::span<const Payo
   return request;
 }
 
+std::optional<Refusal> broken_rule(const Network& network, const Uid& from, const Payment& payment) {
+  const ChainState chain{.account = from, .balance = Amount::max};
+  const Request request{network.epoch, from, chain.next, chain.head, Transfer{{payment}}};
+  const auto checked = check_rules(network, chain, request, std::nullopt);
+  return checked ? std::nullopt : std::optional(checked.error());
+}
+
 Amount fee_share(const Network& network, const ReferencedPayment& payment) {
   const Request& whole = payment.batch ? *payment.batch : payment.request;
   const Amount fee = fee_with_tag(fee_of(network, whole), whole.operation);

@@ -20,6 +20,8 @@ inline constexpr std::size_t batch_payouts_max = decltype(Transfer::payments)::m
 // The request for the longest prefix of `payouts` that is valid and costs at most `funds`. It may have no payments.
 [[nodiscard]] Request next_batch(const Network& network, const Uid& from, std::span<const Payout> payouts,
                                  Balance funds);
+// Why validators would refuse this payment, however much the account holds.
+[[nodiscard]] std::optional<Refusal> broken_rule(const Network& network, const Uid& from, const Payment& payment);
 // The payment's part of the fee and the tags. A batch divides them equally, and its first payment takes the remainder.
 [[nodiscard]] Amount fee_share(const Network& network, const ReferencedPayment& payment);
 

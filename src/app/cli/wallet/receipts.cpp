@@ -7,6 +7,7 @@
 #include "protocol/address.h"
 #include "protocol/votes.h"
 #include "wallet_app/text.h"
+#include "wallet_app/wrong_file.h"
 
 namespace zef::cli {
 
@@ -53,7 +54,8 @@ Exit verify(const ReceiptFlags& given) {
   std::unique_ptr<WalletSession> session;  // it learns of epochs first: a receipt may bring false ones
   if (!given.network.empty() || path_exists(flags.network)) ZEF_TRY_SET(session, WalletSession::open_newest(flags));
   const protocol::Network alone(genesis);
-  const auto receipt = client::open_receipt(session ? session->network : alone, as_text(content));
+  const auto receipt = naming_wrong_file(given.file, FileKind::receipt,
+                                         client::open_receipt(session ? session->network : alone, as_text(content)));
   if (!receipt && receipt.error().kind != ErrorKind::corrupt) return std::unexpected(receipt.error());
   if (!receipt) return reject("proves_nothing", receipt.error().message);
   const bool asks = session && session->knows_newest();  // E11 in docs/reference/epoch-rules.md
