@@ -63,11 +63,15 @@ class WithCurrency(unittest.TestCase):
         return ("--file", path)
 
     def test_coins_need_the_code_and_units_are_announced(self):
-        self.assertIn("pays 12.50 EUR to account 1; operation 0, fee 0.000912 EUR", self.wallet("transfer", 0, 1, "12.50", "EUR").out)
+        self.assertIn(
+            "pays 12.50 EUR to account 1; operation 0, fee 0.000912 EUR",
+            self.wallet("transfer", 0, 1, "12.50", "EUR").out,
+        )
         self.assertIn("12 units = 0.000012 EUR", self.wallet("transfer", 0, 1, 12).err)
         self.refused("write it with the code", "transfer", 0, 1, "12.50")
         self.refused("currency is EUR", "transfer", 0, 1, "12USD")
-        self.refused("not a valid payment", "transfer", 0, 1, 500, "--max-fee", 1000, "EUR")
+        self.refused("can never exist", "transfer", 0, "1:5", "99:5", "--dry-run")
+        self.refused("as one word", "transfer", 0, 1, 500, "--max-fee", 1000, "EUR")
         self.refused("payment 2 ('2:1,500EUR')", "transfer", 0, "1:5EUR", "2:1,500EUR")
         self.assertIn("needs 5,000.000912 EUR", self.wallet("transfer", 0, 1, "5000EUR").err)
         self.assert_received(1, 12_500_012)
@@ -80,7 +84,9 @@ class WithCurrency(unittest.TestCase):
         self.assertEqual(self.at_terminal("n", "transfer", 2, link)[0], 1)
         self.assertEqual(self.do("transfer", 2, link)["payments"][0]["memo_text"], "order 7")
         self.assertTrue(self.do("transfer", 2, link)["repeated"])
-        self.assertTrue(self.do("transfer", 2, 3, 1000, "--memo", "order 7", "--reference", "invoice:3:1000:order 7")["repeated"])
+        self.assertTrue(
+            self.do("transfer", 2, 3, 1000, "--memo", "order 7", "--reference", "invoice:3:1000:order 7")["repeated"]
+        )
         self.assertEqual(self.wallet("transfer", 2, link + "x&expires=1000000000&memo=y").status, 2)
         self.assertIn("has expired", self.wallet("transfer", 2, "#pay=3&amount=5&expires=1000000000").err)
         self.refused("in quotes", "transfer", 2, "#pay=3")
@@ -112,7 +118,9 @@ class WithCurrency(unittest.TestCase):
         self.assertEqual([it["status"] for it in self.do("transfer", 6, *first, "--dry-run")["payouts"]], ["due"] * 2)
         self.do("backup", self.directory / "before")
         paid = self.do("transfer", 6, *first)["payouts"][0]
-        self.assertEqual([paid[it] for it in ("line", "reference", "status", "amount_display")], [2, "000123", "paid", "12.50 EUR"])
+        self.assertEqual(
+            [paid[it] for it in ("line", "reference", "status", "amount_display")], [2, "000123", "paid", "12.50 EUR"]
+        )
         saved = self.table("7,12.5,May,123", "7,3,May,may-b")
         self.refused("under the reference '000123'", "transfer", 6, *saved)
         self.refused("under another reference", "transfer", 6, *saved, "--dry-run", name="before")
@@ -120,6 +128,10 @@ class WithCurrency(unittest.TestCase):
         self.assertEqual([it["status"] for it in later], ["paid", "paid_earlier"])
         self.refused("turned another ID into this date", "transfer", 6, *self.table("3/1/27,1,,d"), "--new-account")
         self.refused("names account 8", "transfer", 6, *self.table("8,7,1,f", header="from,to,amount (EUR),ref"))
+        self.refused(
+            "the column 'from': address", "transfer", 6, *self.table("6-0000,7,1,f", header="from,to,amount,ref")
+        )
+        self.do("transfer", 6, *self.table("1/5/2027,7,1,f", "Ann,7,1,g", header="from,to,amount,ref"), "--dry-run")
         self.assert_received(7, 28_000_000)
         history = csv.DictReader(io.StringIO(self.wallet("history", 6, "--csv").out))
         lines = sorted((it["reference"], it["out (EUR)"]) for it in history)
@@ -144,14 +156,21 @@ class WithCurrency(unittest.TestCase):
         self.do("adopt", 10, "--watch-only", name="shop")
         token = os.urandom(32).hex()
         right = {"name": "shop", "token": token, "invoices": True, "pay_from": ["10"], "a_day": "100 EUR"}
-        files = ["--wallet", self.directory / "shop", "--tokens", private_file(self.directory / "tokens", json.dumps([right]))]
+        files = [
+            "--wallet",
+            self.directory / "shop",
+            "--tokens",
+            private_file(self.directory / "tokens", json.dumps([right])),
+        ]
         files += ["--genesis", self.net.line["genesis"], "--network", self.net.line["network_file"]]  # no passphrase
         server = Server("wallet", "serve", *files, err=self.directory / "shop.err")
         self.addCleanup(server.kill)
         place = server.ready()["client"]
 
         def ask(method, target, body=None):
-            return call(place, method, f"/v1/{target}", body, {"Authorization": f"Bearer {token}", "Idempotency-Key": "k"})
+            return call(
+                place, method, f"/v1/{target}", body, {"Authorization": f"Bearer {token}", "Idempotency-Key": "k"}
+            )
 
         wanted = {"reference": "loaf", "account": "10", "amount": "4.50 EUR"}
         for amount in (4.5, "4.50", "4.50 USD"):
@@ -169,13 +188,20 @@ class WithCurrency(unittest.TestCase):
         self.do("rotate", 10)
         wait_until(lambda: ask("GET", "accounts")[1]["accounts"][0]["status"] == "taken", "the new owner to show")
         self.assertEqual(ask("POST", "invoices", {**wanted, "reference": "tart"})[0], 409)
+        server.stop()
+        server = Server("wallet", "serve", *files, err=self.directory / "shop.err")
+        self.addCleanup(server.kill)
+        place = server.ready()["client"]
+        self.assertEqual(ask("GET", "accounts")[1]["accounts"][0]["status"], "taken")
 
     def test_a_network_keeps_its_currency(self):
         genesis = self.directory / "other.json"
         key = self.do("key")["checked_key"]
         create = ("genesis", "create", "--out", genesis, "--validator", f"a:{key}", "--account", f"{key}:5CHF")
         self.assertEqual(run(*create, "--currency", "chf:2").status, 2)
-        self.assertRegex(done(*create, "--currency", "CHF:2").out, r"zefchain \[CHF:2\]\)\n.*supply 5.00 CHF\n.*fee of 2.28 CHF")
+        self.assertRegex(
+            done(*create, "--currency", "CHF:2").out, r"zefchain \[CHF:2\]\)\n.*supply 5.00 CHF\n.*fee of 2.28 CHF"
+        )
 
 
 if __name__ == "__main__":

@@ -86,9 +86,10 @@ Exit run_shop(const ServeFlags& given) {
                  wallet::Session::open({.wallet = files.wallet, .genesis = files.genesis, .network = files.network},
                                        wait_for_wallet(std::chrono::seconds(10))));
   ZEF_TRY_ASSIGN(const auto& accounts, session->wallet->accounts());
-  const bool only_watches = std::ranges::any_of(accounts, &wallet::AccountView::watched) &&
-                            std::ranges::none_of(accounts, &wallet::AccountView::held);
-  if (!only_watches) {
+  const bool can_unlock = !files.passphrase.file.empty() || files.passphrase.descriptor >= 0 ||
+                          !wallet::Wallet::has_passphrase(files.wallet);
+  // A shop without keys asks for no passphrase.
+  if (can_unlock || accounts.empty() || std::ranges::any_of(accounts, &wallet::AccountView::held)) {
     ZEF_TRY_ASSIGN(const auto& passphrase, files.read_passphrase());
     ZEF_TRY(session->unlock(passphrase));
   }
