@@ -49,9 +49,8 @@ async function survivesOutages(newPage) {
   await press(page, "Pay 6");
   await until(() => wasSent);
   await page.reload();
-  await appears(page, ".note.bad", "is still pending");
-  await appears(page, ".ask", `still pending: account ${account} pays 6 to 1`);
-  await appears(page, ".ask button", "Pay again");
+  await appears(page, "main", "payment of this invoice is still pending");
+  assert.equal(await page.getByRole("button", { name: /^Pay/ }).count(), 0);
   await end();
   await until(async () => (await operationsOf(account)) === 2n);
 }

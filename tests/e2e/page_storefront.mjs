@@ -111,6 +111,14 @@ async function countsPartsAndLatePayments(newPage) {
   await page.reload();
   await appears(page, ".note.good", "Paid. 0.60 DEMO");
 
+  // The first part had a mistyped memo, and the shop has assigned it.
+  await visit(page, "pay=1&amount=200000&memo=assigned&invoice=1&paid=400000");
+  await press(page, "Pay 0.20 DEMO");
+  await appears(page, ".note.good", "Paid. 0.20 DEMO");
+  await page.reload();
+  await appears(page, ".note.good", "Paid. 0.20 DEMO");
+  await offersNoPayment(page);
+
   await visit(page, "pay=1&amount=600000&memo=late&expires=1");
   await appears(page, ".note.bad", "This invoice expired");
   await payFromOutside("1", 600_000, "late");

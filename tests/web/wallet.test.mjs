@@ -53,6 +53,7 @@ test("a damaged or ambiguous link is refused", () => {
   for (const expires of ["", "soon", "-1", "1e9", "1798300000000"])
     assert.throws(() => read(`pay=1&expires=${expires}`), /invalid expiry/);
   assert.throws(() => read("pay=1&amount=5&pay=2"), /more than one “pay”/);
+  assert.throws(() => read("pay=1&amp;amount=5"), /passed through HTML/);
 });
 
 test("a link's text is one bounded line without direction overrides", () => {

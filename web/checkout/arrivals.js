@@ -11,7 +11,8 @@ import { CreditChecks } from "./credit_checks.js";
 import { distinct } from "./state.js";
 
 /**
- * `earlier` payments preceded the first read. `punctual` and `late` ones followed it, before and after the link expired.
+ * `earlier` payments preceded the first read, or arrived while the tab was hidden over the deadline. `punctual` and `late`
+ * ones were seen before and after the link expired.
  * @typedef {import("./credit_checks.js").Arrival} Arrival
  * @typedef {import("./view.js").Invoice} Invoice
  * @typedef {{ earlier: Arrival[], punctual: Arrival[], late: Arrival[], isReachable: boolean }} Arrivals
@@ -21,6 +22,10 @@ import { distinct } from "./state.js";
 const creditsKnown = 256;
 const creditsWatched = 128;
 
+// A hidden tab reads nothing.
+let shownAgainMs = 0;
+document.addEventListener("visibilitychange", () => (shownAgainMs = document.hidden ? shownAgainMs : Date.now()));
+
 /** @param {Invoice} invoice */
 const storageKey = ({ address, memo }) => `payments ${address} ${memo}`;
 
@@ -29,18 +34,32 @@ export function rememberPayments(invoice, payments) {
   if (invoice.memo !== "") sessionStorage.setItem(storageKey(invoice), fingerprint(payments));
 }
 
+/** @param {Invoice} invoice */
+const restKey = (invoice) => `${storageKey(invoice)} ${invoice.link.paid} ${invoice.amount}`;
+
+/**
+ * Keeps the payments that settled a link for the rest of an invoice. A later visit may not see the earlier part, such as
+ * one with a mistyped memo, and could not tell these from it. @param {Invoice} invoice @param {Arrival[]} payments
+ */
+export function rememberRest(invoice, payments) {
+  if (invoice.link.isInvoice && invoice.link.paid > 0n) localStorage.setItem(restKey(invoice), fingerprint(payments));
+}
+
+/** @param {Invoice} invoice */
+export const rememberedRest = (invoice) => arrivalsIn(localStorage.getItem(restKey(invoice)));
+
+/** @param {string | null} stored @returns {Arrival[]} */
+const arrivalsIn = (stored) =>
+  JSON.parse(stored ?? "[]").map((/** @type {any} */ { id, amount }) => ({ id, amount: BigInt(amount) }));
+
 /**
  * The payments that this tab remembers, and the wallet's final ones, which the recipient may not have yet.
  * @param {import("../page.js").App} app @param {Invoice} invoice @returns {Promise<Arrival[]>}
  */
 async function knownPayments({ wallet }, invoice) {
-  /** @type {{ id: string, amount: string }[]} */
-  const remembered = JSON.parse(sessionStorage.getItem(storageKey(invoice)) ?? "[]");
+  const remembered = arrivalsIn(sessionStorage.getItem(storageKey(invoice)));
   const own = (await wallet?.history.paymentsTo(invoice.to, memoBytes(invoice.memo)).catch(() => [])) ?? [];
-  return [...remembered, ...own.filter((it) => !it.isPending)].map(({ id, amount }) => ({
-    id,
-    amount: BigInt(amount),
-  }));
+  return [...remembered, ...own.filter((it) => !it.isPending).map(({ id, amount }) => ({ id, amount }))];
 }
 
 /**
@@ -65,12 +84,19 @@ export function watchPayments(app, invoice, stay, onRead) {
     return true;
   };
   const known = knownPayments(app, invoice);
-  let punctualCount = 0;
+  let [punctualCount, untimedEnd, lastReadMs] = [0, 0, Date.now()];
   const update = async () => {
     const isReachable = await read().catch(() => false);
-    if (!isExpired(link, Date.now())) punctualCount = checks.recent.length;
-    const [punctual, late] = [checks.recent.slice(0, punctualCount), checks.recent.slice(punctualCount)];
-    onRead({ earlier: distinct(checks.earlier, await known), punctual, late, isReachable });
+    if (!isExpired(link, Date.now())) punctualCount = untimedEnd = checks.recent.length;
+    else if (!isExpired(link, lastReadMs) && isExpired(link, shownAgainMs)) untimedEnd = checks.recent.length;
+    if (isReachable) lastReadMs = Date.now();
+    const earlier = distinct(checks.earlier, checks.recent.slice(punctualCount, untimedEnd), await known);
+    onRead({
+      earlier,
+      punctual: checks.recent.slice(0, punctualCount),
+      late: checks.recent.slice(untimedEnd),
+      isReachable,
+    });
   };
   void update().then(() => watchAccount(to, stay, update));
 }

@@ -14,7 +14,7 @@ import { icon } from "../icons.js";
 import { halves, stack } from "../layout.js";
 import { checkMemo, isExpired, readLink } from "../wallet/links.js";
 import { backupNotice } from "../wallet/parts.js";
-import { rememberPayments, watchPayments } from "./arrivals.js";
+import { rememberedRest, rememberPayments, rememberRest, watchPayments } from "./arrivals.js";
 import { otherDevices } from "./other_devices.js";
 import { arrivalNotice, expiredCard, paidCard } from "./outcomes.js";
 import { payPanel } from "./pay_panel.js";
@@ -26,7 +26,6 @@ import { summary } from "./summary.js";
  * A payment link whose values are validated.
  * @typedef {{ link: import("../wallet/links.js").PaymentLink, to: string, address: string, amount: bigint | null,
  *             memo: string }} Invoice
- * @typedef {import("./credit_checks.js").Arrival} Arrival
  */
 
 const returnMs = 2500;
@@ -61,8 +60,7 @@ export async function showCheckout(app, params, stay) {
   void head.recipientNotOpen.then(() => (others.hidden = true));
   /** @type {import("./arrivals.js").Arrivals} */
   let seen = { earlier: [], punctual: [], late: [], isReachable: true };
-  /** @type {Arrival[]} */
-  let own = [];
+  let own = rememberedRest(invoice);
   /** @type {ReturnType<typeof payPanel> | undefined} */
   let panel;
   let isKnown = !link.isInvoice; // an invoice may be paid already
@@ -81,6 +79,7 @@ export async function showCheckout(app, params, stay) {
     redraw(result, [state, state === "paid" && payments], () => {
       if (state !== "paid") return state === "expired" ? [expiredCard(invoice)] : [];
       rememberPayments(invoice, payments);
+      rememberRest(invoice, payments);
       const mayBeLate = isExpired(link, Date.now()) && own.length + seen.punctual.length === 0;
       return [paidCard(invoice, payments, mayBeLate), ...(app.wallet ? backupNotice(app.wallet) : [])];
     });

@@ -26,6 +26,8 @@ export function readLink(params) {
       throw new RangeError(`this payment link has more than one “${name}”; ask the recipient for a new link`);
     return params.get(name) ?? "";
   };
+  if ([...params.keys()].some((name) => name.startsWith("amp;")))
+    throw new RangeError("this payment link has passed through HTML, which has changed each “&”; ask for a new link");
   const expires = value("expires").trim();
   if (params.has("expires") && !/^[0-9]{1,12}$/.test(expires))
     throw new RangeError("this payment link has an invalid expiry time; ask the recipient for a new link");

@@ -76,6 +76,8 @@ export async function reviewPayment(wallet, draft, onPaid) {
   ]);
   const cover = (/** @type {Earlier[]} */ all) => !!origin && isCovered(origin, sum(all.map((it) => it.amount)));
   if (cover(earlier.filter((it) => !it.isPending))) throw new Outdated("this wallet has already paid this invoice");
+  if (cover(earlier))
+    throw new Outdated("this wallet’s payment of this invoice is still pending; the wallet retries it");
   refuseExpired(origin);
   const isOpen = !!recipient?.owner;
   const payment = { from, to, amount, memo, newAccount: !isOpen };
@@ -134,7 +136,7 @@ export async function reviewPayment(wallet, draft, onPaid) {
     return [paidNote(amount, `account ${to}. The payment is final.`, actionRow(...next))];
   };
   const usual = origin?.isInvoice ? `Pay ${money(amount)}` : "Sign and send";
-  const isRepeat = origin?.isInvoice && origin.amount ? cover(earlier) : earlier.length > 0;
+  const isRepeat = earlier.length > 0 && !(origin?.isInvoice && origin.amount); // others are parts of the amount
   const label = isRepeat ? "Pay again" : isOpen ? usual : "Send anyway";
   const sign = async () => wallet.sign(from, operation, { feeMax: fee, guard, key: key() });
   return { amount, parts, label, sign, refresh: async () => (quote = await newQuote()), done };

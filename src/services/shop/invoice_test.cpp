@@ -13,7 +13,7 @@ TEST(Invoice, its_link_requests_what_is_due_and_encodes_text) {
   EXPECT_FALSE(invoice.receive(protocol::Amount(30)));
   EXPECT_EQ(payment_link(invoice, {"https://example.com/", "Tea Shop"}),
             "https://example.com/#pay=" + protocol::format_address({}, invoice.account) +
-                "&amount=70&memo=a%2Bb%20%26%23%C3%A9&invoice=1&expires=17&label=Tea%20Shop");
+                "&amount=70&memo=a%2Bb%20%26%23%C3%A9&invoice=1&paid=30&expires=17&label=Tea%20Shop");
 }
 
 TEST(Invoice, refunded_money_does_not_count_towards_settling_it) {
