@@ -41,9 +41,10 @@ export async function serveLocalWallet(directory, name, refundsPerDay) {
 
   const [gatewayPort] = JSON.parse(readFileSync(`${directory}/gateways.json`, "utf8"));
   const options = ["--tokens", tokensFile, "--shop-name", name, "--wallet-url", `http://127.0.0.1:${gatewayPort}/`];
-  const server = spawn(zef, ["wallet", "serve", ...flags, ...options], { stdio: ["ignore", "pipe", "inherit"] });
+  // An orphaned server would keep the wallet's lock.
+  const command = ["--pdeathsig", "TERM", zef, "wallet", "serve", ...flags, ...options];
+  const server = spawn("setpriv", command, { stdio: ["ignore", "pipe", "inherit"] });
   server.on("exit", (status) => process.exit(status ?? 1));
-  for (const event of ["exit", "SIGINT", "SIGTERM"]) process.on(event, () => server.kill());
   const [ready] = await once(createInterface(server.stdout), "line");
   return { url: JSON.parse(ready).url, token, account };
 }

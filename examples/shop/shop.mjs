@@ -82,8 +82,10 @@ async function invoiceFor(reference, terms = orders.rows.get(reference)) {
 
 /** Idempotent, because the key follows from the order. @param {string} reference */
 async function refund(reference) {
-  await invoiceFor(reference);
-  return api(`/v1/invoices/${encodeURIComponent(reference)}/refunds`, {}, { "Idempotency-Key": `refund ${reference}` });
+  const { paid } = await invoiceFor(reference);
+  // An order that is not shipped may be paid further, and then be refunded again.
+  const key = shipped.rows.has(reference) ? `refund ${reference}` : `refund ${paid} of ${reference}`;
+  return api(`/v1/invoices/${encodeURIComponent(reference)}/refunds`, {}, { "Idempotency-Key": key });
 }
 
 /** Follows the wallet's events. A crash or a restore repeats some, so `shipped` decides what is new. */
