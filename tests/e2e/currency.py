@@ -131,7 +131,12 @@ class WithCurrency(unittest.TestCase):
         self.refused(
             "the column 'from': address", "transfer", 6, *self.table("6-0000,7,1,f", header="from,to,amount,ref")
         )
-        self.do("transfer", 6, *self.table("1/5/2027,7,1,f", "Ann,7,1,g", header="from,to,amount,ref"), "--dry-run")
+        self.do(
+            "transfer",
+            6,
+            *self.table("1/5/2027,7,1,f", "2027/05/01,7,1,h", "Ann,7,1,g", header="from,to,amount,ref"),
+            "--dry-run",
+        )
         self.assert_received(7, 28_000_000)
         history = csv.DictReader(io.StringIO(self.wallet("history", 6, "--csv").out))
         lines = sorted((it["reference"], it["out (EUR)"]) for it in history)

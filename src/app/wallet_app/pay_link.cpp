@@ -42,7 +42,8 @@ Exit pay_link(OperationFlags flags) {
     to = "key:" + payment.key.hex();
   } else {
     ZEF_TRY(AccountNames(flags).replace(to));
-    flags.payments.front() = to;
+    ZEF_TRY_ASSIGN(const auto& account, parse_account(to));
+    flags.payments.front() = to = account.text();
   }
   if (link.is_invoice && flags.reference.empty()) flags.reference = wallet::invoice_reference(to, amount, flags.memo);
   if (is_interactive(flags) && !flags.dry_run) ZEF_TRY(confirm(question, "pay"));

@@ -16,9 +16,15 @@ namespace {
 using protocol::Uid;
 
 // A spreadsheet saves the ID 3/1 as 3/1/27, which is an ID too.
-bool may_be_saved_date(const std::string& cell) {
+bool is_id_or_date(const std::string& cell) {
   const auto id = Uid::parse(cell);
   return id && id->depth() == 3 && id->parts()[0] > 0 && id->parts()[1] > 0 && wallet::looks_like_date(cell);
+}
+
+// Check characters may all be digits, as in 3-2027.
+bool is_saved_date(const std::string& cell) {
+  const auto written = protocol::split_address(cell);
+  return !(written && written->check) && wallet::looks_like_date(cell);
 }
 
 // Looks up each distinct text once.
@@ -40,7 +46,7 @@ class CellAccounts {
     if (!replaced) wrong_.insert(cell);
     auto account = replaced ? parse_account(text) : std::unexpected(replaced.error());
     const bool has_leading_zero = account && text == cell && account->text() != cell;
-    if ((!account || has_leading_zero) && wallet::looks_like_date(cell))
+    if ((!account || has_leading_zero) && is_saved_date(cell))
       return invalid_usage(
           "'{}' is a date, which a spreadsheet has made of an account's ID; write the address with its check "
           "characters",
@@ -57,8 +63,7 @@ class CellAccounts {
 // A column 'from' may also hold the first day of a period, or a person.
 Result<void> check_payer(CellAccounts& accounts, const std::string& cell, const Uid& payer) {
   const auto id = Uid::parse(cell);
-  const bool is_day = id ? may_be_saved_date(cell) && id->parts().back() > 9
-                         : !protocol::split_address(cell) && wallet::looks_like_date(cell);
+  const bool is_day = id && id->text() == cell ? is_id_or_date(cell) && id->parts().back() > 9 : is_saved_date(cell);
   if (cell.empty() || is_day) return {};
   const Result<Uid>& named = accounts.find(cell);
   if (named == payer || (!named && !id && !accounts.is_wrong(cell))) return {};
@@ -97,7 +102,7 @@ Result<FilePayouts> read_payouts(const OperationFlags& flags) {
     } else {
       client::Payment payment{protocol::Account{*to}, protocol::Amount(row.amount), {}};
       payment.memo.assign(row.memo.begin(), row.memo.end());
-      read.payouts.push_back({std::move(payment), std::move(row.reference), may_be_saved_date(row.recipient)});
+      read.payouts.push_back({std::move(payment), std::move(row.reference), is_id_or_date(row.recipient)});
       read.lines.push_back(row.line);
     }
   }

@@ -123,7 +123,7 @@ Result<protocol::Amount> PayoutAmounts::read(const Cells& row) {
 bool PayoutAmounts::could_be_split(std::string_view amount, std::string_view next) const {
   const std::string joined = fmt::format("{},{}", amount, next);
   const auto [number, unit] = split_amount(joined);
-  if (!unit.empty() && !currency_.check_unit(unit)) return false;
+  if (!unit.empty() && !currency_.check_unit(unit) && !is_sign_of(currency_, unit)) return false;
   const std::size_t decimals = in_coins_ || !unit.empty() ? currency_.decimals : 0;
   const auto with_comma = read_decimal(number, ',');
   return read_decimal(number, '.') || (with_comma && with_comma->fraction.size() <= decimals);

@@ -123,7 +123,7 @@ class SplitAmounts {
     if (layout_.header_line > 0 && (reference.empty() || layout_.cell(moved, recipient_column).empty())) return;
     moved_references_.emplace(reference);
     const auto number = parse_integer<std::uint64_t>(cells[at + 1]);
-    is_numbered_ &= number && (suspects_.empty() || *number == last_number_ + 1);
+    is_numbered_ &= number >= least_invoice_number && (suspects_.empty() || *number == last_number_ + 1);
     last_number_ = number.value_or(0);
     suspects_.emplace(record.line, cells[at] + ',' + cells[at + 1]);
   }
@@ -140,6 +140,8 @@ class SplitAmounts {
   }
 
  private:
+  static constexpr std::uint64_t least_invoice_number = 100;  // smaller ones may be cents
+
   const PayoutLayout& layout_;
   std::map<std::size_t, std::string> suspects_;
   std::size_t rows_ = 0;

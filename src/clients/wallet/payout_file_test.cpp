@@ -99,7 +99,8 @@ TEST(PayoutFile, has_one_unit) {
                  {"to,amount (EUR),ref\n1,0.125,a", "2 decimals"},
                  {"to;amount (EUR);ref\n1;2,000.00;a\n2;1,50;b", "one of them throughout"},
                  {"to;amount (EUR);ref\n1;1500,000;a", "could be a fraction"},
-                 {"to,amount (EUR),ref,memo\n1,12,50,a", "split"}})
+                 {"to,amount (EUR),ref,memo\n1,12,49,a\n2,30,50,b", "split"},
+                 {"to,amount (EUR),ref,memo\n1,€1,500.00,a", "split"}})
     EXPECT_TRUE(amounts_of(content, euro).contains(cause)) << amounts_of(content, euro);
   EXPECT_TRUE(amounts_of("to,amount,currency,ref\n1,25.00,USD,a").contains("no currency"));
   EXPECT_TRUE(amounts_of("1,25.00,USD,a").contains("looks like a currency"));
