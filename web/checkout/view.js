@@ -60,7 +60,8 @@ export async function showCheckout(app, params, stay) {
   void head.recipientNotOpen.then(() => (others.hidden = true));
   /** @type {import("./arrivals.js").Arrivals} */
   let seen = { earlier: [], punctual: [], late: [], isReachable: true };
-  let own = rememberedRest(invoice);
+  const rest = rememberedRest(invoice);
+  let own = rest;
   /** @type {ReturnType<typeof payPanel> | undefined} */
   let panel;
   let isKnown = !link.isInvoice; // an invoice may be paid already
@@ -80,7 +81,7 @@ export async function showCheckout(app, params, stay) {
       if (state !== "paid") return state === "expired" ? [expiredCard(invoice)] : [];
       rememberPayments(invoice, payments);
       rememberRest(invoice, payments);
-      const mayBeLate = isExpired(link, Date.now()) && own.length + seen.punctual.length === 0;
+      const mayBeLate = isExpired(link, Date.now()) && own === rest && seen.punctual.length === 0;
       return [paidCard(invoice, payments, mayBeLate), ...(app.wallet ? backupNotice(app.wallet) : [])];
     });
     redraw(notices, [state, payments, seen.isReachable], () => {

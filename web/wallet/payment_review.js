@@ -74,9 +74,12 @@ export async function reviewPayment(wallet, draft, onPaid) {
     findEarlier(),
     wallet.keyOf(from),
   ]);
-  const cover = (/** @type {Earlier[]} */ all) => !!origin && isCovered(origin, sum(all.map((it) => it.amount)));
-  if (cover(earlier.filter((it) => !it.isPending))) throw new Outdated("this wallet has already paid this invoice");
-  if (cover(earlier))
+  const isPriced = !!origin?.isInvoice && !!origin.amount;
+  const final = earlier.filter((it) => !it.isPending).map((it) => it.amount);
+  // A payment above `paid` is no part of that, so it can only have been for the rest.
+  if (origin && isPriced && (isCovered(origin, sum(final)) || final.some((it) => it > origin.paid && it >= amount)))
+    throw new Outdated("this wallet has already paid this invoice");
+  if (isPriced && earlier.some((it) => it.isPending))
     throw new Outdated("this wallet’s payment of this invoice is still pending; the wallet retries it");
   refuseExpired(origin);
   const isOpen = !!recipient?.owner;
@@ -136,7 +139,7 @@ export async function reviewPayment(wallet, draft, onPaid) {
     return [paidNote(amount, `account ${to}. The payment is final.`, actionRow(...next))];
   };
   const usual = origin?.isInvoice ? `Pay ${money(amount)}` : "Sign and send";
-  const isRepeat = earlier.length > 0 && !(origin?.isInvoice && origin.amount); // others are parts of the amount
+  const isRepeat = earlier.some((it) => !isPriced || it.amount === amount); // others are parts of the amount
   const label = isRepeat ? "Pay again" : isOpen ? usual : "Send anyway";
   const sign = async () => wallet.sign(from, operation, { feeMax: fee, guard, key: key() });
   return { amount, parts, label, sign, refresh: async () => (quote = await newQuote()), done };
