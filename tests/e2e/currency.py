@@ -1,4 +1,4 @@
-"""A network with a currency, as people use it: amounts, checked keys, payment links, payout files and a shop without keys."""
+"""A network with a currency: amounts, checked keys, payment links, payout files and a shop without keys."""
 
 import csv
 import io

@@ -111,7 +111,10 @@ std::expected<Amount, AmountError> Currency::units_of(const codec::Decimal& coin
         *this ? fmt::format("{} has {} decimals, and nothing is rounded", code, decimals) : how_to_write(*this));
   const auto units =
       parse_integer<std::uint64_t>(coins.whole + coins.fraction + std::string(decimals - coins.fraction.size(), '0'));
-  if (!units) return refuse_amount(Kind::too_large, text, "it must be at most " + format(Amount(Amount::max)));
+  if (!units)
+    return refuse_amount(
+        Kind::too_large, text,
+        fmt::format("it must be {}at most {}", *this ? "" : "a whole number, ", format(Amount(Amount::max))));
   return Amount(*units);
 }
 
