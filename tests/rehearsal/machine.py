@@ -34,18 +34,23 @@ class Machine:
         inherited = {name: value for name, value in ENVIRONMENT.items() if not name.startswith("ZEF_")}
         self.environment = inherited | {"HISTORY": str(history.path), "TMPDIR": str(directory)}
         self.children = set()
+        self.port_holders = []
         self.lock = threading.Lock()
         self.closed = False
 
     def free_port(self):
-        """Below the ephemeral range, so that no connection takes it while its server restarts."""
+        """Below the ephemeral range, so that no connection takes it while its server restarts. It stays bound, so that
+        no concurrent test finds it free; a server can bind it too, because both sockets have SO_REUSEADDR."""
         while True:
-            with socket.socket() as probe:
-                try:
-                    probe.bind(("127.0.0.1", PORTS.pop()))
-                    return probe.getsockname()[1]
-                except OSError:
-                    continue
+            holder = socket.socket()
+            try:
+                holder.bind(("127.0.0.1", PORTS.pop()))
+            except OSError:
+                holder.close()
+                continue
+            holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+            self.port_holders.append(holder)
+            return holder.getsockname()[1]
 
     def spawn(self, command, variables=None, stdin=subprocess.DEVNULL, stderr=subprocess.PIPE):
         with self.lock:
@@ -90,6 +95,8 @@ class Machine:
         for process in self.children:
             process.kill()
             process.wait()
+        for holder in self.port_holders:
+            holder.close()
 
 
 class Service:
@@ -118,9 +125,12 @@ class Service:
             if not self.wanted or process is not self.process or self.machine.closed:
                 return
             self.wanted = status == FENCED
-            assert self.wanted, f"{self.name} exited with status {status}"
+            assert self.wanted, f"{self.name} exited with status {status}: {self.last_words()}"
             self.machine.history.say(f"  {self.name} was fenced, and restarts")
             self.launch()
+
+    def last_words(self):
+        return (self.machine.dir / f"logs/{self.name}.log").read_text(errors="replace").splitlines()[-1:]
 
     def await_ready(self):
         wait_for(lambda: self.ready or not self.wanted, f"{self.name} is ready")
