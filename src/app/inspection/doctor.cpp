@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <ranges>
 
+#include "books/last_head.h"
 #include "books/public_files.h"
 #include "client/genesis_file.h"
 #include "client/network_file.h"
@@ -14,6 +15,7 @@
 #include "daemon/store_setup.h"
 #include "ledger/anchor.h"
 #include "ledger/external_key.h"
+#include "ledger/objects.h"
 #include "ledger/public_urls.h"
 #include "ledger/seat.h"
 #include "ledger/upgrade.h"
@@ -70,6 +72,26 @@ health::Finding check_time_service() {
 // the anchor's objects. A timeout does not.
 bool names_anchor(const Error& error) {
   return error.kind == ErrorKind::refused || error.object.starts_with(ledger::anchor_prefix);
+}
+
+// Whether the bucket still has the last head that the validator signed, and its catalogs. `zef audit` checks the rest.
+Task<Result<void>> check_last_publication(store::ObjectStore& own, store::ServerStore& certified) {
+  ZEF_CO_TRY_ASSIGN(const auto& last, co_await books::read_last_head(own));
+  if (!last.head) co_return Result<void>{};
+  const auto lacks = [&last](const std::string& what) {
+    return fail(ErrorKind::corrupt,
+                fmt::format("head {} was published, but {} is missing: restore the buckets with 'zef audit mirror'",
+                            last.number(), what));
+  };
+  if (!certified.missing_directory().empty()) co_return lacks("on this machine the directory");
+  ZEF_CO_TRY(co_await books::check_bucket_continues(certified.store(), *last.head));
+  for (const auto& catalog : last.head->head.catalogs) {
+    if (!catalog) continue;
+    const std::string key = books::catalog_key(*catalog);
+    ZEF_CO_TRY_ASSIGN(const auto& got, co_await ledger::get_object(certified.store(), key, store::Range{0, 1}));
+    if (!got) co_return lacks(key);
+  }
+  co_return Result<void>{};
 }
 
 }  // namespace
@@ -361,8 +383,14 @@ health::Finding Doctor::check_bucket(const std::string& url, bool has_head) {
   const auto opened = store::ServerStore::open(loop(), access_->rng, url);
   if (!opened) return failed(opened.error().message);
   store::ServerStore& bucket = **opened;
+  const auto or_loss = [&](health::Finding sound) {
+    const auto kept = has_head
+                          ? run_within(loop(), step_time_max, check_last_publication(access_->store->store(), bucket))
+                          : Result<void>();
+    return kept ? std::move(sound) : health::warning(Cause::publication_failed, url + ": " + kept.error().message);
+  };
   if (!bucket.missing_directory().empty())
-    return health::skipped(Check::publication, url + " is created by the first publication");
+    return or_loss(health::skipped(Check::publication, url + " is created by the first publication"));
   if (const std::string error = net::run_flow(loop(), bucket.outage()); !error.empty()) return failed(error);
   check_rules(bucket, url);
   if (const auto identity = run_within(loop(), step_time_max, ledger::read_identity(access_->store->store())))
@@ -375,7 +403,7 @@ health::Finding Doctor::check_bucket(const std::string& url, bool has_head) {
     if (*head && net::run_flow(loop(), bucket.exposure(key)) == store::Exposure::closed)
       return health::warning(Cause::publication_failed, store::too_closed(url));
   }
-  return health::passed(Check::publication, url + " accepts writes");
+  return or_loss(health::passed(Check::publication, url + " accepts writes"));
 }
 
 }  // namespace zef::inspection

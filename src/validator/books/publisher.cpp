@@ -326,6 +326,8 @@ Task<Result<void>> Publisher::refresh() {
 }
 
 Task<Result<Publisher::Published>> Publisher::publish(std::vector<Part> parts, ReadBook read) {
+  // A bucket may keep its heads and lose their files. Reading these catalogs again shows that before a head is signed.
+  for (const Part& part : parts) catalogs_.erase(part.group);
   if (!newest_) ZEF_CO_TRY(co_await find_head_to_continue());
   ZEF_CO_TRY(co_await copy_epochs());
   ZEF_CO_TRY(co_await catalogs_of(groups_in(parts)));  // their files need no copy

@@ -115,6 +115,32 @@ TEST_F(DamagedBook, is_repaired_from_the_public_bucket) {
   EXPECT_FALSE(has_fault(cause::damage));
 }
 
+TEST_F(PublicationTest, no_head_follows_one_whose_files_are_lost_until_they_are_restored) {
+  publish_to({"certified", "states"});
+  validator.start_all();
+  pay_some(4);
+  validator.executor().advance(seconds(30));
+  store::MemoryState& bucket = *buckets["certified"];
+  const std::vector<std::string> keys = bucket.list("catalogs/", "", 10'000).value();
+  std::map<std::string, Bytes> lost;
+  for (const std::string& key : keys) {
+    lost[key] = bucket.get(key, std::nullopt).value().value().bytes;
+    ASSERT_TRUE(bucket.del(key));
+  }
+  const auto fails = [this] {
+    return !validator.find("w0")->publication_failure().empty() || !validator.find("w1")->publication_failure().empty();
+  };
+  const std::size_t heads = count("certified", "heads/");
+  pay_some(1);
+  validator.executor().advance(seconds(12));
+  EXPECT_EQ(count("certified", "heads/"), heads);
+  EXPECT_TRUE(fails());
+  for (auto& [key, bytes] : lost) ASSERT_TRUE(bucket.put_if_absent(key, store::content(std::move(bytes))));
+  validator.executor().advance(seconds(12));
+  EXPECT_GT(count("certified", "heads/"), heads);
+  EXPECT_FALSE(fails());
+}
+
 TEST_F(PublicationTest, an_idle_validator_publishes_nothing_new) {
   publish_to({"certified", "states"});
   validator.start_all();
