@@ -211,12 +211,18 @@ Task<> Moves::watch() {
 }
 
 // A confirmed slot proves that this worker is not sealed. Without writes it must read its head, or it could serve stale
-// state indefinitely.
+// state indefinitely. A worker without shards has no other way to learn of its seal: the map does not name it, and a
+// giver that finds its head sealed offers it nothing. Until it exits, no successor takes its place.
 bool Moves::head_check_due() {
+  constexpr int periods_without_shards = 5;
+  const bool awaits_shards = parts_.shards.size() == 0 && !draining_;  // a drain ends with a seal of its own
+  const Duration idle_period =
+      awaits_shards ? std::min(options_.watch_idle_period, periods_without_shards * options_.watch_period)
+                    : options_.watch_idle_period;
   const Unsealed now{parts_.executor.now(), parts_.log.slots_confirmed(), parts_.queries()};
   const bool written = now.confirmed != unsealed_.confirmed;
   const bool asked = now.queries != unsealed_.queries;
-  if (!written && !asked && now.at - unsealed_.at < options_.watch_idle_period) return false;
+  if (!written && !asked && now.at - unsealed_.at < idle_period) return false;
   unsealed_ = now;
   return !written;
 }

@@ -305,6 +305,20 @@ TEST_F(WorkerMoves, shards_of_a_sealed_worker_are_taken_by_those_who_live) {
   pay_once(alice, on_other_worker());
 }
 
+TEST_F(WorkerMoves, a_sealed_worker_without_shards_stops_within_seconds) {
+  validator.start_all();
+  ASSERT_TRUE(give(home, other, shards_of(home)));
+  validator.executor().advance(std::chrono::seconds(15));
+  std::optional<ErrorKind> stopped;
+  validator.find(home)->on_fatal([&stopped](const Error& why) { stopped = why.kind; });
+  auto store = store::make_memory_store(validator.executor(), validator.bucket());
+  zef::testing::SeededRng rng(13);
+  ASSERT_TRUE(
+      validator.executor().run_until(ledger::seal_self(*store, rng, {validator.find(home)->id(), home, "", ""})));
+  validator.executor().advance(std::chrono::seconds(7));
+  EXPECT_EQ(stopped, ErrorKind::fenced);
+}
+
 TEST_F(WorkerMoves, draining_gives_everything_to_those_who_stay) {
   validator.start_all();
   Chain alice(net, 0);
