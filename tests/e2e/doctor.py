@@ -13,11 +13,7 @@ from support import done, remove, run, temporary_folder, wait_until
 
 
 def problems(outcome):
-    return {
-        check["cause"]: check["message"]
-        for check in outcome.json["checks"]
-        if check["result"] == "failure"
-    }
+    return {check["cause"]: check["message"] for check in outcome.json["checks"] if check["result"] == "failure"}
 
 
 def files_below(directory):
@@ -31,9 +27,7 @@ class Echo(http.server.BaseHTTPRequestHandler):
         token = self.headers.get("x-amz-security-token")
         self.send_response(403)
         self.end_headers()
-        self.wfile.write(
-            f"<Error><Code>AccessDenied</Code><Message>bad token {token}</Message></Error>".encode()
-        )
+        self.wfile.write(f"<Error><Code>AccessDenied</Code><Message>bad token {token}</Message></Error>".encode())
 
     def log_message(self, *_):
         pass
@@ -56,9 +50,7 @@ class BeforeTheStart(Fixture):
         results = {check["check"]: check["result"] for check in outcome.json["checks"]}
         for check in ("files", "store", "credentials", "signature", "certificates"):
             self.assertEqual(results[check], "ok", outcome)
-        self.assertEqual(
-            (results["workers"], results["votes"]), ("warning", "warning")
-        )  # not started, and no anchor
+        self.assertEqual((results["workers"], results["votes"]), ("warning", "warning"))  # not started, and no anchor
         changed = files_below(self.validator.folder).items() ^ before.items()
         self.assertEqual([path for path, _ in changed if "~lock" not in path.parts], [])
 
@@ -84,10 +76,7 @@ class BeforeTheStart(Fixture):
         )
         self.assertEqual(outcome.status, 1, outcome)
         found = problems(outcome)
-        self.assertEqual(
-            set(found),
-            {"bad_file", "store_foreign", "key_unusable", "certificate_unusable"},
-        )
+        self.assertEqual(set(found), {"bad_file", "store_foreign", "key_unusable", "certificate_unusable"})
         self.assertIn("w0.pem", found["certificate_unusable"])
         self.assertIn("wrong passphrase", found["key_unusable"])
 
@@ -97,42 +86,23 @@ class BeforeTheStart(Fixture):
             table = f'[{role}]\ncertificate = "tls/w0.pem"\ncertificate-key = "deleted.key"\n'
             configuration.write_text(f'store = "{self.validator.store}"\n{table}')
             outcome = run("doctor", "--json", "--config", configuration)
-            self.assertIn(
-                "w0.pem", problems(outcome).get("certificate_unusable", ""), role
-            )
+            self.assertIn("w0.pem", problems(outcome).get("certificate_unusable", ""), role)
 
     def test_a_mistyped_store_is_named_and_not_created(self):
         typo = self.folder / "tpyo"
         tls = ("--tls", self.validator.tls)
-        for command in (
-            ("doctor", *tls),
-            ("status", *tls),
-            ("workers", "list", *tls),
-            ("shards", "list", *tls),
-        ):
+        for command in (("doctor", *tls), ("status", *tls), ("workers", "list", *tls), ("shards", "list", *tls)):
             outcome = run(*command, "--store", f"file://{typo}")
             self.assertNotEqual(outcome.status, 0, command)
             self.assertIn(f"there is no store in {typo}", outcome.err)
             self.assertFalse(typo.exists(), command)
 
     def test_a_check_that_hangs_is_named_at_the_deadline(self):
-        (
-            reader,
-            writer,
-        ) = os.pipe()  # reading it blocks, as with a network file system that hangs
+        reader, writer = os.pipe()  # reading it blocks, as with a network file system that hangs
         self.addCleanup(os.close, reader)
         self.addCleanup(os.close, writer)
         validator, bundle = self.validator, self.folder / "hung.json"
-        flags = (
-            "--key",
-            validator.key_file,
-            "--passphrase-fd",
-            reader,
-            "--timeout-s",
-            1,
-            "--bundle",
-            bundle,
-        )
+        flags = ("--key", validator.key_file, "--passphrase-fd", reader, "--timeout-s", 1, "--bundle", bundle)
         outcome = run("doctor", "--json", *validator.inside, *flags, pass_fds=[reader])
         self.assertEqual(outcome.status, 1, outcome)
         self.assertIn("after 1 s", problems(outcome)["timeout"])
@@ -152,26 +122,13 @@ class Bundling(Fixture):
         """Runs the doctor with this configuration, and searches all that it writes."""
         validator, path = self.validator, self.folder / f"{name}.json"
         configuration = validator.folder / f"{name}.toml"
-        configuration.write_text(
-            f'# the passphrase is PLANTED-comment\ngenesis = "genesis.json"\n{settings}'
-        )
+        configuration.write_text(f'# the passphrase is PLANTED-comment\ngenesis = "genesis.json"\n{settings}')
         outcome = run(
-            "doctor",
-            "--json",
-            "--config",
-            configuration,
-            "--bundle",
-            path,
-            env={**os.environ, **self.environment},
+            "doctor", "--json", "--config", configuration, "--bundle", path, env={**os.environ, **self.environment}
         )
         self.assertTrue(path.exists(), outcome)
         self.assertEqual(path.stat().st_mode & 0o777, 0o600)
-        secrets = [
-            "PLANTED",
-            "PRIVATE KEY",
-            validator.passphrase,
-            validator.key_file.read_bytes()[-24:].hex(),
-        ]
+        secrets = ["PLANTED", "PRIVATE KEY", validator.passphrase, validator.key_file.read_bytes()[-24:].hex()]
         for file in (*validator.tls.glob("*.key"), validator.key_file):
             secrets += [
                 word
@@ -192,18 +149,12 @@ class Secrets(Bundling):
         )
         outcome, bundle = self.bundle("urls", settings)
         self.assertEqual(set(problems(outcome)), {"store_unreachable", "key_unusable"})
-        self.assertEqual(
-            bundle["configuration"]["status.url"], ["https://[redacted]@127.0.0.1:1"]
-        )
+        self.assertEqual(bundle["configuration"]["status.url"], ["https://[redacted]@127.0.0.1:1"])
         self.assertIn("AWS_SECRET_ACCESS_KEY", bundle["environment_names"])
 
     def test_a_passphrase_in_place_of_its_path_is_redacted(self):
-        settings = (
-            f'store = "{self.validator.store}"\nkey = "{self.validator.key_file}"\n'
-        )
-        outcome, _ = self.bundle(
-            "typed", settings + 'passphrase-file = "PLANTED-phrase"\n'
-        )
+        settings = f'store = "{self.validator.store}"\nkey = "{self.validator.key_file}"\n'
+        outcome, _ = self.bundle("typed", settings + 'passphrase-file = "PLANTED-phrase"\n')
         self.assertIn("[redacted]", problems(outcome)["key_unusable"])
 
     def test_a_credential_in_an_error_is_redacted(self):
@@ -211,10 +162,7 @@ class Secrets(Bundling):
         threading.Thread(target=store.serve_forever, daemon=True).start()
         self.addCleanup(store.server_close)
         self.addCleanup(store.shutdown)
-        outcome, _ = self.bundle(
-            "echo",
-            f'store = "s3://bucket?endpoint=http://127.0.0.1:{store.server_port}"\n',
-        )
+        outcome, _ = self.bundle("echo", f'store = "s3://bucket?endpoint=http://127.0.0.1:{store.server_port}"\n')
         self.assertIn("bad token [redacted]", problems(outcome)["credentials_refused"])
 
 
@@ -224,19 +172,17 @@ class Running(Bundling):
         super().setUpClass()
         cls.validator.start()
         cls.healthy = wait_until(
-            lambda: (status := cls.validator.status("--once", "--json")).status == 0
-            and status,
-            "it serves",
+            lambda: (status := cls.validator.status("--once", "--json")).status == 0 and status, "it serves"
         )
 
     def test_status_shows_the_format_of_the_store(self):
-        self.assertEqual(
-            (self.healthy.json["store_format"], self.healthy.json["healthy"]), (5, True)
-        )
+        self.assertEqual((self.healthy.json["store_format"], self.healthy.json["healthy"]), (5, True))
 
     def test_the_bundle_has_status_and_metrics_but_no_secret(self):
         validator = self.validator
-        settings = f'store = "{validator.store}"\ntls = "tls"\nkey = "{validator.key_file}"\npassphrase-file = "passphrase"\n'
+        settings = (
+            f'store = "{validator.store}"\ntls = "tls"\nkey = "{validator.key_file}"\npassphrase-file = "passphrase"\n'
+        )
         _, bundle = self.bundle("running", settings)
         self.assertEqual(bundle["status"]["workers"][0]["shards"], 1024)
         self.assertIn("zef_worker_shards", json.dumps(bundle["metrics"]))
@@ -244,38 +190,22 @@ class Running(Bundling):
 
     def test_status_blames_the_certificates_of_another_validator(self):
         done("keys", "certificates", self.folder / "other", "--workers", 1)
-        outcome = run(
-            "status",
-            "--once",
-            "--json",
-            "--store",
-            self.validator.store,
-            "--tls",
-            self.folder / "other",
-        )
-        self.assertEqual(
-            (outcome.status, outcome.json["cause"]), (3, "tls_mismatch"), outcome
-        )
+        outcome = run("status", "--once", "--json", "--store", self.validator.store, "--tls", self.folder / "other")
+        self.assertEqual((outcome.status, outcome.json["cause"]), (3, "tls_mismatch"), outcome)
         self.assertIn("--tls", outcome.err)
 
     def test_only_once_fails_without_a_quorum(self):
         """Scripts poll `status --json` while the network starts."""
         validator, elsewhere = self.validator, self.folder / "elsewhere.json"
         elsewhere.write_text(
-            validator.network.read_text().replace(
-                validator.servers["balancer"].line["client"], "127.0.0.1:1"
-            )
+            validator.network.read_text().replace(validator.servers["balancer"].line["client"], "127.0.0.1:1")
         )
         flags = ("status", "--json", *validator.inside, "--network", elsewhere)
-        polled = wait_until(
-            lambda: (outcome := run(*flags)).status == 0 and outcome, "polling succeeds"
-        )
+        polled = wait_until(lambda: (outcome := run(*flags)).status == 0 and outcome, "polling succeeds")
         self.assertEqual((polled.json["ok"], polled.json["healthy"]), (True, False))
         once = run(*flags, "--once")
         self.assertEqual(once.status, 3, once)
-        self.assertIn(
-            "no_quorum", [finding["cause"] for finding in once.json["findings"]]
-        )
+        self.assertIn("no_quorum", [finding["cause"] for finding in once.json["findings"]])
 
 
 class RuledBucket(Bucket):
@@ -284,76 +214,39 @@ class RuledBucket(Bucket):
     def respond(self, method, url, headers, body):
         if url.query.startswith("lifecycle") and self.lifecycle:
             rule = f"<Rule><ID>old</ID><Status>Enabled</Status>{self.lifecycle}</Rule>"
-            return (
-                200,
-                f"<LifecycleConfiguration>{rule}</LifecycleConfiguration>".encode(),
-                "",
-            )
+            return 200, f"<LifecycleConfiguration>{rule}</LifecycleConfiguration>".encode(), ""
         return super().respond(method, url, headers, body)
 
 
 class Buckets(Fixture):
-    def test_a_rule_that_archives_the_store_or_its_anchor_fails_before_it_takes_effect(
-        self,
-    ):
+    def test_a_rule_that_archives_the_store_or_its_anchor_fails_before_it_takes_effect(self):
         buckets = {"the store": RuledBucket(), "the anchor": RuledBucket()}
         for bucket in buckets.values():
             self.addCleanup(bucket.close)
-        flags = (
-            "--store",
-            buckets["the store"].url,
-            "--anchor",
-            buckets["the anchor"].url,
-        )
-        done(
-            "store",
-            "init",
-            "--genesis",
-            self.validator.genesis,
-            "--validator",
-            0,
-            *flags,
-            env=ENVIRONMENT,
-        )
+        flags = ("--store", buckets["the store"].url, "--anchor", buckets["the anchor"].url)
+        done("store", "init", "--genesis", self.validator.genesis, "--validator", 0, *flags, env=ENVIRONMENT)
         for name, bucket in buckets.items():
             done("doctor", *flags, env=ENVIRONMENT)
             bucket.lifecycle = "<Transition><Days>30</Days><StorageClass>GLACIER</StorageClass></Transition>"
             outcome = run("doctor", "--json", *flags, env=ENVIRONMENT)
-            self.assertRegex(
-                problems(outcome)["bucket_rule"], f'{name}: .*"old" .* GLACIER'
-            )
-            bucket.lifecycle = (
-                "<Filter><Prefix>other/</Prefix></Filter>" + bucket.lifecycle
-            )
+            self.assertRegex(problems(outcome)["bucket_rule"], f'{name}: .*"old" .* GLACIER')
+            bucket.lifecycle = "<Filter><Prefix>other/</Prefix></Filter>" + bucket.lifecycle
 
     def test_a_bucket_that_has_lost_its_files_is_reported(self):
         validator, public = self.validator, self.folder / "public"
-        urls = (
-            "--certified",
-            f"file://{public}/certified",
-            "--states",
-            f"file://{public}/states",
-        )
+        urls = ("--certified", f"file://{public}/certified", "--states", f"file://{public}/states")
         done("store", "publish", "--store", validator.store, *urls)
 
         def warnings():
             checks = run("doctor", "--json", "--store", validator.store).json["checks"]
-            return " ".join(
-                it["message"]
-                for it in checks
-                if it.get("cause") == "publication_failed"
-            )
+            return " ".join(it["message"] for it in checks if it.get("cause") == "publication_failed")
 
         self.assertEqual(warnings(), "")
         validator.serve("worker", "--name", "w0", *validator.inside, *validator.key)
         wait_until((public / "certified/head").exists, "it publishes")
         validator.kill()
         self.assertEqual(warnings(), "")
-        for part, missing in (
-            ("catalogs", "catalogs/"),
-            ("heads", "lacks head"),
-            ("", "directory is missing"),
-        ):
+        for part, missing in (("catalogs", "catalogs/"), ("heads", "lacks head"), ("", "directory is missing")):
             shutil.rmtree(public / "certified" / part)
             self.assertIn(missing, warnings())
 
@@ -362,27 +255,13 @@ class Single(Fixture):
     def test_rest_is_healthy_and_an_exit_is_not(self):
         validator = self.validator
         flags = ("--store", validator.store, "--genesis", validator.genesis)
-        validator.publish_address(
-            validator.serve("validator", *flags, *validator.key, "--rest-after-s", 1)[
-                "client"
-            ]
-        )
+        validator.publish_address(validator.serve("validator", *flags, *validator.key, "--rest-after-s", 1)["client"])
         self.assertEqual(validator.pay().status, 0)
-        wait_until(
-            lambda: validator.page("validator", "/readyz") == (200, "rests\n"),
-            "it rests",
-        )
-        status = done(
-            "status", "--once", "--json", *flags, "--network", validator.network
-        ).json
+        wait_until(lambda: validator.page("validator", "/readyz") == (200, "rests\n"), "it rests")
+        status = done("status", "--once", "--json", *flags, "--network", validator.network).json
         causes = [finding["cause"] for finding in status["findings"]]
-        self.assertEqual(
-            (status["mode"], status["state"], causes),
-            ("single", "rests", ["rollback_unprotected"]),
-        )
-        self.assertRegex(
-            validator.page("validator", "/metrics")[1], r"zef_validator_awake\S* 0"
-        )
+        self.assertEqual((status["mode"], status["state"], causes), ("single", "rests", ["rollback_unprotected"]))
+        self.assertRegex(validator.page("validator", "/metrics")[1], r"zef_validator_awake\S* 0")
         done("doctor", *flags, "--network", validator.network)
         validator.kill()
         gone = run("status", "--json", "--store", validator.store)
