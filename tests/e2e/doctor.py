@@ -188,6 +188,14 @@ class Running(Bundling):
         self.assertIn("zef_worker_shards", json.dumps(bundle["metrics"]))
         self.assertNotIn("error", bundle["logs"])
 
+    def test_a_single_process_that_never_woke_does_not_hide_the_fleet(self):
+        validator = self.validator
+        wait_until(lambda: '"worker"' in validator.status("--json").out, "the worker is in the registry")
+        validator.serve("validator", "--store", validator.store, "--genesis", validator.genesis, *validator.key)
+        validator.servers.pop("validator").kill()
+        status = validator.status("--json").json
+        self.assertEqual((status["mode"], status["workers"][0]["shards"]), ("workers", 1024))
+
     def test_status_blames_the_certificates_of_another_validator(self):
         done("keys", "certificates", self.folder / "other", "--workers", 1)
         outcome = run("status", "--once", "--json", "--store", self.validator.store, "--tls", self.folder / "other")
@@ -261,6 +269,8 @@ class Single(Fixture):
         status = done("status", "--once", "--json", *flags, "--network", validator.network).json
         causes = [finding["cause"] for finding in status["findings"]]
         self.assertEqual((status["mode"], status["state"], causes), ("single", "rests", ["rollback_unprotected"]))
+        addresses = [process["metrics"] for process in status["processes"]]
+        self.assertEqual(addresses, [validator.servers["validator"].line["metrics"]])
         self.assertRegex(validator.page("validator", "/metrics")[1], r"zef_validator_awake\S* 0")
         done("doctor", *flags, "--network", validator.network)
         validator.kill()

@@ -33,6 +33,17 @@ bool no_worker_responds(const health::Observation& seen) {
   return std::ranges::count(seen.workers, "", &health::WorkerSeen::silence) == 0;
 }
 
+// The registry has a `zef validator` only while it is awake.
+void list_single_process(const std::string& metrics, std::vector<costs::ProcessInfo>& processes) {
+  for (const costs::ProcessInfo& process : processes)
+    if (process.facts.contains("metrics") && process.facts.at("metrics") == metrics) return;
+  costs::ProcessInfo resting{};
+  resting.role = "validator";
+  resting.name = "w0";
+  resting.facts["metrics"] = metrics;
+  processes.push_back(std::move(resting));
+}
+
 }  // namespace
 
 Result<std::unique_ptr<FleetAccess>> open_reachable(const FleetFlags& flags, FleetAccess::Tls tls) {
@@ -59,7 +70,8 @@ StatusReader::StatusReader(FleetAccess& access, NetworkAccess* network, const In
   if (access.internal) workers_.emplace(access.loop, *access.internal);
 }
 
-// The store is in single mode if a `zef validator` has started or woken since the newest worker did.
+// The store is in single mode if a `zef validator` has started or woken since the newest worker did. One that has never
+// woken has replaced no worker, so beside a fleet it counts only while it responds.
 Task<Result<void>> StatusReader::read_processes(StatusView& view) {
   ZEF_CO_TRY_ASSIGN(const auto& known, co_await costs::read_registry(store_));
   const costs::ProcessInfo* newest = nullptr;
@@ -74,7 +86,14 @@ Task<Result<void>> StatusReader::read_processes(StatusView& view) {
   if (newest != nullptr && newest->role == "validator")
     metrics = newest->facts.contains("metrics") ? newest->facts.at("metrics") : "";
   ZEF_CO_TRY_ASSIGN(const auto& note, co_await daemon::read_single_note(store_));
-  if (note && (newest == nullptr || note->started > newest->began)) metrics = note->metrics;
+  const auto ran_beside_it = [&](const costs::ProcessInfo& process) {
+    return process.role == "worker" &&
+           (costs::seems_alive(process, access_.loop.wall_now()) || process.seen > note->started);
+  };
+  const bool is_noted = note && (newest == nullptr || note->started > newest->began);
+  const bool may_be_stray =
+      is_noted && !metrics && url_.empty() && !view.seen.single && std::ranges::any_of(known.processes, ran_beside_it);
+  if (is_noted) metrics = note->metrics;
   if (url_.empty() && !metrics) co_return Result<void>{};
   ZEF_CO_TRY_SET(store_mark_, co_await daemon::store_mark(store_));
   if (!url_.empty())
@@ -84,6 +103,11 @@ Task<Result<void>> StatusReader::read_processes(StatusView& view) {
   else
     view.seen.single.emplace().worker.silence =
         "it has no metrics address, so its state is unknown without --url or --network";
+  if (!view.seen.single->responds()) {
+    if (may_be_stray) view.seen.single.reset();
+  } else if (metrics && !metrics->empty()) {
+    list_single_process(*metrics, view.processes);
+  }
   co_return Result<void>{};
 }
 
