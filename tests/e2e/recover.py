@@ -264,12 +264,15 @@ class Changes(Committee):
         shutil.move("alpha/validator.key", "mislaid.key")
         address = f"127.0.0.1:{free_port(self.ports)}"
         run = self.recover("--store", self.url("new"), "--address", address).reach(WAITING)
-        done("epoch", "draft", "--out", "fees.json", "--fees-by", 10, *NETWORK)
+        done("epoch", "draft", "--out", "fees.json", "--fees-by", 10, "--reward", "alpha=5", *NETWORK)
         adopt("fees.json")
         run.reach("for epoch 2")
         adopt("alpha/recovery-1/proposal.json")
-        self.assertIn("keep the old key", run.finish())
+        self.assertIn("keep the old key, which still owns the reward account 100", run.finish())
         self.assertEqual(settings()["validator"]["listen"], address)
+        self.start("alpha")
+        self.assertRegex(done("epoch", "sweep", *NETWORK).out, "keep its key .* owns the reward account 100")
+        self.servers["alpha"].stop()
 
         shutil.move("mislaid.key", "alpha/validator.key")
         self.recover("--store", self.url("second")).reach(WAITING).kill()

@@ -292,12 +292,17 @@ class Recovery {
   Result<void> transfer_reward() {
     if (!is_seated()) ZEF_TRY(peers_.learn_epochs());
     if (!is_seated()) return fail(ErrorKind::refused, "the key of this recovery has since left the committee");
-    const protocol::Uid account = seat().reward_account;
-    const auto state = peers_.run(peers_.quorum->query_account(account));
-    if (!state) return std::unexpected(client::as_error(state.error()));
+    ZEF_TRY_ASSIGN(const auto& accounts,
+                   peers_.run(reconfig::read_reward_accounts(*peers_.quorum, record_.seat.value())));
+    for (const client::AccountSummary& state : accounts) ZEF_TRY(transfer_if_owned(state));
+    return {};
+  }
+
+  Result<void> transfer_if_owned(const client::AccountSummary& state) {
+    const protocol::Uid& account = state.account;
     const auto owner = std::ranges::find_if(
-        records_, [&](const RecoveryRecord& one) { return state->owner == one.old_key.public_key; });
-    const bool transfers = owner != records_.end() && !state->closed;
+        records_, [&](const RecoveryRecord& one) { return state.owner == one.old_key.public_key; });
+    const bool transfers = owner != records_.end();
     auto given = transfers ? give(account, owner->old_key) : Result<void>();
     if (!given && given.error().kind == ErrorKind::unavailable) return given;
     if (!given)
@@ -305,7 +310,7 @@ class Recovery {
           "keep the old key, which still owns the reward account {}: {}. {}", account.text(), given.error().message,
           owner->old_key.key.empty() ? "Import it into a wallet, and transfer the account with 'zef wallet give'"
                                      : "Repeating this command retries the transfer"));
-    else if (transfers || state->owner == record_.new_key.public_key)
+    else if (transfers || state.owner == record_.new_key.public_key)
       output_.progress(fmt::format("the new key owns the reward account {}", account.text()));
     return {};
   }

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 
 namespace zef::reconfig {
 
@@ -40,6 +41,23 @@ std::string bound_accounts_hazard(const client::SweepReport& report) {
       "{} accounts are still bound to requests of an earlier epoch, and may be unable to pay after the next one "
       "begins: 'zef epoch sweep' lists them",
       fmt::group_digits(count));
+}
+
+Task<Result<std::vector<client::AccountSummary>>> read_reward_accounts(client::QuorumDriver& quorum, std::size_t seat) {
+  const protocol::Network& newest = quorum.network().newest();
+  const protocol::Uid present = newest.committee.validators().at(seat).reward_account;
+  std::set<protocol::Uid> accounts{present};
+  for (std::uint64_t epoch = 0; epoch < newest.epoch.value(); ++epoch) {
+    const auto& then = newest.in(protocol::Epoch(epoch)).committee.validators();
+    if (seat < then.size()) accounts.insert(then[seat].reward_account);
+  }
+  std::vector<client::AccountSummary> found;
+  for (const protocol::Uid& account : accounts) {
+    const auto state = co_await quorum.query_account(account);
+    if (!state) co_return std::unexpected(client::as_error(state.error()));
+    if (!state->closed && (account == present || state->proven_balance > 0)) found.push_back(*state);
+  }
+  co_return found;
 }
 
 }  // namespace zef::reconfig

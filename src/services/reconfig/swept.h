@@ -1,10 +1,12 @@
-// Whether the accounts have migrated to the current epoch, so that another epoch may be proposed.
+// Whether the accounts have migrated to the current epoch, so that another epoch may be proposed, and which accounts
+// a retired key may still own.
 //
 // Thread rule: the executor's thread. The driver outlives the task.
 #pragma once
 
 #include <functional>
 #include <string>
+#include <vector>
 
 #include "client/sweeper.h"
 
@@ -20,5 +22,9 @@ inline constexpr std::size_t sweep_at_once = 2048;
 
 // The warning about accounts that another epoch may block (E12); empty if there are none.
 [[nodiscard]] std::string bound_accounts_hazard(const client::SweepReport& report);
+
+// Reads the seat's reward account, and those of its earlier epochs that have funds. Closed accounts are left out.
+[[nodiscard]] Task<Result<std::vector<client::AccountSummary>>> read_reward_accounts(client::QuorumDriver& quorum,
+                                                                                     std::size_t seat);
 
 }  // namespace zef::reconfig

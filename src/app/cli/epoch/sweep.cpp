@@ -72,13 +72,33 @@ client::SweepReport run_sweep(wallet_app::WalletSession& session, client::Sweepe
   return std::move(*report);
 }
 
+// What to do with the key that `old` had in this seat.
+std::string advice_on_key(wallet_app::WalletSession& session, const protocol::ValidatorInfo& old, std::size_t seat) {
+  const std::string key = old.public_key.hex();
+  const auto accounts =
+      session.run("reading the reward accounts", reconfig::read_reward_accounts(*session.quorum, seat));
+  if (!accounts)
+    return fmt::format("keep its key {} and sweep again, because its reward accounts cannot be read: {}", key,
+                       visible(accounts.error().message));
+  std::string owned;
+  for (const client::AccountSummary& one : *accounts)
+    if (one.owner == old.public_key) owned += (owned.empty() ? "" : " and ") + one.account.text();
+  if (owned.empty()) return "destroy its key " + key;
+  return fmt::format(
+      "keep its key {}, which still owns the reward account {}: import the key into a wallet and run 'zef wallet "
+      "rotate' before you destroy it",
+      key, owned);
+}
+
 // By name, because the operator may be thinking of a proposal that has not been decided.
-void print_retired_keys(const protocol::Network& newest) {
+void print_retired_keys(wallet_app::WalletSession& session) {
+  const protocol::Network& newest = session.network.newest();
   bool any = false;
   const protocol::Network& before = newest.in(protocol::Epoch(std::max<std::uint64_t>(newest.epoch.value(), 1) - 1));
-  for (const protocol::ValidatorInfo& old : before.committee.validators()) {
+  for (std::size_t seat = 0; seat < before.committee.size(); ++seat) {
+    const protocol::ValidatorInfo& old = before.committee.validators()[seat];
     if (old.weight == 0 || newest.committee.is_member(old.public_key)) continue;
-    print_out("next: stop the old validator {} and destroy its key {}\n", visible(old.name), old.public_key.hex());
+    print_out("next: stop the old validator {} and {}\n", visible(old.name), advice_on_key(session, old, seat));
     any = true;
   }
   if (!any)
@@ -123,7 +143,7 @@ Result<ExitCode> sweep(const SweepFlags& flags) {
           "its owner runs 'zef wallet sync'\n",
           visible(name));
     if (is_done(report))
-      print_retired_keys(session->network.newest());
+      print_retired_keys(*session);
     else if (report.awaits_old_members)
       print_out(
           "next: start the validators named above and sweep again; if those validators are lost, the accounts stay "
