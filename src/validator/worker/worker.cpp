@@ -262,7 +262,11 @@ void Worker::make_moves() {
                    .epochs = epochs_,
                    .anchoring = *anchoring_,
                    .queries = [this] { return ticks().queries; }},
-      Moves::Handlers{.on_added = [this](ShardId shard) { requests_.delivery().touch(shard); },
+      Moves::Handlers{.on_added =
+                          [this](ShardId shard) {
+                            requests_.delivery().touch(shard);
+                            if (scrubber_) scrubber_->check_note_soon();
+                          },
                       .on_removed = [this](ShardId shard) { requests_.delivery().forget(shard); },
                       .on_arrived = [this] { requests_.schedule_tick(); },
                       .on_sealed = stopper()},

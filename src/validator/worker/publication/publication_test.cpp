@@ -5,6 +5,7 @@
 
 #include "audit/testing/local_audit.h"
 #include "worker/testing/two_workers.h"
+#include "worker/upkeep/damage_note.h"
 
 namespace zef::worker {
 namespace {
@@ -104,6 +105,33 @@ TEST_F(DamagedBook, costs_only_its_own_history_and_is_never_published) {
   publish_to({"certified", "states"});
   validator.executor().advance(seconds(12));
   EXPECT_TRUE(has_fault(cause::publication));
+}
+
+TEST_F(DamagedBook, is_reported_by_each_new_owner_until_it_is_restored) {
+  const std::string key = damage_first_book();
+  EXPECT_FALSE(serves_history_from(0));
+  validator.executor().advance(seconds(2));
+  const auto restart = [this] {
+    validator.start_all();
+    validator.executor().advance(seconds(2));
+  };
+  restart();
+  EXPECT_TRUE(has_fault(cause::damage));
+
+  const ShardId shard = shard_of(net.uid(0));
+  Worker *from = validator.find("w0"), *to = validator.find("w1");
+  if (!from->serves(shard)) std::swap(from, to);
+  ASSERT_TRUE(validator.executor().run_until(from->give({shard}, to->id())));
+  validator.executor().advance(seconds(2));
+  EXPECT_EQ(std::ranges::count(to->faults(), std::string(cause::damage), &WorkerFault::cause), 1);
+
+  Bytes intact = get(key);
+  intact.back() ^= 1U;
+  validator.bucket()->damage(key, std::move(intact));
+  restart();
+  EXPECT_FALSE(has_fault(cause::damage));
+  const auto store = store::make_memory_store(validator.executor(), validator.bucket());
+  EXPECT_TRUE(validator.executor().run_until(read_damage_note(*store)).value().empty());
 }
 
 TEST_F(DamagedBook, is_repaired_from_the_public_bucket) {

@@ -75,8 +75,11 @@ Task<Result<ScrubReport>> scrub_shards(Executor& executor, store::ObjectStore& s
   ScrubReport report;
   const auto discard = [](const auto&...) { return Result<void>{}; };
   const auto list = [&](protocol::ShardId shard, const ledger::BookList& books) {
-    for (const ledger::BookName& book : books)
-      report.books.emplace(ledger::book_key(ledger::group_of(shard), book.worker, book.number), book);
+    for (const ledger::BookName& book : books) {
+      const std::string key = ledger::book_key(ledger::group_of(shard), book.worker, book.number);
+      report.books.emplace(key, book);
+      report.book_shards[key].push_back(shard);
+    }
   };
   const auto load = [&](protocol::ShardId id, const ledger::Checkpoint::Part& part) -> Result<void> {
     ZEF_TRY_ASSIGN(auto& tables, part.whole ? shard::tables_in_snapshot(part.state) : nullptr);

@@ -11,9 +11,10 @@
 namespace zef::worker {
 
 struct ScrubReport {
-  ledger::BlockedShards blocked;                      // a new owner could not load these
-  std::map<std::string, ledger::BookName> books;      // that the checkpoints list, by key; not read
-  std::map<protocol::ShardId, shard::Tables> tables;  // the newest list of each shard; not read
+  ledger::BlockedShards blocked;                                      // a new owner could not load these
+  std::map<std::string, ledger::BookName> books;                      // that the checkpoints list, by key; not read
+  std::map<std::string, std::vector<protocol::ShardId>> book_shards;  // the shards that list each of those books
+  std::map<protocol::ShardId, shard::Tables> tables;                  // the newest list of each shard; not read
 };
 
 // Verifies the checkpoints and the WAL slots of these entries. Open ranges end at `open_ends`.

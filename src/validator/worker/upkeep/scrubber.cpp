@@ -48,6 +48,10 @@ void Scrubber::suspect(const tables::TableId& table) {
   if (suspect_tables_.try_emplace(table).second) wanted_.set();
 }
 
+void Scrubber::check_note_soon() {
+  if (!std::exchange(note_wanted_, true)) wanted_.set();
+}
+
 void Scrubber::check_group_soon(std::size_t group) {
   wanted_groups_.set(group);
   wanted_.set();
@@ -83,6 +87,7 @@ Task<> Scrubber::run() {
   for (bool last = false; !last;) {
     last = finishing_;
     wanted_.reset();
+    if (!last && (note_wanted_ || parts_.executor.now() >= next_scrub_)) co_await read_note();
     const MonotonicTime now = parts_.executor.now();
     const bool full = !last && now >= next_scrub_ && !mutant("never_scrubs");
     if (now >= next_scrub_) next_scrub_ = now + period_;
@@ -94,6 +99,7 @@ Task<> Scrubber::run() {
     resuming_ = false;
     if (done && std::ranges::any_of(suspect_tables_, [](const auto& it) { return it.second.empty(); }))
       done = co_await scrub_tables(false);
+    if (done) co_await write_note(full);
     if (!done && done.error().kind == ErrorKind::fenced) {
       parts_.on_fenced(std::move(done.error()));
       break;
@@ -112,6 +118,37 @@ Task<> Scrubber::run() {
     if (!finishing_ && pause > Duration::zero()) co_await wanted_.wait_for(pause);
   }
   finished_.set();
+}
+
+// The tables and books of this worker's shards that it could not repair.
+DamagedObjects Scrubber::damaged_objects() const {
+  DamagedObjects found = book_findings_;
+  for (const auto& [table, why] : suspect_tables_)
+    if (!why.empty()) found.emplace(table.shard, table.name.nonce);
+  std::erase_if(found, [this](const auto& one) { return parts_.shards.find(one.first) == nullptr; });
+  return found;
+}
+
+// The next full scrub repeats a read or a write of the note that fails.
+Task<> Scrubber::read_note() {
+  note_wanted_ = false;
+  auto noted = co_await read_damage_note(parts_.store);
+  if (!noted) co_return;
+  noted_ = std::move(*noted);
+  std::erase_if(noted_, [this](const auto& one) { return parts_.shards.find(one.first) == nullptr; });
+  if (!std::ranges::includes(damaged_objects(), noted_)) next_scrub_ = parts_.executor.now();
+}
+
+// `rechecked`: a full scrub has read those of the noted objects that the shards still list.
+Task<> Scrubber::write_note(bool rechecked) {
+  const DamagedObjects found = damaged_objects();
+  DamagedObjects cleared;
+  for (const auto& one : noted_)
+    if (rechecked && !found.contains(one) && parts_.shards.find(one.first) != nullptr) cleared.insert(one);
+  if (cleared.empty() && std::ranges::includes(noted_, found)) co_return;
+  if (const auto updated = co_await update_damage_note(parts_.store, cleared, found); !updated) co_return;
+  for (const auto& one : cleared) noted_.erase(one);
+  noted_.insert(found.begin(), found.end());
 }
 
 Task<Result<void>> Scrubber::pass(Groups groups, bool full) {
@@ -269,7 +306,8 @@ Task<Result<void>> Scrubber::scrub_tables(bool full, bool all) {
     for (const shard::Table& table : tables::all_of(list)) {
       const tables::TableId id{ShardId(i), table.name()};
       const bool due = full && !finishing_ && (all || schedule_.is_due(id.name.nonce, ScrubSchedule::table_cycle));
-      if (!due && !(suspect_tables_.contains(id) && (full || suspect_tables_.at(id).empty()))) continue;
+      const bool noted = full && noted_.contains({id.shard, id.name.nonce});
+      if (!due && !noted && !(suspect_tables_.contains(id) && (full || suspect_tables_.at(id).empty()))) continue;
       suspect_tables_.try_emplace(id);  // what this scrub finds must not ask for another
       auto read = co_await tables::scrub(parts_.tables, id.shard, table, tables::OnDamage::repair);
       if (read)
@@ -291,21 +329,26 @@ Task<Result<void>> Scrubber::scrub_tables(bool full, bool all) {
 Task<Result<void>> Scrubber::scrub_books(const ScrubReport& report, bool all) {
   std::set<protocol::Hash> cleared = parts_.books.suspects();
   std::map<std::string, std::string> damaged;
+  DamagedObjects findings;
   for (const auto& [key, book] : report.books) {
     const auto random = codec::Reader(book.hash.view()).fixed<std::uint64_t>();
     const bool due = !finishing_ && (all || schedule_.is_due(random, ScrubSchedule::book_cycle));
-    if (!due && !cleared.contains(book.hash)) continue;
+    const std::vector<ShardId>& shards = report.book_shards.at(key);
+    const bool noted = std::ranges::any_of(shards, [&](ShardId id) { return noted_.contains({id, random}); });
+    if (!due && !noted && !cleared.contains(book.hash)) continue;
     if (wanted_groups_.any())  // all books can take hours
       ZEF_CO_TRY(co_await pass(std::exchange(wanted_groups_, {}), false));
     auto read = co_await scrub_book(parts_.executor, parts_.store, key, book);
     if (!read && !ledger::is_damage(read.error())) co_return read;
     if (read || co_await repair_book(key, book)) continue;
     damaged.emplace(key, read.error().message);
+    for (const ShardId id : shards) findings.emplace(id, random);
     cleared.erase(book.hash);
     parts_.books.suspects().insert(book.hash);
   }
   for (const protocol::Hash& hash : cleared) parts_.books.suspects().erase(hash);
   damaged_books_ = std::move(damaged);
+  book_findings_ = std::move(findings);
   co_return Result<void>{};
 }
 

@@ -9,6 +9,7 @@
 #include "ledger/directory.h"
 #include "tables/reader.h"
 #include "worker/upkeep/checkpointer.h"
+#include "worker/upkeep/damage_note.h"
 #include "worker/upkeep/scrub.h"
 #include "worker/upkeep/scrub_schedule.h"
 
@@ -45,6 +46,8 @@ class Scrubber {
   void compare_with_directory();
   void check_group_soon(std::size_t group);
   void suspect(const tables::TableId& table);  // a read has found a damaged copy
+  // Scrubs soon if an earlier owner has noted damage in a shard that has just arrived.
+  void check_note_soon();
   // Waits for the work that is pending, and starts no more.
   Task<> finish();
 
@@ -56,6 +59,9 @@ class Scrubber {
  private:
   using Groups = std::bitset<ledger::group_count>;
   Task<> run();
+  Task<> read_note();
+  Task<> write_note(bool rechecked);
+  [[nodiscard]] DamagedObjects damaged_objects() const;
   Task<Result<void>> pass(Groups groups, bool full);
   Task<Result<bool>> repair_group(std::size_t group, std::vector<ledger::OwnedShard>& own);
   Task<Result<void>> save_in_full(std::vector<protocol::ShardId> shards);
@@ -79,6 +85,9 @@ class Scrubber {
   std::map<std::string, std::string> damaged_books_;  // by key
   std::map<tables::TableId, std::string> suspect_tables_;  // with the damage, once a scrub has confirmed it
   bool everything_ = false;                                // in the next scrub
+  DamagedObjects book_findings_;                           // damaged_books_, as the note lists them
+  DamagedObjects noted_;                                   // of this worker's shards
+  bool note_wanted_ = true;
   Event wanted_;
   Event finished_;
   TaskScope scope_;  // last: its task uses everything above
