@@ -12,6 +12,7 @@
 #include "crypto/sha256.h"
 #include "store/errors.h"
 #include "store/file_listing.h"
+#include "store/file_owner.h"
 #include "store/file_stage.h"
 #include "store/file_waiting.h"
 #include "store/keys.h"
@@ -83,10 +84,10 @@ Result<void> FileDirectory::prepare() {
   if (options_.fsync && ::fsync(root_.get()) != 0) return problem("sync", "");
   const char* temp_directory = temp_directory_of(layout_);
   for (const char* own : {temp_directory, lock_directory})
-    if (::mkdirat(root_.get(), own, 0700) != 0 && errno != EEXIST) return problem("create", own);
-  temps_ = open_directory(root_, temp_directory);
+    if (!create_entry(root_, own, S_IFDIR | 0700) && errno != EEXIST) return problem("create", own);
+  temps_ = open_directory_to_write(root_, temp_directory);
   if (!temps_.valid()) return problem("open", temp_directory);
-  locks_ = open_directory(root_, lock_directory);
+  locks_ = open_directory_to_write(root_, lock_directory);
   if (!locks_.valid()) return problem("open", lock_directory);
   FileStage::create_all(locks_);
   remove_old_temps();
@@ -120,8 +121,7 @@ StoreError FileDirectory::failed(int error, std::string_view doing, std::string_
 
 StoreResult<FileDirectory::Temp> FileDirectory::write_temp(ByteView bytes, unsigned extra_mode) {
   std::string name = unique_file_name();
-  files::Descriptor file(
-      ::openat(temps_.get(), name.c_str(), O_RDWR | O_NOATIME | O_CREAT | O_EXCL | O_CLOEXEC, 0600 | extra_mode));
+  files::Descriptor file = create_temp_file(temps_, name, O_RDWR | O_NOATIME, 0600 | extra_mode);
   const std::string shown = fmt::format("{}/{}", temp_directory_of(layout_), name);
   if (!file.valid()) return std::unexpected(failed(errno, "create", shown));
   Temp temp(this, std::move(name), std::move(file));

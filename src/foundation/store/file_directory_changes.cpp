@@ -10,7 +10,7 @@
 #include "base/mutant.h"
 #include "store/errors.h"
 #include "store/file_directory.h"
-#include "store/file_listing.h"
+#include "store/file_owner.h"
 #include "store/file_stage.h"
 #include "store/file_waiting.h"
 #include "store/keys.h"
@@ -29,7 +29,7 @@ StoreResult<bool> FileDirectory::retry_if_gone(int error, std::string_view doing
 
 StoreResult<bool> FileDirectory::replace(const std::string& key, const Found& old, ByteView bytes, int tries) {
   ZEF_TRY_ASSIGN(auto& temp, write_temp(bytes, pending_bit()));
-  const files::Descriptor directory = open_directory(root_, directory_of(old.location));
+  const files::Descriptor directory = open_directory_to_write(root_, directory_of(old.location));
   if (!directory.valid()) return retry_if_gone(errno, "replace", old.location);
   const std::string name = name_in_directory(old.location);
   {

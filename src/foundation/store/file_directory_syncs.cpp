@@ -22,6 +22,7 @@
 #include "store/errors.h"
 #include "store/file_directory.h"
 #include "store/file_listing.h"
+#include "store/file_owner.h"
 #include "store/file_waiting.h"
 
 namespace zef::store {
@@ -93,9 +94,9 @@ StoreResult<std::optional<FileDirectory::Found>> FileDirectory::find_settled(con
 StoreResult<files::Descriptor> FileDirectory::make_directory(const files::Descriptor& parent, const std::string& path) {
   const std::string name = name_in_directory(path);
   for (int tries = 0; tries < file_tries_max; ++tries) {
-    const bool made = ::mkdirat(parent.get(), name.c_str(), 0700 | pending_bit()) == 0;
+    const bool made = create_entry(parent, name, S_IFDIR | 0700 | pending_bit());
     if (!made && errno != EEXIST) return std::unexpected(failed(errno, "create the directory", path));
-    files::Descriptor directory = open_directory(parent, name);
+    files::Descriptor directory = open_directory_to_write(parent, name);
     if (!directory.valid() && errno == ENOENT) continue;
     struct stat info{};
     if (!directory.valid() || ::fstat(directory.get(), &info) != 0)

@@ -9,6 +9,7 @@
 #include <charconv>
 
 #include "base/result.h"
+#include "store/file_owner.h"
 
 namespace zef::store {
 namespace {
@@ -29,8 +30,7 @@ std::expected<bool, int> claim_marker(const files::Descriptor& root, const char*
     struct stat info{};
     if (::fstatat(root.get(), marker, &info, 0) == 0) return !S_ISDIR(info.st_mode);
     if (errno != ENOENT) return std::unexpected(errno);
-    const files::Descriptor made(::openat(root.get(), marker, O_RDONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0400));
-    if (made.valid()) return true;
+    if (create_entry(root, marker, 0400)) return true;
     if (errno != EEXIST) return std::unexpected(errno);
   }
   return std::unexpected(EEXIST);

@@ -17,6 +17,7 @@
 #include "store/errors.h"
 #include "store/file_errors.h"
 #include "store/file_listing.h"
+#include "store/file_owner.h"
 #include "store/file_pack.h"
 #include "store/file_waiting.h"
 
@@ -45,7 +46,11 @@ int flock_within(const files::Descriptor& file, int mode, std::chrono::milliseco
 StoreResult<files::Descriptor> exclude_earlier_releases(const files::Descriptor& locks, const std::string& path,
                                                         unsigned hash, std::chrono::milliseconds wait) {
   const std::string name = std::to_string(hash % lock_file_count);
-  files::Descriptor file(::openat(locks.get(), name.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
+  const auto open_lock = [&] {
+    return files::Descriptor(::openat(locks.get(), name.c_str(), O_RDWR | O_NOFOLLOW | O_CLOEXEC));
+  };
+  files::Descriptor file = open_lock();
+  if (!file.valid() && errno == ENOENT && (create_entry(locks, name, 0600) || errno == EEXIST)) file = open_lock();
   const int mode = mutant("file_lock_exclusive") ? LOCK_EX : LOCK_SH;
   const int error = file.valid() ? flock_within(file, mode, wait) : errno;
   if (error == 0) return file;
@@ -95,7 +100,7 @@ std::string unique_file_name() {
 }
 
 void FileStage::create_all(const files::Descriptor& locks) {
-  for (unsigned i = 0; i < stage_count; ++i) (void)::mkdirat(locks.get(), stage_name(i).c_str(), 0700);
+  for (unsigned i = 0; i < stage_count; ++i) (void)create_entry(locks, stage_name(i), S_IFDIR | 0700);
 }
 
 StoreResult<FileStage> FileStage::acquire(const files::Descriptor& locks, const std::string& path,
@@ -105,11 +110,11 @@ StoreResult<FileStage> FileStage::acquire(const files::Descriptor& locks, const 
   const std::string name = stage_name(hash);
   const std::string shown = fmt::format("{}/{}", path, name);
   for (int tries = 0; tries < 2 * file_tries_max; ++tries) {  // a revocation takes two
-    files::Descriptor directory = open_directory(locks, name);
+    files::Descriptor directory = open_directory_to_write(locks, name);
     const int error = directory.valid() ? flock_within(directory, LOCK_EX, waits.rival) : errno;
-    // A command that ran as root may have made the directory.
+    // An earlier release that ran as root may have made the directory.
     if (error == ENOENT || (error == EACCES && ::unlinkat(locks.get(), name.c_str(), AT_REMOVEDIR) == 0)) {
-      if (::mkdirat(locks.get(), name.c_str(), 0700) != 0 && errno != EEXIST)
+      if (!create_entry(locks, name, S_IFDIR | 0700) && errno != EEXIST)
         return std::unexpected(error_of_errno(errno, "create the directory", shown));
       continue;
     }

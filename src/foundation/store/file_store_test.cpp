@@ -357,6 +357,43 @@ TEST(FileStoreErrors, a_folder_that_loses_its_rights_is_denied) {
             0);
 }
 
+// Creates a directory of the user of drop_rights(). Unless the test runs as root, that is its own user.
+struct stat create_unprivileged(const std::string& path) {
+  std::filesystem::create_directories(path);
+  [[maybe_unused]] const int refused = ::chown(path.c_str(), 65534, 65534);
+  struct stat info{};
+  ZEF_CHECK(::stat(path.c_str(), &info) == 0);
+  return info;
+}
+
+TEST(FileStoreOwners, what_root_creates_belongs_to_the_owner_of_the_store) {
+  const TempDirectory directory;
+  const struct stat store = create_unprivileged(directory / "bucket");
+  User user(directory / "bucket");
+  const auto created = user.create("a/b/x", "x");
+  ASSERT_TRUE(created.has_value());
+  ASSERT_TRUE(user.replace("a/b/x", "y", std::get<Created>(*created).tag).has_value());
+  ASSERT_TRUE(user.append("log/0000000000000000", "packed").has_value());
+  ASSERT_TRUE(user.create("epochs/0000000000000001", "grouped").has_value());
+  for (const auto& entry : std::filesystem::recursive_directory_iterator(directory / "bucket")) {
+    struct stat info{};
+    ASSERT_EQ(::lstat(entry.path().c_str(), &info), 0);
+    EXPECT_EQ(info.st_uid, store.st_uid) << entry.path();
+    EXPECT_EQ(info.st_gid, store.st_gid) << entry.path();
+    EXPECT_FALSE(entry.path().filename().string().starts_with("~draft")) << entry.path();
+  }
+}
+
+TEST(FileStoreOwners, root_writes_through_no_link_of_another_user) {
+  const TempDirectory directory;
+  const bool is_root = create_unprivileged(directory / "bucket").st_uid != ::geteuid();
+  std::filesystem::create_directories(directory / "elsewhere");
+  std::filesystem::create_directory_symlink(directory / "elsewhere", directory / "bucket/a");
+  User user(directory / "bucket");
+  EXPECT_EQ(user.create("a/x", "x").has_value(), !is_root);
+  EXPECT_EQ(std::filesystem::is_empty(directory / "elsewhere"), is_root);
+}
+
 TEST(FileStoreErrors, rejects_paths_that_are_no_folder) {
   const TempDirectory directory;
   ManualExecutor executor;
