@@ -19,7 +19,8 @@ constexpr int account_not_found = 2;  // all sources may lag behind its opening
 // All of a report that must not depend on the order of the sources.
 codec::Json verdict_of(const Output& output) {
   codec::Json verdict{{"status", output.status}};
-  for (const char* key : {"verdict", "quorum", "ledger_requests", "unconfirmed_requests", "conflicts", "state"})
+  for (const char* key :
+       {"verdict", "quorum", "quorum_since_epoch", "ledger_requests", "unconfirmed_requests", "conflicts", "state"})
     verdict[key] = output.json.value(key, codec::Json());
   std::map<std::string, codec::Json> sources;
   for (codec::Json source : output.json.at("validators")) {
@@ -75,6 +76,10 @@ void ConspiracyTrial::check_report(const codec::Json& report, bool is_final) con
               "a key is charged with the damage of a copy");
   }
   require(!must_prove || report.at("quorum") == true, "the honest members are no quorum");
+  // Epoch 1 replaced more than f keys, and epoch 2 none.
+  const auto is_retired = [](const codec::Json& it) { return it.at("retired") == true; };
+  if (must_prove && !report.contains("account") && std::ranges::none_of(report.at("validators"), is_retired))
+    require(report.at("quorum_since_epoch") == 1, "the quorum is said to cover the wrong epochs");
   require(report.at("ledger_requests") <= real_.events().size(), "the ledger has more requests than were made");
   require(conspiracy_.lie() != "none" || report.at("verdict") != "faulty", "status 1 without a lie");
 }

@@ -53,17 +53,20 @@ Task<Result<void>> AccountAudit::find_opening() {
 
 // A quorum's proof counts a credit only if a quorum publishes it. One of that quorum is honest and has executed any request
 // that was acknowledged before the credit, so the balance cannot mix new income with old spending. More than f of the weight
-// would not do: the owner can keep its requests from one honest validator.
+// would not do: the owner can keep its requests from one honest validator. For a request of an earlier epoch, that argument
+// needs a quorum of that epoch's committee. A request of a later epoch rules such a request out, because it would precede it.
 Result<AccountProof> AccountAudit::prove(const AuditResult& report) {
   AuditedAccount record = work_.accounts.load(work_.only.value());
   const Uid& account = record.key.account;
   std::uint64_t requests = 0;
   bool is_known = record.opening || !record.views.empty();
   std::map<SourceId, std::uint64_t> heads;  // that the verdicts describe
+  std::map<SourceId, PublicKey> keys;
   for (const Source& source : sources_) {
     if (source.state() == nullptr || source.has_faults()) continue;
     const SourceReport its = source.report();
     if (!report.quorum || its.verdict() == AuditVerdict::clean) heads[source.state()->replay.id] = its.statistics.head;
+    if (its.key) keys.emplace(source.state()->replay.id, *its.key);
     is_known |= source.state()->replay.last.coverage.rows > 0;
     requests = std::max(requests, std::min(its.statistics.requests, record.accepted()));
   }
@@ -79,6 +82,7 @@ Result<AccountProof> AccountAudit::prove(const AuditResult& report) {
   Balance income = work_.accounts.genesis_balance(account);
   Balance awaited = 0;  // confirmed, but not counted
   std::optional<std::pair<Uid, std::uint64_t>> counted;
+  std::uint64_t since = report.quorum_since_epoch;
   for (ByteView next = answered_.next(); !next.empty();) {
     KeyReader first(next);
     const std::pair<Uid, std::uint64_t> cause{first.uid(), first.number()};
@@ -93,8 +97,13 @@ Result<AccountProof> AccountAudit::prove(const AuditResult& report) {
       is_trusted |= rest.number() != 0;
     }
     const bool is_confirmed = is_trusted || work_.witnesses.suffice(sources, Trust::confirmed);
-    const bool has_quorum = work_.witnesses.weight_of(sources) >= work_.network.newest().committee.quorum();
+    std::vector<PublicKey> publishers;
+    for (const SourceId source : sources)
+      if (const auto found = keys.find(source); found != keys.end()) publishers.push_back(found->second);
+    const std::optional<std::uint64_t> its_since = quorum_since(work_.network, publishers);
+    const bool has_quorum = its_since.has_value();
     if (!sources.empty() && (report.quorum ? has_quorum : is_confirmed) && std::exchange(counted, cause) != cause) {
+      since = std::max(since, its_since.value_or(0));
       ++credits;
       income += amount;
     } else if (!sources.empty()) {
@@ -103,6 +112,8 @@ Result<AccountProof> AccountAudit::prove(const AuditResult& report) {
       awaited += is_confirmed ? amount : 0;
     }
   }
+  const Epoch reached = requests > 0 ? work_.accounts.fact(record.key, record.chain, requests - 1).epoch : first_epoch;
+  if (report.quorum && reached.value() < since) proof.quorum_since_epoch = since;
   books::AccountRow& state = proof.account.state = state_after(work_.accounts, record, {requests, credits}, income);
   const Balance left = income - work_.accounts.totals_after(record.key, record.chain, requests).spent;
   if (left + awaited < 0)

@@ -11,6 +11,7 @@ struct AccountProof {
   ProvenAccount account;
   bool is_known = false;  // to the genesis or any source
   std::vector<std::string> gaps;
+  std::uint64_t quorum_since_epoch = 0;  // that of AuditResult, for this account and its credits
 };
 
 class AccountAudit {

@@ -158,15 +158,12 @@ struct Auditor::State {
         its.gaps.push_back(fmt::format("still being read after {} s", *time / std::chrono::seconds(1)));
     }
     note_conflicts(report);
-    const Committee& committee = work.network.newest().committee;
-    unsigned __int128 weight = 0;
-    for (const ValidatorInfo& member : committee.validators()) {
-      const auto is_clean = [&](const SourceReport& it) {
-        return it.key == member.public_key && it.verdict() == AuditVerdict::clean;
-      };
-      if (std::ranges::any_of(report.sources, is_clean)) weight += member.weight;
-    }
-    report.quorum = weight >= committee.quorum();
+    std::vector<PublicKey> clean;
+    for (const SourceReport& source : report.sources)
+      if (source.key && source.verdict() == AuditVerdict::clean) clean.push_back(*source.key);
+    const std::optional<std::uint64_t> since = quorum_since(work.network, clean);
+    report.quorum = since.has_value();
+    report.quorum_since_epoch = since.value_or(0);
     return report;
   }
 
@@ -226,6 +223,7 @@ Task<Result<ProvenAccount>> Auditor::prove_account(AuditResult& report) {
   ZEF_CO_TRY(co_await state_->single.find_opening());
   report = state_->report();
   ZEF_CO_TRY_ASSIGN(auto& proof, state_->single.prove(report));
+  report.quorum_since_epoch = proof.quorum_since_epoch;
   if (report.verdict() != AuditVerdict::faulty) report.gaps = std::move(proof.gaps);
   if (!proof.is_known && report.verdict() == AuditVerdict::clean)
     co_return fail(ErrorKind::not_found,

@@ -144,6 +144,8 @@ struct AuditResult {
   std::uint64_t ledger_requests = 0;       // also from heads after the proven ones
   std::uint64_t unconfirmed_requests = 0;  // that the ledger leaves out
   bool quorum = false;                     // the clean sources are a quorum of the newest known committee
+  // With a quorum: operations acknowledged before this epoch may be missing, unless its sweep had finished.
+  std::uint64_t quorum_since_epoch = 0;
 
   [[nodiscard]] AuditVerdict verdict() const;  // the worst
   [[nodiscard]] std::uint64_t sum(std::uint64_t Statistics::* counter) const;

@@ -234,6 +234,34 @@ TEST_F(VerdictTest, an_account_proof_takes_the_longest_chain_and_all_credits_onc
   }
 }
 
+TEST_F(VerdictTest, a_quorum_covers_only_the_epochs_in_which_its_keys_were_a_quorum) {
+  Bucket stayed(net_, 1), third(net_, 2), fourth(net_, 3), retired(net_, 2);
+  net_.begin_epoch({2, 3});
+  third.key = &net_.validator_key(2, Epoch(1));
+  fourth.key = &net_.validator_key(3, Epoch(1));
+  const Request request{Epoch(1), net_.uid(1), {}, Hash{net_.id().bytes}, pay(net_.uid(2), 5)};
+  for (Bucket* source : {&stayed, &third, &fourth}) {
+    source->execute(net_.uid(1), net_.proof(request));
+    source->receive(net_.uid(2), net_.uid(1), 0, 5);
+  }
+  for (Bucket* source : {&bucket_, &stayed, &third, &fourth, &retired}) {
+    Bucket::put(*source->certified, ledger::epoch_key(Epoch(1)), codec::encode(net_.network().epochs->decisions()[0]));
+    source->publish();
+  }
+  const auto since = [&](const std::vector<testing::Buckets>& sources, const Auditor::Options& options) {
+    EXPECT_EQ(audit(sources, options), "clean");
+    EXPECT_TRUE(report_.quorum);
+    return report_.quorum_since_epoch;
+  };
+  const std::vector<testing::Buckets> present{stayed, third, fourth}, both{bucket_, stayed, third, fourth, retired};
+  EXPECT_EQ(since(present, {}), 1U);
+  EXPECT_EQ(since(present, {.account = net_.uid(0)}), 1U);
+  EXPECT_EQ(since(present, {.account = net_.uid(1)}), 0U) << "its request shows that it has entered epoch 1";
+  EXPECT_EQ(since(both, {}), 0U);
+  EXPECT_EQ(since(both, {.account = net_.uid(0)}), 0U);
+  EXPECT_EQ(since(both, {.account = net_.uid(2)}), 1U) << "no quorum of epoch 0 publishes its credit";
+}
+
 TEST_F(VerdictTest, a_row_that_claims_requests_without_a_book_is_a_fault) {
   bucket_.rows[1].next = SequenceNumber(3);
   bucket_.publish();

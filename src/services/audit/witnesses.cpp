@@ -26,6 +26,19 @@ Signers signers_of(const Certificate& certificate) {
   return signers;
 }
 
+std::optional<std::uint64_t> quorum_since(const Network& network, const std::vector<PublicKey>& keys) {
+  std::optional<std::uint64_t> since;
+  for (std::uint64_t end = network.newest().epoch.value() + 1; end > 0; --end) {
+    const Committee& committee = network.in(Epoch(end - 1)).committee;
+    Weight weight = 0;
+    for (const ValidatorInfo& member : committee.validators())
+      if (std::ranges::find(keys, member.public_key) != keys.end()) weight += member.weight;
+    if (weight < committee.quorum()) break;
+    since = end - 1;
+  }
+  return since;
+}
+
 void Witnesses::set_sources(std::map<SourceId, PublicKey> keys) {
   keys_ = std::move(keys);
   epoch_ = network_.newest().epoch;

@@ -15,6 +15,10 @@ using client::Weight;
 
 [[nodiscard]] Signers signers_of(const protocol::Certificate& certificate);
 
+// The first epoch from which the keys are a quorum of every committee; empty if they are none of the newest.
+[[nodiscard]] std::optional<std::uint64_t> quorum_since(const protocol::Network& network,
+                                                        const std::vector<protocol::PublicKey>& keys);
+
 // Only an authentic request can prove a fault of a source that has not published it.
 enum class Trust : std::uint8_t { confirmed, authentic };
 

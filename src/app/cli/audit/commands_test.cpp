@@ -190,6 +190,17 @@ TEST(AuditReport, shows_what_others_wrote_as_text_only) {
   EXPECT_NE(page.find("&lt;img src=x&gt;"), std::string::npos);
 }
 
+TEST(AuditReport, names_the_epoch_before_which_a_quorum_may_omit_payments) {
+  AuditReport report{{}, "00", "town", 1};
+  report.sources.push_back({.url = "a", .statistics = {.proven_head = 1}});
+  EXPECT_TRUE(to_json(report)["quorum_since_epoch"].is_null());
+  report.quorum = true;
+  EXPECT_FALSE(to_text(report, false).contains("may omit"));
+  report.quorum_since_epoch = 2;
+  EXPECT_TRUE(to_text(report, false).contains("may omit payments from before epoch 2"));
+  EXPECT_EQ(to_json(report)["quorum_since_epoch"], 2);
+}
+
 TEST(AuditProgress, tells_rate_and_time_left) {
   EXPECT_EQ(progress_line("alpha", 25'000'000, 100'000'000, 2),
             "alpha  [#####---------------]  25 %  12.5 MB/s  0:06 left");

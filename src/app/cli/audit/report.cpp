@@ -36,13 +36,22 @@ std::string rate_of(const AuditReport& report) {
                      grouped(static_cast<std::uint64_t>(rate)));
 }
 
+std::string omissions_of(const AuditReport& report) {
+  if (!report.quorum) return " The sources are not a quorum, so they may omit payments.";
+  if (report.quorum_since_epoch == 0) return "";
+  return fmt::format(
+      " The sources may omit payments from before epoch {}, unless their heads follow its sweep: ask the "
+      "operators whether it has finished.",
+      report.quorum_since_epoch);
+}
+
 std::string conclusion_of(const AuditReport& report) {
   const std::uint64_t faults = report.faults();
   switch (report.verdict()) {
     case audit::AuditVerdict::clean:
       return std::string("No faults: every request, credit and state follows from the genesis.") +
              (report.sum(&audit::Statistics::age) == 0 ? "" : " Heads after the proven ones await their answers.") +
-             (report.quorum ? "" : " The sources are not a quorum, so they may omit payments.");
+             omissions_of(report);
     case audit::AuditVerdict::incomplete:
       return "Incomplete: nothing wrong was found, but the listed items are unproven. Audit again after the next "
              "publication.";
@@ -207,6 +216,7 @@ ExitCode exit_code_for(const audit::AuditResult& report) {
 codec::Json to_json(const AuditReport& report) {
   codec::Json json = verdict_json(report.verdict(), report.faults() == 0 ? report.error() : std::nullopt);
   json.update({{"quorum", report.quorum},
+               {"quorum_since_epoch", report.quorum ? codec::Json(report.quorum_since_epoch) : codec::Json()},
                {"ledger_requests", report.ledger_requests},
                {"unconfirmed_requests", report.unconfirmed_requests},
                {"conflicts", codec::to_json(report.conflicts)},
