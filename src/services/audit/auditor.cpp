@@ -144,6 +144,16 @@ struct Auditor::State {
     return report;
   }
 
+  // A pass begins by forgetting what was wrong in the previous one, so only its end can make a source clean again.
+  SourceReport report_on(const Source& source) {
+    SourceReport its = source.report();
+    if (!readers->busy_for(source)) return finished.insert_or_assign(&source, std::move(its)).first->second;
+    const auto earlier = finished.find(&source);
+    if (earlier == finished.end() || earlier->second.verdict() == AuditVerdict::clean || its.statistics.faults > 0)
+      return its;
+    return earlier->second;
+  }
+
   AuditResult report() {
     if (work.epochs_conflict) return report_epoch_conflict();
     AuditResult report{.conflicts = outside.conflicts,
@@ -151,7 +161,7 @@ struct Auditor::State {
                        .unconfirmed_requests = outside.unconfirmed};
     for (const std::string& url : urls) {
       const Source& source = *source_at(url);
-      SourceReport& its = report.sources.emplace_back(source.report());
+      SourceReport& its = report.sources.emplace_back(report_on(source));
       its.url = url;
       if (const auto time = readers->busy_for(source);
           time && (time >= reading_time_max || its.verdict() == AuditVerdict::incomplete))
@@ -172,7 +182,8 @@ struct Auditor::State {
   std::deque<Source> sources;
   AccountAudit single{work, sources};
   std::vector<Adoption> saved_epochs;
-  OutsideLedger outside;  // at the last review
+  OutsideLedger outside;                           // at the last review
+  std::map<const Source*, SourceReport> finished;  // on each source's last pass that has ended
   bool is_reviewed = false;
   bool has_unsaved_news = false;
   bool has_new_witnesses = false;  // since the ledger has settled
@@ -200,7 +211,7 @@ Result<Auditor> Auditor::open(Executor& executor, const Genesis& genesis, const 
     if (state->source_at(location.url) == nullptr) state->sources.emplace_back(state->work, std::move(location));
   }
   state->set_witnesses();
-  state->readers.emplace(state->work, state->sources, state->sources.size() > 1 ? options.delay_max : std::nullopt);
+  state->readers.emplace(state->work, state->sources, options.delay_max);
   return Auditor(std::move(state));
 }
 

@@ -97,6 +97,7 @@ SourceReport Source::report() const {
     if (report.gaps.empty() && !report.error) statistics = statistics_of(work_, proven_->record);
     statistics.proven_head = proven_->record.number;
     statistics.age = proven_->age;
+    if (error_) statistics.age += state_->chain.newest.number - state_->replay.last.number;  // unread heads
     report.proven_read_at = proven_->record.read_at;
   }
   if (certified_) {

@@ -239,6 +239,55 @@ TEST_F(SourceTest, a_slow_source_does_not_hold_up_a_watcher) {
   EXPECT_EQ(summary(), "clean");
 }
 
+// While `fails` is set, a catalog takes half a minute and then does not come.
+class HangingStore final : public store::ForwardingStore {
+ public:
+  HangingStore(store::ObjectStore& inner, Executor& executor) : ForwardingStore(inner), executor_(executor) {}
+  Task<store::StoreResult<std::optional<store::Object>>> get(std::string key,
+                                                             std::optional<store::Range> range) override {
+    if (!fails || !key.starts_with("catalogs/")) co_return co_await ForwardingStore::get(key, range);
+    co_await sleep_for(executor_, std::chrono::seconds(30));
+    co_return store::store_fail(store::StoreErrorKind::unavailable, "503");
+  }
+
+  bool fails = false;
+
+ private:
+  Executor& executor_;
+};
+
+TEST_F(SourceTest, an_unreadable_source_stays_so_while_a_watcher_tries_it_again) {
+  Bucket other(net_, 1);
+  other.publish();
+  bucket_.publish();
+  for (const bool is_alone : {false, true}) {
+    zef::testing::ManualExecutor executor;
+    const auto certified = store::make_memory_store(executor, bucket_.certified);
+    const auto hanging = std::make_shared<HangingStore>(*certified, executor);
+    std::vector<Location> locations{location_of("host", hanging, store::make_memory_store(executor, bucket_.states))};
+    if (!is_alone) locations.push_back(LocalAudit::locations_of(executor, {other}).front());
+    const Duration share = std::chrono::seconds(10);
+    Auditor auditor = Auditor::open(executor, net_.genesis(), net_.network(), locations, {.delay_max = share}).value();
+    const auto is_unreadable_in_next_pass = [&] {
+      executor.advance(share);
+      const MonotonicTime began = executor.now();
+      report_ = executor.run_until(auditor.advance()).value();
+      EXPECT_TRUE(executor.now() - began <= share);
+      return report_.sources[0].error.has_value();
+    };
+    ASSERT_FALSE(is_unreadable_in_next_pass());
+    hanging->fails = true;
+    transfer(bucket_, alice_, 5);
+    bucket_.publish();
+    for (int pass = 0; !is_unreadable_in_next_pass(); ++pass) ASSERT_LT(pass, 10);
+    EXPECT_EQ(statistics().age, 1U);
+    for (int pass = 0; pass < 10; ++pass) EXPECT_TRUE(is_unreadable_in_next_pass()) << pass;
+    hanging->fails = false;
+    for (int pass = 0; is_unreadable_in_next_pass(); ++pass) ASSERT_LT(pass, 10);
+    EXPECT_EQ(summary(), "clean");
+  }
+}
+
 TEST_F(SourceTest, a_watcher_that_is_killed_while_it_reads_a_slow_source_resumes_without_a_fault) {
   Bucket slow(net_, 1);
   bucket_.publish();
