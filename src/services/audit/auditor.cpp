@@ -88,14 +88,6 @@ struct Auditor::State {
     co_return work.file.status();
   }
 
-  // A saved epoch that was forged would contradict the honest sources in every later run.
-  [[nodiscard]] bool may_save_epochs() const {
-    const std::size_t known = work.network.epochs->decisions().size();
-    const auto publishers =
-        std::ranges::count_if(sources, [&](const Source& it) { return it.epochs().size() >= known; });
-    return known == work.header.epochs.size() || work.has_all_epochs || 2 * publishers > std::ssize(sources);
-  }
-
   // Judges and saves what was read. No source reads meanwhile.
   Task<Result<void>> review() {
     if (work.epochs_conflict) co_return work.file.status();
@@ -113,8 +105,7 @@ struct Auditor::State {
       co_await work.ledger.reconsider_all(work.pace);
     }
     if (has_news) ZEF_CO_TRY(co_await review_claims());
-    has_unsaved_news |= has_news || has_lasting_fault();
-    if (may_save_epochs() && std::exchange(has_unsaved_news, false)) ZEF_CO_TRY(work.commit());
+    if (has_news || has_lasting_fault()) ZEF_CO_TRY(work.commit());
     readers->resume(work.executor.now() - began);
     co_return work.file.status();
   }
@@ -185,7 +176,6 @@ struct Auditor::State {
   OutsideLedger outside;                           // at the last review
   std::map<const Source*, SourceReport> finished;  // on each source's last pass that has ended
   bool is_reviewed = false;
-  bool has_unsaved_news = false;
   bool has_new_witnesses = false;  // since the ledger has settled
   std::optional<Readers> readers;  // last: its tasks use everything above
 };

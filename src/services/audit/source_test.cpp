@@ -1,5 +1,4 @@
 // Sources: their keys, their chains of heads, their mirrors, and hosts that fail.
-#include "audit/state/state_file.h"
 #include "audit/testing/verdict_fixture.h"
 #include "store/errors.h"
 #include "store/forwarding_store.h"
@@ -330,8 +329,6 @@ TEST_F(SourceTest, a_copy_with_a_forged_epoch_charges_no_key) {
   Bucket::put(*bucket_.certified, ledger::epoch_key(Epoch(1)), codec::encode(forged));
   Bucket honest(net_, 3);
   audit({bucket_, honest}, {.state_file = directory_ / "state"});
-  EXPECT_EQ(StateTable<>(*std::make_unique<StateFile>(directory_ / "state"), "header").size(), 0U)
-      << "the epoch is saved";
   LocalAudit watch(net_, {bucket_, honest});
   static_cast<void>(watch.advance());
   EXPECT_FALSE(watch.report.sources[0].faults.at(0).is_signed);
@@ -341,6 +338,20 @@ TEST_F(SourceTest, a_copy_with_a_forged_epoch_charges_no_key) {
   ASSERT_TRUE(watch.advance());
   EXPECT_EQ(watch.report.conflicts.at(0).rule, "epoch");
   EXPECT_EQ(watch.faults(), "");
+  EXPECT_EQ(audit({bucket_, honest}, {.state_file = directory_ / "state"}), "epoch: epoch 1");
+}
+
+TEST_F(SourceTest, heads_are_saved_after_an_epoch_change_although_a_source_is_gone) {
+  const testing::Buckets gone;
+  const Auditor::Options options{.state_file = directory_ / "state"};
+  Bucket twin(net_);
+  transfer(bucket_, alice_, 5);
+  for (Bucket* source : {&bucket_, &twin}) {
+    Bucket::put(*source->certified, ledger::epoch_key(Epoch(1)), codec::encode(net_.next_epoch()));
+    source->publish();
+  }
+  EXPECT_THAT(audit({bucket_, gone}, options), StartsWith("error: source-1"));
+  EXPECT_THAT(audit({twin, gone}, options), StartsWith("fork: "));
 }
 
 TEST_F(SourceTest, a_briefly_missing_file_does_not_end_a_watch) {
