@@ -59,6 +59,7 @@ class HeadSearch {
     // A validator publishes an epoch before the heads that depend on it.
     ZEF_CO_TRY(co_await learn_epochs());
     if (!found_.stray) found_.stray = stray_epoch_;
+    found_.stray_epoch = stray_epoch_;
     found_.unreadable_epoch = unreadable_epoch_;
     co_return std::move(found_);
   }

@@ -32,6 +32,7 @@ struct NewestHead {
   std::optional<protocol::PublicKey> key;  // empty if no known key has signed the heads
   // An invalid object where a head or an epoch would be; set if there is no head.
   std::optional<Error> stray;
+  std::optional<Error> stray_epoch;  // the same, of an epoch only
   // Access to the next epoch was denied: it may exist, so its absence proves no fault.
   std::optional<Error> unreadable_epoch;
 };

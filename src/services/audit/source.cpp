@@ -122,7 +122,10 @@ Task<> Source::locate() {
 Task<> Source::locate_with_all_epochs() {
   const bool may_help =
       (has_unknown_key() || newest_.stray) && own_network_.newest().epoch < work_.network.newest().epoch;
-  if (may_help && !has_signed_faults() && !work_.epochs_conflict) accept(co_await find_newest(work_.network));
+  if (!may_help || has_signed_faults() || work_.epochs_conflict) co_return;
+  auto found = co_await find_newest(work_.network);
+  if (found && !found->stray) found->stray = newest_.stray_epoch;  // this search has skipped that file
+  accept(std::move(found));
 }
 
 Task<Result<void>> Source::follow_chain() {

@@ -354,6 +354,17 @@ TEST_F(SourceTest, heads_are_saved_after_an_epoch_change_although_a_source_is_go
   EXPECT_THAT(audit({twin, gone}, options), StartsWith("fork: "));
 }
 
+TEST_F(SourceTest, another_source_does_not_hide_a_damaged_epoch) {
+  Bucket other(net_, 1);
+  Bytes decision = codec::encode(net_.next_epoch());
+  Bucket::put(*other.certified, ledger::epoch_key(Epoch(1)), decision);
+  decision.pop_back();
+  Bucket::put(*bucket_.certified, ledger::epoch_key(Epoch(1)), decision);
+  for (Bucket* source : {&bucket_, &other}) source->publish();
+  EXPECT_THAT(audit({bucket_, other}), StartsWith("head: certified/epochs/"));
+  EXPECT_EQ(report_.sources[1].verdict(), AuditVerdict::clean);
+}
+
 TEST_F(SourceTest, a_briefly_missing_file_does_not_end_a_watch) {
   transfer(bucket_, alice_, 5);
   bucket_.publish();
