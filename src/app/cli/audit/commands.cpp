@@ -196,7 +196,7 @@ Result<ExitCode> run_export(const PublicationFlags& flags) {
   ZEF_TRY_ASSIGN(const auto& file, audit::AuditExport::create(flags.to, session.genesis(), session.network(), visible));
   ZEF_TRY(session.open({}));
   ZEF_TRY_ASSIGN(const auto& report, session.advance());
-  if (const auto error = report.error(); error && report.faults() == 0) return std::unexpected(*error);
+  if (const auto error = report.total_failure()) return std::unexpected(*error);
   ZEF_TRY(session.run(session.auditor().visit_ledger(file->writer())));
   ZEF_TRY(file->finish(report));
   return show_report({}, report);

@@ -170,6 +170,11 @@ TEST_F(AuditCommand, exports_the_past_as_a_database) {
   EXPECT_EQ(count("SELECT SUM(amount) FROM credit"), static_cast<std::int64_t>(totals.received));
   EXPECT_EQ(count("SELECT SUM(balance) FROM account"), static_cast<std::int64_t>(totals.balances));
   EXPECT_EQ(run({"export", file, public_, "--genesis", genesis_}), 4) << "it is there already";
+  const std::string partial = directory_ / "partial.sqlite", nothing = directory_ / "nothing";
+  EXPECT_EQ(run({"export", partial, nothing, "--genesis", genesis_}), 2);
+  EXPECT_FALSE(std::filesystem::exists(partial));
+  EXPECT_EQ(run({"export", partial, nothing, public_, "--genesis", genesis_}), 2);
+  EXPECT_TRUE(std::filesystem::exists(partial)) << "the other source is still exported";
 }
 
 TEST_F(AuditCommand, tells_what_it_cannot_audit) {
