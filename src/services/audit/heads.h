@@ -12,6 +12,7 @@ namespace zef::audit {
 inline constexpr std::uint64_t head_bytes_max = 4096;
 inline constexpr std::uint64_t epoch_bytes_max = 1U << 20;
 inline constexpr std::uint64_t catalog_bytes_max = 8U << 20;
+inline constexpr std::uint64_t links_required = 64;  // heads that a clean verdict needs, back from the newest
 
 struct HeadId {
   std::uint64_t number = 0;

@@ -172,7 +172,12 @@ Task<Result<std::optional<PublicHead>>> Mirror::compare_heads(const NewestHead& 
     // A head in the wrong place is damage, not evidence.
     if (own && own->id.number == id.number && books::signer_of(parts_.network, *own)) co_return head.value_or(later);
     if (!head && !is_absence(head.error())) co_return std::unexpected(head.error());
-    if (!head && (last.number == 0 || id.number < last.number)) break;
+    if (!head && (last.number == 0 || id.number < last.number)) {
+      (id.number + links_required > newest.head->id.number ? metrics_.gaps : metrics_.warnings)
+          .push_back(fmt::format("head {} and earlier ones were not copied ({}): use a source that has every head",
+                                 id.number, head.error().message));
+      break;
+    }
     if (!head) {
       metrics_.unlinked = id.number;
       co_return co_await find_contradiction(certified_, parts_.network, *newest.key, last);
@@ -183,18 +188,54 @@ Task<Result<std::optional<PublicHead>>> Mirror::compare_heads(const NewestHead& 
   co_return std::nullopt;
 }
 
-// Other bytes for the same epoch may be damage, other votes or another decision, so they are kept.
+// Empty if the decision is missing or no quorum has signed it, so it proves nothing and may be replaced.
+Task<Result<std::optional<Adoption>>> Mirror::own_epoch(Epoch number) {
+  const auto bytes = co_await own_.get(ledger::epoch_key(number), {0, epoch_bytes_max});
+  if (!bytes && !is_damage(bytes.error())) co_return std::unexpected(bytes.error());
+  if (!bytes) co_return std::nullopt;
+  auto decision = codec::decode<Adoption>(ByteView(*bytes));
+  if (!decision || decision->what.next.number != number ||
+      !check_signed(parts_.network.in(Epoch(number.value() - 1)), *decision))
+    co_return std::nullopt;
+  co_return std::optional<Adoption>(std::move(*decision));
+}
+
+// The source's epoch or head that contradicts the mirror. Epochs come first, because they decide whose heads are valid.
+Task<Result<std::optional<Bytes>>> Mirror::find_fork(const NewestHead& newest) {
+  for (const Adoption& decision : parts_.network.epochs->decisions()) {
+    ZEF_CO_TRY_ASSIGN(const auto& own, co_await own_epoch(decision.what.next.number));
+    if (own && own->what.next != decision.what.next) co_return std::optional<Bytes>(codec::encode(decision));
+  }
+  ZEF_CO_TRY_ASSIGN(const auto& head, co_await compare_heads(newest));
+  if (!head) co_return std::nullopt;
+  co_return std::optional<Bytes>(*content_of(*head));
+}
+
+// A host that also denies access to the next head may do so for every object that it lacks.
+Task<Result<void>> Mirror::note_denied_epoch(const NewestHead& newest) {
+  if (!newest.unreadable_epoch) co_return Result<void>();
+  ZEF_CO_TRY(co_await certified_.probe(books::head_key(metrics_.head + 1), head_bytes_max));
+  (certified_.denial() ? metrics_.warnings : metrics_.gaps)
+      .push_back(fmt::format("the next epoch, if there is one, was not copied ({}): check the source's permissions",
+                             newest.unreadable_epoch->message));
+  co_return Result<void>();
+}
+
+// An object that is replaced may be a decision of another chain of epochs, so it is kept.
 Task<Result<void>> Mirror::copy_epochs() {
   for (const Adoption& decision : parts_.network.epochs->decisions()) {
-    const Epoch number = decision.what.next.number;
-    const std::string key = ledger::epoch_key(number);
+    ZEF_CO_TRY_ASSIGN(const auto& own, co_await own_epoch(decision.what.next.number));
+    if (own) {
+      ++metrics_.kept;
+      continue;
+    }
+    const std::string key = ledger::epoch_key(decision.what.next.number);
     const auto there = co_await own_.get(key, {0, epoch_bytes_max});
     if (!there && !is_damage(there.error())) co_return std::unexpected(there.error());
-    const Bytes bytes = codec::encode(decision);
-    if (there && *there == bytes) continue;
     if (there)
       ZEF_CO_TRY(co_await put(parts_.to_certified, evidence_key(crypto::sha256(*there)), store::content(*there)));
-    ZEF_CO_TRY(co_await put(parts_.to_certified, key, store::content(bytes)));
+    ZEF_CO_TRY(co_await put(parts_.to_certified, key, store::content(codec::encode(decision))));
+    ++(there ? metrics_.repaired : metrics_.copied);
   }
   co_return Result<void>();
 }
@@ -210,12 +251,13 @@ Task<Result<void>> Mirror::copy_all(PublicHead newest) {
 Task<Result<Mirror::Metrics>> Mirror::run() {
   ZEF_CO_TRY_ASSIGN(const NewestHead& newest, co_await require_newest_head(certified_, parts_.network));
   metrics_.head = newest.head->id.number;
-  ZEF_CO_TRY_ASSIGN(const auto& fork, co_await compare_heads(newest));
-  if (const std::optional<PublicHead>& evidence = fork) {
-    const std::string key = evidence_key(evidence->id.hash);
+  ZEF_CO_TRY_ASSIGN(const auto& fork, co_await find_fork(newest));
+  if (const std::optional<Bytes>& evidence = fork) {
+    const std::string key = evidence_key(crypto::sha256(*evidence));
     metrics_.fork = "certified/" + key;
-    ZEF_CO_TRY(co_await put(parts_.to_certified, key, content_of(*evidence)));
+    ZEF_CO_TRY(co_await put(parts_.to_certified, key, store::content(*evidence)));
   } else if (metrics_.behind == 0 && metrics_.unlinked == 0) {
+    ZEF_CO_TRY(co_await note_denied_epoch(newest));
     ZEF_CO_TRY(co_await copy_all(*newest.head));
   }
   metrics_.bytes = certified_.bytes() + states_.bytes();

@@ -2,8 +2,8 @@
 // Only what is missing or damaged there is read, and all hashes are checked. Heads are written after the files and newest
 // first, so a reader that follows them never meets half a copy.
 //
-// A signed head in the mirror is evidence, and is never replaced. If the source contradicts one, the mirror stores the
-// source's head beside it and changes nothing else.
+// A signed head or epoch in the mirror is evidence, and is never replaced. If the source contradicts one, the mirror stores
+// the source's object beside it and changes nothing else.
 //
 // Thread rule: one executor.
 #pragma once
@@ -11,6 +11,7 @@
 #include <set>
 
 #include "audit/heads.h"
+#include "protocol/epochs.h"
 
 namespace zef::audit {
 
@@ -33,11 +34,14 @@ class Mirror {
     std::uint64_t kept = 0;   // they were there, and whole
     std::uint64_t bytes = 0;  // that were read from the validator
     // With any of the following, nothing is copied.
-    std::string fork;            // where the source's contradicting head was stored; empty: there is no fork
-    std::uint64_t behind = 0;    // heads that the mirror has and the source lacks
-    std::uint64_t unlinked = 0;  // a head that the source lacks between the mirror's newest and its own
-    static constexpr auto fields = codec::fields<&Metrics::head, &Metrics::copied, &Metrics::repaired, &Metrics::kept,
-                                                 &Metrics::bytes, &Metrics::fork, &Metrics::behind, &Metrics::unlinked>;
+    std::string fork;                   // where the source's contradicting object was stored; empty: there is no fork
+    std::uint64_t behind = 0;           // heads that the mirror has and the source lacks
+    std::uint64_t unlinked = 0;         // a head that the source lacks between the mirror's newest and its own
+    std::vector<std::string> gaps;      // why the run is incomplete
+    std::vector<std::string> warnings;  // omissions that an honest source can cause
+    static constexpr auto fields =
+        codec::fields<&Metrics::head, &Metrics::copied, &Metrics::repaired, &Metrics::kept, &Metrics::bytes,
+                      &Metrics::fork, &Metrics::behind, &Metrics::unlinked, &Metrics::gaps, &Metrics::warnings>;
   };
   // Once. Errors: refused (the mirror holds another key or network), and those of reading and writing.
   Task<Result<Metrics>> run();
@@ -60,6 +64,9 @@ class Mirror {
   Task<Result<std::optional<PublicHead>>> own_head(std::string key);
   Task<Result<HeadId>> own_newest(const NewestHead& source);
   Task<Result<std::optional<PublicHead>>> compare_heads(const NewestHead& newest);
+  Task<Result<std::optional<protocol::Adoption>>> own_epoch(protocol::Epoch number);
+  Task<Result<std::optional<Bytes>>> find_fork(const NewestHead& newest);
+  Task<Result<void>> note_denied_epoch(const NewestHead& newest);
   Task<Result<void>> copy_epochs();
   Task<Result<void>> copy_all(PublicHead newest);
 

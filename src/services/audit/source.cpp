@@ -12,8 +12,6 @@ using namespace protocol;
 
 namespace {
 
-constexpr std::uint64_t links_required = 64;  // heads, back from the newest
-
 // An earlier release did not save the key; it is certain only while the seat has had no other.
 bool has_same_key(const Network& network, const HeadChainState& own, const HeadChainState& other) {
   if (other.key || other.validator != own.validator) return other.key == own.key;

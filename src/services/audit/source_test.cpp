@@ -153,6 +153,41 @@ TEST_F(SourceTest, a_mirror_keeps_signed_heads_and_reports_a_fork) {
   EXPECT_EQ(audit({copy}), "clean");
 }
 
+TEST_F(SourceTest, a_mirror_keeps_a_signed_epoch_and_repairs_a_damaged_one) {
+  const testing::Buckets copy;
+  const std::string key = ledger::epoch_key(Epoch(1));
+  const Bytes real = codec::encode(net_.next_epoch()), forged = codec::encode(net_.next_epoch({1}));
+  Bucket::put(*bucket_.certified, key, real);
+  bucket_.publish();
+  ASSERT_TRUE(mirror(bucket_, copy));
+  Bytes damaged = real;
+  damaged[damaged.size() / 2] ^= 1;
+  Bucket::put(*copy.certified, key, damaged);
+  EXPECT_EQ(mirror(bucket_, copy).value().repaired, 1U);
+  Bucket::put(*bucket_.certified, key, forged);
+  EXPECT_EQ(mirror(bucket_, copy).value().fork, "certified/forks/" + crypto::sha256(forged).hex());
+  EXPECT_EQ(copy.certified->get(key, std::nullopt).value()->bytes, real);
+}
+
+TEST_F(SourceTest, a_mirror_reports_the_heads_and_epochs_that_it_could_not_copy) {
+  const Bytes page = to_bytes("<html>");  // counts as denied access
+  const auto gaps_and_warnings = [&] {
+    const Mirror::Metrics done = mirror(bucket_, testing::Buckets()).value();
+    return std::pair(done.gaps.size(), done.warnings.size());
+  };
+  for (int i = 0; i < 4; ++i) bucket_.publish();
+  EXPECT_EQ(gaps_and_warnings(), std::pair(0UL, 0UL));
+  Bucket::put(*bucket_.certified, ledger::epoch_key(Epoch(1)), page);
+  EXPECT_EQ(gaps_and_warnings(), std::pair(1UL, 0UL));
+  Bucket::put(*bucket_.certified, books::head_key(5), page);
+  EXPECT_EQ(gaps_and_warnings(), std::pair(0UL, 1UL)) << "this host may deny access to all that it lacks";
+  ASSERT_TRUE(bucket_.certified->del(ledger::epoch_key(Epoch(1))));
+  Bucket::put(*bucket_.certified, books::head_key(3), page);
+  EXPECT_EQ(gaps_and_warnings(), std::pair(1UL, 0UL));
+  while (bucket_.head.number < 3 + links_required) bucket_.sign();
+  EXPECT_EQ(gaps_and_warnings(), std::pair(0UL, 1UL)) << "no audit needs so old a head";
+}
+
 TEST_F(SourceTest, a_web_page_in_place_of_a_file_is_never_a_fault) {
   const Bytes page = to_bytes("\xEF\xBB\xBF\n<!DOCTYPE html><title>Not found</title>");
   bucket_.publish();

@@ -164,8 +164,8 @@ Result<ExitCode> run_mirror(const PublicationFlags& flags) {
   if (flags.json) print_json(codec::to_json(done));
   if (!done.fork.empty()) {
     print_err(
-        "zef: fork: the validator has signed two histories. The mirror keeps its existing history and has saved the "
-        "source's head as {}; mirror the other history to a new location\n",
+        "zef: fork: the source contradicts a signed head or epoch of the mirror. The mirror keeps its history, and has "
+        "saved the source's version as {}; mirror the other history to a new location\n",
         done.fork);
     return ExitCode::failed;
   }
@@ -186,7 +186,9 @@ Result<ExitCode> run_mirror(const PublicationFlags& flags) {
   if (!flags.json)
     print_out("head {}: {} files copied, {} repaired, {} unchanged; {} bytes read\n", done.head, grouped(done.copied),
               grouped(done.repaired), grouped(done.kept), grouped(done.bytes));
-  return ExitCode::ok;
+  for (const std::string& warning : done.warnings) print_err("warning: {}\n", visible(warning));
+  for (const std::string& gap : done.gaps) print_err("zef: {}\n", visible(gap));
+  return done.gaps.empty() ? ExitCode::ok : ExitCode::incomplete;
 }
 
 Result<ExitCode> run_export(const PublicationFlags& flags) {

@@ -115,7 +115,8 @@ class VerdictFixture : public ::testing::Test {
     std::vector<std::unique_ptr<store::ObjectStore>> stores;
     for (const auto& state : {from.certified, from.states, to.certified, to.states})
       stores.push_back(store::make_memory_store(executor, state));
-    Mirror copy({executor, net_.network(), *stores[0], *stores[1], *stores[2], *stores[3]});
+    const protocol::Network network(net_.genesis());  // as in a new process, it knows no epochs
+    Mirror copy({executor, network, *stores[0], *stores[1], *stores[2], *stores[3]});
     return executor.run_until(copy.run());
   }
   void transfer(Bucket& bucket, protocol::testing::Chain& payer, std::uint64_t amount, std::uint64_t to = 2) {
