@@ -185,7 +185,10 @@ Task<Result<std::optional<PublicHead>>> Mirror::compare_heads(const NewestHead& 
     lacking_.push_back(id);
     later = std::move(*head);
   }
-  co_return std::nullopt;
+  if (metrics_.behind == 0) co_return std::nullopt;
+  ZEF_CO_TRY_ASSIGN(const auto& rival, co_await find_contradiction(own_, parts_.network, *newest.key, newest.head->id));
+  if (!rival) co_return std::nullopt;
+  co_return newest.head;
 }
 
 // Empty if the decision is missing or no quorum has signed it, so it proves nothing and may be replaced.
@@ -245,7 +248,23 @@ Task<Result<void>> Mirror::copy_all(PublicHead newest) {
   ZEF_CO_TRY(co_await copy_rounds(newest));
   for (const HeadId& id : lacking_)
     ZEF_CO_TRY(co_await copy({Kind::plain, books::head_key(id.number), id.hash, head_bytes_max}));
+  if (metrics_.behind > 0) co_return Result<void>();
   co_return co_await put(parts_.to_certified, std::string(books::newest_head_key), content_of(newest));
+}
+
+// For a mirror that is ahead. Unless it has lost heads, the source has nothing to restore, and is reported as lagging.
+Task<Result<void>> Mirror::fill_in(PublicHead newest) {
+  const std::string ahead =
+      fmt::format("the source ends at head {}, and the mirror is {} heads ahead", metrics_.head, metrics_.behind);
+  if (!lacking_.empty() && lacking_.front() == newest.id) {
+    ZEF_CO_TRY_ASSIGN(const auto& next, co_await own_head(books::head_key(metrics_.head + 1)));
+    if (!next || next->previous() != newest.id) {
+      metrics_.gaps.push_back(ahead + ", but no head links them; nothing was changed. Use a newer source");
+      co_return Result<void>();
+    }
+  }
+  if (lacking_.empty()) metrics_.gaps.push_back(ahead + ": the source is lagging or has deleted heads");
+  co_return co_await copy_all(std::move(newest));
 }
 
 Task<Result<Mirror::Metrics>> Mirror::run() {
@@ -256,7 +275,9 @@ Task<Result<Mirror::Metrics>> Mirror::run() {
     const std::string key = evidence_key(crypto::sha256(*evidence));
     metrics_.fork = "certified/" + key;
     ZEF_CO_TRY(co_await put(parts_.to_certified, key, store::content(*evidence)));
-  } else if (metrics_.behind == 0 && metrics_.unlinked == 0) {
+  } else if (metrics_.behind > 0) {
+    ZEF_CO_TRY(co_await fill_in(*newest.head));
+  } else if (metrics_.unlinked == 0) {
     ZEF_CO_TRY(co_await note_denied_epoch(newest));
     ZEF_CO_TRY(co_await copy_all(*newest.head));
   }

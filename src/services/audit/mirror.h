@@ -3,7 +3,8 @@
 // first, so a reader that follows them never meets half a copy.
 //
 // A signed head or epoch in the mirror is evidence, and is never replaced. If the source contradicts one, the mirror stores
-// the source's object beside it and changes nothing else.
+// the source's object beside it and changes nothing else. A mirror whose heads extend the source's gets the files
+// that it lacks, which restores a bucket that was emptied while its validator continued.
 //
 // Thread rule: one executor.
 #pragma once
@@ -33,7 +34,7 @@ class Mirror {
     std::uint64_t repaired = 0;
     std::uint64_t kept = 0;   // they were there, and whole
     std::uint64_t bytes = 0;  // that were read from the validator
-    // With any of the following, nothing is copied.
+    // With `fork` or `unlinked`, nothing is copied.
     std::string fork;                   // where the source's contradicting object was stored; empty: there is no fork
     std::uint64_t behind = 0;           // heads that the mirror has and the source lacks
     std::uint64_t unlinked = 0;         // a head that the source lacks between the mirror's newest and its own
@@ -68,6 +69,7 @@ class Mirror {
   Task<Result<std::optional<Bytes>>> find_fork(const NewestHead& newest);
   Task<Result<void>> note_denied_epoch(const NewestHead& newest);
   Task<Result<void>> copy_epochs();
+  Task<Result<void>> fill_in(PublicHead newest);
   Task<Result<void>> copy_all(PublicHead newest);
 
   Parts parts_;

@@ -188,6 +188,33 @@ TEST_F(SourceTest, a_mirror_reports_the_heads_and_epochs_that_it_could_not_copy)
   EXPECT_EQ(gaps_and_warnings(), std::pair(0UL, 1UL)) << "no audit needs so old a head";
 }
 
+TEST_F(SourceTest, a_mirror_restores_emptied_buckets_only_if_their_heads_extend_its_own) {
+  const testing::Buckets stale, current;
+  Bucket twin(net_);
+  transfer(bucket_, alice_, 5);
+  for (const testing::Buckets* copy : {&stale, &current}) {
+    twin.publish();
+    bucket_.publish();
+    ASSERT_TRUE(mirror(bucket_, *copy));
+  }
+  for (const auto& state : {bucket_.certified, bucket_.states})
+    for (const std::string& key : state->list("", "", 1000).value()) ASSERT_TRUE(state->del(key));
+  bucket_.sign();
+  const Bytes head = bucket_.certified->get("head", std::nullopt).value()->bytes;
+
+  const Mirror::Metrics unlinked = mirror(stale, bucket_).value();
+  EXPECT_THAT(unlinked.gaps, ::testing::ElementsAre(HasSubstr("no head links them")));
+  const Mirror::Metrics forked = mirror(twin, bucket_).value();
+  EXPECT_NE(forked.fork, "");
+  EXPECT_EQ(unlinked.copied + forked.copied, 0U);
+  EXPECT_NE(audit(), "clean");
+
+  EXPECT_TRUE(mirror(current, bucket_).value().gaps.empty());
+  EXPECT_EQ(audit(), "clean");
+  EXPECT_EQ(bucket_.certified->get("head", std::nullopt).value()->bytes, head);
+  EXPECT_THAT(mirror(current, bucket_).value().gaps, ::testing::ElementsAre(HasSubstr("lagging")));
+}
+
 TEST_F(SourceTest, a_web_page_in_place_of_a_file_is_never_a_fault) {
   const Bytes page = to_bytes("\xEF\xBB\xBF\n<!DOCTYPE html><title>Not found</title>");
   bucket_.publish();

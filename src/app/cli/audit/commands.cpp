@@ -169,13 +169,6 @@ Result<ExitCode> run_mirror(const PublicationFlags& flags) {
         done.fork);
     return ExitCode::failed;
   }
-  if (done.behind > 0) {
-    print_err(
-        "zef: the source ends at head {}, and the mirror is {} heads ahead; nothing was changed. The source is lagging "
-        "or has deleted heads\n",
-        done.head, grouped(done.behind));
-    return ExitCode::incomplete;
-  }
   if (done.unlinked > 0) {
     print_err(
         "zef: the source lacks head {}, so its history cannot be linked to the mirror's; nothing was changed. Use a "
