@@ -16,14 +16,45 @@ Task<Result<void>> create_epoch(store::ObjectStore& store, Adoption decision) {
   co_return Result<void>{};
 }
 
+Result<void> learn_stored_epoch(const Network& network, Epoch epoch, ByteView bytes) {
+  const std::string key = epoch_key(epoch);
+  ZEF_TRY_ASSIGN(const auto& decision, decode_object<Adoption>(key, bytes));
+  if (decision.what.next.number != epoch) return corrupt_object(key, "contains another epoch");
+  if (const auto learnt = learn(network, decision); !learnt) return corrupt_object(key, describe(learnt.error()));
+  return {};
+}
+
+// An intact object may have the votes of another quorum.
+bool is_intact_epoch(const Network& network, const Adoption& stored, const Adoption& known) {
+  const Epoch epoch = known.what.next.number;
+  return codec::encode(stored) == codec::encode(known) ||
+         (stored.what.next.number == epoch && check_signed(network.in(Epoch(epoch.value() - 1)), stored).has_value());
+}
+
+Task<Result<void>> restore_epoch(store::ObjectStore& store, const Network& network, Adoption known) {
+  const std::string key = epoch_key(known.what.next.number);
+  const auto stored = co_await read_object<Adoption>(store, key);
+  if (!stored && !is_damage(stored.error())) co_return std::unexpected(stored.error());
+  if (stored && !*stored) co_return co_await create_epoch(store, std::move(known));
+  if (stored && is_intact_epoch(network, **stored, known)) co_return Result<void>{};
+  ZEF_CO_TRY(co_await repair_object(store, key, encode_object(known)));
+  co_return co_await write_copy(store, key, codec::encode(known));
+}
+
 }  // namespace
 
 Task<Result<std::uint64_t>> load_epochs(store::ObjectStore& store, const Network& network) {
   for (std::uint64_t count = 0;; ++count) {
-    const std::string key = epoch_key(Epoch(network.newest().epoch.value() + 1));
-    ZEF_CO_TRY_ASSIGN(const auto& decision, co_await read_object<Adoption>(store, key));
-    if (!decision) co_return count;
-    if (const auto learnt = learn(network, *decision); !learnt) co_return corrupt_object(key, describe(learnt.error()));
+    const Epoch epoch(network.newest().epoch.value() + 1);
+    const std::string key = epoch_key(epoch);
+    const auto got = co_await get_object(store, key);
+    if (!got && !is_damage(got.error())) co_return std::unexpected(got.error());
+    if (got && !*got) co_return count;
+    const Result<void> learnt =
+        got ? learn_stored_epoch(network, epoch, (*got)->bytes) : Result<void>(std::unexpect, got.error());
+    if (learnt) continue;
+    ZEF_CO_TRY_ASSIGN(const auto& copy, co_await read_copy(store, key));
+    if (!copy || !learn_stored_epoch(network, epoch, *copy)) co_return std::unexpected(learnt.error());
   }
 }
 
@@ -45,7 +76,7 @@ Task<Result<void>> keep_epochs(store::ObjectStore& store, const Network& network
 Task<Result<void>> write_epochs(store::ObjectStore& store, const Network& network) {
   // By index: the network may learn an epoch meanwhile.
   for (std::size_t i = 0; i < network.epochs->decisions().size(); ++i)
-    ZEF_CO_TRY(co_await create_epoch(store, network.epochs->decisions()[i]));
+    ZEF_CO_TRY(co_await restore_epoch(store, network, network.epochs->decisions()[i]));
   co_return Result<void>{};
 }
 

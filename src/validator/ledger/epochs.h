@@ -11,14 +11,14 @@
 
 namespace zef::ledger {
 
-// Adds the store's newer epochs to `network`, and returns their number.
+// Adds the store's newer epochs to `network`, and returns their number. The copy stands in for a damaged one.
 Task<Result<std::uint64_t>> load_epochs(store::ObjectStore& store, const protocol::Network& network);
 // Stores the decisions that follow the known epochs, and adds them to `network`. Errors: invalid_input (a decision does
 // not verify).
 Task<Result<void>> keep_epochs(store::ObjectStore& store, const protocol::Network& network,
                                std::vector<protocol::Adoption> decisions);
 
-// Writes the known epochs that the store lacks.
+// Writes the known epochs that the store lacks, or has in a damaged object.
 Task<Result<void>> write_epochs(store::ObjectStore& store, const protocol::Network& network);
 
 }  // namespace zef::ledger

@@ -123,6 +123,21 @@ TEST_F(WorkerEpochs, a_scrub_rewrites_a_lost_epoch) {
   EXPECT_EQ(known("w1"), 1U);
 }
 
+TEST_F(WorkerEpochs, a_damaged_epoch_is_read_from_its_copy_and_rewritten_by_a_scrub) {
+  validator.options().scrub_period = std::chrono::minutes(1);
+  (void)validator.ask_worker("w0", show(net.next_epoch({1})));
+  const std::string key = ledger::epoch_key(Epoch(1));
+  const auto stored = [&] { return Bytes(validator.bucket()->get(key, std::nullopt).value().value().bytes); };
+  const Bytes intact = stored();
+  Bytes damaged = intact;
+  damaged[damaged.size() / 2] ^= 1U;
+  validator.bucket()->damage(key, std::move(damaged));
+  validator.start_all();
+  EXPECT_EQ(known("w1"), 1U);
+  validator.executor().advance(std::chrono::seconds(61));
+  EXPECT_EQ(stored(), intact);
+}
+
 TEST_F(WorkerEpochs, an_account_leaves_and_enters_and_a_restart_keeps_it_there) {
   Chain alice(net, 0);
   ASSERT_TRUE(std::holds_alternative<SignedAccountState>(validator.ask(SubmitProof{alice.proof(pay(net.uid(1), 1))})));
