@@ -420,6 +420,8 @@ export interface Report {
   parties: Party[];
   decided: Decision | null;
   waitsFor: Uid[];
+  /** The closed accounts that an undecided settlement pays. `decide` then aborts it. */
+  closedRecipients?: Uid[];
   /** The network's currency, in which `objection` shows amounts. */
   currency?: Currency | null;
 }

@@ -20,7 +20,7 @@ import { creatorOf, feeOfLock, receivedPlace, sampleRequest, sum } from "./rules
  *             owner: string | null, balance: bigint, receives: string | null, pays: bigint, gets: bigint, fee: bigint }} Party
  * @typedef {{ instance: string, creator: string, swap: boolean, legs: { from: string, recipient: string, amount: bigint }[],
  *             parties: Party[], decided: import("./instance.js").Decision | null, waitsFor: string[],
- *             currency?: import("./amounts.js").Currency | null }} Report
+ *             closedRecipients?: string[], currency?: import("./amounts.js").Currency | null }} Report
  * @typedef {import("./client.js").Signing} Signing
  */
 
@@ -28,7 +28,7 @@ import { creatorOf, feeOfLock, receivedPlace, sampleRequest, sum } from "./rules
  * The reason why an account should not be locked now, or "" if locking is safe.
  * @param {Report} report @param {string} account @param {bigint} atLeast minimum balance of the account received
  */
-export function objection({ parties, decided, swap, currency = null }, account, atLeast = 0n) {
+export function objection({ parties, decided, swap, closedRecipients = [], currency = null }, account, atLeast = 0n) {
   const shown = (/** @type {bigint} */ units) => amountInMessage(units, currency);
   if (decided) return `the proposal is already ${decided.toLowerCase()}`;
   const own = parties.find((it) => it.account === account || it.address === account.toLowerCase());
@@ -41,11 +41,16 @@ export function objection({ parties, decided, swap, currency = null }, account, 
     if (it.owner === null) return `account ${it.account} is closed and cannot be locked`;
     if (it.balance < it.pays) return `account ${it.account} holds ${shown(it.balance)} and would have to pay ${shown(it.pays)}`;
   }
+  if (closedRecipients.length > 0) return whyClosed(closedRecipients[0]);
   const comes = swap && parties.find((it) => it.account === own.receives);
   return comes && comes.balance < atLeast
     ? `the account to be received, ${comes.account}, holds ${shown(comes.balance)}, less than ${shown(atLeast)}`
     : "";
 }
+
+/** @param {string} recipient */
+const whyClosed = (recipient) =>
+  `account ${recipient} is closed, and funds sent to it would be burned, so the proposal can only be aborted`;
 
 export class Swaps {
   /** @param {import("./client.js").Client} client */
@@ -114,6 +119,8 @@ export class Swaps {
   /** @param {Instance} instance @returns {Promise<Report>} */
   async #report(instance) {
     const { terms } = instance;
+    // A recipient that cannot be read must not fail the report, which precedes an abort.
+    const closed = instance.precommit || instance.commit ? [] : this.#closedRecipients(instance).catch(() => []);
     const parties = await Promise.all(instance.locks.map((_, place) => this.#party(instance, place)));
     return {
       instance: instance.uid,
@@ -124,7 +131,20 @@ export class Swaps {
       currency: this.client.network.currency,
       decided: instance.decision,
       waitsFor: instance.commit ? [] : parties.filter((it) => !it.locked).map((it) => it.account),
+      closedRecipients: await closed,
     };
+  }
+
+  /**
+   * The closed accounts that a settlement pays. Payers are not read, because a locked account cannot close.
+   * @param {Instance} instance @returns {Promise<string[]>}
+   */
+  async #closedRecipients({ terms }) {
+    /** @type {{ from: string, recipient: string }[]} */
+    const legs = terms.functionality.AtomicPayments?.legs ?? [];
+    const uids = [...new Set(legs.map((it) => it.recipient))].filter((uid) => !legs.some((it) => it.from === uid));
+    const states = await mapConcurrently(uids, (it) => this.client.recipient(it));
+    return uids.filter((_, i) => states[i]?.closed);
   }
 
   /** @param {Instance} instance @param {number} place @returns {Promise<Party>} */
@@ -187,8 +207,10 @@ export class Swaps {
       if (next !== number) throw new NotPossible(`account ${account} has advanced to operation ${next} and cannot join`);
       return { LockInto: { instance: instance.uid, delegate: delegate.publicKey } };
     };
-    const paid = new Set(report.legs.filter((it) => it.from === account).map((it) => it.recipient));
-    const check = () => mapConcurrently(paid, (it) => this.client.checkRecipient(it, true)); // one may have closed since
+    const check = async () => {
+      const [closed] = await this.#closedRecipients(instance); // the report omits those that it could not read
+      if (closed) throw new NotPossible(whyClosed(closed));
+    };
     const signing = { ...signingOf(others), save: save && ((/** @type {string} */ order) => save(order, delegate)) };
     const done = await this.client.run({ ...signing, account, operation }, { check, start: instance });
     if (done.lock) await instance.tell("ShowLocks", { locks: [done.lock] });
@@ -198,6 +220,7 @@ export class Swaps {
   /**
    * Confirms (once all accounts are locked) or aborts, then executes the decision. Needs only a quorum, whatever the other
    * participants do; Unavailable names what is missing. Idempotent, also after a crash. An abort may come too late.
+   * A settlement that pays a closed account is aborted, unless it may be confirmed already.
    * @param {{ instance: string, wish?: "confirm" | "abort", time?: number,
    *           locks: { order?: string, account?: string, delegate: import("./keys.js").Key }[] }} what `locks`: what `save` of
    *   accept() got. Where all know of the lock, the `account` will do in the place of the order
@@ -229,7 +252,8 @@ export class Swaps {
     }
     if (!instance.commit) {
       if (delegates.length === 0) throw new NotPossible(`none of these accounts is locked into ${uid}`);
-      await lead(instance, delegates, wish === "abort" ? "Aborted" : "Confirmed", performance.now() + time);
+      const burns = async () => (await this.#closedRecipients(instance)).length > 0;
+      await lead(instance, delegates, wish === "abort" ? "Aborted" : "Confirmed", performance.now() + time, burns);
     }
     const swapped = instance.decision === "Confirmed" && "AtomicSwap" in instance.terms.functionality;
     const received = swapped

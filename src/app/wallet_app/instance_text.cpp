@@ -201,6 +201,8 @@ std::string report_text(const InstanceReport& report, const Currency& currency) 
   }
   if (dead)
     text += fmt::format("\nthis {} {}; propose a new one\n", name_of_kind(report.swap), report.summary);
+  else if (!report.decided && !report.swap && !report.summary.empty())  // it may name a closed recipient
+    text += fmt::format("\n{}\n", report.summary);
   else if (!report.decided && !report.waits_for.empty())
     text += fmt::format("\nwaiting for {} {} to lock\n", report.waits_for.size() == 1 ? "account" : "accounts",
                         list_of(report.waits_for));

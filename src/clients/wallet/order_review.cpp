@@ -15,6 +15,7 @@
 #include "protocol/verification.h"
 #include "wallet/drafting.h"
 #include "wallet/openings.h"
+#include "wallet/settlement_recipients.h"
 #include "wallet/shared_accounts.h"
 #include "wallet/spending.h"
 #include "wallet/wallet_impl.h"
@@ -289,7 +290,10 @@ Task<Outcome<void>> SharedAccounts::review_lock(const DraftOrder& order, OrderRe
   if (report.swap) co_return no_swaps(account);
   const auto party = std::ranges::find(report.parties, account, &InstanceParty::account);
   review.locked = party != report.parties.end() && party->locked;
-  if (!review.locked) ZEF_CO_TRY(impl_.check_ready(report, account));
+  if (!review.locked) {
+    ZEF_CO_TRY(impl_.check_ready(report, account));
+    ZEF_CO_TRY(co_await check_settlement_recipients(*impl_.quorum, report.legs));
+  }
   if (!member_index(order.group, lock->delegate)) review.warnings.emplace_back(foreign_delegate);
   review.instance = std::move(report);
   co_return Outcome<void>{};

@@ -4,9 +4,8 @@
 #include <algorithm>
 
 #include "base/parallel.h"
-#include "net/flow.h"
 #include "protocol/instance_rules.h"
-#include "wallet/recipients.h"
+#include "wallet/settlement_recipients.h"
 #include "wallet/shared_accounts.h"
 #include "wallet/wallet_impl.h"
 
@@ -122,8 +121,8 @@ std::string names_of(const std::vector<Uid>& uids) {
   return names;
 }
 
-// What this wallet can do, and one line for people.
-void advise(InstanceReport& report, bool unsettled) {
+// What this wallet can do, and one line for people. `loss` is what a confirmation would destroy, or empty.
+void advise(InstanceReport& report, bool unsettled, const std::string& loss) {
   const auto can = [&](InstanceStep step) { report.steps.push_back(step); };
   if (report.decided) {
     const bool confirmed = std::holds_alternative<Confirmed>(*report.decided);
@@ -142,14 +141,16 @@ void advise(InstanceReport& report, bool unsettled) {
   }
   const bool locked = std::ranges::any_of(report.shares, &InstanceShare::locked);
   const bool open = std::ranges::any_of(report.shares, [](const auto& share) { return !share.locked; });
-  if (open && gone.empty() && unready.empty() && !report.expired) can(InstanceStep::accept);
-  if (locked && report.waits_for.empty()) can(InstanceStep::confirm);
+  if (open && gone.empty() && unready.empty() && !report.expired && loss.empty()) can(InstanceStep::accept);
+  if (locked && report.waits_for.empty() && loss.empty()) can(InstanceStep::confirm);
   if (locked) can(InstanceStep::abort);
   if (!gone.empty())
     report.summary = fmt::format("can only be aborted: account {} has advanced and can no longer lock", names_of(gone));
   else if (report.expired)
     report.summary =
         fmt::format("can only be aborted: its epoch ended before account {} locked", names_of(report.waits_for));
+  else if (!loss.empty())
+    report.summary = "can only be aborted: " + loss;
   else if (!unready.empty())
     report.summary =
         fmt::format("too early to lock: account {} has not reached its sequence number", names_of(unready));
@@ -241,7 +242,13 @@ Task<Outcome<InstanceReport>> Wallet::Impl::inspect(Uid instance) {
   }
   // E9: a lock counts only in the epoch of its instance.
   report.expired = !report.waits_for.empty() && find_start(view.start, instance)->epoch < quorum->network().epoch;
-  advise(report, std::ranges::any_of(locks, [](const StoredLock& lock) { return !lock.settled; }));
+  // A recipient that cannot be read must not fail the report, which precedes an abort.
+  std::string loss;
+  if (!report.swap && !view.decided && !view.precommit) {
+    const auto checked = co_await check_settlement_recipients(*quorum, report.legs);
+    if (!checked && checked.error().kind == FailureKind::closed) loss = checked.error().message;
+  }
+  advise(report, std::ranges::any_of(locks, [](const StoredLock& lock) { return !lock.settled; }), loss);
   co_return report;
 }
 
@@ -300,14 +307,7 @@ Task<Outcome<PublicKey>> Wallet::Impl::delegate_for(Uid instance, Uid account) {
   ZEF_CO_TRY_ASSIGN(const auto& shared, or_storage(group_of(*file, account)));
   if (shared && report.swap) co_return no_swaps(account);
   ZEF_CO_TRY(check_ready(report, account));
-  std::vector<Uid> recipients;  // they may have closed since the proposal
-  for (const Leg& leg : report.legs)
-    if (leg.from == account) recipients.push_back(leg.recipient);
-  std::vector<std::optional<Outcome<void>>> checked(recipients.size());
-  co_await in_parallel(executor, recipients.size(), recipients.size(), [&](std::size_t i) {
-    return net::detail::keep_result(check_recipient(*quorum, recipients[i], true), checked[i]);
-  });
-  for (const auto& one : checked) ZEF_CO_TRY(*one);
+  ZEF_CO_TRY(co_await check_settlement_recipients(*quorum, report.legs));
   if (shared) co_return shared->group.keys[shared->members.front()];
   ZEF_CO_TRY_ASSIGN(const auto& key, or_storage(new_key()));  // saved before any request names it
   co_return key.public_key();

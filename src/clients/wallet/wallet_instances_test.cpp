@@ -128,6 +128,40 @@ TEST_F(Swaps, five_people_settle_at_once) {
   for (std::size_t i = 0; i < 5; ++i) expect_pays(*people[i], all[i]);
 }
 
+TEST_F(Swaps, a_settlement_is_not_joined_once_any_recipient_has_closed) {
+  Person& alice = person(0);
+  Person& bob = person(1, 2);
+  const std::vector<Leg> legs{{a, c, Amount(500)}, {b, a, Amount(100)}};
+  const Uid settlement = net.run(alice->propose_settlement(a, {a, b}, legs)).value();
+  must_accept(alice, settlement, a);
+  ASSERT_TRUE(net.run(bob->close(c, true)));
+  const auto report = net.run(alice->inspect(settlement));
+  ASSERT_TRUE(report);
+  EXPECT_THAT(report->summary, HasSubstr("can only be aborted: account 2 is closed"));
+  EXPECT_THAT(report->steps, ElementsAre(InstanceStep::abort));
+  const auto refused = net.run(bob->accept(settlement, b));
+  ASSERT_FALSE(refused);
+  EXPECT_EQ(refused.error().kind, FailureKind::closed);
+  EXPECT_FALSE(bob->account(b)->pending);
+  expect_decided(drive(alice, settlement, DesiredDecision::abort), aborted);
+}
+
+TEST_F(Swaps, a_settlement_is_aborted_if_a_recipient_closes_after_the_last_lock) {
+  Person& alice = person(0);
+  Person& bob = person(1, 2);
+  const std::vector<Leg> legs{{a, c, Amount(500)}, {b, a, Amount(100)}};
+  const Uid settlement = net.run(alice->propose_settlement(a, {a, b}, legs)).value();
+  must_accept(alice, settlement, a);
+  const auto waiting = drive(alice, settlement, DesiredDecision::confirm, seconds(1));
+  ASSERT_TRUE(waiting);
+  EXPECT_THAT(waiting->why, HasSubstr("not locked yet: 1"));
+  must_accept(bob, settlement, b);
+  ASSERT_TRUE(net.run(bob->close(c, true)));
+  expect_decided(drive(bob, settlement, DesiredDecision::confirm), aborted);
+  expect_decided(drive(alice, settlement, DesiredDecision::confirm), aborted);
+  expect_pays(alice, a);
+}
+
 TEST_F(Swaps, who_vanishes_after_locking_keeps_nobody_and_loses_nothing) {
   Person& alice = person(0);
   Person& bob = person(1);

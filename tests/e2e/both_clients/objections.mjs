@@ -31,7 +31,7 @@ async function settlement(account) {
     { from: partner, recipient: account, amount: 5n },
   ];
   const { instance } = await new Swaps(client).propose({ from: "0", accounts: [account, partner], legs, ...signing });
-  return { instance, closeRecipient: () => close(recipient) };
+  return { instance, partner, closeRecipient: () => close(recipient) };
 }
 
 async function lockForClosedRecipient(account) {
@@ -63,6 +63,7 @@ const table = [
   ["the same, behind one that is not open", (it) => draft(it, paying(7n, unopened, closed)), /is closed/],
   ["the same, too late to cancel", votedForClosedRecipient, null],
   ["a settlement with a closed recipient", lockForClosedRecipient, /is closed/],
+  ["the same, which consent does not lift", lockForClosedRecipient, /is closed/, true],
   ["closing with a balance", (it) => draft(it, { CloseAccount: {} }), /destroy/],
   ["closing, with consent", (it) => draft(it, { CloseAccount: {} }), null, true],
   ["an overdraft", (it) => draft(it, paying(10n ** 9n, "1")), /needs 1000000944/],
@@ -104,13 +105,33 @@ for (const [name, orderFor, objection, burn] of table)
 
 test("a single owner does not accept a settlement whose recipient has closed", async () => {
   const account = await newAccount(10_000);
-  const { instance, closeRecipient } = await settlement(account);
+  const { instance, partner, closeRecipient } = await settlement(account);
   await closeRecipient();
-  await wallet("adopt", account);
-  assert.match(
-    (await attempt(["settle", "accept", instance, "--account", account, "--yes", "--no-wait"])).err,
-    /is closed/,
-  );
-  await assert.rejects(new Swaps(client).accept({ instance, account, delegate: key, ...signing }), /is closed/);
-  assert.equal((await client.account(account)).begun, false);
+  for (const it of [account, partner]) {
+    await wallet("adopt", it);
+    assert.match((await attempt(["settle", "accept", instance, "--account", it, "--yes", "--no-wait"])).err, /is closed/);
+    await assert.rejects(new Swaps(client).accept({ instance, account: it, delegate: key, ...signing }), /is closed/);
+    assert.equal((await client.account(it)).begun, false);
+  }
 });
+
+/** Each asks to confirm, and returns the decision. */
+const deciders = {
+  async "C++"(instance, account) {
+    return JSON.parse((await attempt(["settle", "accept", instance, "--account", account, "--yes"])).out).state;
+  },
+  async JavaScript(instance, account) {
+    return (await new Swaps(client).decide({ instance, locks: [{ account, delegate: key }] })).decided.toLowerCase();
+  },
+};
+
+for (const [language, decide] of Object.entries(deciders))
+  test(`${language}: a settlement is aborted if a recipient closes after the last lock`, async () => {
+    const account = await newAccount(10_000);
+    const { instance, partner, closeRecipient } = await settlement(account);
+    await wallet("adopt", partner);
+    for (const it of [account, partner])
+      await new Swaps(client).accept({ instance, account: it, delegate: key, ...signing });
+    await closeRecipient();
+    assert.equal(await decide(instance, partner), "aborted");
+  });
