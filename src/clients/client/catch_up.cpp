@@ -125,33 +125,49 @@ Task<void> read_credit_range(QuorumDriver::Impl& driver, ValidatorConnection& va
   }
 }
 
-}  // namespace
+struct CreditPages {
+  std::vector<ReceivedCredit> credits;
+  bool are_complete = false;  // otherwise a page is missing, and an entry's offset says nothing about its position
+};
 
-Task<std::optional<std::vector<ReceivedCredit>>> QuorumDriver::Impl::read_credits(ValidatorConnection& validator,
-                                                                                  Uid account, std::uint64_t from,
-                                                                                  MonotonicTime deadline) {
+Task<CreditPages> read_credit_pages(QuorumDriver::Impl& driver, ValidatorConnection& validator, Uid account,
+                                    std::uint64_t from, MonotonicTime deadline) {
   constexpr std::size_t pages_at_once = 16;
-  const MonotonicTime give_up = std::min(deadline, executor.now() + options.query_time_max);
-  auto first = co_await validator.received(account, from, options.page_limit, until(give_up));
-  if (!first) co_return std::nullopt;
+  const DriverOptions& options = driver.options;
+  const MonotonicTime give_up = std::min(deadline, driver.executor.now() + options.query_time_max);
+  auto first = co_await validator.received(account, from, options.page_limit, driver.until(give_up));
+  if (!first) co_return CreditPages{};
   const std::uint64_t length = first->total - std::min(first->total, from);
   const std::uint64_t wanted = std::min<std::uint64_t>(length, options.catch_up_credits_max);
   std::vector<ReceivedCredit> credits;
   if (wanted == length) credits.assign(first->credits.begin(), first->credits.end());
   const std::uint64_t rest = wanted - std::min<std::uint64_t>(wanted, credits.size());
   std::vector<std::vector<ReceivedCredit>> pages((rest + options.page_limit - 1) / options.page_limit);
-  co_await in_parallel(executor, pages.size(), pages_at_once, [&](std::size_t i) {
+  co_await in_parallel(driver.executor, pages.size(), pages_at_once, [&](std::size_t i) {
     const std::uint64_t start = first->total - rest + i * options.page_limit;
     const std::uint64_t count = std::min<std::uint64_t>(options.page_limit, first->total - start);
-    return read_credit_range(*this, validator, account, start, start + count, give_up, pages[i]);
+    return read_credit_range(driver, validator, account, start, start + count, give_up, pages[i]);
   });
   for (auto& page : pages) std::ranges::move(page, std::back_inserter(credits));
-  co_return credits;
+  const bool are_complete = credits.size() >= wanted;
+  co_return CreditPages{std::move(credits), are_complete};
 }
 
+}  // namespace
+
+Task<std::optional<std::vector<ReceivedCredit>>> QuorumDriver::Impl::read_credits(ValidatorConnection& validator,
+                                                                                  Uid account, std::uint64_t from,
+                                                                                  MonotonicTime deadline) {
+  CreditPages pages = co_await read_credit_pages(*this, validator, std::move(account), from, deadline);
+  if (!pages.are_complete) co_return std::nullopt;
+  co_return std::move(pages.credits);
+}
+
+// A catch-up can use any part of a list.
 Task<std::vector<ReceivedCredit>> QuorumDriver::Impl::list_credits(ValidatorConnection& validator, Uid account,
                                                                    MonotonicTime deadline) {
-  co_return (co_await read_credits(validator, std::move(account), 0, deadline)).value_or(std::vector<ReceivedCredit>());
+  CreditPages pages = co_await read_credit_pages(*this, validator, std::move(account), 0, deadline);
+  co_return std::move(pages.credits);
 }
 
 namespace {

@@ -141,6 +141,26 @@ TEST_F(FreshReads, read_only_the_ends_of_long_lists_if_the_difference_was_in_fli
   EXPECT_GT(lowest, 0U);
 }
 
+TEST_F(FreshReads, take_no_list_with_a_missing_page_for_a_whole_one) {
+  for (int i = 0; i < 6; ++i) pay_saver(5, 1);
+  net.set_away(0, true);
+  pay_saver(1, 500);
+  net.set_away(0, false);
+  net.set_away(1, true);
+  int deliveries = 0;
+  net[2].intercept([&](const Query& query) -> std::optional<Answer> {
+    if (std::holds_alternative<SubmitProof>(query)) ++deliveries;
+    const auto* page = std::get_if<QueryReceived>(&query);
+    if (page == nullptr || page->from != 2) return std::nullopt;
+    return Refused{Unavailable{}};
+  });
+  const auto driver = net.driver({.page_limit = 2});
+  const auto found = net.run(driver->read_account(saver, Fresh::credits));
+  ASSERT_FALSE(found);
+  EXPECT_EQ(found.error().kind, FailureKind::unavailable);
+  EXPECT_EQ(deliveries, 0);
+}
+
 TEST_F(FreshReads, are_not_blocked_by_a_true_credit_before_the_end_that_they_read) {
   pay_saver(1, 500);
   const auto driver = net.driver({.catch_up_credits_max = 20});
