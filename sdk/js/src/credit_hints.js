@@ -143,7 +143,8 @@ class CreditSearch {
     if (state.received <= depth || list.end < state.received) return false;
     const balance = this.#ofQuorum((it) => (it.next === state.next ? it.balance : null));
     // Each committee has credits that the other lacks, and their sums may be equal.
-    if (isReplaced || balance === null) return true;
+    if (isReplaced) return true;
+    if (balance === null) return !this.#isBehind(state);
     // Later credits that only the quorum has could make up for an older one that it lacks.
     const surplus = this.#surplusOver(list, depth);
     const total = (/** @type {Entry[]} */ entries) => sum(entries.map((it) => it.amount));
@@ -152,6 +153,13 @@ class CreditSearch {
       state.received - this.received > extra.length - surplus.length ||
       state.balance - balance > total(extra) - total(surplus)
     );
+  }
+
+  /** Whether a quorum has more credits, or as many and more operations. @param {any} state */
+  #isBehind({ received, next }) {
+    const { answers, sources } = this.survey;
+    const isAhead = (/** @type {any} */ it) => it?.received > received || (it?.received === received && it.next > next);
+    return sources.weigh(answers, isAhead) >= sources.committee.quorum;
   }
 
   /** The newest credits that a quorum's states count, and that of `list` does not. @param {CreditList} list @param {bigint} depth */

@@ -193,6 +193,18 @@ test("long lists are read from their ends, and further back only for a credit th
   assert.ok(asked.every((it) => !(it.QueryReceived?.from < 100n)));
 });
 
+test("a validator that has missed a credit or an operation causes no read of whole lists", async (t) => {
+  const { ledgers, asked, record, newClient, result } = await startLedgers(t);
+  await record("2", gift(500n), [0, 1, 2]);
+  for (let i = 0n; i < 200n; ++i)
+    for (const it of ledgers) (it.credits["1"] ??= []).push({ sender: "9", sequence_number: i, amount: 1n });
+  const client = await newClient();
+  assert.equal((await result(client.account("1"))).balance, initialBalance + 700n);
+  await record("1", { Skip: {} }, [0, 1, 2]);
+  assert.equal((await result(client.account("1"))).next, 1n);
+  assert.ok(asked.every((it) => !(it.QueryReceived?.from < 100n)));
+});
+
 test("invented credits change no balance, and are not waited for", async (t) => {
   const { world, ledgers, record, newClient } = await startLedgers(t);
   await record("2", transfer(payment("0", 5n))); // real, but to another account

@@ -3,6 +3,9 @@
 // Lists differ in their order, and equal lengths do not imply equal contents, so their entries are compared. The newest
 // entries come first: at a busy account, they nearly always show that the difference was only in flight.
 //
+// Of a member that is behind a quorum, only the newest entries are examined: one that has missed a payment may stay behind
+// permanently. A payment that a quorum has executed is also in the list of an honest member of the quorum that is ahead.
+//
 // Of a very long list, only the end is read. An entry that seems to be missing may then precede it, so it is delivered
 // without waiting for it to appear.
 #include "base/parallel.h"
@@ -20,6 +23,35 @@ constexpr std::size_t proofs_at_once = 16;             // per list
 constexpr std::size_t doubtful_deliveries_max = 1024;  // per list, if only the ends were read
 
 std::uint64_t received_in(const StateReport& report) { return report.state ? report.state->received : 0; }
+
+// Whether `one` has more credits and money than `other`. Balances are comparable only at one sequence number.
+bool is_ahead_of(const StateReport& one, const StateReport& other) {
+  if (!one.state || !other.state) return one.state.has_value();
+  const AccountState& ahead = *one.state;
+  const AccountState& behind = *other.state;
+  if (ahead.next == behind.next) return ahead.received > behind.received && ahead.balance > behind.balance;
+  return std::pair(ahead.received, ahead.next) > std::pair(behind.received, behind.next);
+}
+
+// The reports, in which those that are behind a quorum no longer count as members. A quorum of members remains.
+std::vector<StateReport> without_laggards(const Committee& committee, const std::vector<StateReport>& reports) {
+  std::vector<StateReport> result = reports;
+  for (StateReport& report : result) {
+    Weight ahead = 0;
+    for (const StateReport& other : reports)
+      if (other.is_member && is_ahead_of(other, report)) ahead += other.validator->weight();
+    if (ahead >= committee.quorum()) report.is_member = false;
+  }
+  return result;
+}
+
+// The position from which the newest entries of the members' lists are compared.
+std::uint64_t start_of_newest(const std::vector<StateReport>& reports) {
+  std::optional<std::uint64_t> shortest;
+  for (const StateReport& report : reports)
+    if (report.is_member) shortest = std::min(shortest.value_or(received_in(report)), received_in(report));
+  return shortest.value_or(0) - std::min(shortest.value_or(0), newest_entries);
+}
 
 struct ListedCredits {
   StateReport report;
@@ -97,8 +129,10 @@ Task<Lists> read_lists(HintsQuery& hints, std::vector<StateReport> reports, std:
   QuorumDriver::Impl& driver = hints.driver;
   const auto query = std::make_shared<ListsQuery>(driver.executor);
   for (const StateReport& report : reports) {
+    const std::uint64_t received = received_in(report);
     const std::uint64_t entries_max = driver.options.catch_up_credits_max / 2;
-    const std::uint64_t from = std::max(first, received_in(report) - std::min(received_in(report), entries_max));
+    const std::uint64_t newest = received - std::min(received, newest_entries);  // before `first` only for a laggard
+    const std::uint64_t from = std::max(std::min(first, newest), received - std::min(received, entries_max));
     query->start(driver.scope, report.is_member ? report.validator->weight() : 0,
                  query->ask(driver, hints.account, {report, from}, hints.deadline));
   }
@@ -122,9 +156,11 @@ bool has_all_of(const ListedCredits& member, const ListedCredits& other) {
   return false;
 }
 
+// Whether the quorum has what any member reported.
 bool quorum_has_all(const Lists& lists) {
   return std::ranges::all_of(lists.quorum(), [&](const ListedCredits& member) {
-    return std::ranges::all_of(lists.all, [&](const ListedCredits& other) { return has_all_of(member, other); });
+    return std::ranges::all_of(
+        lists.all, [&](const ListedCredits& other) { return !other.report.is_member || has_all_of(member, other); });
   });
 }
 
@@ -142,6 +178,7 @@ struct CreditHints : HintsQuery {
   using HintsQuery::HintsQuery;
   std::set<CreditId> proven;
   std::set<CreditId> delivered;
+  bool only_laggards = false;  // their newest entries may precede those that were read of the quorum
 
   Task<bool> follow(ValidatorConnection& validator, std::vector<CreditId> missing) {
     bool is_false = false;
@@ -152,6 +189,7 @@ struct CreditHints : HintsQuery {
 
   Task<void> deliver(ValidatorConnection& validator, CreditId id, bool& is_false) {
     if (is_false || proven.contains(id) || driver.has_passed(deadline)) co_return;
+    if (only_laggards && (co_await driver.find_deniers(id.first, id.second)).empty()) co_return;
     auto proof = co_await driver.demand_proof(validator, id.first, id.second);
     if (!proof || amount_credited(driver.network, *proof, id.second, account) == Amount(0)) {
       is_false = true;
@@ -212,18 +250,18 @@ bool hints_at_credits(std::span<const StateReport> reports) {
 Task<Outcome<void>> spread_credits(QuorumDriver::Impl& driver, Uid account, std::vector<StateReport> reports) {
   const auto hints = std::make_shared<CreditHints>(driver, std::move(account));
   std::erase_if(reports, [](const StateReport& it) { return it.validator->weight() == 0; });
-  const std::uint64_t shortest = received_in(std::ranges::min(reports, {}, received_in));
   // Each committee has credits that the other lacks, and their sums may be equal.
   const bool has_replaced = !std::ranges::all_of(reports, &StateReport::is_member);
-  const std::uint64_t first = has_replaced ? 0 : shortest - std::min(shortest, newest_entries);
-  Lists lists = co_await read_lists(*hints, reports, first);
-  if (lists.of_quorum > 0 && first > 0) {
-    if (quorum_has_all(lists)) co_return Outcome<void>{};
-    lists = co_await read_lists(*hints, std::move(reports), 0);
-  }
+  std::vector<StateReport> current = without_laggards(driver.network.committee, reports);
+  const std::uint64_t first = has_replaced ? 0 : start_of_newest(current);
+  Lists lists;
+  if (first > 0) lists = co_await read_lists(*hints, std::move(current), first);
+  hints->only_laggards = lists.of_quorum > 0 && quorum_has_all(lists);
+  if (!hints->only_laggards) lists = co_await read_lists(*hints, std::move(reports), 0);
   if (lists.of_quorum == 0) co_return hints->lagging();
   for (const ListedCredits& list : lists.all)
-    hints->start(driver.scope, hints->follow(*list.report.validator, missing_of(lists, list)));
+    if (!hints->only_laggards || !list.report.is_member)
+      hints->start(driver.scope, hints->follow(*list.report.validator, missing_of(lists, list)));
   ZEF_CO_TRY(co_await hints->finish());
   co_return co_await await_applied(*hints, std::move(lists));
 }

@@ -161,6 +161,29 @@ TEST_F(FreshReads, take_no_list_with_a_missing_page_for_a_whole_one) {
   EXPECT_EQ(deliveries, 0);
 }
 
+TEST_F(FreshReads, read_only_the_ends_of_long_lists_beside_a_member_that_is_behind) {
+  net.set_away(3, true);
+  for (const std::size_t sender : {0, 1}) pay_saver(sender, 500);
+  net.set_away(3, false);
+  const auto driver = net.driver();
+  const auto regular = net.account(*driver, 5);
+  for (int i = 0; i < 200; ++i) ASSERT_TRUE(net.run(regular->transfer(to(saver, 1))));
+  std::uint64_t lowest = 200;
+  net[0].intercept([&](const Query& query) -> std::optional<Answer> {
+    if (const auto* page = std::get_if<QueryReceived>(&query)) lowest = std::min(lowest, page->from);
+    return std::nullopt;
+  });
+  EXPECT_EQ(read(saver, Fresh::credits).value().balance, 1'001'200);
+
+  const Proof proof = net.run(net.account(*driver, 6)->certify(protocol::testing::pay(saver, 7))).value();
+  (void)net[3].answer(SubmitProof{proof});
+  net.executor.advance(1s);
+  EXPECT_EQ(read(saver, Fresh::credits).value().balance, 1'001'207) << "only that member had it";
+  net[3].set_fault(Fault::old_states);
+  EXPECT_EQ(read(saver, Fresh::credits).value().balance, 1'001'207);
+  EXPECT_GT(lowest, 0U);
+}
+
 TEST_F(FreshReads, are_not_blocked_by_a_true_credit_before_the_end_that_they_read) {
   pay_saver(1, 500);
   const auto driver = net.driver({.catch_up_credits_max = 20});
