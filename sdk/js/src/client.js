@@ -293,7 +293,7 @@ export class Client extends Reader {
     keepQuote?.(checked, state);
     if (dryRun || !key) return checked;
     if (!save) throw new TypeError("the save option is required: an order must be stored before it is sent");
-    if (state.begun && !wanted.Skip) await checkRivals(this, state, request); // a Skip is meant to block the rival
+    if (state.begun) await checkRivals(this, state, request);
     const order = textOf(await signOrder(this, key, request, start?.proof ?? null, plan.secondLeaf));
     await save(order);
     this.rivals.expect(account, state.next, await this.network.hashOf(request));

@@ -123,6 +123,8 @@ test("beside an order that is not completed, another is signed only if a quorum 
   world.drops = (ledger) => ledger === 3;
   const save = () => assert.fail("it was signed");
   await assert.rejects(result(client.pay({ ...basic, save })), { name: "Unavailable", message: /nothing was signed/ });
+  const skip = { account: "0", key: alice, operation: () => ({ Skip: {} }), save };
+  await assert.rejects(result(client.run(skip)), { name: "Unavailable", message: /nothing was signed/ });
   // The same request is no rival.
   const done = await result(client.run({ account: "0", key: alice, operation: () => operation, save() {} }));
   assert.equal(done.request.sequence_number, 0n);

@@ -120,7 +120,8 @@ Task<Outcome<void>> AccountDriver::sign_and_save(Operation operation, std::optio
   ZEF_CO_TRY(tag(operation));
   Request request = make_request(std::move(operation));
   ZEF_CO_TRY(co_await check_against_rules(request, start));
-  if (rivals_) ZEF_CO_TRY(co_await check_rivals(request));
+  const bool may_cancel = shared_ && has_other_signer_ && std::holds_alternative<Skip>(request.operation);
+  if (rivals_ || may_cancel) ZEF_CO_TRY(co_await check_rivals(request));
   if (is_member()) co_return co_await make_pending(approve_alone(std::move(request), std::move(start)));
   BatchSignature signature;
   if (signs_uniquely_)

@@ -286,8 +286,16 @@ Task<Outcome<void>> AccountDriver::complete_abandoned(AccountSummary found) {
 }
 
 // An order that cannot get a quorum would only split the votes, and permanently so if the silent validator is lost. Without
-// that order, the rival can still be completed.
+// that order, the rival can still be completed. Only the replacement of a stolen key is exempt, because its votes stop a thief.
 Task<Outcome<void>> AccountDriver::check_rivals(Request request) {
+  if (!rivals_) {  // a Skip, before which no abandoned order is completed
+    ZEF_CO_TRY_ASSIGN(const auto& found, co_await quorum_.query_account(uid()));
+    if (!has_votes(found)) co_return Outcome<void>{};
+    const std::vector<RequestOrder> orders = co_await signed_orders(found);
+    if (orders.empty()) co_return Outcome<void>{};
+    rivals_ = Rivals{found, {}};
+    for (const RequestOrder& order : orders) rivals_->requests.insert(hash_of(quorum_.network().id, order.request));
+  }
   const Rivals rivals = *rivals_;
   const Hash own = hash_of(quorum_.network().id, request);
   if (rivals.found.next != request.sequence_number || rivals.requests.contains(own) ||

@@ -232,6 +232,25 @@ TEST_F(RivalOrders, a_wallet_signs_beside_an_abandoned_order_only_if_a_quorum_is
   EXPECT_EQ(pay(5).value().request.sequence_number, SequenceNumber(0));
 }
 
+TEST_F(RivalOrders, a_skip_is_signed_only_if_a_quorum_is_free_to_vote) {
+  vote(0, transfer(100));
+  at(3).set_fault(Fault::silent);
+  const auto skipped = net.run(wallet->skip(SequenceNumber(0)));
+  ASSERT_FALSE(skipped);
+  EXPECT_TRUE(skipped.error().message.contains("nothing was signed")) << skipped.error().message;
+  EXPECT_FALSE(wallet->pending());
+  ASSERT_TRUE(pay(5));
+  EXPECT_EQ(received(), 105);
+}
+
+TEST_F(RivalOrders, replacing_a_stolen_key_blocks_an_abandoned_transfer_without_a_quorum) {
+  vote(0, transfer(100));
+  at(3).set_fault(Fault::silent);
+  EXPECT_FALSE(net.run(wallet->rotate(protocol::testing::test_key(9), /*is_stolen=*/true)));
+  EXPECT_TRUE(wallet->pending());
+  EXPECT_EQ(received(), 0);
+}
+
 TEST_F(RivalOrders, an_abandoned_order_is_no_rival_of_the_same_request) {
   const ChangeOwner change{protocol::testing::test_key(9).public_key()};
   vote(0, order(change));
