@@ -87,14 +87,7 @@ RequestOrder AccountDriver::sign(Request request, std::optional<Proof> start) co
   return {std::move(request), key_->public_key(), std::move(signatures.front()), std::move(start)};
 }
 
-// E6: an account that has used its late window gets no votes for a request of an earlier epoch.
-Task<Outcome<void>> AccountDriver::confirm_epoch() {
-  if (may_lack_epoch_ && !co_await quorum_.learn_epochs(quorum_.options().query_time_max))
-    co_return failed(FailureKind::unavailable,
-                     "too few validators responded about the current epoch; nothing was signed, try again");
-  may_lack_epoch_ = false;
-  co_return co_await learn_opening_epoch();
-}
+Task<Outcome<void>> AccountDriver::confirm_epoch() { return learn_opening_epoch(); }
 
 // E8: a new account gets no votes for requests of an epoch before the one that opened it, and a request is never signed again
 // for another epoch. A verified certificate of the opening proves that its epoch is known here.
@@ -237,10 +230,9 @@ Task<Outcome<AccountSummary>> AccountDriver::adopt(AccountSummary found) {
   ChainState chain = chain_;
   chain.balance = found.proven_balance;
   const bool ahead = found.next > chain.next;
-  if (ahead || !chain.synced) {  // another copy may have used a newer epoch
-    const bool is_confirmed = co_await quorum_.learn_epochs(quorum_.options().straggler_time);
-    may_lack_epoch_ = !is_confirmed && (ahead || may_lack_epoch_);
-  }
+  // E6: another copy may have used up the late window of a newer epoch. No saved state is ahead of the known epochs.
+  if ((ahead || !chain.synced) && !co_await quorum_.learn_epochs(quorum_.options().query_time_max))
+    co_return failed(FailureKind::unavailable, "too few validators responded about the current epoch: try again");
   // Credits may reach an account before its opening does. Until then, validators do not know its head.
   const bool opened = found.owner.has_value() || found.closed;
   if (ahead || (opened && found.next == chain.next && !pending_)) {

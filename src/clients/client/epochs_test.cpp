@@ -85,11 +85,13 @@ TEST_F(ClientEpochs, nothing_is_signed_until_a_quorum_has_confirmed_the_epoch) {
   for (const bool copy_has_paid : {false, true}) {
     SCOPED_TRACE(copy_has_paid);
     if (copy_has_paid) pay(*copy, 6);
+    const SequenceNumber known = alice->chain().next;
     for (const std::size_t i : {0, 1}) net[i].intercept(hide_epochs);
     const auto paid = net.run(alice->transfer(to(net.network.uid(1), 5)));
     ASSERT_FALSE(paid);
     EXPECT_EQ(paid.error().kind, FailureKind::unavailable);
     EXPECT_FALSE(alice->pending());
+    EXPECT_EQ(alice->chain().next, known) << "a driver that is made from this state asks again";
     for (const std::size_t i : {0, 1}) net[i].intercept(nullptr);
     pay(*alice);
   }
