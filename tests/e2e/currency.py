@@ -93,6 +93,17 @@ class WithCurrency(unittest.TestCase):
         self.do("transfer", 2, "#pay=3", "1EUR")
         self.assert_received(3, 1_001_000)
 
+    def test_a_label_that_means_another_recipient_is_refused(self):
+        self.do("backup", self.directory / "labels")
+        for label in ("13", "burn"):
+            account = self.do("open", 12, "--label", label, name="labels")["new_account"]
+            for words in ((label, 5), ("0:5", f"{label}:5"), self.table(f"{label},1,,a")):
+                self.refused(f"'{label}' is the name of {account}-", "transfer", 12, *words, "--dry-run", name="labels")
+        self.refused("is also the ID of 13-", "close", account, "--to", 13, name="labels")
+        address = self.do("show", 13, name="labels")["accounts"][0]["address"]
+        for words in ((12, address, 5), (12, "#pay=13&amount=5"), (13, account, 5)):
+            self.do("transfer", *words, "--dry-run", name="labels")
+
     def test_a_mistyped_key_takes_no_account(self):
         self.do("create", name="friend")
         made = self.do("key", name="friend")

@@ -64,6 +64,26 @@ Result<void> AccountNames::replace(std::string& text) {
   return {};
 }
 
+Result<void> AccountNames::check_recipient(const std::string& text) {
+  const auto id = protocol::Uid::parse(text);
+  if (!id && text != "burn") return {};
+  if (!std::exchange(opened_, true)) open();
+  if (!session_) return {};  // the command reports it
+  const WalletSession& session = **session_;
+  if (!has_read_labels_) {
+    ZEF_TRY_ASSIGN(const auto& labels, session.wallet->ambiguous_labels());
+    for (const wallet::Contact& label : labels) ambiguous_labels_.emplace(label.name, label.account);
+    has_read_labels_ = true;
+  }
+  const auto named = ambiguous_labels_.find(text);
+  if (named == ambiguous_labels_.end() || id == named->second) return {};
+  const std::string other = id ? "is also the ID of " + session.address(*id) : std::string("also destroys the money");
+  return terminal::invalid_usage(
+      "the recipient '{0}' is the name of {1}, but {2}; write the checked address, or rename the account with 'zef "
+      "wallet name {1} NEW-NAME'",
+      text, session.address(named->second), other);
+}
+
 Result<void> AccountNames::replace(std::vector<std::string>& texts, std::size_t fields) {
   for (std::string& text : texts) {
     if (fields == 0) ZEF_TRY(replace(text));
@@ -71,6 +91,7 @@ Result<void> AccountNames::replace(std::vector<std::string>& texts, std::size_t 
     for (std::size_t field = 0, begin = 0; field < fields; ++field) {
       const std::size_t size = text.find(':', begin) - begin;
       std::string account = text.substr(begin, size);
+      if (field + 1 == fields) ZEF_TRY(check_recipient(account));
       ZEF_TRY(replace(account));
       text.replace(begin, size, account);
       begin += account.size() + 1;

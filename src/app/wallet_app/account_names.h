@@ -4,6 +4,7 @@
 // Thread rule: the main thread; blocking.
 #pragma once
 
+#include <map>
 #include <string>
 #include <vector>
 
@@ -29,7 +30,10 @@ class AccountNames {
   // Fails for a wrong address and an ambiguous name. The wallet is opened only if there is something to look up.
   [[nodiscard]] Result<void> replace(std::string& text);
   // Replaces the first `fields` colon-separated fields of each text: 1 for TO:AMOUNT, 2 for FROM:TO:AMOUNT. 0: the whole text.
+  // The last of those fields is a recipient.
   [[nodiscard]] Result<void> replace(std::vector<std::string>& texts, std::size_t fields = 0);
+  // Fails if the user's text is a UID or "burn", and also the label of another account. Call it before replace().
+  [[nodiscard]] Result<void> check_recipient(const std::string& text);
 
  private:
   void open();
@@ -37,6 +41,8 @@ class AccountNames {
   const WalletFlags& flags_;
   Result<std::unique_ptr<WalletSession>> session_;
   std::optional<protocol::NetworkId> network_;  // also known without a wallet
+  std::map<std::string, protocol::Uid> ambiguous_labels_;
+  bool has_read_labels_ = false;
   bool opened_ = false;
 };
 

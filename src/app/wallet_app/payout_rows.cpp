@@ -36,6 +36,10 @@ class CellAccounts {
     if (const auto known = found_.find(cell); known != found_.end()) return known->second;
     return found_.emplace(cell, resolve(cell)).first->second;
   }
+  Result<Uid> find_recipient(const std::string& cell) {
+    ZEF_TRY(names_.check_recipient(cell));
+    return find(cell);
+  }
   // Whether find() has failed for a wrong address or an ambiguous name, and not for an unknown text.
   [[nodiscard]] bool is_wrong(const std::string& cell) const { return wrong_.contains(cell); }
 
@@ -95,7 +99,7 @@ Result<FilePayouts> read_payouts(const OperationFlags& flags) {
   for (const std::string& column : read.table.ignored_columns) print_err("ignoring the column '{}'\n", visible(column));
   CellAccounts accounts(flags);
   for (wallet::PayoutRow& row : std::exchange(read.table.rows, {})) {
-    const Result<Uid>& to = accounts.find(row.recipient);
+    const Result<Uid> to = accounts.find_recipient(row.recipient);
     const Result<void> from = check_payer(accounts, row.from, payer);
     if (!to || !from) {
       read.table.problems.push_back({row.line, to ? from.error().message : to.error().message});

@@ -133,9 +133,12 @@ Exit transfer_to_key(const OperationFlags& flags) {
 
 Result<void> OperationFlags::replace_names(AccountNames names) {
   if (payments_are_adjacent) payments = with_codes_joined(payments);
+  ZEF_TRY(names.check_recipient(recipient));
   for (std::string* text : {&account, &recipient}) ZEF_TRY(names.replace(*text));
   if (pays_key(payments) || std::ranges::any_of(payments, wallet::is_payment_link)) return {};
-  return payments.size() == 2 && !payments[0].contains(':') ? names.replace(payments[0]) : names.replace(payments, 1);
+  if (payments.size() != 2 || payments[0].contains(':')) return names.replace(payments, 1);
+  ZEF_TRY(names.check_recipient(payments[0]));
+  return names.replace(payments[0]);
 }
 
 bool pays_key(const std::vector<std::string>& words) {

@@ -222,6 +222,8 @@ Result<void> Wallet::set_contact(const std::string& name, const std::optional<Ui
 
 Result<std::vector<Contact>> Wallet::contacts() { return impl_->file->contacts(); }
 
+Result<std::vector<Contact>> Wallet::ambiguous_labels() { return impl_->file->ambiguous_labels(); }
+
 Result<std::optional<Uid>> Wallet::find_account(const std::string& name) {
   ZEF_TRY_ASSIGN(const auto& accounts, impl_->file->accounts());
   ZEF_TRY_ASSIGN(const auto& contacts, impl_->file->contacts());

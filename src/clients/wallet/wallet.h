@@ -277,6 +277,8 @@ class Wallet {
   // Returns the account that has this name, as a label or as a contact. Empty if none has it. Fails with
   // `invalid_input` if several have it.
   [[nodiscard]] Result<std::optional<Uid>> find_account(const std::string& name);
+  // Returns the labels that could be read as another recipient: "burn", and those of digits and slashes only.
+  [[nodiscard]] Result<std::vector<Contact>> ambiguous_labels();
   // Returns the contacts, sorted by name.
   [[nodiscard]] Result<std::vector<Contact>> contacts();
   // Returns the proof of request `at` of the account, which may be one of this wallet or the sender of a credit. Empty

@@ -263,6 +263,7 @@ class WalletFile final : public AccountStorage, public ApprovalStorage, public P
   [[nodiscard]] Result<std::optional<StoredRequest>> request(const Uid& uid,
                                                              SequenceNumber number);  // without its proof
   [[nodiscard]] Result<std::vector<Contact>> contacts();
+  [[nodiscard]] Result<std::vector<Contact>> ambiguous_labels();
   [[nodiscard]] Result<std::optional<ReferencedRequest>> referenced(const std::string& reference);
   [[nodiscard]] Result<std::vector<std::pair<SequenceNumber, std::string>>> references_of(const Uid& account);
   // What the account did and received, newest first.

@@ -6,6 +6,14 @@
 #include "wallet/wallet_rows.h"
 
 namespace zef::wallet {
+namespace {
+
+Result<Contact> read_named_account(const Statement& row) {
+  ZEF_TRY_ASSIGN(auto& uid, read_uid(row));
+  return Contact{row.text(1), std::move(uid)};
+}
+
+}  // namespace
 
 Result<void> WalletFile::put_contact(const std::string& name, const std::optional<Uid>& account) {
   return write_now([&] {
@@ -15,10 +23,13 @@ Result<void> WalletFile::put_contact(const std::string& name, const std::optiona
 }
 
 Result<std::vector<Contact>> WalletFile::contacts() {
-  return database_->all("SELECT uid, name FROM contacts ORDER BY name", [](const Statement& row) -> Result<Contact> {
-    ZEF_TRY_ASSIGN(auto& uid, read_uid(row));
-    return Contact{row.text(1), std::move(uid)};
-  });
+  return database_->all("SELECT uid, name FROM contacts ORDER BY name", read_named_account);
+}
+
+Result<std::vector<Contact>> WalletFile::ambiguous_labels() {
+  return database_->all(
+      "SELECT uid, label FROM accounts WHERE label = 'burn' OR (label NOT IN ('', uid) AND label NOT GLOB '*[^0-9/]*')",
+      read_named_account);
 }
 
 Result<std::optional<ReferencedRequest>> WalletFile::referenced(const std::string& reference) {
