@@ -224,6 +224,19 @@ class Shop(ShopCase):
         again = self.ask("POST", "/v1/invoices", invoice)[1]
         self.assertEqual((again["status"], again["refunded"]), ("settled", "0"))
 
+    def test_a_cancelled_cheque_is_not_returned_to_its_link(self):
+        self.serve()  # so that it reports what follows
+        wait_until(lambda: call(self.place, "GET", "/readyz")[0] == 200, "the shop is ready")
+        self.server.stop()
+        cheque = done("wallet", "cheque", "write", 0, 5000, "--dir", self.net.dir, "--json").json["cheque"]
+        done("wallet", "cheque", "cancel", cheque, "--dir", self.net.dir)
+        self.serve()
+        (payment,) = wait_until(lambda: self.ask("GET", "/v1/unmatched-payments")[1]["payments"], "it arrives")
+        path = f"/v1/unmatched-payments/{urllib.parse.quote(payment['id'], safe='')}/return"
+        status, problem = self.ask("POST", path, Idempotency_Key="a")
+        self.assertEqual((status, problem.get("title")), (409, "OwnerChanged"), problem)
+        self.assertEqual(self.ask("POST", path, {"to": "1"}, Idempotency_Key="a")[1]["to"], "1")
+
     def test_requests_at_the_same_moment(self):
         self.serve()
 

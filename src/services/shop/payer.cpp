@@ -432,6 +432,9 @@ Task<std::expected<void, Problem>> Payer::check_same_owner(const RefundOrder& or
   constexpr std::uint64_t operations_max = 10'000;
   ZEF_CO_TRY_ASSIGN(const auto& paid,
                     or_problem(order.is_return ? file_.payment(order.subject) : file_.oldest_payment(order.subject)));
+  // A cancelled cheque is a child account that has paid its writer without a memo.
+  if (order.is_return && paid.memo.empty() && payer.parent() == Uid::parse(paid.account))
+    co_return owner_may_differ(payer, "may be a cancelled cheque, which anyone with its link controls");
   const auto state = co_await session_.quorum->read_account(payer, client::Fresh::operations);
   if (!state) co_return owner_unchecked(state.error());
   protocol::SequenceNumber next(static_cast<std::uint64_t>(codec::parse_decimal(paid.sequence_number).value_or(0)) + 1);
