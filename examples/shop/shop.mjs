@@ -93,6 +93,17 @@ async function refund(reference, to) {
   return api(`/v1/invoices/${encodeURIComponent(reference)}/refunds`, { to }, { "Idempotency-Key": key });
 }
 
+/** Whether an order whose invoice a restore has lost is paid. One that cannot be billed must not stop the others. @param {string} reference */
+async function isSettled(reference) {
+  try {
+    return (await invoiceFor(reference)).settled;
+  } catch (/** @type {any} */ error) {
+    if (![404, 409, 422].includes(error.status)) throw error;
+    console.error(`${reference} is not shipped; check its payment by hand: ${error.message}`);
+    return false;
+  }
+}
+
 /** Follows the wallet's events. A crash or a restore repeats some, so `shipped` decides what is new. */
 async function shipPaidOrders() {
   for (let after = [...shipped.rows.values()].at(-1) ?? 0; ;) {
@@ -101,7 +112,7 @@ async function shipPaidOrders() {
       for (const { id, data } of events) {
         for (const { memo, invoice } of data.payments) {
           if (invoice?.settled_now) shipped.insertOnce(invoice.reference, id);
-          else if (!invoice && orders.rows.has(memo) && (await invoiceFor(memo)).settled) shipped.insertOnce(memo, id);
+          else if (!invoice && orders.rows.has(memo) && (await isSettled(memo))) shipped.insertOnce(memo, id);
         }
         after = id;
       }

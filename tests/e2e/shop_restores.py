@@ -266,6 +266,18 @@ class Refunds(ShopCase):
             self.assertEqual([self.order("DELETE")["amount"] for _ in range(2)], [str(amount)] * 2)
             self.assertIn("We have refunded", self.order("GET"))
 
+    def test_an_order_that_cannot_be_billed_does_not_stop_the_shop(self):
+        self.back_end.kill()
+        with open(self.back_end.shipped + ".orders", "w") as orders_file:
+            orders_file.write(urllib.parse.quote('{"amount": 500}') + " order 6\n")
+        customer = ("--dir", self.net.dir, "--wallet", self.path("customer"))
+        done("wallet", "transfer", 1, 0, 500, "--memo", "order 6", *customer)
+        wait_until(lambda: self.ask("GET", "/v1/unmatched-payments")[1]["payments"], "it arrives")
+        self.ask("POST", "/v1/invoices", {"reference": "order 6", "account": "0", "amount": 600})
+        self.back_end.restart(self.tokens["shop"])
+        self.pay(1, 1000)
+        self.assertEqual(wait_until(self.back_end.references, "the next order is shipped"), ["order 7"])
+
     def test_staff_name_the_recipient_among_several_payers(self):
         self.pay(1, 600)
         self.pay(2, 400)
