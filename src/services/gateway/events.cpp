@@ -34,8 +34,8 @@ void Events::end(Reader& reader) {
 Task<> Events::watch(Uid account) {
   Readers& readers = accounts_.at(account);  // stays where it is
   while (true) {
-    co_await poll(account, readers);
-    co_await sleep_for(executor_, options_.period);
+    const bool has_backlog = co_await poll(account, readers);
+    if (!has_backlog) co_await sleep_for(executor_, options_.period);
     for (Reader& reader : readers) {
       reader.stream.keep_alive();
       if (!reader.stream.open()) end(reader);
@@ -48,41 +48,57 @@ Task<> Events::watch(Uid account) {
 
 // `text` is made once for all readers.
 void Events::send_state(Reader& reader, const SignedAccountState& now, std::string& text) {
+  if (reader.known >= now.state.received) reader.has_caught_up = true;
   if (reader.known != now.state.received || reader.sent == now.state) return;
   if (text.empty()) text = rest::event_text(reader.known, "state", codec::to_json(now).dump());
   reader.stream.send(text);
   reader.sent = now.state;
 }
 
-Task<> Events::poll(const Uid& account, Readers& readers) {
-  const auto answer = co_await ask_(QueryAccount{account, {}});
-  const auto* now = answer ? std::get_if<SignedAccountState>(&*answer) : nullptr;
-  if (now == nullptr) co_return;
-  co_await send_credits(account, readers, now->state.received);
-  std::string text;
-  for (Reader& reader : readers) send_state(reader, *now, text);
+const Events::Reader* Events::next_to_serve(const Readers& readers, std::uint64_t until) {
+  const Reader* next = nullptr;
+  for (const Reader& reader : readers) {
+    if (!reader.stream.open() || reader.known >= until) continue;
+    if (next == nullptr || (reader.has_caught_up && (!next->has_caught_up || reader.known < next->known)))
+      next = &reader;
+  }
+  return next;
 }
 
-Task<> Events::send_credits(const Uid& account, Readers& readers, std::uint64_t until) {
+Task<bool> Events::poll(const Uid& account, Readers& readers) {
+  const auto answer = co_await ask_(QueryAccount{account, {}});
+  const auto* now = answer ? std::get_if<SignedAccountState>(&*answer) : nullptr;
+  if (now == nullptr) co_return false;
+  std::string text;
+  MonotonicTime backlog_end = MonotonicTime::max();
   while (true) {
-    std::uint64_t from = until;
-    for (const Reader& reader : readers)
-      if (reader.stream.open()) from = std::min(from, reader.known);
-    if (from == until) co_return;
-    const auto answer = co_await ask_(QueryReceived{account, from, options_.page});
-    const auto* page = answer ? std::get_if<ReceivedPage>(&*answer) : nullptr;
-    if (page == nullptr || page->credits.empty()) co_return;
-    for (std::size_t i = 0; i < page->credits.size(); ++i) {
-      const std::uint64_t number = from + i;
-      std::string text;
-      for (Reader& reader : readers) {
-        if (reader.known != number) continue;
-        if (text.empty()) text = rest::event_text(number + 1, "credit", codec::to_json(page->credits[i]).dump());
-        reader.stream.send(text);
-        reader.known = number + 1;
-      }
+    for (Reader& reader : readers) send_state(reader, *now, text);
+    const Reader* next = next_to_serve(readers, now->state.received);
+    if (next == nullptr) co_return false;
+    if (!next->has_caught_up) {
+      if (executor_.now() >= backlog_end) co_return true;
+      backlog_end = std::min<MonotonicTime>(backlog_end, executor_.now() + options_.period);
+    }
+    const bool was_read = co_await send_page(account, readers, next->known);
+    if (!was_read) co_return false;
+  }
+}
+
+Task<bool> Events::send_page(const Uid& account, Readers& readers, std::uint64_t from) {
+  const auto answer = co_await ask_(QueryReceived{account, from, options_.page});
+  const auto* page = answer ? std::get_if<ReceivedPage>(&*answer) : nullptr;
+  if (page == nullptr || page->credits.empty()) co_return false;
+  for (std::size_t i = 0; i < page->credits.size(); ++i) {
+    const std::uint64_t number = from + i;
+    std::string text;
+    for (Reader& reader : readers) {
+      if (reader.known != number) continue;
+      if (text.empty()) text = rest::event_text(number + 1, "credit", codec::to_json(page->credits[i]).dump());
+      reader.stream.send(text);
+      reader.known = number + 1;
     }
   }
+  co_return true;
 }
 
 }  // namespace zef::gateway

@@ -5,7 +5,8 @@
 //   state    the account's signed state, at first and when it has changed. Its id is that of the last credit, so a
 //            client has a cursor before it has a credit
 //
-// The gateway polls the validator once per period for each watched account, however many streams watch it.
+// The gateway polls the validator once per period for each watched account, however many streams watch it. Streams that
+// are up to date come first. The others catch up between the polls, the oldest stream first.
 //
 // Thread rule: the executor's thread.
 #pragma once
@@ -51,12 +52,14 @@ class Events {
     rest::EventStream stream;
     std::uint64_t known = 0;                     // credits
     std::optional<protocol::AccountState> sent;  // the newest state
+    bool has_caught_up = false;
   };
   using Readers = std::list<Reader>;
 
   Task<> watch(protocol::Uid account);
-  Task<> poll(const protocol::Uid& account, Readers& readers);
-  Task<> send_credits(const protocol::Uid& account, Readers& readers, std::uint64_t until);
+  Task<bool> poll(const protocol::Uid& account, Readers& readers);  // true: it took a period, and a backlog remains
+  Task<bool> send_page(const protocol::Uid& account, Readers& readers, std::uint64_t from);  // false: none was read
+  static const Reader* next_to_serve(const Readers& readers, std::uint64_t until);
   static void send_state(Reader& reader, const protocol::SignedAccountState& now, std::string& text);
   void end(Reader& reader);
 

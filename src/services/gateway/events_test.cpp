@@ -35,6 +35,7 @@ class EventsTest : public ::testing::Test {
     ++queries_;
     if (silent_) co_return std::nullopt;
     if (const auto* page = std::get_if<QueryReceived>(&query)) {
+      if (page_time_ > Duration::zero()) co_await sleep_for(executor_, page_time_);
       ReceivedPage result{.credits = {}, .next = page->from, .total = credits_};
       for (; result.next < credits_ && result.credits.size() < page->limit; ++result.next)
         result.credits.push_back({.sender = {}, .sequence_number = {}, .amount = Amount(result.next)});
@@ -64,6 +65,7 @@ class EventsTest : public ::testing::Test {
   Balance balance_ = 0;
   std::uint64_t queries_ = 0;
   bool silent_ = false;
+  Duration page_time_ = Duration::zero();
   Events events_{executor_, [this](Query query) { return answer(std::move(query)); }, {.streams_max = 2, .page = 2}};
 };
 
@@ -98,6 +100,20 @@ TEST_F(EventsTest, nothing_is_lost_while_the_validator_is_silent) {
   silent_ = false;
   executor_.advance(seconds(1));
   EXPECT_THAT(ids(*heard), ElementsAre("4", "5"));
+}
+
+TEST_F(EventsTest, a_backlog_does_not_hold_back_a_stream_that_is_up_to_date) {
+  credits_ = 100;
+  page_time_ = std::chrono::milliseconds(500);
+  const auto behind = listen(0);
+  const auto current = listen();
+  credits_ = 101;
+  executor_.advance(seconds(3));
+  EXPECT_THAT(ids(*current), ElementsAre("101"));
+  EXPECT_THAT(current->events.back(), HasSubstr("event: state"));
+  EXPECT_LT(ids(*behind).size(), 100U);
+  executor_.advance(seconds(25));  // 51 pages, without a pause
+  EXPECT_EQ(ids(*behind).size(), 101U);
 }
 
 TEST_F(EventsTest, many_readers_cost_one_question_and_leave_one_by_one) {
