@@ -64,7 +64,12 @@ async function startsWithoutAWallet(newPage) {
   await inspect(page, "storefront-newcomer");
   await press(page, "Create a wallet");
   await appears(page, "main", "Your wallet is empty");
+  await appears(page, ".note.warn", "exists only in this browser");
   await inspect(page, "storefront-empty");
+  await follow(page, "Receive");
+  await appears(page, "main", "has no account yet");
+  await appears(page, ".note.warn", "exists only in this browser");
+  await follow(page, "Back to the checkout");
   await press(page, "Get test money");
   await press(page, "Pay 4.50 DEMO");
   await appears(page, ".note.good", "Paid");

@@ -13,7 +13,7 @@ import { createUnseenWallet } from "../wallet/begin_view.js";
 import { confirmation } from "../wallet/confirm.js";
 import { faucetButton } from "../wallet/faucet.js";
 import { mergeOffer, paymentFee } from "../wallet/merge.js";
-import { live, payerChoice } from "../wallet/parts.js";
+import { backupNotice, live, payerChoice } from "../wallet/parts.js";
 import { earlierNotice, memoBytes, reviewPayment } from "../wallet/payment_review.js";
 import { unlockForm } from "../wallet/unlock_view.js";
 
@@ -136,5 +136,6 @@ async function fundingParts(wallet, faucet, invoice, accounts) {
     ),
     faucet && faucetButton(faucet, wallet),
     cluster(...sources),
+    ...backupNotice(wallet),
   ];
 }

@@ -13,7 +13,7 @@ import { amountField, amountOf } from "./amount_field.js";
 import { idOf, totalOf } from "./entries.js";
 import { creditEntries } from "./history.js";
 import { checkMemo, writeLink } from "./links.js";
-import { accountName, taskHead } from "./parts.js";
+import { accountName, backupNotice, taskHead } from "./parts.js";
 import { memoBytes } from "./payment_review.js";
 import { shareable } from "./qr.js";
 
@@ -32,7 +32,8 @@ export async function showReceive(app, params, stay) {
   const { wallet, client } = app;
   const own = (await wallet?.owned())?.map((it) => it.account) ?? [];
   const named = params.get("receive") || own[0];
-  if (!named) return page("narrow", taskHead("Receive"), await firstAccountCard(wallet?.publicKey ?? ""));
+  const backup = wallet ? backupNotice(wallet) : [];
+  if (!named) return page("narrow", taskHead("Receive"), ...backup, await firstAccountCard(wallet?.publicKey ?? ""));
   const account = await accountOf(client.network, named);
   const address = await addressOf(client.network, account);
   const warnings = own.includes(account)
@@ -49,7 +50,7 @@ export async function showReceive(app, params, stay) {
     make("p", { class: "account-id" }, addressText(address), copyButton(address, "Copy address", true)),
   );
   const body = halves(card("", arrivals, id, code), card("Request details", request.element));
-  return page("stack", taskHead(`Receive into account ${account}`), ...warnings, body);
+  return page("stack", taskHead(`Receive into account ${account}`), ...warnings, ...backup, body);
 }
 
 /** @param {"narrow" | "stack"} layout @param {...Node} parts */
