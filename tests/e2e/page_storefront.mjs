@@ -6,7 +6,7 @@ import { readFile } from "node:fs/promises";
 import { promisify } from "node:util";
 
 import { appears, fill, inspect, press, scan, until } from "./browser.mjs";
-import { directory, home, newUser, payFromOutside, restore, run, visit, wallet } from "./page_steps.mjs";
+import { directory, home, newUser, openFor, payFromOutside, restore, run, visit, wallet } from "./page_steps.mjs";
 import { balanceOf, expand, offersNoPayment, operationsOf, reaches } from "./page_steps.mjs";
 
 const shop = process.env.ZEF_SHOP;
@@ -76,6 +76,19 @@ async function startsWithoutAWallet(newPage) {
   await inspect(page, "storefront-return");
   await follow(page, "Return to 127.0.0.1");
   await isThanked(page);
+}
+
+async function noticesItsFirstAccount(newPage) {
+  const page = await newPage();
+  await buy(page);
+  await press(page, "Create a wallet");
+  await appears(page, "main", "Your wallet is empty");
+  await visit(page, "wallet");
+  const [key] = (await page.innerText("#key")).split("-");
+  await visit(page, "receive");
+  await appears(page, "main", "has no account yet");
+  const account = await openFor(key, 7_000_000);
+  await appears(page, ".note.good", `Account ${account} is open, and holds 7.00 DEMO`);
 }
 
 async function paysFromATerminal(newPage) {
@@ -170,6 +183,7 @@ await run(
     paysInTwoClicksAndIsRefunded,
     unlocksAtTheCheckout,
     startsWithoutAWallet,
+    noticesItsFirstAccount,
     paysFromATerminal,
     countsPartsAndLatePayments,
     staysOpenWhenAFriendPays,

@@ -13,7 +13,7 @@ import { amountField, amountOf } from "./amount_field.js";
 import { idOf, totalOf } from "./entries.js";
 import { creditEntries } from "./history.js";
 import { checkMemo, writeLink } from "./links.js";
-import { accountName, backupNotice, taskHead } from "./parts.js";
+import { accountName, backupNotice, live, taskHead } from "./parts.js";
 import { memoBytes } from "./payment_review.js";
 import { shareable } from "./qr.js";
 
@@ -26,6 +26,7 @@ import { shareable } from "./qr.js";
 const creditsKnown = 24;
 const creditsWatched = 12;
 const arrivalsMax = 20;
+const searchMs = 3000;
 
 /** @type {import("../page.js").View} */
 export async function showReceive(app, params, stay) {
@@ -33,7 +34,7 @@ export async function showReceive(app, params, stay) {
   const own = (await wallet?.owned())?.map((it) => it.account) ?? [];
   const named = params.get("receive") || own[0];
   const backup = wallet ? backupNotice(wallet) : [];
-  if (!named) return page("narrow", taskHead("Receive"), ...backup, await firstAccountCard(wallet?.publicKey ?? ""));
+  if (!named) return page("narrow", taskHead("Receive"), ...backup, await firstAccountCard(wallet, stay));
   const account = await accountOf(client.network, named);
   const address = await addressOf(client.network, account);
   const warnings = own.includes(account)
@@ -56,15 +57,21 @@ export async function showReceive(app, params, stay) {
 /** @param {"narrow" | "stack"} layout @param {...Node} parts */
 const page = (layout, ...parts) => [make("div", { class: `wallet ${layout}` }, ...checkoutReminder(), ...parts)];
 
-/** A wallet without an account is paid at its public key. @param {string} publicKey */
-async function firstAccountCard(publicKey) {
-  const url = siteUrl(`#${writeLink({ to: `key:${await checkedKey(publicKey)}` })}`);
-  const how = hint(
-    "This wallet has no account yet. A payment through this link opens one, which then appears in the ",
-    link("wallet", "overview"),
-    ".",
-  );
-  return card("", how, ...shareable(url, "Payment link for this wallet’s public key"));
+/**
+ * A wallet without an account is paid at its public key.
+ * @param {import("../page.js").App["wallet"]} wallet @param {import("../page.js").Stay} stay
+ */
+async function firstAccountCard(wallet, stay) {
+  const url = siteUrl(`#${writeLink({ to: `key:${await checkedKey(wallet?.publicKey ?? "")}` })}`);
+  const how = hint("This wallet has no account yet. A payment through this link opens one.");
+  const opened = make("div", { class: "stack", role: "status" }, how);
+  const { status } = live(stay, searchMs, async () => {
+    await wallet?.discover();
+    const accounts = (await wallet?.owned()) ?? [];
+    const texts = accounts.map((it) => `Account ${it.account} is open, and holds ${money(it.balance)}. `);
+    if (texts.length > 0) redraw(opened, texts, () => [note("good", ...texts, link("wallet", "Go to the overview"))]);
+  });
+  return card("", status, opened, ...shareable(url, "Payment link for this wallet’s public key"));
 }
 
 /**
