@@ -103,7 +103,7 @@ async function paysFromATerminal(newPage) {
   await expand(page, "Pay in a terminal");
   await inspect(page, "storefront-terminal");
   const command = (await page.innerText("#command")).replace("zef", '"$ZEF"').replace("YOUR_ACCOUNT", "1");
-  assert.match(command, / 4\.50DEMO /);
+  assert.match(command, /&amount=4500000&.*&expires=\d+/);
   const before = await operationsOf("1");
   for (let i = 0; i < 2; ++i) await promisify(exec)(command, { env: { ...process.env, ZEF_DIR: directory } });
   assert.equal(await operationsOf("1"), before + 1n);

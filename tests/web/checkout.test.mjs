@@ -50,10 +50,11 @@ test("a checkout is open, paid or expired", () => {
   }
 });
 
-/** The arguments that a shell passes for the checkout's command, from the amount on. */
-function argumentsOf(memo, isInvoice = true) {
-  const command = payCommand({ link: { isInvoice }, to: "1", address: "1-k7qm", amount: 1_234_500n, memo });
-  const script = `zef() { shift 4; printf '%s\\n' "$@"; }; ${command}`;
+/** The arguments that a shell passes for the checkout's command, from the recipient on. */
+function argumentsOf(memo, parameters = "", amount = 1_234_500n) {
+  const link = readLink(new URLSearchParams(parameters));
+  const command = payCommand({ link, to: "1", address: "1-k7qm", amount, memo });
+  const script = `zef() { shift 3; printf '%s\\n' "$@"; }; ${command}`;
   return (
     command &&
     String(execFileSync("sh", ["-c", script]))
@@ -64,13 +65,20 @@ function argumentsOf(memo, isInvoice = true) {
 
 test("a memo stays text in the checkout's command", () => {
   useCurrencyOf({ currency: null });
-  for (const memo of ["it's", "$(echo x) `echo y`", "'; echo z; '", '--json "*"'])
-    assert.deepEqual(argumentsOf(memo), ["1234500", `--memo=${memo}`, `--reference=invoice:1:1234500:${memo}`]);
+  for (const memo of ["it's", "$(echo x) `echo y`", "'; echo z; '", '--json "*"', "a+b&amount=1"]) {
+    assert.deepEqual(argumentsOf(memo).slice(0, 3), ["1-k7qm", "1234500", `--memo=${memo}`]);
+    assert.equal(readLink(new URLSearchParams(argumentsOf(memo, "invoice=1")[0].slice(1))).memo, memo);
+  }
   assert.equal(argumentsOf("a\x03b"), "");
 });
 
-test("the command names coins, and only an invoice's reference is the same for all", () => {
+test("an invoice's command keeps the deadline", () => {
+  assert.deepEqual(argumentsOf("a", "invoice=1&expires=17"), ["#pay=1-k7qm&amount=1234500&memo=a&expires=17"]);
+  assert.deepEqual(argumentsOf("a", "invoice=1", null), ["#pay=1-k7qm&memo=a&invoice=1", "AMOUNT"]);
+});
+
+test("another link's command names coins, and has a reference of its own", () => {
   useCurrencyOf({ currency: { code: "EUR", decimals: 2 } });
-  assert.deepEqual(argumentsOf("a"), ["12345.00EUR", "--memo=a", "--reference=invoice:1:1234500:a"]);
-  assert.notEqual(argumentsOf("a", false)[2], argumentsOf("a", false)[2]);
+  assert.equal(argumentsOf("a")[1], "12345.00EUR");
+  assert.notEqual(argumentsOf("a")[3], argumentsOf("a")[3]);
 });

@@ -3,18 +3,23 @@
 
 import { randomHex } from "../../sdk/bytes.js";
 import { money } from "../money.js";
-import { invoiceReference } from "../wallet/links.js";
+import { writeLink } from "../wallet/links.js";
 
 /**
- * The command that pays, for a POSIX shell; "" if the memo is not safe to paste into a terminal. Its reference makes a
- * repetition harmless. `zef wallet` derives the same reference from an invoice's link.
+ * The command that pays, for a POSIX shell; "" if the memo is not safe to paste into a terminal. A reference makes a
+ * repetition harmless. An invoice is passed as a link, from which `zef wallet` takes its reference and its deadline.
  * @param {import("./view.js").Invoice} invoice
  */
-export function payCommand({ link, to, address, amount, memo }) {
+export function payCommand({ link, address, amount, memo }) {
   if (/[\p{C}\\]/u.test(memo)) return "";
   const quote = (/** @type {string} */ text) => `'${text.replaceAll("'", `'"'"'`)}'`;
+  const transfer = "zef wallet transfer YOUR_ACCOUNT";
+  if (link.isInvoice) {
+    const terms = link.expiresMs === null ? "invoice=1" : `expires=${link.expiresMs / 1000}`;
+    const fragment = `#${writeLink({ to: address, amount, memo })}&${terms}`;
+    return `${transfer} ${quote(fragment)}${amount === null ? " AMOUNT" : ""}`;
+  }
   const sum = amount === null ? "AMOUNT" : money(amount).replace(/[, ]/g, "");
-  const reference = link.isInvoice && amount !== null ? invoiceReference(to, amount, memo) : `link:${randomHex(8)}`;
-  const flags = [...(memo ? [`--memo=${quote(memo)}`] : []), `--reference=${quote(reference)}`];
-  return `zef wallet transfer YOUR_ACCOUNT ${address} ${sum} ${flags.join(" ")}`;
+  const flags = [...(memo ? [`--memo=${quote(memo)}`] : []), `--reference=link:${randomHex(8)}`];
+  return `${transfer} ${address} ${sum} ${flags.join(" ")}`;
 }
