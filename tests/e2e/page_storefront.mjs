@@ -107,6 +107,7 @@ async function paysFromATerminal(newPage) {
   const before = await operationsOf("1");
   for (let i = 0; i < 2; ++i) await promisify(exec)(command, { env: { ...process.env, ZEF_DIR: directory } });
   assert.equal(await operationsOf("1"), before + 1n);
+  await appears(page, "main", "That is 0.000001 DEMO more than the invoice asked for");
   await follow(page, "Return to 127.0.0.1");
   await isThanked(page);
 }

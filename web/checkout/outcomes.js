@@ -17,10 +17,14 @@ import { totalOf } from "./state.js";
 /** @param {Invoice} invoice @param {Arrival[]} payments @param {boolean} mayBeLate */
 export function paidCard(invoice, payments, mayBeLate) {
   const words = `${money(totalOf(payments))} went to account ${invoice.to}. The payment is final. `;
+  const { link, amount } = invoice;
+  const excess = link.isInvoice && amount ? totalOf(payments) - link.paid - amount : 0n;
+  const advice = "more than the invoice asked for. Ask the seller for a refund, unless you have had one.";
   return card(
     "",
     make("div", { class: "emblem paid" }, icon("check")),
     note("good", strong("Paid. "), words, linkTo(payments[0].id, "View payment")),
+    excess > 0n ? hint(`That is ${money(excess)} ${advice}`) : "",
     mayBeLate ? hint("The invoice’s deadline has passed. Only the shop knows whether the payment was in time.") : "",
     wayOn(invoice),
   );
