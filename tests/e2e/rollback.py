@@ -7,19 +7,7 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 
 from equivocator import PENDING, UNAVAILABLE, VOTED
-from rollback_damage import (
-    ALL,
-    DAMAGES,
-    GROUP,
-    HISTORY,
-    NOTHING,
-    WORKER,
-    DamagedStore,
-    deleted,
-    flip,
-    flipped,
-    older,
-)
+from rollback_damage import ALL, DAMAGES, GROUP, HISTORY, NOTHING, WORKER, DamagedStore, deleted, flip, flipped, older
 from rollback_validator import REFUSED, Validator
 from stored_objects import failures_in
 from support import done, wait_until
@@ -46,26 +34,13 @@ AFTER_A_CRASH = {
     "open watermark": HARMLESS,
     "closed watermark": HARMLESS,
 }
-REPAIRED_FROM_MEMORY = (
-    "shards/04",
-    "sealed slot",
-    "inner slot",
-    "last slot",
-    "SEAL",
-    "checkpoint",
-)
-UNDER_WORKERS = (
-    AFTER_A_CRASH
-    | dict.fromkeys(REPAIRED_FROM_MEMORY, HARMLESS)
-    | {"epoch": (NOTHING, NOTHING, None)}
-)
+REPAIRED_FROM_MEMORY = ("shards/04", "sealed slot", "inner slot", "last slot", "SEAL", "checkpoint")
+UNDER_WORKERS = AFTER_A_CRASH | dict.fromkeys(REPAIRED_FROM_MEMORY, HARMLESS) | {"epoch": (NOTHING, NOTHING, None)}
 
 
 class SomeObjects(DamagedStore):
     def test_damage_after_a_crash_blocks_only_the_shards_that_need_the_object(self):
-        self.check_after_crash(
-            {kind: AFTER_A_CRASH[kind] for kind in ("shards/04", "last slot")}
-        )
+        self.check_after_crash({kind: AFTER_A_CRASH[kind] for kind in ("shards/04", "last slot")})
 
     def test_the_doctor_has_the_workers_repair_a_checkpoint(self):
         self.check_under_workers({"checkpoint": (NOTHING, None, None)})
@@ -98,17 +73,13 @@ class OneWorker(unittest.TestCase):
 
     def assert_serves(self, rival):
         """The vote against `rival` is remembered, and another account can pay."""
-        self.assertEqual(
-            self.client.ask(rival.query)[:2], PENDING, self.validator.logs()
-        )
+        self.assertEqual(self.client.ask(rival.query)[:2], PENDING, self.validator.logs())
         self.client.pay(0)
 
     def assert_refused(self, words, names=("w0", "controller", "validator")):
         for name in names:
             (server,) = self.validator.attempt([name])
-            self.assertEqual(
-                (server.line, server.process.poll()), (None, REFUSED), server.errors()
-            )
+            self.assertEqual((server.line, server.process.poll()), (None, REFUSED), server.errors())
             self.assertIn(words, server.errors())
             self.validator.crash(name)
 
@@ -133,41 +104,26 @@ class Records(OneWorker):
         validator.start(["validator"], "--raise-format", "--rest-after-s", 1)
         rival = self.client.leave_pending(1)
         self.assertEqual(self.bucket.objects["format"][0], 5)
-        wait_until(
-            lambda: self.bucket.keys("garbage"), "the collector writes its notes"
-        )
+        wait_until(lambda: self.bucket.keys("garbage"), "the collector writes its notes")
         validator.stop()
         for key in ("controller/lease", "controller/takeovers"):
             validator.crash()
             validator.start(["w0", "controller"])
             wait_until(lambda: self.bucket.keys(key), f"the controller writes {key}")
         validator.stop()
-        kinds = (
-            "controller/",
-            "garbage",
-            "logs/",
-            "processes/",
-            "roster",
-            "single-process",
-        )
+        kinds = ("controller/", "garbage", "logs/", "processes/", "roster", "single-process")
         self.assertEqual([kind for kind in kinds if not self.bucket.keys(kind)], [])
 
         def check():
             validator.start(["w0", "controller"])
             self.assert_serves(rival)
-            wait_until(
-                lambda: "is now the leader" in validator.logs(), "the controller leads"
-            )
+            wait_until(lambda: "is now the leader" in validator.logs(), "the controller leads")
             validator.crash()
             validator.start(["validator"])
             self.assert_serves(rival)
             validator.stop()
 
-        self.each_damage(
-            self.bucket,
-            [key for kind in kinds for key in self.bucket.keys(kind)],
-            check,
-        )
+        self.each_damage(self.bucket, [key for kind in kinds for key in self.bucket.keys(kind)], check)
 
     def test_either_copy_of_the_ballot_prevents_a_second_approval(self):
         validator = self.validator
@@ -176,42 +132,19 @@ class Records(OneWorker):
         network = validator.publish_address()
 
         def approve(fees_by, *flags):
-            proposal = shutil.copy(
-                validator.path(f"{fees_by}.json"), validator.path("copy.json")
-            )
-            return validator.run(
-                "epoch",
-                "approve",
-                proposal,
-                *validator.genesis,
-                *validator.key,
-                "--yes",
-                *flags,
-            )
+            proposal = shutil.copy(validator.path(f"{fees_by}.json"), validator.path("copy.json"))
+            return validator.run("epoch", "approve", proposal, *validator.genesis, *validator.key, "--yes", *flags)
 
         for fees_by in (10, 20):
-            done(
-                "epoch",
-                "draft",
-                *network,
-                "--out",
-                validator.path(f"{fees_by}.json"),
-                "--fees-by",
-                fees_by,
-            )
+            done("epoch", "draft", *network, "--out", validator.path(f"{fees_by}.json"), "--fees-by", fees_by)
         self.assertEqual([approve(20).status, approve(10, "--round", 1).status], [0, 0])
         rival = self.client.leave_pending(1)
 
         def check():
             validator.start(["w0"])
             self.assert_serves(rival)
-            self.assertEqual(
-                [approve(fees_by, "--round", 1).status for fees_by in (20, 10)],
-                [REFUSED, 0],
-            )
-            self.assertEqual(
-                self.bucket.objects["epochs/vote"], self.bucket.objects["anchor/ballot"]
-            )
+            self.assertEqual([approve(fees_by, "--round", 1).status for fees_by in (20, 10)], [REFUSED, 0])
+            self.assertEqual(self.bucket.objects["epochs/vote"], self.bucket.objects["anchor/ballot"])
 
         for key in ("epochs/vote", "anchor/ballot"):
             self.each_damage(self.bucket, [key], check)
@@ -221,16 +154,12 @@ class Records(OneWorker):
         validator.done("store", "upgrade")
         backup = self.bucket.backup()
         validator.start(["w0"])
-        rival, certificate = self.client.leave_pending(1), self.client.vote(
-            self.client.rivals(2)[0]
-        )
+        rival, certificate = self.client.leave_pending(1), self.client.vote(self.client.rivals(2)[0])
         validator.crash()
         self.bucket.restore(backup)
         validator.start(["w0"])
         self.client.ask(certificate)
-        wait_until(
-            lambda: self.bucket.keys("anchor/lost-votes"), "the worker records the loss"
-        )
+        wait_until(lambda: self.bucket.keys("anchor/lost-votes"), "the worker records the loss")
 
         def check():
             validator.start(["w0"])
@@ -245,32 +174,23 @@ class Records(OneWorker):
         rival, network = self.client.leave_pending(1), validator.publish_address()
         bucket = validator.new_bucket()
         validator.url, validator.pin = bucket.url, ()
-        validator.done(
-            "store", "init", *network, "--validator", 0, "--workers", 1, "--newcomer"
-        )
+        validator.done("store", "init", *network, "--validator", 0, "--workers", 1, "--newcomer")
         validator.done("store", "upgrade")
         validator.crash()
         self.assert_refused("could vote twice", ["w0"])
 
         def check():
             validator.attempt(["w0"])
-            self.assertNotEqual(
-                self.client.ask(rival.query)[:1], VOTED, "a second vote"
-            )
+            self.assertNotEqual(self.client.ask(rival.query)[:1], VOTED, "a second vote")
 
         self.each_damage(bucket, ["newcomer"], check, [flipped, deleted])
 
     def test_damage_to_the_public_urls_is_reported(self):
         validator = self.validator
         validator.done("store", "upgrade")
-        for name in (
-            "former",
-            "current",
-        ):  # the padding keeps a URL with a flipped bit inside the test's directory
+        for name in ("former", "current"):  # the padding keeps a URL with a flipped bit inside the test's directory
             url = "file://" + validator.path(name)
-            validator.done(
-                "store", "publish", "--certified", url + "b" * 100, "--states", url
-            )
+            validator.done("store", "publish", "--certified", url + "b" * 100, "--states", url)
         urls = validator.done("store", "publish").out
 
         def check():
@@ -300,10 +220,7 @@ class Records(OneWorker):
 
         self.each_damage(self.bucket, ["anchor/owners"], needs_enrolment)
         self.each_damage(
-            anchor,
-            ["anchor/owners"],
-            lambda: needs_enrolment("--confirm-anchor-lost"),
-            [flipped, deleted],
+            anchor, ["anchor/owners"], lambda: needs_enrolment("--confirm-anchor-lost"), [flipped, deleted]
         )
         self.each_damage(anchor, ["anchor/owners"], serves, [older])
         self.each_damage(anchor, anchor.keys("anchor/watermarks/"), serves)
@@ -315,10 +232,7 @@ class Enrolment(OneWorker):
         validator.anchor = ("--anchor", anchor.url)
         with ThreadPoolExecutor() as pool:
             started = pool.submit(validator.start, ["w0"], "--wait-for-store")
-            wait_until(
-                lambda: started.done() or "waiting for the anchor" in validator.logs(),
-                "the worker waits",
-            )
+            wait_until(lambda: started.done() or "waiting for the anchor" in validator.logs(), "the worker waits")
             validator.enrol(anchor.url)
             started.result()
         self.client.pay(0)
@@ -344,11 +258,7 @@ class PackFiles(OneWorker):
                     pack.unlink()
                 else:
                     with pack.open("r+b") as file:
-                        file.write(
-                            before
-                            if how == "older"
-                            else flip(after, after.index(first.request))
-                        )
+                        file.write(before if how == "older" else flip(after, after.index(first.request)))
                 check(rival, "/".join(pack.relative_to(store).parts[:3]))
             validator.crash()
             shutil.rmtree(store)
@@ -391,22 +301,9 @@ class Restored(OneWorker):
         return rival
 
     def contents(self):
-        patterns = (
-            "anchor/anchor/**",
-            "store/shards/*",
-            "store/workers/**",
-            "store/lost-votes",
-        )
-        paths = [
-            path
-            for pattern in patterns
-            for path in glob.glob(self.validator.path(pattern), recursive=True)
-        ]
-        return {
-            path: pathlib.Path(path).read_bytes()
-            for path in paths
-            if os.path.isfile(path)
-        }
+        patterns = ("anchor/anchor/**", "store/shards/*", "store/workers/**", "store/lost-votes")
+        paths = [path for pattern in patterns for path in glob.glob(self.validator.path(pattern), recursive=True)]
+        return {path: pathlib.Path(path).read_bytes() for path in paths if os.path.isfile(path)}
 
     def test_a_backup_is_refused_and_the_right_store_still_works(self):
         validator = self.validator
@@ -418,13 +315,9 @@ class Restored(OneWorker):
         before = self.contents()
         self.assert_refused("the store is older than its anchor")
         self.assertIn("shards/", "\n".join(failures_in(validator.doctor())))
-        self.assertEqual(
-            validator.run("store", "anchor", validator.anchor[1]).status, REFUSED
-        )
+        self.assertEqual(validator.run("store", "anchor", validator.anchor[1]).status, REFUSED)
         self.assert_refused("the store is older than its anchor", ["w0"])
-        self.assertEqual(
-            {path for path, _ in self.contents().items() ^ before.items()}, set()
-        )
+        self.assertEqual({path for path, _ in self.contents().items() ^ before.items()}, set())
         os.rename(self.store, backup)
         os.rename(validator.path("right"), self.store)
         for names in (["w0", "controller"], ["validator"]):
@@ -440,10 +333,7 @@ class Restored(OneWorker):
         os.rename(self.store, validator.path("moved"))
         validator.url = "file://" + validator.path("moved")
         self.assert_refused("--confirm-same-objects")
-        self.assertIn(
-            "--confirm-same-objects",
-            validator.run("store", "anchor", validator.anchor[1]).err,
-        )
+        self.assertIn("--confirm-same-objects", validator.run("store", "anchor", validator.anchor[1]).err)
         validator.done("store", "anchor", validator.anchor[1], "--confirm-same-objects")
         validator.start(["w0"])
         self.assert_serves(rival)
@@ -456,12 +346,8 @@ class Restored(OneWorker):
         right = validator.anchor
         for validator.anchor, words in {
             (): "--anchor",
-            (
-                "--anchor",
-                "file://" + validator.path("empty"),
-            ): "missing or damaged in the external anchor",
-            other.anchor: "this anchor belongs to the store with the id "
-            + other.pin[1],
+            ("--anchor", "file://" + validator.path("empty")): "missing or damaged in the external anchor",
+            other.anchor: "this anchor belongs to the store with the id " + other.pin[1],
         }.items():
             self.assert_refused(words)
         validator.anchor = right
@@ -473,12 +359,8 @@ class Restored(OneWorker):
         lagging = shutil.copytree(self.store, validator.path("lagging"))
         rival = self.vote_and_stop(1)
         validator.url = "file://" + lagging
-        self.assertEqual(
-            validator.run("store", "anchor", validator.anchor[1]).status, REFUSED
-        )
-        validator.url = "file://" + shutil.copytree(
-            self.store, validator.path("current")
-        )
+        self.assertEqual(validator.run("store", "anchor", validator.anchor[1]).status, REFUSED)
+        validator.url = "file://" + shutil.copytree(self.store, validator.path("current"))
         self.assert_refused("the anchor does not list this store URL")
         validator.enrol(validator.anchor[1])
         validator.start(["w0"])
@@ -500,10 +382,7 @@ class EveryBackup(OneWorker):
                 first, rival = self.client.rivals(account)
                 self.client.vote(first)
                 if not wait:
-                    wait_until(
-                        lambda: self.is_anchored(first),
-                        "the vote's watermark is written",
-                    )
+                    wait_until(lambda: self.is_anchored(first), "the vote's watermark is written")
                 anchor = self.anchor.backup()  # first, because the anchor never leads
                 votes.append((rival, self.bucket.backup(), anchor))
             end()
@@ -511,11 +390,7 @@ class EveryBackup(OneWorker):
         return votes
 
     def is_anchored(self, order):
-        (key,) = [
-            key
-            for key in self.bucket.keys("workers/")
-            if order.request in self.bucket.objects[key]
-        ]
+        (key,) = [key for key in self.bucket.keys("workers/") if order.request in self.bucket.objects[key]]
         _, worker, _, slot = key.split("/")
         watermark = self.anchor.objects.get("anchor/watermarks/" + worker, b"")
         return int.from_bytes(watermark[:8], "little") > int(slot, 16)
@@ -536,15 +411,9 @@ class EveryBackup(OneWorker):
                     worker = self.restart_from(store[:count], anchor)
                     if worker.line:
                         for one in rivals:
-                            self.assertIn(
-                                self.client.ask(one.query)[:2],
-                                (PENDING, UNAVAILABLE),
-                                "a second vote",
-                            )
+                            self.assertIn(self.client.ask(one.query)[:2], (PENDING, UNAVAILABLE), "a second vote")
                     else:
-                        self.assertEqual(
-                            worker.process.returncode, REFUSED, worker.errors()
-                        )
+                        self.assertEqual(worker.process.returncode, REFUSED, worker.errors())
                         self.assertIn("older than its anchor", worker.errors())
             self.first = len(store)
             self.restart_from(store, anchor)  # a crash alone blocks nothing
