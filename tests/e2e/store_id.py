@@ -2,6 +2,7 @@
 import datetime
 import json
 import os
+import pathlib
 import shutil
 import unittest
 
@@ -163,6 +164,33 @@ class ByHand(unittest.TestCase):
         self.assertFalse(os.path.exists(self.path("store/shards/03")))
         os.remove(self.path("store/network"))
         self.assert_refused(self.init(), "this store was partly emptied")
+
+    def test_a_damaged_id_or_network_is_named_and_can_be_written_again(self):
+        pin = ("--store-id", self.new_store())
+        worker = (*self.servers["worker"], "--store-wait-s", 0)
+        first = self.start("worker", *worker, *pin)
+        first.ready()
+        self.assertEqual(first.stop(), 0)
+        network = done("genesis", "check", self.path("genesis.json"), "--json").json["network"]
+        for key, digits in (("id", pin[1]), ("network", network + "0000")):
+            path, intact = pathlib.Path(self.path("store/" + key)), bytes.fromhex(digits)
+            for damaged in (bytes([intact[0] ^ 1]) + intact[1:], None):
+                path.unlink()
+                if damaged:
+                    path.write_bytes(damaged)
+                outcome = run(*worker, *pin)
+                self.assert_refused(outcome, "runbooks/store-damaged.md")
+                self.assertNotIn("zef store init", outcome.err)
+                self.assertEqual(
+                    run("doctor", "--json", *self.store, *self.genesis, *pin).json["cause"], "store_damaged"
+                )
+            if key == "id":
+                self.assert_refused(run("store", "id", *self.store, *pin), "this store has no id")
+            else:
+                self.assert_refused(run(*worker), "network: missing")
+            self.assertFalse(path.exists())
+            path.write_bytes(intact)
+        self.start("worker", *worker, *pin).ready()
 
 
 class Local(unittest.TestCase):

@@ -50,6 +50,13 @@ TEST_F(Inspection, a_store_without_the_pinned_id_is_foreign) {
   EXPECT_EQ(diagnosis(), "store_foreign");
 }
 
+TEST_F(Inspection, a_flipped_bit_in_the_network_is_damage) {
+  protocol::NetworkId flipped = network.id();
+  flipped.bytes[7] ^= 1U;
+  initialise(flipped);
+  EXPECT_EQ(diagnosis(), "store_damaged");
+}
+
 TEST_F(Inspection, an_unreadable_file_comes_before_its_consequences) {
   flags.genesis = directory / "absent.json";
   EXPECT_EQ(diagnosis(), "bad_file");

@@ -279,6 +279,8 @@ Findings diagnose(const Observation& seen, Purpose purpose) {
 
 Finding diagnose_store_error(const Error& error, Cause otherwise) {
   if (error.kind == ErrorKind::corrupt) return failure(Cause::store_damaged, error.message);
+  if (error.kind == ErrorKind::refused && !error.object.empty())  // ledger/identity_damage.h
+    return failure(Cause::store_damaged, error.message);
   if (error.cause == ErrorCause::clock_skew) return failure(Cause::clock_skew, error.message);
   if (error.cause == ErrorCause::object_archived) return failure(Cause::store_refuses_object, error.message);
   if (error.cause == ErrorCause::object_locked) return failure(Cause::bucket_rule, error.message);

@@ -7,6 +7,7 @@
 #include "ledger/checksummed.h"
 #include "ledger/copies.h"
 #include "ledger/epochs.h"
+#include "ledger/identity_damage.h"
 #include "ledger/store_id.h"
 
 namespace zef::ledger {
@@ -41,6 +42,12 @@ Result<void> check_same_key(const protocol::PublicKey& bound, const protocol::Pu
               fmt::format("this store belongs to the key {}, so the key {} could vote twice with it: check --key and "
                           "--store, which must be replaced together",
                           bound.hex(), key.hex()));
+}
+
+Result<void> check_network_intact(const StoreIdentity& identity, const protocol::Network& network) {
+  if (!differs_slightly(identity.network, network.id)) return {};
+  return damaged_identity(network_key(), fmt::format("damaged, because {} is nearly the id of this network, {}",
+                                                     identity.network.hex(), network.id.hex()));
 }
 
 // For a store without a key. Returns whether it is to get this one.
@@ -109,6 +116,8 @@ Task<Result<void>> bind_store(store::ObjectStore& store, protocol::PublicKey key
 Task<Result<FoundSeat>> find_seat(store::ObjectStore& store, const protocol::Network& network, protocol::PublicKey key,
                                   bool newcomer, Executor* executor) {
   const auto identity = co_await read_identity(store);
+  if (identity) ZEF_CO_TRY(check_network_intact(*identity, network));
+  if (!identity && identity.error().object == network_key()) co_return std::unexpected(identity.error());
   const bool of_network = identity && identity->network == network.id;
   ZEF_CO_TRY_ASSIGN(const auto index,
                     co_await index_of_key(store, network, key, of_network ? &*identity : nullptr, newcomer));
@@ -131,6 +140,7 @@ Task<Result<std::optional<protocol::PublicKey>>> bound_key_of(store::ObjectStore
 Task<Result<std::optional<protocol::PublicKey>>> key_of_store(store::ObjectStore& store,
                                                               const protocol::Network& network) {
   ZEF_CO_TRY_ASSIGN(const auto& identity, co_await read_identity(store));
+  ZEF_CO_TRY(check_network_intact(identity, network));
   if (identity.network != network.id)
     co_return fail(ErrorKind::refused, "the store belongs to network " + identity.network.hex() +
                                            ", not to that of --genesis: check --store and --genesis");

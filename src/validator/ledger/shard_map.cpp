@@ -8,14 +8,25 @@
 
 #include "base/check.h"
 #include "base/log.h"
+#include "ledger/identity_damage.h"
 #include "ledger/objects.h"
+#include "ledger/reserved_store.h"
 
 namespace zef::ledger {
 namespace {
 
-std::unexpected<Error> not_initialised() {
-  return fail(ErrorKind::refused,
-              "this store was not initialised for any network: run 'zef store init', or use another store");
+// Always fails. Only an empty store may be initialised.
+Task<Result<void>> refuse_without_identity(store::ObjectStore& store) {
+  ZEF_CO_TRY_ASSIGN(const bool unclaimed, co_await is_unclaimed(store));
+  if (unclaimed)
+    co_return fail(ErrorKind::refused,
+                   "this store was not initialised for any network: check --store. Only for a key that has never "
+                   "voted, run 'zef store init'");
+  ZEF_CO_TRY_ASSIGN(const bool used, co_await has_had_workers(store));
+  if (used) co_return lost_identity();
+  co_return fail(ErrorKind::refused,
+                 "this store was not initialised for any network, but is not empty: check --store. Only for a key that "
+                 "has never voted, run 'zef validator join'");
 }
 
 constexpr std::uint64_t spread = 0x9E3779B97F4A7C15;  // the golden ratio, which scatters neighbouring times
@@ -48,13 +59,13 @@ Result<void> check_same_identity(const StoreIdentity& found, const StoreIdentity
 
 Task<Result<StoreIdentity>> read_identity(store::ObjectStore& store) {
   ZEF_CO_TRY_ASSIGN(const auto& identity, co_await read_object<StoreIdentity>(store, network_key()));
-  if (!identity) co_return not_initialised();
+  if (!identity) co_return std::unexpected((co_await refuse_without_identity(store)).error());
   co_return *identity;
 }
 
 Task<Result<void>> check_initialised(store::ObjectStore& store) {
   ZEF_CO_TRY_ASSIGN(auto& got, co_await get_object(store, network_key()));
-  if (!got) co_return not_initialised();
+  if (!got) co_return co_await refuse_without_identity(store);
   co_return Result<void>{};
 }
 

@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "ledger/identity_damage.h"
 #include "ledger/objects.h"
 #include "ledger/reserved_store.h"
 #include "ledger/seat.h"
@@ -39,6 +40,14 @@ Task<Result<std::optional<StoreId>>> read_store_id(store::ObjectStore& store) {
 Task<Result<void>> check_store_id(store::ObjectStore& store, StoreId pinned) {
   ZEF_CO_TRY_ASSIGN(const auto& found, co_await read_store_id(store));
   if (found == pinned) co_return Result<void>{};
+  if (found && differs_slightly(*found, pinned))
+    co_return damaged_identity(store_id_key, fmt::format("{} is nearly the pinned id {}, so it is damaged, unless the "
+                                                         "pin is mistyped",
+                                                         found->hex(), pinned.hex()));
+  if (!found && (co_await has_had_workers(store)).value_or(false))
+    co_return damaged_identity(store_id_key, fmt::format("this store has no id, although workers have used it. Check "
+                                                         "that its URL is that of the store with the id {}",
+                                                         pinned.hex()));
   co_return fail(ErrorKind::refused,
                  fmt::format("this store has {}, but this validator's store has the id {}: it is the wrong store, or "
                              "it was emptied. {}",
@@ -52,7 +61,11 @@ Task<Result<bool>> has_had_workers(store::ObjectStore& store) {
 
 // Earlier releases write the last group of the map last.
 Task<Result<bool>> is_initialised(store::ObjectStore& store) {
-  if (auto begun = co_await has_object(store, network_key()); !begun || !*begun) co_return begun;
+  ZEF_CO_TRY_ASSIGN(const bool begun, co_await has_object(store, network_key()));
+  if (!begun) {
+    if ((co_await has_had_workers(store)).value_or(false)) co_return lost_identity();
+    co_return false;
+  }
   if (auto ended = co_await has_object(store, group_key(group_count - 1)); !ended || *ended) co_return ended;
   co_return co_await has_had_workers(store);
 }

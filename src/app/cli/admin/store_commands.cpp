@@ -120,14 +120,6 @@ Result<void> run_init(const InitFlags& flags) {
   return access.run(ledger::write_public_urls(access.store(), flags.published.urls));
 }
 
-Result<void> run_id(const StoreFlags& flags) {
-  StoreAccess access;
-  ZEF_TRY(access.reach(flags.url, flags.threads));
-  ZEF_TRY_ASSIGN(const auto& id, access.run(ledger::assign_store_id(access.store(), access.rng)));
-  print_out(id.hex() + "\n");
-  return {};
-}
-
 struct UpgradeFlags {
   StoreFlags store;
   StoreGuard guard;
@@ -141,6 +133,17 @@ struct UpgradeFlags {
     return access.run(guard.check_pin(*access.server));
   }
 };
+
+// It prints an id that differs from the pinned one, so that the operator can compare them.
+Result<void> run_id(const UpgradeFlags& flags) {
+  StoreAccess access;
+  ZEF_TRY(access.reach(flags.store.url, flags.store.threads));
+  ZEF_TRY_ASSIGN(const auto& present, access.run(ledger::read_store_id(access.store())));
+  if (!present) ZEF_TRY(access.run(flags.guard.check_pin(*access.server)));
+  ZEF_TRY_ASSIGN(const auto& id, access.run(ledger::assign_store_id(access.store(), access.rng)));
+  print_out(id.hex() + "\n");
+  return {};
+}
 
 Result<void> run_upgrade(const UpgradeFlags& flags) {
   StoreAccess access;
@@ -262,8 +265,8 @@ void add_store_commands(Program& program) {
   flags.store.add_to(app);
   flags.guard.add_pin_to(app);
 
-  auto [id_app, identified] =
-      add_command(program, group, "id", "Print the store's id, assigning one first if the store has none", run_id);
+  auto [id_app, identified] = add_command(
+      program, group, "id", "Print the store's id. A store without one gets one, unless an id is pinned", run_id);
   identified.add_to(id_app);
 
   auto [upgrading, upgrade] = add_command(
