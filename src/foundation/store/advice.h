@@ -1,7 +1,7 @@
 // The advice that providers put into their errors. Within a process, callers use the error's cause instead.
 //
-// A worker reports a store fault to other processes only as text, in which health/diagnosis.cpp recognises `archived`
-// and `of_anchor`. Released workers send these two phrases, so they must not change.
+// A worker reports a store fault to other processes only as text, in which health/diagnosis.cpp recognises `archived`,
+// `of_anchor` and `lost_store`. Released workers send these phrases, so they must not change.
 #pragma once
 
 #include <string_view>
@@ -12,6 +12,7 @@ inline constexpr std::string_view lacks_permission = "these credentials lack a p
 inline constexpr std::string_view wrong_clock =
     "the clock of this machine or of the store is wrong, and requests are signed with the time: synchronise it (NTP)";
 inline constexpr std::string_view of_anchor = "the anchor";  // begins an error of the external anchor
+inline constexpr std::string_view lost_store = "docs/operate/runbooks/lost-store.md";
 inline constexpr std::string_view full = "the store is full";
 inline constexpr std::string_view archived =
     "the object is in an archive storage class: restore it, and remove the lifecycle rule that moved it";

@@ -49,11 +49,12 @@ Finding finding_of(const std::string& who, const ReportedFault& fault) {
     return failure(Cause::signer_unavailable,
                    fmt::format("{} cannot sign, because the signer or key is unavailable: {}", who, detail));
   // The fault comes from another process, and the released message has only the one cause "store" for an archived
-  // object, an unusable anchor and an outage. The text is therefore all that distinguishes them (store/advice.h).
+  // object, an unusable anchor, a rollback and an outage. Only the text distinguishes them (store/advice.h).
   if (fault.cause == "object_refused" || (fault.cause == "store" && detail.contains(store::advice::archived)))
     return failure(Cause::store_refuses_object, line);
   if (fault.cause == "store" && detail.starts_with(store::advice::of_anchor))
     return failure(Cause::anchor_unusable, line);
+  if (fault.cause == "store" && detail.contains(store::advice::lost_store)) return failure(Cause::store_foreign, line);
   if (fault.cause == "store") return failure(Cause::store_refuses_writes, line);
   if (fault.cause == "damage") return failure(Cause::store_damaged, line);
   if (fault.cause == "retired") return failure(Cause::key_retired, line);

@@ -73,6 +73,11 @@ TEST_F(Diagnosis, tells_lost_votes_from_store_trouble) {
   EXPECT_THAT(status(), ElementsAre("failure store_refuses_writes", "failure lost_votes"));
 }
 
+TEST_F(Diagnosis, tells_a_rollback_from_an_outage) {
+  all_workers_have({"store", "the store was emptied or rolled back (docs/operate/runbooks/lost-store.md)"});
+  EXPECT_THAT(status(), ElementsAre("failure store_foreign"));
+}
+
 TEST_F(Diagnosis, finds_lost_votes_of_a_process_at_rest) {
   make_single({.resting = true});
   seen.lost_votes = true;
