@@ -1,6 +1,8 @@
 #include "store/file_store.h"
 
+#include <fcntl.h>
 #include <fmt/core.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <atomic>
@@ -9,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "store/advice.h"
 #include "store/blocking_pool.h"
 #include "store/errors.h"
 
@@ -28,19 +31,37 @@ class LateDirectory {
     return directory_ || has_entry(layout_marker) || (!top.empty() && has_entry(top));
   }
 
+  // Fails while the path names another directory than the open one: the next process would use that one.
   [[nodiscard]] Result<FileDirectory*> open() {
-    const std::lock_guard lock(mutex_);
-    if (!directory_) {
-      ZEF_TRY_SET(directory_, FileDirectory::open(path_, options_));
-      may_pack_ = directory_->layout() == DirectoryLayout::packed;
-    }
-    return directory_.get();
+    ZEF_TRY(open_once());
+    if (!is_replaced()) return directory_.get();
+    return fail(ErrorKind::io, fmt::format("{} was replaced by another directory. Move the original back before you "
+                                           "restart this process: on a copy of its store, a key may sign twice ({})",
+                                           path_, advice::lost_store));
   }
 
   // False once the directory is open and has a layout without packs. Never blocks.
   [[nodiscard]] bool may_pack() const { return may_pack_; }
 
  private:
+  // After it has succeeded, the members no longer change.
+  [[nodiscard]] Result<void> open_once() {
+    const std::lock_guard lock(mutex_);
+    if (directory_) return {};
+    ZEF_TRY_SET(directory_, FileDirectory::open(path_, options_));
+    may_pack_ = directory_->layout() == DirectoryLayout::packed;
+    opened_ = files::Descriptor(::open(path_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    return {};
+  }
+
+  // A directory that was deleted is not replaced, but empty.
+  [[nodiscard]] bool is_replaced() const {
+    struct stat named{};
+    struct stat own{};
+    return ::stat(path_.c_str(), &named) == 0 && ::fstat(opened_.get(), &own) == 0 && own.st_nlink > 0 &&
+           (named.st_ino != own.st_ino || named.st_dev != own.st_dev);
+  }
+
   // Also true if the check fails with another error, which opening then reports.
   [[nodiscard]] bool has_entry(std::string_view name) const {
     return ::access(fmt::format("{}/{}", path_, name).c_str(), F_OK) == 0 || errno != ENOENT;
@@ -50,6 +71,7 @@ class LateDirectory {
   const DirectoryOptions options_;
   std::mutex mutex_;
   std::unique_ptr<FileDirectory> directory_;
+  files::Descriptor opened_;  // the same directory
   std::atomic<bool> may_pack_ = true;
 };
 

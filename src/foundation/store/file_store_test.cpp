@@ -394,6 +394,21 @@ TEST(FileStoreOwners, root_writes_through_no_link_of_another_user) {
   EXPECT_EQ(std::filesystem::is_empty(directory / "elsewhere"), is_root);
 }
 
+TEST(FileStoreErrors, a_directory_that_is_swapped_by_rename_is_denied_until_it_is_back) {
+  const TempDirectory directory;
+  User user(directory / "bucket");
+  ASSERT_TRUE(user.create("a", "x").has_value());
+  std::filesystem::rename(directory / "bucket", directory / "original");
+  std::filesystem::create_directory(directory / "bucket");
+  const auto read = user.get("a");
+  ASSERT_FALSE(read.has_value());
+  EXPECT_EQ(read.error().kind, StoreErrorKind::denied);
+  EXPECT_TRUE(read.error().message.contains("was replaced by another directory"));
+  EXPECT_FALSE(user.append("log/0000000000000000", "x").has_value());
+  std::filesystem::rename(directory / "original", directory / "bucket");
+  EXPECT_EQ(user.list(""), std::vector<std::string>{"a"});
+}
+
 TEST(FileStoreErrors, rejects_paths_that_are_no_folder) {
   const TempDirectory directory;
   ManualExecutor executor;
