@@ -104,6 +104,9 @@ class Setup(Case):
         for command in (join, join, ("validator", "init", "alpha", *anchor), ("config", "check", "alpha/zef.toml")):
             done(*command)
         self.refused(4, "not empty", *init_beta, *anchor)
+        os.remove("alpha/zef.toml")  # as for a validator that is configured by zef.env
+        self.init("alpha", *anchor)
+        self.assertEqual(tomllib.loads(Path("alpha/zef.toml").read_text())["anchor"], anchor[1])
         self.refused(4, "--anchor differs", "validator", "init", "alpha", "--anchor", f"file://{self.root}/other")
         worker = ("worker", "--name", "w0", "--config", "alpha/zef.toml")
         self.serve(*worker).kill()

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "daemon/anchor_setup.h"
 #include "daemon/store_access.h"
 #include "daemon/store_location.h"
 #include "daemon/store_setup.h"
@@ -134,6 +135,10 @@ Result<void> check_anchor_for(const InitPlan& plan, const InitRequest& request, 
   ZEF_TRY_ASSIGN(const bool initialised, access.run(ledger::is_initialised(access.store())));
   if (!initialised) return attributed_to("--anchor", check_empty_store(plan.anchor));
   if (request.anchor.empty() || request.anchor == directory.setting("anchor")) return {};
+  ZEF_TRY(daemon::attach_anchor(access.loop, access.rng, *access.server, plan.anchor));
+  if (auto enrolled = access.run(daemon::check_anchor(access.loop, *access.server));
+      enrolled || enrolled.error().kind != ErrorKind::refused)
+    return enrolled;
   return fail(ErrorKind::refused,
               fmt::format("this store has joined a network already: enrol it with 'zef store anchor', and set 'anchor' "
                           "in {} (docs/operate/rollback-protection.md)",
