@@ -285,8 +285,11 @@ Finding diagnose_store_error(const Error& error, Cause otherwise) {
   if (error.cause == ErrorCause::clock_skew) return failure(Cause::clock_skew, error.message);
   if (error.cause == ErrorCause::object_archived) return failure(Cause::store_refuses_object, error.message);
   if (error.cause == ErrorCause::object_locked) return failure(Cause::bucket_rule, error.message);
-  if (error.cause == ErrorCause::store_unwritable && otherwise == Cause::store_unreachable)
-    return failure(Cause::store_refuses_writes, "the store accepts no writes: " + error.message);
+  if (error.cause == ErrorCause::store_unwritable && otherwise == Cause::store_unreachable) {
+    const std::string prefix = "the store accepts no writes: ";  // which an earlier diagnosis may have added
+    return failure(Cause::store_refuses_writes,
+                   error.message.contains(prefix) ? error.message : prefix + error.message);
+  }
   // A store that has already accepted the credentials for reading refuses writes for a reason of its own.
   if (error.cause == ErrorCause::bad_credentials && otherwise == Cause::store_unreachable)
     return failure(Cause::credentials_refused, error.message);

@@ -227,6 +227,12 @@ TEST(StoreErrors, are_diagnosed_by_their_cause) {
   EXPECT_EQ(diagnosed(ErrorKind::corrupt, ErrorCause::none), Cause::store_damaged);
 }
 
+TEST(StoreErrors, keep_their_message_in_a_second_diagnosis) {
+  Error error{ErrorKind::io, "the disk is full", ErrorCause::store_unwritable};
+  for (int i = 0; i < 2; ++i) error.message = diagnose_store_error(error, Cause::store_unreachable).message;
+  EXPECT_EQ(error.message, "the store accepts no writes: the disk is full");
+}
+
 TEST(StoreErrors, are_not_diagnosed_by_their_text) {
   const Error error{ErrorKind::unavailable, "cannot resolve the host name AccessDenied.example"};
   EXPECT_EQ(diagnose_store_error(error, Cause::store_unreachable).cause, Cause::store_unreachable);
