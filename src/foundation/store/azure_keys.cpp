@@ -66,7 +66,7 @@ Result<AzureKeys> read_azure_keys(const std::string& key_file, const VariableLoo
   std::string key = environment("AZURE_STORAGE_KEY");
   if (!key_file.empty()) {
     auto read = crypto::read_private_file(key_file, key_file_max);
-    if (!read) read.error().cause = cause_of_unread_credentials(read.error());
+    if (!read) read.error().cause = ErrorCause::bad_credentials;
     ZEF_TRY_ASSIGN(const auto& file, std::move(read));
     key = as_text(file.view());
     while (key.ends_with('\n') || key.ends_with('\r')) key.pop_back();

@@ -207,6 +207,13 @@ TEST(AzureUrl, reads_the_key_from_a_private_file) {
   EXPECT_EQ(options->keys.key, to_bytes("key"));
 }
 
+TEST(AzureUrl, blames_the_credentials_for_a_missing_key_file) {
+  const zef::testing::TempDirectory directory;
+  const auto options = parse_azure_url("azure://box?account=acc&key_file=" + directory / "absent", variables("", ""));
+  ASSERT_FALSE(options.has_value());
+  EXPECT_EQ(options.error().cause, ErrorCause::bad_credentials);
+}
+
 TEST(AzureErrors, say_what_to_do) {
   AzureOptions options;
   options.container = "box";

@@ -127,8 +127,9 @@ Task<CredentialSource::Found> CredentialSource::from_profile(std::string profile
   const ProfileFiles files = profile_files(options_.environment, options_.variable_prefix);
   const auto settings = read_profile(files, profile);
   if (!settings)
-    co_return store_fail(StoreErrorKind::denied, fmt::format("neither {} nor {} has a readable profile [{}]",
-                                                             files.credentials, files.config, profile));
+    co_return store_fail(
+        StoreErrorKind::denied, ErrorCause::bad_credentials,
+        fmt::format("neither {} nor {} has a readable profile [{}]", files.credentials, files.config, profile));
   if (const std::string source = unsupported_source(*settings); client_ && !source.empty())
     co_return store_fail(
         StoreErrorKind::denied,

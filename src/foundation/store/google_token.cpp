@@ -77,11 +77,12 @@ Task<GoogleToken::Found> GoogleToken::find() {
 }
 
 Task<GoogleToken::Found> GoogleToken::of_account(std::string file) {
-  const auto bad = [&](std::string_view what, ErrorCause cause = ErrorCause::none) {
-    return store_fail(StoreErrorKind::denied, cause, fmt::format("{} (GOOGLE_APPLICATION_CREDENTIALS) {}", file, what));
+  const auto bad = [&](std::string_view what) {
+    return store_fail(StoreErrorKind::denied, ErrorCause::bad_credentials,
+                      fmt::format("{} (GOOGLE_APPLICATION_CREDENTIALS) {}", file, what));
   };
   const auto bytes = files::read_file(file, account_bytes_max);
-  if (!bytes) co_return bad("cannot be read: " + bytes.error().message, cause_of_unread_credentials(bytes.error()));
+  if (!bytes) co_return bad("cannot be read: " + bytes.error().message);
   const auto plain = codec::plain_text(as_text(*bytes));
   if (!plain) co_return bad("cannot be read: " + plain.error());
   const auto account = nlohmann::json::parse(*plain, nullptr, false);

@@ -66,7 +66,7 @@ StoreResult<std::string> read_token(const std::string& path, std::string_view va
   const std::string text = read_text_file(path);
   const std::string_view token = trimmed(text);
   if (token.empty())
-    return store_fail(StoreErrorKind::denied,
+    return store_fail(StoreErrorKind::denied, ErrorCause::bad_credentials,
                       fmt::format("the token file {} ({}) cannot be read, or is empty", path, variable));
   return std::string(token);
 }

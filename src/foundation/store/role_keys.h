@@ -16,10 +16,6 @@ namespace zef::store {
 
 // The one line of a file with a token, which is named by that variable.
 [[nodiscard]] StoreResult<std::string> read_token(const std::string& path, std::string_view variable);
-// The cause for an error from reading a file of credentials: bad_credentials if the file exists but cannot be read.
-[[nodiscard]] inline ErrorCause cause_of_unread_credentials(const Error& error) {
-  return error.kind == ErrorKind::io ? ErrorCause::bad_credentials : ErrorCause::none;
-}
 
 // A POST of a URL-encoded form.
 [[nodiscard]] http::Request form_request(const std::string& url, std::string_view form);
