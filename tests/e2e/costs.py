@@ -6,6 +6,7 @@ import re
 import unittest
 import urllib.request
 
+from memory_bucket import ENVIRONMENT, Bucket
 from support import Server, done, remove, run, temporary_folder, wait_until
 
 
@@ -162,6 +163,45 @@ class Earned(unittest.TestCase):
         self.assertAlmostEqual(seen["fees_dollars_per_hour"] / seen["fees_units_per_hour"], 2, places=3)
         self.assertGreater(seen["dollars_per_hourmillion_puts"], 0)
         self.assertGreater(seen["dollars_per_million_operations"], 0)
+
+
+class CountingBucket(Bucket):
+    puts = 0
+
+    def serve(self, method, *request):
+        with self.lock:
+            self.puts += method == "PUT"
+        return super().serve(method, *request)
+
+
+class Publishing(unittest.TestCase):
+    def test_requests_to_the_public_buckets_count(self):
+        directory = pathlib.Path(temporary_folder())
+        self.addCleanup(remove, directory)
+        private, public = CountingBucket(), CountingBucket(public=True)
+        for bucket in (private, public):
+            self.addCleanup(bucket.close)
+        genesis, key, tls, passphrase = (directory / name for name in ("genesis.json", "key", "tls", "passphrase"))
+        passphrase.touch(0o600)
+        passphrase.write_text("secret")
+        secret, store = ("--passphrase-file", passphrase), ("--store", private.url)
+        done("keys", "create", key, *secret)
+        done("genesis", "create", "--out", genesis, "--accounts", 2, "--wallet", directory / "payers.sqlite",
+             "--validator", f"alpha:{key}", *secret)
+        done("keys", "certificates", tls, "--workers", 1)
+        done("store", "init", "--genesis", genesis, "--validator", 0, "--workers", 1, *store, env=ENVIRONMENT)
+        buckets = ("--certified", public.part("certified"), "--states", public.part("states"))
+        done("store", "publish", *buckets, *store, env=ENVIRONMENT)
+        private.puts = public.puts = 0
+        worker = Server("worker", "--name", "w0", "--genesis", genesis, "--key", key, "--tls", tls, *secret, *store,
+                        env=ENVIRONMENT)
+        self.addCleanup(worker.kill)
+        worker.ready()
+        worker.stop()  # it publishes at shutdown
+        puts = done("costs", *store, "--json", env=ENVIRONMENT).json["used"]["puts"]
+        unrecorded = 4  # the last record itself, and the service log
+        self.assertGreater(public.puts, 2 * unrecorded)
+        self.assertAlmostEqual(puts, private.puts + public.puts, delta=unrecorded)
 
 
 class Fees(unittest.TestCase):

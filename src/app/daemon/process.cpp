@@ -4,8 +4,40 @@
 #include "controller/process_driver.h"
 #include "daemon/process_usage.h"
 #include "net/asio_transport.h"
+#include "store/open_store.h"
 
 namespace zef::daemon {
+namespace {
+
+// A local directory beside a cloud store must not be priced like that store.
+costs::Usage billed_by_bucket(const store::ServerStore& bucket) {
+  return store::is_remote_store(bucket.url()) ? costs::asked_of_store(bucket.metrics()) : costs::Usage();
+}
+
+}  // namespace
+
+std::shared_ptr<store::ServerStore> PublicBuckets::add(std::unique_ptr<store::ServerStore> bucket) {
+  std::shared_ptr<store::ServerStore> shared(bucket.release(), [this](store::ServerStore* released) {
+    const std::unique_ptr<store::ServerStore> closed(released);
+    of_closed_ += billed_by_bucket(*closed);
+  });
+  std::erase_if(open_, [](const auto& weak) { return weak.expired(); });
+  open_.push_back(shared);
+  return shared;
+}
+
+std::string PublicBuckets::known_outage() const {
+  for (const auto& weak : open_)
+    if (const auto bucket = weak.lock(); bucket && !bucket->known_outage().empty()) return bucket->known_outage();
+  return {};
+}
+
+costs::Usage PublicBuckets::usage() const {
+  costs::Usage used = of_closed_;
+  for (const auto& weak : open_)
+    if (const auto bucket = weak.lock()) used += billed_by_bucket(*bucket);
+  return used;
+}
 
 void ProcessFlags::add_to(CLI::App& app) {
   store.add_to(app);
@@ -53,6 +85,7 @@ costs::Usage ServerRole::usage() {
   kept_mb_s_ += static_cast<double>(work.stored_bytes) / 1e6 *
                 std::chrono::duration<double>(now - std::exchange(sampled_, now)).count();
   costs::Usage used = costs::asked_of_store(process_.store->metrics());
+  used += process_.public_buckets.usage();
   used.bytes_sent = work.bytes_sent;
   used.cpu_us =
       static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::microseconds>(processor_time()).count());

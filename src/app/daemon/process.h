@@ -9,6 +9,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "controller/driver.h"
 #include "costs/process_registry.h"
@@ -33,8 +34,23 @@ struct ProcessFlags {
   void add_to(CLI::App& app);
 };
 
+// The buckets into which the process publishes. Must outlive them.
+class PublicBuckets {
+ public:
+  [[nodiscard]] std::shared_ptr<store::ServerStore> add(std::unique_ptr<store::ServerStore> bucket);
+  // "" if no open bucket is known to fail.
+  [[nodiscard]] std::string known_outage() const;
+  // The billed requests so far, also of buckets that are closed.
+  [[nodiscard]] costs::Usage usage() const;
+
+ private:
+  std::vector<std::weak_ptr<store::ServerStore>> open_;
+  costs::Usage of_closed_;
+};
+
 // Members are destroyed in reverse order, after those of the derived type.
 struct ServerProcess {
+  PublicBuckets public_buckets;
   net::Loop loop;
   net::SystemRng rng;
   terminal::ServerSignals stop{loop};

@@ -108,18 +108,11 @@ worker::WorkerOptions WorkerTuning::options_for(ServerProcess& process, const St
   out.store_error = [&opened = *process.store] { return opened.outage(); };
   out.known_store_error = [&opened = *process.store] { return opened.known_outage(); };
   out.refused_object = [&opened = *process.store] { return opened.refused_object(); };
-  const auto buckets = std::make_shared<std::vector<std::weak_ptr<store::ServerStore>>>();
-  out.publication.known_outage = [buckets] {
-    for (const auto& weak : *buckets)
-      if (const auto bucket = weak.lock(); bucket && !bucket->known_outage().empty()) return bucket->known_outage();
-    return std::string();
-  };
-  out.publication.open = [&process, buckets, threads = store.threads](
-                             const std::string& url) -> Result<std::shared_ptr<store::ObjectStore>> {
+  out.publication.known_outage = [&process] { return process.public_buckets.known_outage(); };
+  out.publication.open =
+      [&process, threads = store.threads](const std::string& url) -> Result<std::shared_ptr<store::ObjectStore>> {
     ZEF_TRY_ASSIGN(auto& opened, store::ServerStore::open(process.loop, process.rng, url, threads));
-    const std::shared_ptr<store::ServerStore> shared = std::move(opened);
-    std::erase_if(*buckets, [](const auto& weak) { return weak.expired(); });
-    buckets->push_back(shared);
+    const std::shared_ptr<store::ServerStore> shared = process.public_buckets.add(std::move(opened));
     return std::shared_ptr<store::ObjectStore>(shared, &shared->store());
   };
   return out;
