@@ -447,7 +447,7 @@ export class Swaps {
   ): Promise<Done>;
   /**
    * Confirms or aborts, then executes the decision. Idempotent. `time` is in milliseconds. Throws Unavailable if there
-   * is no decision by then.
+   * is no decision by then. `received` has only the accounts that went to one of these delegates.
    */
   decide(options: {
     instance: Uid;

@@ -10,7 +10,7 @@ import { Instance } from "./instance.js";
 import { checkOptions, onceOptions, signingOf, signingOptions } from "./options.js";
 import { handled, mapConcurrently } from "./overlap.js";
 import { lead } from "./rounds.js";
-import { creatorOf, feeOfLock, receivedPlace, sampleRequest, sum } from "./rules.js";
+import { creatorOf, feeOfLock, newOwnerOf, receivedPlace, sampleRequest, sum } from "./rules.js";
 
 /**
  * An account that takes part at its operation `number`. `ready`: nothing can happen to it any more before it locks, so its
@@ -256,9 +256,15 @@ export class Swaps {
       await lead(instance, delegates, wish === "abort" ? "Aborted" : "Confirmed", performance.now() + time, burns);
     }
     const swapped = instance.decision === "Confirmed" && "AtomicSwap" in instance.terms.functionality;
-    const received = swapped
-      ? given.map((it) => instance.terms.accounts[receivedPlace(instance.terms, instance.placeOf(it))].account)
-      : [];
+    /** @type {any[]} the changes of owner, by place */
+    const changes = swapped ? instance.commit.value.kind.Commit.requests : [];
+    // The delegate of the certified lock receives, which may be another copy's.
+    const isOwn = (/** @type {any} */ it) => locks.some((lock) => lock.delegate.publicKey === newOwnerOf(it));
+    /** @type {string[]} */
+    const received = given
+      .flatMap((it) => changes[receivedPlace(instance.terms, instance.placeOf(it))] ?? [])
+      .filter(isOwn)
+      .map((it) => it.account);
     // Also for those whose owners are gone; what concerns these accounts has to succeed.
     await Promise.all(
       instance.locks.map(async (_, place) => {

@@ -96,6 +96,8 @@ test("swaps in a real network", { skip: given === null }, async (t) => {
     assert.deepEqual([done.decided, done.received], ["Confirmed", ["2"]]);
     assert.deepEqual((await swaps.decide({ instance, locks: alice.locks })).received, ["3"]);
     assert.deepEqual((await restarted.decide({ instance, locks: bob.locks })).received, ["2"]);
+    const loser = await swaps.decide({ instance, locks: [{ account: "3", delegate: keys[0] }] }); // of another copy
+    assert.deepEqual([loser.given, loser.received], [["3"], []]);
   });
 
   await t.test("who has locked gets out while others have not", async () => {

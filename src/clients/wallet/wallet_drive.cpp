@@ -55,6 +55,12 @@ Task<Outcome<DesiredDecision>> desired_for_settlement(Wallet::Impl& wallet, Inst
   co_return DesiredDecision::confirm;
 }
 
+// The key to which a confirmed swap gives the account at this index. It is the delegate of the certified lock, which
+// another copy of the wallet may have signed in place of this file's.
+PublicKey owner_after_swap(const InstanceView& view, std::size_t index) {
+  return std::get<ChangeOwner>(std::get<Commit>(view.decided->value.kind).requests[index].operation).new_owner;
+}
+
 }  // namespace
 
 // The instance as the file has it, with the Lock certificates that a crash or a bad connection left out.
@@ -141,7 +147,7 @@ Task<Outcome<void>> Wallet::Impl::settle(InstanceView view, StoredLock lock) {
   co_return Outcome<void>{};
 }
 
-// The account that a confirmed swap gives for this one: executed, and in the file with the delegate as its owner.
+// The account that a confirmed swap gives for this one: executed, and in the file with its new owner.
 Task<Outcome<void>> Wallet::Impl::take_received(InstanceView view, StoredLock lock) {
   const std::size_t index = received_index(view.terms, *view.index_of(lock.account));
   const Proof proof = *decided_proof(view, index);
@@ -155,8 +161,9 @@ Task<Outcome<void>> Wallet::Impl::take_received(InstanceView view, StoredLock lo
     co_return Outcome<void>{};
   }
   const auto summary = co_await quorum->query_account(request.account);
-  ChainState chain{request.account, lock.delegate, executed.next, executed.head, summary ? summary->proven_balance : 0};
-  chain.synced = true;  // the delegate has signed no request
+  const PublicKey owner = owner_after_swap(view, index);
+  ChainState chain{request.account, owner, executed.next, executed.head, summary ? summary->proven_balance : 0};
+  chain.synced = owner == lock.delegate;  // this file's delegate has signed no request
   ZEF_CO_TRY(or_storage(file->put_account(chain, "")));
   forget_idle(request.account);
   co_return Outcome<void>{};
@@ -188,11 +195,18 @@ Task<Outcome<DriveReport>> Wallet::Impl::drive(Uid instance, DesiredDecision des
   const bool swapped = std::holds_alternative<Confirmed>(*view->decision()) &&
                        std::holds_alternative<AtomicSwap>(view->terms.functionality);
   for (const StoredLock& lock : stored->locks) {
-    if (!lock.settled && swapped)
-      if (auto done = co_await take_received(*view, lock); !done) co_return open(done.error());
     if (swapped) {
-      report.received.push_back(
-          view->terms.accounts[received_index(view->terms, *view->index_of(lock.account))].account);
+      const std::size_t index = received_index(view->terms, *view->index_of(lock.account));
+      const Uid& account = view->terms.accounts[index].account;
+      const PublicKey owner = owner_after_swap(*view, index);
+      ZEF_CO_TRY_ASSIGN(const bool is_own, or_storage(recognise(owner)));
+      if (is_own && !lock.settled)
+        if (auto done = co_await take_received(*view, lock); !done) co_return open(done.error());
+      if (is_own)
+        report.received.push_back(account);
+      else
+        log::warning("wallet", "account {} went to key {}, which this wallet lacks: another wallet locked account {}",
+                     account.text(), owner.hex(), lock.account.text());
       report.given.push_back(lock.account);
     }
     ZEF_CO_TRY(or_storage(co_await file->save_settled(instance, lock.account)));

@@ -238,6 +238,11 @@ Task<Outcome<InstanceReport>> Wallet::Impl::inspect(Uid instance) {
       report.shares.push_back(share_of(view.terms, index));
       report.shares.back().locked = party.locked;
     }
+    if (swapped && signed_in) {  // another copy may have locked it for a key that this wallet lacks
+      const Request& received = std::get<Commit>(view.decided->value.kind).requests[received_index(view.terms, index)];
+      ZEF_CO_TRY_ASSIGN(const bool is_own, or_storage(recognise(std::get<ChangeOwner>(received.operation).new_owner)));
+      if (!is_own) report.shares.back().receives.reset();
+    }
     if (!report.decided && !party.locked) report.waits_for.push_back(party.account);
   }
   // E9: a lock counts only in the epoch of its instance.

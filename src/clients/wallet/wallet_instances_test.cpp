@@ -128,6 +128,38 @@ TEST_F(Swaps, five_people_settle_at_once) {
   for (std::size_t i = 0; i < 5; ++i) expect_pays(*people[i], all[i]);
 }
 
+TEST_F(Swaps, an_account_that_went_to_another_key_is_not_reported_as_received) {
+  Person& alice = person(0);
+  Person& bob = person(1);
+  const Uid swap = must_propose_swap(bob, {b, a});
+  for (const auto& validator : net.validators) validator->set_delays([] { return std::chrono::microseconds(400); });
+  {
+    TaskScope scope;
+    const Running accepting(scope, alice->accept(swap, a));
+    let_run([&] { return accepting.done() || alice->account(a)->pending.has_value(); });
+    ASSERT_FALSE(accepting.done());
+  }
+  alice.restart();
+  // Another holder of her key locks for a delegate of its own, before her saved lock is sent.
+  const auto quorum = net.driver();
+  InstanceDriver instances(*quorum);
+  const auto other = net.account(*quorum, 0);
+  const PublicKey delegate = protocol::testing::test_key(77).public_key();
+  const auto lock =
+      net.run(other->lock_into(swap, SequenceNumber(0), delegate, net.run(instances.start_proof(swap)).value()));
+  ASSERT_TRUE(lock) << lock.error().message;
+  ASSERT_TRUE(net.run(instances.show_locks(swap, std::vector<Certificate>(1, *lock))));
+  must_accept(bob, swap, b);
+  expect_decided(drive(bob, swap, DesiredDecision::confirm), confirmed);
+
+  const auto report = drive(alice, swap, DesiredDecision::confirm);
+  ASSERT_TRUE(report && report->finished);
+  EXPECT_THAT(report->given, ElementsAre(a));
+  EXPECT_TRUE(report->received.empty());
+  EXPECT_FALSE(owned(alice, b));
+  EXPECT_FALSE(net.run(alice->inspect(swap)).value().shares.at(0).receives);
+}
+
 TEST_F(Swaps, a_settlement_is_not_joined_once_any_recipient_has_closed) {
   Person& alice = person(0);
   Person& bob = person(1, 2);
