@@ -28,8 +28,8 @@ import { writeReceipt } from "./receipts.js";
 import { referenceOf, References, referenceTag } from "./references.js";
 import { Rivals } from "./rivals.js";
 import { costOf, costOfLock, feeOf, feeOfLock, newOwnerOf, paymentTo } from "./rules.js";
-import { readForSigning } from "./signing_read.js";
-import { unreferencedTag, withTag } from "./tags.js";
+import { checkUnused, readForSigning } from "./signing_read.js";
+import { taggedParts, unreferencedTag, withTag } from "./tags.js";
 import { whyNetworkId, whyNever, whyNoLock, whyNotShared } from "./validity.js";
 import { Voting } from "./votes.js";
 
@@ -293,6 +293,7 @@ export class Client extends Reader {
     keepQuote?.(checked, state);
     if (dryRun || !key) return checked;
     if (!save) throw new TypeError("the save option is required: an order must be stored before it is sent");
+    if (taggedParts(request.operation).length === 0) await checkUnused(this, state);
     if (state.begun) await checkRivals(this, state, request);
     const order = textOf(await signOrder(this, key, request, start?.proof ?? null, plan.secondLeaf));
     await save(order);

@@ -227,3 +227,23 @@ test("an equal payment is a second one, though a faulty and a lagging validator 
   world.drops = () => false; // only now can three honest validators respond
   assert.equal((await result(client.pay(basic))).request.sequence_number, 1n);
 });
+
+test("a restarted client does not take a hidden payment for its own equal one", async (t) => {
+  const { world, ledgers, record, newClient, result } = await startLedgers(t);
+  await record("0", gift(50n), [0, 1, 2]);
+  const client = await newClient();
+  const before = { next: 0n, head: client.network.id, balance: initialBalance };
+  ledgers[2].fault = ({ QueryAccount: it }) => it?.account === "0" && ledgers[2].state("0", it.nonce, before);
+  world.drops = (ledger, query) => ledger === 1 || (ledger === 0 && query.QueryExecuted);
+  const refusal = { name: "Unavailable", message: /has executed operation 0; nothing was signed/ };
+  await assert.rejects(result(client.pay({ ...basic, ...unsigned })), refusal);
+  world.drops = () => false;
+  assert.equal((await result(client.pay(basic))).request.sequence_number, 1n);
+});
+
+test("a validator that only claims a further operation delays a payment, and does not stop it", async (t) => {
+  const { ledgers, newClient, result } = await startLedgers(t);
+  ledgers[2].fault = ({ QueryAccount: it }) => it?.account === "0" && ledgers[2].state("0", it.nonce, { next: 1n });
+  const client = await newClient({ delays: { 1: 3000 } });
+  assert.equal((await result(client.pay(basic))).request.sequence_number, 0n);
+});
