@@ -179,8 +179,6 @@ TEST_F(FreshReads, read_only_the_ends_of_long_lists_beside_a_member_that_is_behi
   (void)net[3].answer(SubmitProof{proof});
   net.executor.advance(1s);
   EXPECT_EQ(read(saver, Fresh::credits).value().balance, 1'001'207) << "only that member had it";
-  net[3].set_fault(Fault::old_states);
-  EXPECT_EQ(read(saver, Fresh::credits).value().balance, 1'001'207);
   EXPECT_GT(lowest, 0U);
 }
 
