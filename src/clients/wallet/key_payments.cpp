@@ -6,6 +6,7 @@
 #include "codec/json.h"
 #include "crypto/verify.h"
 #include "wallet/openings.h"
+#include "wallet/payouts.h"
 #include "wallet/shared_accounts.h"
 #include "wallet/spending.h"
 
@@ -14,6 +15,14 @@ namespace {
 
 // An empty account that is older stays unused, which costs the fee of another opening.
 constexpr std::uint64_t empty_account_age_max = 256;  // operations
+
+Task<Outcome<void>> refuse_used_elsewhere(Wallet& wallet, Uid from, std::string reference) {
+  if (reference.empty()) co_return Outcome<void>{};
+  Payouts payouts(wallet, std::move(from));
+  ZEF_CO_TRY_ASSIGN(const auto& found, co_await payouts.find_in_other_accounts({reference}));
+  if (found.empty()) co_return Outcome<void>{};
+  co_return failed(FailureKind::invalid, reference_conflict(reference, found.begin()->second.request));
+}
 
 Payment payment_to(const Uid& account, Amount amount, const std::string& memo) {
   return {.recipient = Account{account}, .amount = amount, .memo = {memo.begin(), memo.end()}};
@@ -130,6 +139,7 @@ Task<Outcome<std::optional<Request>>> KeyPayments::peek(KeyPayment payment) {
   ZEF_CO_TRY_ASSIGN(auto& found, co_await wallet_.peek_reference(payment.from, payment.reference));
   if (!found) {
     ZEF_CO_TRY_ASSIGN(auto& known, find_referenced(payment));
+    if (!known) ZEF_CO_TRY(co_await refuse_used_elsewhere(wallet_, payment.from, payment.reference));
     ZEF_CO_TRY_ASSIGN(const auto& view, or_storage(wallet_.account(payment.from)));
     co_return known && known->sequence_number < view.chain.next ? std::move(known) : std::nullopt;
   }
@@ -234,6 +244,7 @@ Task<Outcome<KeyPaid>> KeyPayments::pay(KeyPayment payment) {
     if (done) co_return paid_by_opening(std::move(*done));
     if (driver->pending()) co_return std::unexpected(std::move(done.error()));
   }
+  ZEF_CO_TRY(co_await refuse_used_elsewhere(wallet_, payment.from, payment.reference));
   auto paid = co_await pay_anew(payment);
   if (paid || payment.reference.empty() || paid.error().kind == FailureKind::unavailable) co_return paid;
   // Meanwhile, another copy may have made this payment into an account of its own choice.

@@ -62,19 +62,11 @@ Task<Outcome<void>> PayoutRun::find_rewritten(std::span<const Payout> payouts, S
 }
 
 Task<Outcome<void>> PayoutRun::find_in_other_accounts(PayoutPlan& plan) {
-  if (!wallet_.is_copy() || plan.unpaid.empty()) co_return Outcome<void>{};
-  ZEF_CO_TRY_ASSIGN(const auto& accounts, or_storage(wallet_.accounts()));
   std::vector<std::string> references;
   for (const Payout& payout : plan.unpaid) references.push_back(payout.reference);
-  for (const AccountView& view : std::span(accounts).first(std::min(accounts.size(), searched_accounts_max))) {
-    if (view.uid == from_ || !view.announced) continue;
-    const auto state = co_await quorum_.read_account(view.uid, Fresh::operations);
-    if (!state && state.error().kind != FailureKind::not_found) co_return std::unexpected(state.error());
-    if (!state || state->next == SequenceNumber(0)) continue;  // which saves hashing every row
-    ZEF_CO_TRY_ASSIGN(const auto& found, co_await wallet_.peek_references(view.uid, references));
-    for (std::size_t i = 0; i < found.size(); ++i)
-      if (found[i]) plan.problems[plan.positions[i]] = reference_conflict(references[i], found[i]->request);
-  }
+  ZEF_CO_TRY_ASSIGN(const auto& found, co_await payouts_.find_in_other_accounts(std::move(references)));
+  for (const auto& [i, paid] : found)
+    plan.problems[plan.positions[i]] = reference_conflict(plan.unpaid[i].reference, paid.request);
   co_return Outcome<void>{};
 }
 

@@ -1,5 +1,7 @@
 #include "wallet/payouts.h"
 
+#include "base/log.h"
+#include "base/parallel.h"
 #include "client/groups.h"
 #include "client/tags.h"
 #include "protocol/effects.h"
@@ -7,6 +9,33 @@
 #include "wallet/openings.h"
 
 namespace zef::wallet {
+namespace {
+
+Task<Outcome<void>> peek_if_used(Wallet& wallet, QuorumDriver& quorum, Uid account,
+                                 const std::vector<std::string>& references, Payouts::Found& found) {
+  const auto state = co_await quorum.read_account(account, Fresh::operations);
+  if (!state && state.error().kind != FailureKind::not_found) co_return std::unexpected(state.error());
+  if (!state || state->next == SequenceNumber(0)) co_return Outcome<void>{};  // which saves hashing every reference
+  ZEF_CO_TRY_ASSIGN(auto& paid, co_await wallet.peek_references(account, references));
+  for (std::size_t i = 0; i < paid.size(); ++i)
+    if (auto& one = paid[i]) found.emplace(i, std::move(*one));
+  co_return Outcome<void>{};
+}
+
+Task<void> keep_search_failure(Task<Outcome<void>> search, Outcome<void>& searched) {
+  auto outcome = co_await std::move(search);
+  if (!outcome) searched = std::move(outcome);
+}
+
+}  // namespace
+
+void warn_of_unsearched_accounts(std::size_t count) {
+  if (count == 0) return;
+  log::warning("client",
+               "this wallet is a copy, and searches only {} other accounts for a used reference, which leaves out {}; "
+               "repeat a payment only from the account that made it",
+               searched_accounts_max, count);
+}
 
 Request next_batch(const Network& network, const Uid& from, std::span<const Payout> payouts, Balance funds) {
   const ChainState chain{.account = from, .balance = funds};
@@ -42,6 +71,24 @@ Task<Outcome<void>> Payouts::finish_pending() { return finish_pending_of(impl_, 
 Result<KnownReferences> Payouts::known_references() {
   ZEF_TRY_ASSIGN(const auto& references, impl_.file->references_of(from_));
   return KnownReferences(impl_.network.id, from_, references);
+}
+
+Task<Outcome<Payouts::Found>> Payouts::find_in_other_accounts(std::vector<std::string> references) {
+  Found found;
+  if (!wallet_.is_copy() || references.empty()) co_return found;
+  ZEF_CO_TRY_ASSIGN(auto& others, or_storage(impl_.file->accounts()));
+  std::erase_if(others, [&](const StoredAccount& it) { return it.chain.account == from_ || !it.announced; });
+  std::ranges::stable_partition(others, [](const StoredAccount& it) { return it.chain.next > SequenceNumber(0); });
+  const std::size_t count = std::min(others.size(), searched_accounts_max);
+  const std::size_t at_once = references.size() <= batch_payouts_max ? count : 1;  // each search keeps every tag
+  Outcome<void> searched;
+  co_await in_parallel(impl_.executor, count, at_once, [&](std::size_t i) {
+    return keep_search_failure(peek_if_used(wallet_, *impl_.quorum, others[i].chain.account, references, found),
+                               searched);
+  });
+  if (!searched) co_return std::unexpected(std::move(searched.error()));
+  if (found.empty()) warn_of_unsearched_accounts(others.size() - count);
+  co_return found;
 }
 
 Task<Outcome<void>> Payouts::visit_history(SequenceNumber end, std::function<void(const Request&)> visit) {

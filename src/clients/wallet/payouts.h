@@ -3,6 +3,7 @@
 #pragma once
 
 #include <deque>
+#include <map>
 #include <span>
 
 #include "wallet/known_references.h"
@@ -17,8 +18,9 @@ struct Payout {
 
 inline constexpr std::size_t batch_payouts_max = decltype(Transfer::payments)::max_size_allowed / 2;
 // A tag depends on its account, so only the wallet that paid knows that another account has used a reference. A copy
-// searches this many accounts instead, each at the cost of a round trip and of the history that it lacks.
+// searches this many other accounts instead, each at the cost of the history that it lacks, and warns of the rest.
 inline constexpr std::size_t searched_accounts_max = 16;
+void warn_of_unsearched_accounts(std::size_t count);
 
 // The request for the longest prefix of `payouts` that is valid and costs at most `funds`. It may have no payments.
 [[nodiscard]] Request next_batch(const Network& network, const Uid& from, std::span<const Payout> payouts,
@@ -43,6 +45,9 @@ class Payouts {
   // Completes the pending operation of the account, if any.
   [[nodiscard]] Task<Outcome<void>> finish_pending();
   [[nodiscard]] Result<KnownReferences> known_references();
+  // The payments that other accounts of a copy have made under these references, by index. Changes nothing.
+  using Found = std::map<std::size_t, ReferencedPayment>;
+  [[nodiscard]] Task<Outcome<Found>> find_in_other_accounts(std::vector<std::string> references);
   // Visits each request of the account below `end`, from the file or else from the validators, and then the one that the
   // wallet has signed and not completed. Changes nothing.
   [[nodiscard]] Task<Outcome<void>> visit_history(SequenceNumber end, std::function<void(const Request&)> visit);

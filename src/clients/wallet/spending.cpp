@@ -11,6 +11,7 @@
 #include "net/flow.h"
 #include "protocol/effects.h"
 #include "protocol/verification.h"
+#include "wallet/payouts.h"
 #include "wallet/recipients.h"
 #include "wallet/storage_failure.h"
 
@@ -156,7 +157,12 @@ Task<Outcome<std::optional<Spending::Earlier>>> Spending::earlier(std::string re
       options_.dry_run ? wallet_.peek_reference(account_, reference) : wallet_.recall_reference(account_, reference);
   ZEF_CO_TRY_ASSIGN(auto& on_ledger, co_await std::move(search));
   if (on_ledger) found = std::move(on_ledger);
-  if (!found) co_return std::nullopt;
+  if (!found) {
+    Payouts payouts(wallet_, account_);
+    ZEF_CO_TRY_ASSIGN(auto& elsewhere, co_await payouts.find_in_other_accounts({reference}));
+    if (elsewhere.empty()) co_return std::nullopt;
+    found = std::move(elsewhere.begin()->second);
+  }
   ZEF_CO_TRY_ASSIGN(auto& repeated, co_await repeated_by(found->request, reference, std::move(payments), everything));
   co_return Earlier{std::move(*found), std::move(repeated)};
 }

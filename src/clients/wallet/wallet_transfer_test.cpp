@@ -202,6 +202,24 @@ TEST_F(References, pay_with_the_next_number_if_a_copy_won_that) {
   EXPECT_EQ(paid(), 300U + tag);
 }
 
+TEST_F(References, are_refused_from_another_account_also_by_a_restored_backup) {
+  Person backup(alice, directory / "backup");
+  ASSERT_TRUE(net.run(alice->transfer_once(a, to(c, 300), "invoice 7")));
+  for (const bool dry_run : {true, false}) {
+    Spending spending(backup.wallet(), backup.quorum(), b, {.referenced = true, .dry_run = dry_run});
+    const auto earlier = net.run(spending.earlier("invoice 7", to(c, 300), false)).value();
+    ASSERT_TRUE(earlier);
+    EXPECT_EQ(earlier->payment.request.account, a);
+    EXPECT_TRUE(earlier->repeated.empty());
+    EXPECT_FALSE(net.run(spending.earlier("invoice 8", to(c, 300), false)).value());
+  }
+  const KeyPayment payment{.from = b, .key = net.key(5).public_key(), .amount = Amount(300), .reference = "invoice 7"};
+  KeyPayments payments(backup.wallet());
+  const auto refused = net.run(payments.pay(payment));
+  ASSERT_FALSE(refused);
+  EXPECT_TRUE(refused.error().message.contains("operation 0 of account 0")) << refused.error().message;
+}
+
 TEST_F(References, pay_once_from_an_older_backup) {
   Person restored(alice, directory / "restored");
   const Request first = pay("invoice 7", 300).value().request;
