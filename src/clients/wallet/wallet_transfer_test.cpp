@@ -189,6 +189,17 @@ TEST_F(References, pay_once_after_a_crash_at_any_moment) {
   EXPECT_GT(cut_off, 10);
 }
 
+TEST_F(References, are_not_needed_to_resume_an_order_that_another_client_has_completed) {
+  alice.leave_pending(a, to(b, 300));
+  const Request request = alice->account(a).value().pending.value();
+  const auto quorum = net.driver();
+  const auto copy = net.account(*quorum, 0);
+  copy->restore(net.network.order(request, net.key(0)), std::nullopt, std::nullopt);
+  ASSERT_TRUE(net.run(copy->finish_pending()));
+  EXPECT_EQ(net.run(alice->transfer(a, to(b, 300))).value().request, request);
+  EXPECT_EQ(paid(), 300U);
+}
+
 // Killed when it had just signed; then a copy of the wallet was faster.
 TEST_F(References, pay_with_the_next_number_if_a_copy_won_that) {
   abandon_after_one_vote("invoice 7", 300);
