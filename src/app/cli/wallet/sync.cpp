@@ -157,8 +157,11 @@ Exit sync(const SyncFlags& flags) {
   }
 
   codec::Json accounts = codec::Json::array();
-  TextTable table(
-      {{"account"}, {"balance", true}, {"new credits", true}, {"new operations", true}, {"unverified", true}});
+  TextTable table({{"account"},
+                   {"balance", true},
+                   {"new credits", true},
+                   {"new operations", true},
+                   {"validators with unverified credits", true}});
   std::vector<SyncOutcome> reports = sync_all(*session, uids);
   for (const auto& [account, why] : finished.failures) {
     if (const auto asked = std::ranges::find(uids, account); asked != uids.end())
