@@ -575,12 +575,21 @@ export class SharedAccounts {
   }): Promise<{ order: string; missing: number }>;
   /**
    * Submits an order with enough approvals. Idempotent. With a member's key, it finishes an order that came first.
-   * Without `burn`, it throws NotPossible for an order that would destroy money, unless validators have voted for it.
+   * Without `burn`, it throws NotPossible for an order that would destroy money, or Refused if the order has a vote.
+   * With too many votes to be cancelled, the order is executed. `burned` is what it destroyed, if anything.
    * On a frozen account, `submit` and `finish` throw Refused or Unavailable.
    */
-  submit(order: OrderFile, key?: Key, options?: { burn?: boolean }): Promise<Finished>;
-  /** Completes the order that other members left unfinished, without new approvals; null if there is none. */
-  finish(options: { account: Uid; key: Key; group?: Group }): Promise<Finished | null>;
+  submit(order: OrderFile, key?: Key, options?: { burn?: boolean }): Promise<Finished & { burned?: bigint }>;
+  /**
+   * Completes the order that other members left unfinished, without new approvals; null if there is none. `burn` and
+   * `burned` are as for `submit`.
+   */
+  finish(options: {
+    account: Uid;
+    key: Key;
+    group?: Group;
+    burn?: boolean;
+  }): Promise<(Finished & { burned?: bigint }) | null>;
 }
 
 /** The branch of a recovery phrase from which its cheques' keys derive. It controls no other account. */

@@ -6,12 +6,12 @@ import { readAddress } from "./address.js";
 import { insufficientFunds } from "./amounts.js";
 import { completeOrder, pendingOrders } from "./copies.js";
 import { describeGroup, findDescription } from "./descriptions.js";
-import { AlreadyApproved, FeeTooHigh, InvalidOrder, isTransient, NotPossible, Unavailable } from "./errors.js";
+import { AlreadyApproved, FeeTooHigh, InvalidOrder, isTransient, NotPossible, Refused, Unavailable } from "./errors.js";
 import { groupKey, groupOrder, groupProbe, makeGroup, signApproval } from "./group.js";
 import { checkOptions, onceOptions, signingOf, signingOptions } from "./options.js";
 import { isSameOrder, merged, missingOf, readOrder, writeOrder } from "./order_file.js";
 import { recipientsOf, reviewOrder, whyBurns } from "./review.js";
-import { creatorOf } from "./rules.js";
+import { creatorOf, feeOf, sum } from "./rules.js";
 import { Swaps } from "./swaps.js";
 import { whyNetworkId } from "./validity.js";
 
@@ -24,7 +24,7 @@ import { whyNetworkId } from "./validity.js";
  * @typedef {import("./order_file.js").Order} Order
  * @typedef {import("./order_file.js").OrderFile} OrderFile
  * @typedef {{ members: Iterable<string>, threshold: number }} Members
- * @typedef {{ request: any, proof: any, lock: any }} Finished
+ * @typedef {{ request: any, proof: any, lock: any, burned?: bigint }} Finished
  */
 
 const recentRequests = 64n; // searched for a description before another one is paid for
@@ -198,24 +198,26 @@ export class SharedAccounts {
     if (missingOf(order) > 0)
       throw new InvalidOrder(`it has ${approvals.length} of the ${group.threshold} approvals that it needs`);
     if (key) requireMember(group, key, request.account);
-    if (burn !== true) {
-      const { LockInto } = request.operation;
-      const settlement = LockInto ? await new Swaps(client).inspect(LockInto.instance) : null;
-      const [state, recipients] = await Promise.all([
-        client.readFresh(request.account, request.operation.CloseAccount ? "credits" : "operations"),
-        recipientsOf(client, request, settlement),
-      ]);
-      // An order that has votes must be finished, whatever it costs.
-      const isNew = state !== null && state.next === request.sequence_number && !state.blocked;
-      const why = isNew && whyBurns(client.network, request, state, recipients);
-      if (why) throw new NotPossible(why);
-    }
-    return completeOrder(client, await groupOrder(order), key);
+    return this.#complete(await groupOrder(order), key, burn === true);
+  }
+
+  /**
+   * Completes an order, unless it would destroy money and can still be cancelled.
+   * @param {any} order @param {Key | undefined} key @param {boolean} mayBurn @returns {Promise<Finished>}
+   */
+  async #complete(order, key, mayBurn) {
+    const { client } = this;
+    const { request } = order;
+    const loss = await lossOf(client, request).catch((error) => (mayBurn ? null : Promise.reject(error)));
+    if (loss && !mayBurn && !loss.state.blocked) throw await refusalOf(client, loss.state, request, loss.why);
+    const finished = await completeOrder(client, order, key);
+    return loss?.burned ? { ...finished, burned: loss.burned } : finished;
   }
 
   /**
    * Completes the order that other members submitted and left unfinished, without new approvals (S4). null: there is none.
-   * @param {{ account: string, key: Key, group?: Group }} wish `group` saves the search for its description
+   * @param {{ account: string, key: Key, group?: Group, burn?: boolean }} wish `group` saves the search for its
+   *   description. `burn`: as for `review`
    * @returns {Promise<Finished | null>}
    */
   async finish(wish) {
@@ -230,11 +232,43 @@ export class SharedAccounts {
     requireMember(group, wish.key, account);
     if (!state.begun) return null;
     const [order] = await pendingOrders(client, state, wish.key, group);
-    if (order) return completeOrder(client, order, wish.key);
+    if (order) return this.#complete(order, wish.key, wish.burn === true || state.blocked);
     if (state.pending !== null && (await client.latest(account))?.next === state.next)
       throw new Unavailable(`no validator returned the pending order of account ${account}; retry later`);
     return null;
   }
+}
+
+/** What executing a request would destroy now; null: nothing. @param {Client} client @param {any} request */
+async function lossOf(client, request) {
+  const { CloseAccount, LockInto, Transfer } = request.operation;
+  const settlement = LockInto ? await new Swaps(client).inspect(LockInto.instance) : null;
+  const [state, recipients] = await Promise.all([
+    client.readFresh(request.account, CloseAccount ? "credits" : "operations"),
+    recipientsOf(client, request, settlement),
+  ]);
+  if (state === null || state.next !== request.sequence_number) return null;
+  const why = whyBurns(client.network, request, state, recipients);
+  if (!why) return null;
+  /** @type {any[]} */
+  const payments = Transfer?.payments ?? [];
+  const lost = sum(payments.filter((it) => recipients.closed.includes(it.recipient.Account?.uid)).map((it) => it.amount));
+  return { state, why, burned: CloseAccount ? state.available - feeOf(client.network, request) : lost };
+}
+
+/**
+ * The error for an order that would destroy money. With a vote it may still be executed, which NotPossible would deny.
+ * @param {Client} client @param {import("./reader.js").Latest} state @param {any} request @param {string} why
+ */
+async function refusalOf(client, state, request, why) {
+  const hash = await client.network.hashOf(request);
+  const hasVote = (/** @type {any[]} */ states) => states.some((it) => it?.pending === hash);
+  if (!hasVote(state.states) && !hasVote(await client.states(state.account))) return new NotPossible(why);
+  const refused = new Refused({ PreviousRequestPending: { pending: request } });
+  refused.message =
+    `${why}. A validator has voted for the order, so it may still be executed: cancel it with a Skip, or complete it ` +
+    "with the burn option";
+  return refused;
 }
 
 /** @param {Group} group @param {Key} key @param {string} account */

@@ -6,6 +6,7 @@ import { boundSize } from "../src/bound.js";
 import { sleep } from "../src/gateways.js";
 import { groupOrder, groupProbe } from "../src/group.js";
 import { AlreadyApproved, FeeTooHigh, groupKey, makeGroup, NotPossible, readOrder, Unavailable } from "../src/index.js";
+import { Refused } from "../src/index.js";
 import { writeOrder } from "../src/order_file.js";
 import { alice, Committee, payment, refuse, transfer } from "./committee.js";
 import { abandon, approvedBlindly, memberWith, treasury, unshared } from "./shared.js";
@@ -120,6 +121,31 @@ test("a closing that would destroy a balance needs the burn option", async () =>
   const complete = await approvedBlindly(network, order, ann, ben);
   await assert.rejects(shared.submit(complete), /would destroy/);
   assert.ok((await shared.submit(complete, undefined, { burn: true })).proof);
+});
+
+test("a resumed order burns without consent only if it cannot be cancelled", async () => {
+  for (const voters of [[1], [1, 2]]) {
+    const { client, network, shared, ann, ben, cat, propose } = await treasury();
+    const order = await approvedBlindly(network, await propose(), ann, ben);
+    await abandon(client, order, voters);
+    client.overrides["1"] = { owner: null, closed: true };
+    const wish = { account: "0", key: cat.key };
+    const burn = voters.length === 1;
+    if (burn) {
+      await assert.rejects(shared.submit(order), Refused);
+      await assert.rejects(shared.finish(wish), /is closed.*may still be executed/);
+    }
+    assert.equal((await shared.finish({ ...wish, burn })).burned, 50n);
+  }
+});
+
+test("a Skip cancels an order with one vote whose recipient has closed", async () => {
+  const { client, network, shared, group, ann, ben, cat, propose } = await treasury();
+  await abandon(client, await approvedBlindly(network, await propose(), ann, ben), [1]);
+  client.overrides["1"] = { owner: null, closed: true };
+  let { order } = await client.run({ account: "0", operation: () => ({ Skip: {} }), proposeTo: group });
+  for (const member of [ann, cat]) ({ order } = await shared.approve({ order, ...member, instead: true }));
+  assert.ok((await shared.submit(order, cat.key)).request.operation.Skip);
 });
 
 test("split votes are explained", async () => {

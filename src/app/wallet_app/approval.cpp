@@ -107,6 +107,8 @@ class Approving {
   }
 
   Exit submit() {
+    if (std::holds_alternative<protocol::CloseAccount>(order_.request.operation))
+      ZEF_TRY(shared_.allow_burning(order_.request.account, flags_.burn));
     auto done = session_.run("submitting the order", shared_.submit(order_));
     if (!done && done.error().kind == client::FailureKind::unavailable)
       done.error().message += "; the order is fully approved and may have been executed: repeat this command";

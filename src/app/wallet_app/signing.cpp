@@ -164,6 +164,8 @@ Result<SigningAccount> prepare(const OperationFlags& flags, const Repeats& repea
     print_err("account {} has an unfinished operation ({}), which {}\n", uid.text(),
               in_words(view.pending->operation, flags.currency),
               flags.dry_run ? "this dry run may not count" : "comes first");
+  if (flags.burn && !flags.dry_run && view.pending)
+    ZEF_TRY(wallet::SharedAccounts(*signing.session->wallet).allow_burning(uid, true));
   if (!flags.dry_run) signing.resumed = resume_repeated(*signing.session, uid, repeats);
   if (signing.resumed || (wanted && wanted == view.group && flags.order.out.empty())) return std::move(signing);
   ZEF_TRY_SET(signing.by_order, needs_order(*signing.session, uid, flags.order, flags.dry_run));

@@ -2,12 +2,27 @@
 
 #include <fmt/core.h>
 
+#include "base/log.h"
 #include "base/mutant.h"
+#include "base/parallel.h"
 #include "client/groups.h"
 #include "client/tags.h"
 #include "protocol/request_rules.h"
 
 namespace zef::client {
+namespace {
+
+Task<void> warn_if_recipient_closed(QuorumDriver& quorum, const Request& request, const Payment& payment) {
+  const auto* recipient = std::get_if<Account>(&payment.recipient);
+  if (recipient == nullptr) co_return;
+  const auto state = co_await quorum.query_account(recipient->uid);
+  if (state && state->closed)
+    log::warning("client", "completing operation {} of account {} destroys {} units, because account {} is closed",
+                 request.sequence_number.value(), request.account.text(), payment.amount.value(),
+                 recipient->uid.text());
+}
+
+}  // namespace
 
 ChainState genesis_chain(const Genesis& genesis, const Network& network, std::uint64_t index, bool synced) {
   const GenesisAccount& account = genesis.accounts.at(index);
@@ -93,8 +108,10 @@ Task<Outcome<Completed>> AccountDriver::run(Operation operation) {
     return !done && done.error().kind == FailureKind::out_of_date && !pending_;
   };
   const bool may_repeat = !reported_ || mutant("reported_is_repeat");
-  if (shared_ && pending_ && !pending_lock() && may_repeat && is_signed_for(pending_->request.operation, operation))
+  if (shared_ && pending_ && !pending_lock() && may_repeat && is_signed_for(pending_->request.operation, operation)) {
+    ZEF_CO_TRY(co_await check_pending_loss());
     if (auto done = co_await complete_pending(); !never_happened(done)) co_return done;
+  }
   for (int number = 1;; ++number) {
     // Skipping is how a single owner cancels an abandoned order.
     const bool cancels = std::holds_alternative<Skip>(operation) && !is_member();
@@ -144,6 +161,9 @@ Task<Outcome<Completed>> AccountDriver::rotate(crypto::SigningKey new_key, bool 
 
 Task<Outcome<Completed>> AccountDriver::close(bool burn_balance) {
   const Turn turn = co_await take_turn();
+  if (consent_.save)
+    if (const auto saved = consent_.save(uid(), burn_balance); !saved)
+      co_return std::unexpected(as_failure(saved.error()));
   ZEF_CO_TRY(co_await prepare());
   const Request request = make_request(CloseAccount{});
   const Balance fee = cost_of(quorum_.network(), request);
@@ -228,6 +248,7 @@ Task<Outcome<ExecutionSummary>> AccountDriver::settle(Proof proof) {
 Task<Outcome<void>> AccountDriver::finish_pending() {
   const Turn turn = co_await take_turn();
   if (!pending_) co_return Outcome<void>{};
+  ZEF_CO_TRY(co_await check_pending_loss());
   ZEF_CO_TRY(co_await certify_pending());
   if (!pending_ || pending_lock()) co_return Outcome<void>{};
   co_return co_await execute_earlier();
@@ -250,6 +271,38 @@ void AccountDriver::note_finished(const Request& request) const {
   if (on_finished_) on_finished_(request);
 }
 
+// Reports what a closing, or a group's transfer, destroys by what has happened since it was signed. `may_refuse`: the
+// request has no certificate here, so a closing can be left for another wallet to cancel.
+Task<Outcome<void>> AccountDriver::check_loss(Request request, bool may_refuse) {
+  constexpr std::size_t queries_at_once = 32;
+  const bool closes = std::holds_alternative<CloseAccount>(request.operation);
+  const auto* transfer = is_member() ? std::get_if<Transfer>(&request.operation) : nullptr;
+  if (!consent_.load || (!closes && transfer == nullptr)) co_return Outcome<void>{};
+  const bool needs_consent = closes && may_refuse && !consent_.load(uid());
+  const auto found = co_await quorum_.read_account(uid(), closes ? Fresh::credits : Fresh::owner);
+  if (!found && needs_consent) co_return failed(FailureKind::unavailable, found.error().message);
+  if (!found || found->next != request.sequence_number) co_return Outcome<void>{};
+  if (found->pending && *found->pending != hash_of(quorum_.network().id, request)) co_return Outcome<void>{};
+  if (transfer != nullptr) {
+    co_await in_parallel(quorum_.executor(), transfer->payments.size(), queries_at_once, [&](std::size_t i) {
+      return warn_if_recipient_closed(quorum_, request, transfer->payments[i]);
+    });
+    co_return Outcome<void>{};
+  }
+  const Balance loss = found->proven_balance - cost_of(quorum_.network(), request);
+  if (loss <= 0) co_return Outcome<void>{};
+  if (needs_consent && !found->pending)
+    co_return failed(FailureKind::other_pending,
+                     fmt::format("the unfinished closing of account {0} would now destroy {1} units; agree with 'zef "
+                                 "wallet close {0} --burn', or cancel it with 'zef wallet skip {0}' in a wallet that "
+                                 "lacks this order, such as a restored one",
+                                 uid().text(), loss));
+  log::warning("client", "completing the closing of account {} destroys {} units", uid().text(), loss);
+  co_return Outcome<void>{};
+}
+
+Task<Outcome<void>> AccountDriver::check_pending_loss() { return check_loss(pending_->request, !proof_); }
+
 // A certified request is final, so it is reported even if its execution fails.
 Task<Outcome<void>> AccountDriver::execute_earlier() {
   note_finished(pending_->request);
@@ -267,6 +320,7 @@ Task<Outcome<void>> AccountDriver::prepare(Abandoned abandoned) {
                      fmt::format("account {} is locked into instance {}: confirm or abort that first", uid().text(),
                                  instance->text()));
   if (pending_) {
+    ZEF_CO_TRY(co_await check_pending_loss());
     if (auto certified = co_await certify_pending(); !certified)
       co_return failed(certified.error().kind,
                        fmt::format("an earlier operation of account {} {}: {}", chain_.account.text(),

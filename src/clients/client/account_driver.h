@@ -88,6 +88,12 @@ struct Completed {
   std::vector<ValidatorIndex> acknowledged;
 };
 
+// A durable record, by account, of whether its user has agreed that closing it destroys a balance.
+struct BurnConsent {
+  std::function<bool(const Uid&)> load;
+  std::function<Result<void>(const Uid&, bool)> save;
+};
+
 inline constexpr Duration offered_read_age_max = std::chrono::seconds(10);
 
 class AccountDriver {
@@ -116,6 +122,9 @@ class AccountDriver {
   void on_certified(std::function<void(const Completed&)> callback) { on_certified_ = std::move(callback); }
   // Sets a callback that runs when the driver has completed a request that was signed earlier or elsewhere.
   void on_finished(std::function<void(const Request&)> callback) { on_finished_ = std::move(callback); }
+  // Makes the driver check a pending CloseAccount again when it resumes it, because money may have arrived. Without
+  // consent, a call that would destroy it fails with `other_pending`, until over f weight has voted for the order.
+  void keep_consent(BurnConsent consent) { consent_ = std::move(consent); }
   // Gives new orders signatures that differ from those of every other client with this key. That shows which of several
   // clients that signed the same request was first.
   void sign_uniquely() { signs_uniquely_ = true; }
@@ -237,6 +246,8 @@ class AccountDriver {
   Task<Outcome<void>> refresh_state(Abandoned abandoned);
   void note_other_signer();
   void note_finished(const Request& request) const;
+  Task<Outcome<void>> check_loss(Request request, bool may_refuse);
+  Task<Outcome<void>> check_pending_loss();
   Task<Outcome<void>> execute_earlier();  // executes the pending request
   Task<Outcome<void>> execute_other(Request request, Certificate certificate);
   Task<std::vector<RequestOrder>> held_orders(AccountSummary found);
@@ -321,6 +332,7 @@ class AccountDriver {
   std::optional<OfferedRead> offered_;
   std::function<void(const Completed&)> on_certified_;
   std::function<void(const Request&)> on_finished_;
+  BurnConsent consent_;
   bool reported_ = false;     // of pending_
   bool skips_claim_ = false;  // the first attempt for pending_
   bool sole_signer_ = false;

@@ -38,6 +38,7 @@ Task<Outcome<std::optional<Completed>>> AccountDriver::examine(Request request, 
 Task<Outcome<Completed>> AccountDriver::submit(RequestOrder order) {
   ZEF_CHECK(!std::holds_alternative<LockInto>(order.request.operation));
   const Turn turn = co_await take_turn();
+  if (pending_ && pending_->request == order.request) ZEF_CO_TRY(co_await check_pending_loss());
   ZEF_CO_TRY_ASSIGN(auto& executed, co_await take_order(std::move(order)));
   if (executed) co_return std::move(*executed);
   co_return co_await complete_pending();

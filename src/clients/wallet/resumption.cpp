@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "client/groups.h"
+#include "wallet/burn_consent.h"
 #include "wallet/shared_accounts.h"
 #include "wallet/wallet_impl.h"
 
@@ -61,6 +62,10 @@ Task<Outcome<std::optional<Completed>>> SharedAccounts::resume(Request request) 
   impl_.forget_idle(account);  // the new owner may be a key of this wallet
   if (lost) co_return std::nullopt;
   co_return done;
+}
+
+Result<void> SharedAccounts::allow_burning(const Uid& account, bool agrees) {
+  return burn_consent_in(*impl_.file).save(account, agrees);
 }
 
 // Another member may have been interrupted while it submitted the order.

@@ -93,6 +93,8 @@ class SharedAccounts {
   // Completes that request, and signs nothing new. Returns nothing if it has lost its number, or if it is only approved
   // here and no member is submitting it.
   [[nodiscard]] Task<Outcome<std::optional<Completed>>> resume(Request request);
+  // Records whether an unfinished closing of the account may destroy its balance. Wallet::close() records it too.
+  [[nodiscard]] Result<void> allow_burning(const Uid& account, bool agrees);
 
   // ---- orders
   // What the user should know before propose() signs.

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "client/tags.h"
+#include "wallet/shared_accounts.h"
 #include "wallet/testing/wallets.h"
 
 namespace zef::wallet {
@@ -18,6 +19,22 @@ class SpendingRules : public ::testing::Test {
   void leave(Balance left) {
     const Amount all = net.run(spending.everything(payment(1)))->payment->amount;
     ASSERT_TRUE(net.run(alice->transfer(own, to(other, all.value() - static_cast<std::uint64_t>(left)))));
+  }
+
+  // Restarts as soon as the order of a closing is saved. Then 70,000 units arrive.
+  void interrupt_closing() {
+    ASSERT_TRUE(net.run(alice->transfer(own, {net.run(spending.before_closing(other))->payment.value()})));
+    for (const auto& validator : net.validators) validator->set_delays([] { return std::chrono::microseconds(400); });
+    {
+      TaskScope scope;
+      const Running closing(scope, alice->close(own, false));
+      net.executor.run_while_not([&] { return closing.done() || alice->account(own)->pending.has_value(); });
+      ASSERT_FALSE(closing.done());
+    }
+    alice.restart();
+    Person bob(net, directory / "bob", 1, 1);
+    ASSERT_TRUE(net.run(bob->transfer(other, to(own, 70'000))));
+    ASSERT_TRUE(net.run(bob.quorum().finish_background(std::chrono::seconds(60))));
   }
 
   zef::testing::TempDirectory directory;
@@ -58,6 +75,30 @@ TEST_F(SpendingRules, the_last_payment_leaves_exactly_the_fee_for_closing) {
   ASSERT_TRUE(net.run(alice->transfer(own, {*last->payment})));
   EXPECT_TRUE(balance() == last->fee);
   EXPECT_TRUE(net.run(alice->close(own, false)));
+}
+
+TEST_F(SpendingRules, a_resumed_closing_destroys_new_money_only_with_consent) {
+  ASSERT_NO_FATAL_FAILURE(interrupt_closing());
+  const auto refused = net.run(alice->finish_own(own));
+  ASSERT_FALSE(refused);
+  EXPECT_EQ(refused.error().kind, FailureKind::other_pending);
+  EXPECT_NE(refused.error().message.find("destroy 70000 units"), std::string::npos) << refused.error().message;
+  EXPECT_FALSE(net.run(alice->transfer(own, to(other, 5))));
+  EXPECT_FALSE(net[0].account(own)->closed);
+  ASSERT_TRUE(SharedAccounts(alice.wallet()).allow_burning(own, true));
+  alice.restart();
+  ASSERT_TRUE(net.run(alice->finish_own(own)));
+  EXPECT_TRUE(alice->account(own)->chain.closed);
+}
+
+TEST_F(SpendingRules, a_copy_cancels_a_closing_that_would_destroy_new_money) {
+  Person copy(alice, directory / "copy");
+  ASSERT_NO_FATAL_FAILURE(interrupt_closing());
+  ASSERT_FALSE(net.run(alice->finish_own(own)));
+  SharedAccounts other_wallet(copy.wallet());
+  ASSERT_TRUE(net.run(other_wallet.run(own, net.run(other_wallet.plan_skip(own)).value())));
+  ASSERT_TRUE(net.run(alice->finish_own(own)));
+  EXPECT_TRUE(net.run(alice->transfer(own, to(other, 5))));
 }
 
 TEST_F(SpendingRules, there_is_no_last_payment_without_a_recipient_or_below_the_transfer_fee) {
