@@ -102,6 +102,11 @@ class Money(unittest.TestCase):
         self.arrives(9, before + self.balance - closed["fee"] - closed["sent"]["fee"])
         self.assertTrue(self.do("show", 10)["accounts"][0]["closed"])
 
+    def test_closing_a_reward_account_warns(self):
+        for account, warns in ((16, True), (0, False)):
+            outcome = self.network.wallet("close", account, "--burn", "--dry-run")
+            self.assertEqual((outcome.status, "receives the fees of" in outcome.err), (0, warns), outcome)
+
     def test_everything_is_sent(self):
         before = self.network.balance(9)
         paid = self.do("transfer", 11, 9, "everything")

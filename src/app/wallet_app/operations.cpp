@@ -31,6 +31,16 @@ void warn_of_open_cheques(WalletSession& session, const Uid& writer) {
         writer.text(), counted(static_cast<std::size_t>(count), "open cheque"));
 }
 
+// C4: fees that are credited to a closed account are burned.
+void warn_of_reward_account(const WalletSession& session, const Uid& account) {
+  for (const protocol::ValidatorInfo& validator : session.quorum->network().newest().committee.validators())
+    if (validator.weight > 0 && validator.reward_account == account)
+      print_err(
+          "warning: account {} receives the fees of {}. Once it is closed, they are destroyed until 'zef epoch draft "
+          "--reward' names another account\n",
+          account.text(), visible(validator.name));
+}
+
 // Before the whole account goes to these keys.
 Attempt<> confirm_unchecked_owners(const SigningAccount& signing, const std::vector<std::string>& texts) {
   WalletSession& session = *signing.session;
@@ -231,6 +241,7 @@ Exit close_account(const OperationFlags& flags) {
 
   ZEF_TRY_ASSIGN(const auto& view, session.wallet->account(uid));
   warn_of_open_cheques(session, uid);
+  warn_of_reward_account(session, uid);
   if (flags.burn && (flags.dry_run || view.held() || view.watched)) return close_and_burn(signing);
 
   std::vector<wallet::Step> steps{{protocol::CloseAccount{}}};
