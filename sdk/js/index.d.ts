@@ -442,6 +442,7 @@ export class Swaps {
       instance: Uid;
       account: Uid;
       delegate: Key;
+      /** The minimum balance of the account received, before that account pays its `fee` for the swap. */
       atLeast?: bigint;
     },
   ): Promise<Done>;

@@ -26,7 +26,8 @@ import { creatorOf, feeOfLock, newOwnerOf, receivedPlace, sampleRequest, sum } f
 
 /**
  * The reason why an account should not be locked now, or "" if locking is safe.
- * @param {Report} report @param {string} account @param {bigint} atLeast minimum balance of the account received
+ * @param {Report} report @param {string} account
+ * @param {bigint} atLeast minimum balance of the account received, before it pays its fee for the swap
  */
 export function objection({ parties, decided, swap, closedRecipients = [], currency = null }, account, atLeast = 0n) {
   const shown = (/** @type {bigint} */ units) => amountInMessage(units, currency);

@@ -59,9 +59,9 @@ std::string share_text(const InstanceReport& report, const InstanceShare& share,
     if (!share.receives) return fmt::format("account {} takes part", share.account.text());
     const InstanceParty* received = party_of(report, *share.receives);
     const bool known = !report.decided && received != nullptr && (received->ready || received->locked);
-    return fmt::format("this wallet gives account {} and receives account {}{}", share.account.text(),
-                       share.receives->text(),
-                       known ? fmt::format(" (balance at least {})", currency.format(received->balance)) : "");
+    return fmt::format(
+        "this wallet gives account {} and receives account {}{}", share.account.text(), share.receives->text(),
+        known ? fmt::format(" (balance at least {} before its fee)", currency.format(received->balance)) : "");
   }
   return fmt::format("account {} pays {} plus its fee, and receives {}", share.account.text(),
                      currency.format(share.pays), currency.format(share.gets));

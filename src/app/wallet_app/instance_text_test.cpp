@@ -120,7 +120,7 @@ TEST(InstanceText, shows_who_waits_for_whom_and_what_it_means) {
   const std::string text = report_text(report, {});
   EXPECT_THAT(text, HasSubstr("swap 1/3, proposed by account 1: open"));
   EXPECT_THAT(text, HasSubstr("locked, waiting for 2"));
-  EXPECT_THAT(text, HasSubstr("gives account 1 and receives account 2 (balance at least 7,000)"));
+  EXPECT_THAT(text, HasSubstr("gives account 1 and receives account 2 (balance at least 7,000 before its fee)"));
   EXPECT_THAT(text, HasSubstr("waiting for account 2 to lock"));
   EXPECT_THAT(report_text(settlement_report(), {}), HasSubstr("account 1 pays 1,500 plus its fee, and receives 20"));
 }

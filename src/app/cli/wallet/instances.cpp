@@ -98,8 +98,8 @@ void add_instance_steps(InstanceFlags& flags, const auto& add) {
       ->required();
   if (flags.swap)
     app->add_option("--at-least", flags.at_least,
-                    "Accept only if the account to be received holds at least this amount, in the smallest unit. 0: "
-                    "any balance");
+                    "Accept only if the account to be received holds at least this amount before it pays its fee for "
+                    "the swap, in the smallest unit. 0: any balance");
   if (!flags.swap) flags.order.add_to(*app);
   app->add_flag("--yes", flags.yes, "Lock without asking for confirmation");
   app->add_flag("--no-wait", flags.no_wait, "Lock and exit. Run the command again to wait for the decision");
