@@ -252,7 +252,7 @@ Task<Outcome<AccountSummary>> AccountDriver::adopt(AccountSummary found) {
                                  "wallet, or an older backup?): finish it in the wallet that started it",
                                  chain.account.text()));
   chain.synced |= opened;
-  if (pending_ && !proof_ && ahead && chain.next > pending_->request.sequence_number) {
+  if (pending_ && !proof_ && chain.next > pending_->request.sequence_number) {
     // The certificate shows whether the pending request won.
     auto proof = co_await quorum_.fetch_proof(chain.account, pending_->request.sequence_number);
     if (!proof) co_return std::unexpected(unknown_fate(pending_->request));

@@ -236,6 +236,9 @@ Result<SequenceNumber> WalletFile::first_missing(const Uid& account, SequenceNum
       "SELECT COALESCE(MIN(number), 9223372036854775807) FROM requests WHERE state = 3 AND uid = ? AND number < ?";
   ZEF_TRY_ASSIGN(const auto& over, select_number(*database_, over_query, account.text(), to.value()));
   std::uint64_t gap = std::min(to.value(), over);
+  // An order without a certificate may have lost its number too.
+  ZEF_TRY_ASSIGN(const auto& open, unfinished(account));
+  if (open && !open->proof) gap = std::min(gap, open->request.sequence_number.value());
   whole = std::min(whole, gap);
   ZEF_TRY_ASSIGN(const auto& all, are_there(gap));
   if (all) whole = gap;

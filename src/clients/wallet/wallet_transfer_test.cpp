@@ -7,6 +7,7 @@
 #include "wallet/payout_run.h"
 #include "wallet/spending.h"
 #include "wallet/testing/wallets.h"
+#include "wallet/wallet_file.h"
 
 namespace zef::wallet {
 namespace {
@@ -229,6 +230,29 @@ TEST_F(References, are_refused_from_another_account_also_by_a_restored_backup) {
   const auto refused = net.run(payments.pay(payment));
   ASSERT_FALSE(refused);
   EXPECT_TRUE(refused.error().message.contains("operation 0 of account 0")) << refused.error().message;
+}
+
+TEST_F(References, are_found_at_the_number_of_a_lost_order) {
+  for (const bool adopts : {true, false}) {
+    const Uid from = adopts ? a : b;
+    const std::string reference = "invoice " + from.text();
+    Person backup(alice, directory / from.text());
+    ASSERT_TRUE(net.run(backup->transfer_once(from, to(c, 300), reference)));
+    // The wallet signs for the same number, from an outdated read.
+    const ChainState chain = alice->account(from).value().chain;
+    const Request lost{first_epoch, from, chain.next, chain.head, transfer_of(to(c, 11)).value()};
+    alice.crash();
+    {
+      const auto file = WalletFile::open(alice.file(), net.executor, net.network.id(), {}).value();
+      ASSERT_TRUE(net.run(file->save_order(net.network.order(lost, net.key(adopts ? 0 : 1)))));
+    }
+    alice.start();
+    if (adopts) ASSERT_TRUE(net.run(alice->adopt(from, "")));
+    EXPECT_TRUE(net.run(alice->peek_reference(from, reference)).value());
+    const auto again = net.run(alice->transfer_once(from, to(c, 300), reference));
+    ASSERT_TRUE(again) << again.error().message;
+    EXPECT_EQ(again->request.sequence_number, SequenceNumber(0));
+  }
 }
 
 TEST_F(References, pay_once_from_an_older_backup) {
