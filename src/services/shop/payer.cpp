@@ -165,9 +165,12 @@ Task<std::expected<void, Problem>> Payer::recall(std::vector<Uid> accounts, std:
 Task<std::expected<void, Problem>> Payer::recall_elsewhere(const Token& token, const std::vector<Uid>& recalled,
                                                            const std::string& reference) {
   if (!session_.wallet->is_copy()) co_return std::expected<void, Problem>();
-  for (std::size_t i = 0; i < std::min(token.pay_from.size(), wallet::searched_accounts_max); ++i) {
-    const Uid& account = token.pay_from[i];
-    if (std::ranges::count(recalled, account) > 0) continue;
+  std::vector<Uid> others = token.pay_from;
+  std::erase_if(others, [&](const Uid& account) { return std::ranges::count(recalled, account) > 0; });
+  const std::size_t count = std::min(others.size(), wallet::searched_accounts_max);
+  if (count < others.size() && warned_.insert(token.name).second)
+    wallet::warn_of_unsearched_accounts(others.size() - count);
+  for (const Uid& account : std::span(others).first(count)) {
     if (const auto view = session_.wallet->account(account); !view || !view->announced) continue;
     if (!caught_up_.contains(account)) static_cast<void>(co_await session_.wallet->catch_up(account));
     caught_up_.insert(account);

@@ -101,6 +101,7 @@ class Payer {
   std::set<std::string> token_names_;      // present and earlier ones
   std::map<std::string, Call> in_flight_;  // by key
   std::set<protocol::Uid> caught_up_;      // by recall_elsewhere()
+  std::set<std::string> warned_;           // the tokens with more accounts than it searches
   std::size_t reports_ = 0;
   std::map<protocol::Uid, client::PrioritySemaphore> refunding_;  // one refund at a time per account
   TaskScope scope_;                                               // last: its tasks use all of the above
