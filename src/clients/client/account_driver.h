@@ -272,7 +272,6 @@ class AccountDriver {
     return (key_ && owner == key_->public_key()) || (membership_ && owner == group_key_);
   }
   Task<Outcome<Certificate>> race_for_number();
-  Task<Outcome<void>> confirm_epoch();
   Task<Outcome<void>> learn_opening_epoch();
   Task<Outcome<void>> sign_and_save(Operation operation, std::optional<Proof> start = std::nullopt);
   Task<Outcome<void>> make_pending(RequestOrder order);
@@ -341,7 +340,6 @@ class AccountDriver {
   bool tagged_ = false;
   bool signs_uniquely_ = false;
   Epoch moved_into_ = first_epoch;  // by leave_old_votes()
-  bool may_lack_epoch_ = false;     // another copy has advanced the chain, and no quorum has confirmed the epoch since
   bool busy_ = false;
   std::deque<std::weak_ptr<Event>> waiting_;
 };

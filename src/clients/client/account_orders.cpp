@@ -87,8 +87,6 @@ RequestOrder AccountDriver::sign(Request request, std::optional<Proof> start) co
   return {std::move(request), key_->public_key(), std::move(signatures.front()), std::move(start)};
 }
 
-Task<Outcome<void>> AccountDriver::confirm_epoch() { return learn_opening_epoch(); }
-
 // E8: a new account gets no votes for requests of an epoch before the one that opened it, and a request is never signed again
 // for another epoch. A verified certificate of the opening proves that its epoch is known here.
 Task<Outcome<void>> AccountDriver::learn_opening_epoch() {
@@ -109,7 +107,7 @@ Task<Outcome<void>> AccountDriver::learn_opening_epoch() {
 Task<Outcome<void>> AccountDriver::sign_and_save(Operation operation, std::optional<Proof> start) {
   ZEF_CHECK(!pending_ && !proof_ && !lock_);
   ZEF_CO_TRY(check_signer(true));
-  ZEF_CO_TRY(co_await confirm_epoch());
+  ZEF_CO_TRY(co_await learn_opening_epoch());
   ZEF_CO_TRY(tag(operation));
   Request request = make_request(std::move(operation));
   ZEF_CO_TRY(co_await check_against_rules(request, start));

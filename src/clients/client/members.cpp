@@ -23,7 +23,7 @@ void AccountDriver::join(Membership membership) {
 Task<Outcome<Request>> AccountDriver::draft(Operation operation, std::optional<Proof> start) {
   const Turn turn = co_await take_turn();
   ZEF_CO_TRY(co_await prepare_member());
-  ZEF_CO_TRY(co_await confirm_epoch());
+  ZEF_CO_TRY(co_await learn_opening_epoch());
   ZEF_CO_TRY(tag(operation));
   ZEF_CO_TRY_ASSIGN(auto& request, next_request(quorum_.network(), chain_, std::move(operation)));
   ZEF_CO_TRY(co_await check_against_rules(request, start));

@@ -358,7 +358,7 @@ class Wallet {
   void on_finished(std::function<void(const Request&)> callback);
   // Makes 1 to 256 payments in one request, and returns once a quorum has executed it. The recipients are not checked
   // (see wallet/recipients.h). After `unavailable`, the transfer may be pending. An equal call completes a pending
-  // transfer, but pays again if something else has completed it, so use transfer_once() for payments that may be
+  // transfer, but pays again once this wallet has finished it, so use transfer_once() for payments that may be
   // retried. See AccountDriver::run() for the other failures.
   [[nodiscard]] Task<Outcome<Completed>> transfer(Uid from, std::vector<Payment> payments);
   // Works like transfer(), but pays only once per reference, so a caller that is unsure of the outcome can always
