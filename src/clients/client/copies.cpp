@@ -135,6 +135,7 @@ std::optional<std::string> why_frozen(const Committee& committee, const AccountS
 Task<Outcome<void>> AccountDriver::execute_other(Request request, Certificate certificate) {
   note_finished(request);
   if (std::holds_alternative<Lock>(certificate.value.kind)) co_return Outcome<void>{};
+  ZEF_CO_TRY(co_await check_loss(request, false));
   ZEF_CO_TRY(co_await quorum_.execute(std::move(certificate)));
   log::info("client", "finished an operation that another copy of this wallet started: account={} number={}",
             request.account.text(), request.sequence_number.value());
