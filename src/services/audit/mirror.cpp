@@ -214,10 +214,10 @@ Task<Result<std::optional<Bytes>>> Mirror::find_fork(const NewestHead& newest) {
   co_return std::optional<Bytes>(*content_of(*head));
 }
 
-// A host that also denies access to the next head may do so for every object that it lacks.
+// Some hosts deny access to every object that they lack. The next head cannot test that, because it may have appeared.
 Task<Result<void>> Mirror::note_denied_epoch(const NewestHead& newest) {
   if (!newest.unreadable_epoch) co_return Result<void>();
-  ZEF_CO_TRY(co_await certified_.probe(books::head_key(metrics_.head + 1), head_bytes_max));
+  ZEF_CO_TRY(co_await certified_.probe(books::head_key(UINT64_MAX), head_bytes_max));
   (certified_.denial() ? metrics_.warnings : metrics_.gaps)
       .push_back(fmt::format("the next epoch, if there is one, was not copied ({}): check the source's permissions",
                              newest.unreadable_epoch->message));
