@@ -263,8 +263,11 @@ Task<Result<void>> Mirror::fill_in(PublicHead newest) {
       co_return Result<void>();
     }
   }
-  if (lacking_.empty()) metrics_.gaps.push_back(ahead + ": the source is lagging or has deleted heads");
-  co_return co_await copy_all(std::move(newest));
+  Result<void> copied = co_await copy_all(std::move(newest));
+  if (!lacking_.empty()) co_return copied;
+  metrics_.gaps.push_back(ahead + ": the source is lagging or has deleted heads");
+  if (!copied && copied.error().kind == ErrorKind::not_found) co_return Result<void>();  // an old head's files expire
+  co_return copied;
 }
 
 Task<Result<Mirror::Metrics>> Mirror::run() {

@@ -213,6 +213,11 @@ TEST_F(SourceTest, a_mirror_restores_emptied_buckets_only_if_their_heads_extend_
   EXPECT_EQ(audit(), "clean");
   EXPECT_EQ(bucket_.certified->get("head", std::nullopt).value()->bytes, head);
   EXPECT_THAT(mirror(current, bucket_).value().gaps, ::testing::ElementsAre(HasSubstr("lagging")));
+  for (const std::string& key : current.certified->list("", "", 1000).value()) {
+    if (!key.starts_with("catalogs/")) continue;
+    ASSERT_TRUE(current.certified->del(key));
+  }
+  EXPECT_THAT(mirror(current, bucket_).value().gaps, ::testing::ElementsAre(HasSubstr("lagging")));
 }
 
 TEST_F(SourceTest, a_web_page_in_place_of_a_file_is_never_a_fault) {
