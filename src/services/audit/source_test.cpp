@@ -197,8 +197,10 @@ TEST_F(SourceTest, a_mirror_restores_emptied_buckets_only_if_their_heads_extend_
     bucket_.publish();
     ASSERT_TRUE(mirror(bucket_, *copy));
   }
-  for (const auto& state : {bucket_.certified, bucket_.states})
-    for (const std::string& key : state->list("", "", 1000).value()) ASSERT_TRUE(state->del(key));
+  for (const auto& state : {bucket_.certified, bucket_.states}) {
+    const std::vector<std::string> keys = state->list("", "", 1000).value();
+    for (const std::string& key : keys) ASSERT_TRUE(state->del(key));
+  }
   bucket_.sign();
   const Bytes head = bucket_.certified->get("head", std::nullopt).value()->bytes;
 
@@ -213,10 +215,8 @@ TEST_F(SourceTest, a_mirror_restores_emptied_buckets_only_if_their_heads_extend_
   EXPECT_EQ(audit(), "clean");
   EXPECT_EQ(bucket_.certified->get("head", std::nullopt).value()->bytes, head);
   EXPECT_THAT(mirror(current, bucket_).value().gaps, ::testing::ElementsAre(HasSubstr("lagging")));
-  for (const std::string& key : current.certified->list("", "", 1000).value()) {
-    if (!key.starts_with("catalogs/")) continue;
-    ASSERT_TRUE(current.certified->del(key));
-  }
+  const std::vector<std::string> catalogs = current.certified->list("catalogs/", "", 1000).value();
+  for (const std::string& key : catalogs) ASSERT_TRUE(current.certified->del(key));
   EXPECT_THAT(mirror(current, bucket_).value().gaps, ::testing::ElementsAre(HasSubstr("lagging")));
 }
 
