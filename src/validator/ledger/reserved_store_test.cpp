@@ -46,5 +46,12 @@ TEST_F(ReservedStore, is_not_initialised_again_when_only_its_id_is_left) {
   EXPECT_FALSE(executor.run_until(is_initialised(*store)).value());
 }
 
+TEST_F(ReservedStore, is_not_merely_damaged_when_a_worker_has_written_into_it_after_it_was_emptied) {
+  ASSERT_TRUE(executor.run_until(store->put_if_absent(slot_key(WorkerId(), 7), store::content(to_bytes("slot")))));
+  EXPECT_TRUE(executor.run_until(check_store_id(*store, StoreId())).error().message.contains("it was emptied"));
+  EXPECT_FALSE(executor.run_until(is_initialised(*store)).value());
+  EXPECT_EQ(executor.run_until(read_identity(*store)).error().object, "");
+}
+
 }  // namespace
 }  // namespace zef::ledger

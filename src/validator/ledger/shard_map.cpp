@@ -23,7 +23,8 @@ Task<Result<void>> refuse_without_identity(store::ObjectStore& store) {
                    "this store was not initialised for any network: check --store. Only for a key that has never "
                    "voted, run 'zef store init'");
   ZEF_CO_TRY_ASSIGN(const bool used, co_await has_had_workers(store));
-  if (used) co_return lost_identity();
+  ZEF_CO_TRY_ASSIGN(const auto& first_group, co_await get_object(store, group_key(0)));
+  if (used && first_group) co_return lost_identity();  // running workers also write into an emptied store
   co_return fail(ErrorKind::refused,
                  "this store was not initialised for any network, but is not empty: check --store. Only for a key that "
                  "has never voted, run 'zef validator join'");

@@ -23,6 +23,13 @@ Task<Result<bool>> has_object(store::ObjectStore& store, std::string key) {
   co_return got.has_value();
 }
 
+// Workers that still run write into an emptied store, so their objects alone do not prove that the rest is there.
+Task<Result<bool>> is_used_and_has(store::ObjectStore& store, std::string key) {
+  ZEF_CO_TRY_ASSIGN(const bool used, co_await has_had_workers(store));
+  if (!used) co_return false;
+  co_return co_await has_object(store, std::move(key));
+}
+
 // The id that the store has after this call: a new one, or that of an earlier or concurrent call.
 Task<Result<StoreId>> create_store_id(store::ObjectStore& store, Rng& rng) {
   ZEF_CO_TRY(co_await create_object(store, store_id_key, encode_object(random_id<StoreId>(rng))));
@@ -44,7 +51,7 @@ Task<Result<void>> check_store_id(store::ObjectStore& store, StoreId pinned) {
     co_return damaged_identity(store_id_key, fmt::format("{} is nearly the pinned id {}, so it is damaged, unless the "
                                                          "pin is mistyped",
                                                          found->hex(), pinned.hex()));
-  if (!found && (co_await has_had_workers(store)).value_or(false))
+  if (!found && (co_await is_used_and_has(store, network_key())).value_or(false))
     co_return damaged_identity(store_id_key, fmt::format("this store has no id, although workers have used it. Check "
                                                          "that its URL is that of the store with the id {}",
                                                          pinned.hex()));
@@ -63,7 +70,7 @@ Task<Result<bool>> has_had_workers(store::ObjectStore& store) {
 Task<Result<bool>> is_initialised(store::ObjectStore& store) {
   ZEF_CO_TRY_ASSIGN(const bool begun, co_await has_object(store, network_key()));
   if (!begun) {
-    if ((co_await has_had_workers(store)).value_or(false)) co_return lost_identity();
+    if ((co_await is_used_and_has(store, group_key(0))).value_or(false)) co_return lost_identity();
     co_return false;
   }
   if (auto ended = co_await has_object(store, group_key(group_count - 1)); !ended || *ended) co_return ended;
