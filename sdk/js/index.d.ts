@@ -367,8 +367,11 @@ export class Client {
       burn?: boolean;
     },
   ): Promise<Done>;
-  /** Completes a saved order. Idempotent. */
-  finish(order: SavedOrder, key?: Key): Promise<Finished>;
+  /**
+   * Completes a saved order. Idempotent. A CloseAccount also destroys what has arrived since it was signed, and reports the
+   * loss as `burned`. With `burn: false`, it throws Refused instead, unless it has too many votes to be cancelled by a Skip.
+   */
+  finish(order: SavedOrder, key?: Key, options?: { burn?: boolean }): Promise<Finished & { burned?: bigint }>;
   /** Verifies a proof from any source and has a quorum execute it. Throws NotPossible if it is invalid. */
   execute(proof: Proof): Promise<void>;
   /** Migrates an account to the newest known epoch. Operations do this when they need it. */

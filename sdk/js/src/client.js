@@ -6,7 +6,7 @@ import { readAddress } from "./address.js";
 import { submitProof } from "./catch_up.js";
 import { readKey } from "./checked_keys.js";
 import { tryClaim } from "./claim.js";
-import { lossOfClosing } from "./closing.js";
+import { lossOfClosing, lossOfResuming } from "./closing.js";
 import { checkRivals, claim, completeAbandoned, finishOther, isOutcomeOf, orderOf, signOrder, textOf, whyStuck } from "./copies.js";
 import { FeeTooHigh, LostRace, NotPossible, Refused, Unavailable } from "./errors.js";
 import { acknowledges, submitWithPast } from "./execution.js";
@@ -421,16 +421,20 @@ export class Client extends Reader {
    * Completes a saved order. Idempotent. Throws NotPossible if the order was not executed and never will be.
    * @param {string} text the order that `save` received
    * @param {import("./keys.js").Key} [key] of the account or of a member, to finish what a copy of the key began at this number
-   * @param {import("./keys.js").Key} [asker] such a key that only checks whether rival votes are real (invented_votes.js)
-   * @returns {Promise<{ request: any, proof: any, lock: any }>}
+   * @param {{ burn?: boolean, asker?: import("./keys.js").Key }} [options] `burn`, for a CloseAccount: whether it may destroy
+   *   a balance (closing.js). `asker`: such a key that only checks whether rival votes are real (invented_votes.js)
+   * @returns {Promise<{ request: any, proof: any, lock: any, burned?: bigint }>}
    */
-  async finish(text, key, asker = key) {
+  async finish(text, key, options) {
+    checkOptions(options ?? {}, ["burn"]);
+    const { burn, asker = key } = options ?? {};
     const order = orderOf(text);
     this.#quotes.drop(order.request.account);
     await this.meet(order.request.epoch > this.network.epoch);
+    const burned = order.request.operation.CloseAccount ? await lossOfResuming(this, order.request, burn) : 0n;
     const finished = await this.#complete(order, key, { asker });
     refuseUnfunded(order);
-    return finished;
+    return burned > 0n ? { ...finished, burned } : finished;
   }
 
   /**

@@ -209,9 +209,9 @@ async function namedInStanding(client, validator, account) {
  */
 export async function completeOrder(client, order, key, asker = key) {
   const { account, operation } = order.request;
-  if (!operation.LockInto) return client.finish(textOf({ ...order, proof: null }), key, asker);
+  if (!operation.LockInto) return client.finish(textOf({ ...order, proof: null }), key, { asker });
   const instance = await Instance.find(client, operation.LockInto.instance).catch(ignoreNotPossible);
-  const finished = await client.finish(textOf({ ...order, proof: instance?.proof ?? null }), key, asker);
+  const finished = await client.finish(textOf({ ...order, proof: instance?.proof ?? null }), key, { asker });
   // Without a lock, its number is used: by what was decided, or skipped in a later epoch (E9).
   if (!finished.lock || !instance) return finished;
   await instance.showLock(finished.lock);

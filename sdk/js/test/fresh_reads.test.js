@@ -52,6 +52,20 @@ test("closing refuses to destroy a credit that it discovers, and reports what it
   assert.equal(burned, initialBalance + 500n - fee);
 });
 
+test("a resumed closing reports the money that has arrived since, or leaves it with burn: false", async (t) => {
+  const { record, newClient, result } = await startLedgers(t);
+  const client = await newClient();
+  let order;
+  const save = (text) => ((order = text), Promise.reject(new Error("crash")));
+  const { burned } = await result(client.run({ ...closing, dryRun: true }));
+  await assert.rejects(result(client.run({ ...closing, save })), /crash/);
+  await record("2", gift(500n));
+  await assert.rejects(result(client.finish(order, alice, { burn: false })), { name: "Refused", message: /would now destroy/ });
+  assert.equal((await result(client.account("1"))).begun, false);
+  assert.equal((await result(client.finish(order, alice))).burned, burned + 500n);
+  assert.ok((await result(client.finish(order, alice, { burn: false }))).proof);
+});
+
 test("funds that only replaced members know are not reported as insufficient", async (t) => {
   const { record, replace, newClient, result } = await startLedgers(t);
   await record("2", gift(5000n), [1, 2, 3]);
