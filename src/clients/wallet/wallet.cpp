@@ -11,6 +11,7 @@
 #include "client/proofs.h"
 #include "client/tags.h"
 #include "protocol/effects.h"
+#include "wallet/burn_consent.h"
 #include "wallet/openings.h"
 #include "wallet/recovery.h"
 #include "wallet/running_balance.h"
@@ -81,6 +82,7 @@ Outcome<AccountDriver*> Wallet::Impl::driver_of(const Uid& uid) {
   ZEF_TRY_ASSIGN(auto& key, or_storage(find_key(stored->chain.owner)));
   auto driver = std::make_unique<AccountDriver>(*quorum, stored->chain, std::move(key), file.get());
   driver->share();
+  driver->keep_consent(burn_consent_in(*file));
   driver->on_finished([this](const Request& request) {
     if (on_finished) on_finished(request);
   });

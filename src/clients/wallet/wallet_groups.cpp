@@ -2,7 +2,6 @@
 #include <fmt/core.h>
 
 #include "client/groups.h"
-#include "wallet/burn_consent.h"
 #include "wallet/drafting.h"
 #include "wallet/recovery.h"
 #include "wallet/shared_accounts.h"
@@ -52,7 +51,6 @@ Result<std::optional<Membership>> Wallet::Impl::membership_of(const PublicKey& o
 }
 
 Outcome<AccountDriver*> Wallet::Impl::with_membership(AccountDriver& driver) {
-  driver.keep_consent(burn_consent_in(*file));
   if (driver.owned() || driver.is_member() || driver.busy()) return &driver;
   ZEF_TRY_ASSIGN(auto& membership, or_storage(membership_of(driver.chain().owner)));
   if (membership) driver.join(std::move(*membership));
