@@ -2,6 +2,7 @@
 #include <fmt/core.h>
 #include <gtest/gtest.h>
 
+#include "base/log.h"
 #include "wallet/database.h"
 #include "wallet/key_payments.h"
 #include "wallet/payout_run.h"
@@ -230,6 +231,22 @@ TEST_F(References, are_refused_from_another_account_also_by_a_restored_backup) {
   const auto refused = net.run(payments.pay(payment));
   ASSERT_FALSE(refused);
   EXPECT_TRUE(refused.error().message.contains("operation 0 of account 0")) << refused.error().message;
+}
+
+TEST_F(References, come_with_a_warning_if_a_copy_cannot_search_every_account) {
+  LocalNetwork large{{.accounts = searched_accounts_max + 2}};
+  for (const std::size_t left_out : {0, 1}) {
+    Person owner(large, directory / fmt::format("owner{}", left_out), 0, 1 + searched_accounts_max + left_out);
+    ASSERT_TRUE(owner->set_copy(true));
+    Payouts payouts(owner.wallet(), a);
+    std::string logged;
+    log::set_collector([&](log::Level, WallTime, std::string_view line) { logged += line; });
+    const auto found = large.run(payouts.find_in_other_accounts({"invoice 7"}));
+    log::set_collector(nullptr);
+    EXPECT_TRUE(found);
+    EXPECT_EQ(logged.contains("which leaves out"), left_out > 0) << logged;
+    EXPECT_EQ(logged.contains("which leaves out 1;"), left_out > 0) << logged;
+  }
 }
 
 TEST_F(References, are_found_at_the_number_of_a_lost_order) {
