@@ -165,6 +165,10 @@ int ConspiracyTrial::audit_exported() {
   require(requests.empty(), "the export has a forged request");
   require(!names_all_honest_ || !conspiracy_.must_prove_honest() || std::ranges::count(has_event, false) == 0,
           "the export lacks a request");
+  const Output audit = commands_.run(with_sources({"audit", "--json"}, sources_));
+  if (audit.json.value("quorum", false))
+    require(rows_of(file, "SELECT quorum_since_epoch FROM audit") == Lines{audit.json.at("quorum_since_epoch").dump()},
+            "the export's quorum covers other epochs than the report's");
   const Lines balances = rows_of(file, "SELECT uid, balance - fees FROM account");
   for (const Uid& account : real_.accounts()) {
     const Balance balance = real_.balance(account, [&](std::size_t i) { return has_event[i]; });

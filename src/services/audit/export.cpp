@@ -21,7 +21,7 @@ constexpr const char* export_tables =
     "CREATE TABLE account (uid TEXT PRIMARY KEY, owner TEXT, requests INTEGER, credits INTEGER, balance, "
     "closed INTEGER, fees, address TEXT, opening, received, sent, fees_paid, burned, balance_coins TEXT) WITHOUT ROWID;"
     "CREATE TABLE audit (head INTEGER, verdict TEXT, network TEXT, network_name TEXT, epoch INTEGER, supply, "
-    "quorum INTEGER, unconfirmed_requests INTEGER, currency TEXT, decimals INTEGER);"
+    "quorum INTEGER, unconfirmed_requests INTEGER, currency TEXT, decimals INTEGER, quorum_since_epoch INTEGER);"
     "CREATE TABLE source (url TEXT, validator TEXT, key TEXT, verdict TEXT, proven_head INTEGER, newest_head INTEGER);"
     "CREATE TABLE request (account TEXT, number INTEGER, hash TEXT, operation TEXT, epoch INTEGER, fee, weight, "
     "authentic INTEGER, PRIMARY KEY (account, number)) WITHOUT ROWID;"
@@ -124,11 +124,11 @@ LedgerVisitor AuditExport::writer() {
 }
 
 Result<void> AuditExport::finish(const AuditResult& report) {
-  ZEF_TRY(database_->run("INSERT INTO audit VALUES (?, ?, ?, ?, ?, CAST(? AS NUMERIC), ?, ?, ?, ?)",
+  ZEF_TRY(database_->run("INSERT INTO audit VALUES (?, ?, ?, ?, ?, CAST(? AS NUMERIC), ?, ?, ?, ?, ?)",
                          report.sources.front().statistics.head, name_of(report.verdict()), network_.id.hex(),
                          text_cell(genesis_.network_name), network_.newest().epoch.value(),
                          to_decimal(supply_of(genesis_)), report.quorum, report.unconfirmed_requests, currency_.code,
-                         std::uint64_t{currency_.decimals}));
+                         std::uint64_t{currency_.decimals}, report.quorum_since_epoch));
   for (const SourceReport& source : report.sources)
     ZEF_TRY(database_->run("INSERT INTO source VALUES (?, ?, ?, ?, ?, ?)", text_cell(source.url),
                            text_cell(source.name), source.key ? source.key->hex() : "", name_of(source.verdict()),
