@@ -59,6 +59,7 @@ class Run:
         case.check_missed()
         try:
             self.advance(case)
+            case.oracle.is_not_blocked()
         finally:
             case.stop()
 

@@ -1,19 +1,24 @@
 // Runs the commands of js_payer.py with the SDK's public API: one line of JSON in, one out. Each command has a new client,
-// so only the file `saved` survives it. With `killAt`, the process dies in place of sending an order or its certificate.
+// so only the file `saved` survives it, except with `keep`. The process dies at the moment `killAt` (see relay.py).
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createInterface } from "node:readline";
 
 import * as zef from "../../../sdk/js/src/index.js";
 
+let kept = null; // the client of the commands with `keep`
+
 class Actor {
   ordersSent = 0;
+  isCertified = false;
   claims = [];
 
   static async for(command) {
     const network = await zef.Network.fromGenesis(readFileSync(command.genesis, "utf8"));
     const keys = await Promise.all(command.phrases.map((phrase) => zef.Key.fromPhrase(phrase, 0)));
     const group = command.members && (await zef.makeGroup({ members: command.members, threshold: 2 }));
-    return new Actor(command, new zef.Client(network, command.gateways, command.options), keys, group);
+    const client = kept ?? new zef.Client(network, command.gateways, command.options);
+    if (command.keep) kept = client;
+    return new Actor(command, client, keys, group);
   }
 
   constructor(command, client, keys, group) {
@@ -21,18 +26,24 @@ class Actor {
     this.save = (order) => writeFileSync(command.saved, order);
     this.authority = group ? { proposeTo: group } : { key: keys[0], save: this.save };
     this.signing = { ...this.authority, dryRun: command.dryRun };
-    const ask = client.ask.bind(client);
+    const ask = zef.Client.prototype.ask.bind(client);
+    const deafUntil = performance.now() + command.deafMs;
+    let lastOrder = Promise.resolve();
     client.ask = (validator, query, ...more) => {
       this.watch(query);
-      return ask(validator, query, ...more);
+      if (query.AskEpochs && performance.now() < deafUntil) return Promise.reject(new zef.Unavailable("no response"));
+      if (command.killAt !== "vote" || !query.SubmitOrder) return ask(validator, query, ...more);
+      const send = () => ask(validator, query, ...more).then((it) => (it.Voted ? die() : it));
+      return (lastOrder = lastOrder.then(send, send));
     };
   }
 
   watch({ SubmitOrder, SubmitProof }) {
     const { from, killAt } = this.command;
     if (SubmitOrder?.order.request.account === from) ++this.ordersSent;
-    const isDue = killAt === "votes" || (killAt === "certificate" && SubmitProof?.proof.account === from);
-    if (isDue && this.ordersSent > 0) process.kill(process.pid, "SIGKILL");
+    if (this.ordersSent === 0) return;
+    this.isCertified ||= SubmitProof?.proof.account === from;
+    if ({ votes: true, certificate: this.isCertified, "next-order": this.isCertified && SubmitOrder }[killAt]) die();
   }
 
   /** Records what a call has reported. The SDK's `fee` omits the units that tags burn. */
@@ -162,6 +173,7 @@ class Actor {
   }
 }
 
+const die = () => process.kill(process.pid, "SIGKILL");
 const defined = (object) => Object.fromEntries(Object.entries(object).filter(([, value]) => value !== undefined));
 
 for await (const line of createInterface({ input: process.stdin })) {
@@ -175,7 +187,7 @@ for await (const line of createInterface({ input: process.stdin })) {
     const isFinal = error instanceof zef.NotPossible;
     report = { status: isFinal ? 1 : 3, message: isFinal ? error.message : error.stack };
   }
-  actor.client.close();
+  if (!command.keep) actor.client.close();
   const { claims, ordersSent } = actor;
   console.log(JSON.stringify({ ...report, claims, ordersSent }, (_, it) => (typeof it === "bigint" ? Number(it) : it)));
 }

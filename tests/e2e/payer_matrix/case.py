@@ -1,13 +1,16 @@
 """One row's accounts, wallets and client. No other row touches them, so rows can run concurrently."""
+import contextlib
 import dataclasses
 import glob
 import os
 import shutil
 import tempfile
+import time
 
-from shared_accounts import People, members
+from shared_accounts import People, members, read, write
 from shop import private_file
 
+from .cells import SUPPORTED
 from .cli_payer import CliPayer
 from .js_payer import JsPayer
 from .ledger import QUORUM
@@ -49,6 +52,7 @@ class Case:
         self.roots = [next(stage.unused) for _ in range(accounts_needed(row))]
         self.parent, self.recipient, self.partner, *self.spares = self.roots
         self.payers = []
+        self.deaf_until = 0  # when queries for epochs get responses again
         self.missed = []  # (account, field): what the new quorum must not know when the row starts
         self.action = Action(row.operation, self.partner if row.operation == "swap" else self.recipient)
         if row.operation in ("reference", "payouts", "invoice"):
@@ -61,25 +65,65 @@ class Case:
         signer = "cold" if row.account == "cold" else "payer"
         key = stage.keys["alice"]
         # A search by key must not find the accounts of other rows.
-        if row.client == "shop" or (row.client == "cli" and row.scenario == "restore"):
+        is_restored = row.client == "cli" and row.scenario in ("restore", "other-account")
+        if row.client == "shop" or is_restored or row.scenario == "other-clients":
             key = people.member(signer)
         elif row.client == "cli":
             people.take(signer, "alice")
             if row.account == "plain":
                 people.do(signer, "mark", "original")
-        group = members([key, stage.keys["bob"], stage.keys["carol"]], 2)
-        owner = group if row.account == "shared" else ("--owner", key)
+        self.phrase = (
+            people.do(signer, "phrase")["phrase"] if row.scenario == "other-clients" else stage.phrases["alice"]
+        )
+        self.keys = [key, stage.keys["bob"], stage.keys["carol"]]
+        owner = members(self.keys, 2) if row.account == "shared" else ("--owner", key)
         self.account = self.bank("open", self.parent, "--funding", FUNDING, *owner)["new_account"]
         if row.account == "cold":
             self.watch("payer")
-        elif row.client != "js":
+        elif row.client != "js" or row.scenario == "other-clients":
             people.do("payer", "adopt", self.account)
+        self.accounts = [self.account]  # of the wallet
         self.payer = PAYERS[row.client](self, "payer")
         self.oracle = Oracle(self)
 
     def stop(self):
         for payer in self.payers:
             payer.stop()
+
+    def other_clients(self):
+        """Returns each other client that supports the row's cell, with a backup of this moment."""
+        clients = [it for it in PAYERS if it != self.row.client and self.row.cell._replace(client=it) in SUPPORTED]
+        for client in clients:
+            self.people.do("payer", "backup", self.people.path(client))
+        return [PAYERS[it](self, it) for it in clients]
+
+    def add_account(self):
+        self.accounts.append(
+            self.bank("open", self.parent, "--funding", FUNDING, "--owner", self.keys[0])["new_account"]
+        )
+        self.people.do("payer", "adopt", self.accounts[-1])
+
+    @contextlib.contextmanager
+    def trap(self, moment):
+        """Yields a function that waits briefly for the moment at which to kill the client."""
+        with self.stage.relays.trap(self.account, moment) as sprung:
+
+            def is_due():
+                return sprung.wait(0.1) and (moment != "vote" or bool(self.oracle.votes() or time.sleep(0.05)))
+
+            yield is_due
+
+    def hide_epochs(self, seconds):
+        """The wallets lose their file of epochs, and relays of their own ignore queries for them at first."""
+        path = self.people.path("network.json")
+        with contextlib.suppress(FileNotFoundError):
+            os.remove(f"{path}.epochs")
+        addresses = read(path)
+        self.deaf_until = time.monotonic() + seconds
+        for validator in addresses["validators"]:
+            relay = self.stage.relays.before(validator["address"])
+            relay.deaf_until, validator["address"] = self.deaf_until, relay.address
+        write(path, addresses)
 
     def bank(self, *words):
         return self.people.do("bank", *words)

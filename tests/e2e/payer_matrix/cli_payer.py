@@ -4,7 +4,7 @@ import os
 import re
 import subprocess
 
-from support import done, patience, run, zef
+from support import patience, run, zef
 
 from .payer import Claim, Payer, Result
 
@@ -39,14 +39,14 @@ class CliPayer(Payer):
         words = ("wallet", *words, *self.case.people.files(wallet), "--json")
         if not kill_at:
             return result_of(run(*words))
-        with self.case.stage.relays.trap(self.case.account, kill_at) as sprung:
+        with self.case.trap(kill_at) as is_due:
             pipes = {"stdin": subprocess.DEVNULL, "stdout": subprocess.DEVNULL, "stderr": subprocess.PIPE}
             with subprocess.Popen([zef, *map(str, words)], text=True, **pipes) as process:
                 for _ in range(10 * patience):
-                    if sprung.wait(0.1) or process.poll() is not None:
+                    if is_due() or process.poll() is not None:
                         break
                 process.kill()
-                assert sprung.is_set(), f"the command did not reach its {kill_at}: {process.stderr.read()}"
+                assert is_due(), f"the command did not reach its {kill_at}: {process.stderr.read()}"
         return None
 
     def words(self, action):
@@ -95,7 +95,10 @@ class CliPayer(Payer):
         proposed = self.command(self.name, *self.words(action), *self.out(action))
         self.files = list(proposed.fields.get("files", []))
         for file in self.files if self.case.row.account == "cold" else ():
-            done("wallet", "approve", "--offline", "--yes", file, *self.case.people.files("cold")[:4])
+            signed = run("wallet", "approve", "--offline", "--yes", file, *self.case.people.files("cold")[:4])
+            if signed.status:
+                self.files = []
+                return Result(signed.status, signed.err)
         return proposed
 
     def submit(self, *flags, kill_at=None):

@@ -7,6 +7,7 @@ import queue
 import select
 import signal
 import subprocess
+import time
 
 from support import patience
 
@@ -35,6 +36,7 @@ class JsPayer(Payer):
         super().__init__(case, name)
         self.saved = case.people.path(f"saved-{name}")
         self.orders_sent = 0  # by the last command
+        self.kept = None  # the actor of a session
 
     def command(self, step, action, **options):
         case, stage = self.case, self.case.stage
@@ -46,13 +48,15 @@ class JsPayer(Payer):
             "gateways": gateways,
             "options": {"retired": retired, "tag": self.name == "copy"},
             "from": case.account,
-            "phrases": [stage.phrases["alice"], stage.phrases["bob"]],
-            "members": list(stage.keys.values()) if case.row.account == "shared" else None,
+            "phrases": [case.phrase, stage.phrases["bob"]],
+            "members": case.keys if case.row.account == "shared" else None,
             "owner": stage.keys["carol"],
             "saved": self.saved,
+            "keep": bool(self.kept),
+            "deafMs": 1000 * (case.deaf_until - time.monotonic()),
             **options,
         }
-        actor = take_actor(stage)
+        actor = self.kept or take_actor(stage)
         print(json.dumps(command), file=actor.stdin, flush=True)
         assert select.select([actor.stdout], [], [], patience)[0], f"the SDK did not return in {patience} s"
         line = actor.stdout.readline()
@@ -62,11 +66,21 @@ class JsPayer(Payer):
             ), f"the SDK did not reach its {options['killAt']}: {line}"
             return None
         assert line, f"Node exited with status {actor.wait()}"
-        stage.idle_actors.put(actor)
+        if not self.kept:
+            stage.idle_actors.put(actor)
         report = json.loads(line)
         self.orders_sent = report.pop("ordersSent")
         claims = [Claim(**it) for it in report.pop("claims", [])]
         return Result(report.pop("status"), report.pop("message", ""), claims, report.pop("repeated", None), report)
+
+    @contextlib.contextmanager
+    def session(self):
+        self.kept = take_actor(self.case.stage)
+        try:
+            yield
+        finally:
+            end(self.kept)
+            self.kept = None
 
     def begin(self, action):
         if action.operation != "swap":
@@ -78,7 +92,7 @@ class JsPayer(Payer):
         return self.command("run", action, killAt=kill_at)
 
     def resume(self, action):
-        return self.command("resume", action)
+        return self.command("resume" if os.path.exists(self.saved) else "run", action)
 
     def dry_run(self, action):
         return None if action.operation in ("close", "swap") else self.command("run", action, dryRun=True)

@@ -50,6 +50,18 @@ class Oracle:
     def requests(self):
         return self.ledger.requests(self.case.account)
 
+    def votes(self):
+        """The hash that each online member has voted for at the account's next number, if any."""
+        states = self.ledger.states(self.case.account, self.case.stage.online_members())
+        newest = max((it["next"] for it in states), default=0)
+        return [it["pending"] for it in states if it["next"] == newest and it["pending"]]
+
+    def is_not_blocked(self):
+        """Some order can still get a quorum from the members that are online."""
+        votes = self.votes()
+        against = len(votes) - max(collections.Counter(votes).values(), default=0)
+        assert len(self.case.stage.online_members()) - against >= QUORUM, f"the votes are split: {votes}"
+
     def cost_of(self, request):
         return self.ledger.fee_of(request) + len(tags_of(request))
 

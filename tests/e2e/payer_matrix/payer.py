@@ -1,5 +1,6 @@
 """What the scenarios need of a client."""
 import abc
+import contextlib
 import dataclasses
 
 
@@ -50,6 +51,10 @@ class Payer(abc.ABC):
     def resume(self, action):
         """Does what the manual advises after a crash."""
         return self.run(action)
+
+    def session(self):
+        """A context in which a library keeps one client for all actions."""
+        return contextlib.nullcontext()
 
     def dry_run(self, action):
         """Returns None if the client has no dry run for the action."""

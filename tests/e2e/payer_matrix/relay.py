@@ -11,12 +11,13 @@ import struct
 import threading
 import time
 
-SUBMIT_ORDER, SUBMIT_PROOF = 0, 1
+SUBMIT_ORDER, SUBMIT_PROOF, ASK_EPOCHS = 0, 1, 12
+KIND_AT = 12  # in a frame, after the length and the query's ID
 
 
 def subject_of(frame):
     """Returns the kind and the account of an order or a proof, and otherwise None."""
-    kind = frame[12]  # after the length and the query's ID
+    kind = frame[KIND_AT]
     if kind not in (SUBMIT_ORDER, SUBMIT_PROOF):
         return None
     at = 21 if kind == SUBMIT_ORDER else 13  # a request starts with its epoch
@@ -24,20 +25,32 @@ def subject_of(frame):
 
 
 class Trap:
-    """Withholds an account's orders (at "votes"), or the proofs that follow an order (at "certificate")."""
+    """Withholds an account's queries from one moment on.
+
+    votes        all orders
+    vote         the orders for all validators but the first
+    certificate  the proofs that follow an order
+    next-order   the orders that follow such a proof
+    """
 
     def __init__(self, moment):
-        self.kind = {"votes": SUBMIT_ORDER, "certificate": SUBMIT_PROOF}[moment]
-        self.has_seen_order = False
+        self.moment = moment
+        self.first_asked = None  # the relay of the first order
+        self.is_certified = False
         self.sprung = threading.Event()
         self.released_at = math.inf
 
-    def catches(self, kind, connected_at):
+    def catches(self, kind, relay, connected_at):
         if connected_at > self.released_at:  # older connections may still deliver the killed client's queries
             return False
-        self.has_seen_order |= kind == SUBMIT_ORDER
-        if kind == self.kind and self.has_seen_order:
+        is_order = kind == SUBMIT_ORDER
+        self.first_asked = self.first_asked or (relay if is_order else None)
+        self.is_certified |= bool(self.first_asked) and not is_order
+        is_due = {"certificate": self.is_certified, "next-order": self.is_certified and is_order}
+        if is_due.get(self.moment, is_order):
             self.sprung.set()
+        if self.moment == "vote":
+            return is_order and relay is not self.first_asked
         return self.sprung.is_set()
 
 
@@ -45,6 +58,7 @@ class Relay:
     def __init__(self, relays, target):
         self.relays, self.target = relays, target
         self.is_online = True
+        self.deaf_until = 0  # for queries about epochs
         self.server = self.address = None
 
     async def listen(self):
@@ -66,7 +80,9 @@ class Relay:
                 frame = length + await queries.readexactly(int.from_bytes(length, "little"))
                 if not self.is_online:
                     return
-                if self.relays.passes(frame, connected_at):
+                if frame[KIND_AT] == ASK_EPOCHS and time.monotonic() < self.deaf_until:
+                    continue
+                if self.relays.passes(frame, self, connected_at):
                     validator.write(frame)
 
     @staticmethod
@@ -86,16 +102,16 @@ class Relays:
         self.thread.start()
 
     def before(self, target):
-        self.all.append(Relay(self, target))
-        asyncio.run_coroutine_threadsafe(self.all[-1].listen(), self.loop).result()
-        return self.all[-1]
+        self.all.append(relay := Relay(self, target))
+        asyncio.run_coroutine_threadsafe(relay.listen(), self.loop).result()
+        return relay
 
-    def passes(self, frame, connected_at):
+    def passes(self, frame, relay, connected_at):
         if not (subject := subject_of(frame)):
             return True
         kind, account = subject
         self.orders[account] += kind == SUBMIT_ORDER
-        return not any(trap.catches(kind, connected_at) for trap in self.traps[account])
+        return not any(trap.catches(kind, relay, connected_at) for trap in self.traps[account])
 
     @contextlib.contextmanager
     def trap(self, account, moment):

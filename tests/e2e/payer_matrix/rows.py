@@ -1,13 +1,14 @@
 """Chooses the rows: each offered cell, all valid pairs of values among the supported cells, and the pinned rows."""
+import functools
 import itertools
 import typing
 
 from pairwise import cover_pairs
 
-from .cells import CELLS, REFUSED, SUPPORTED, Cell
+from .cells import ACCOUNTS, CELLS, OPERATIONS, REFUSED, SUPPORTED, Cell
 
-INTERRUPTIONS = ("none", "votes", "certificate", "restore", "copy")  # scenarios.py defines them
-EPOCHS = ("genesis", "unswept", "replaced", "swept")  # stage.py defines them
+INTERRUPTIONS = ("none", "votes", "certificate", "restore", "copy", "rival", "twice")  # scenarios.py defines them
+EPOCHS = ("genesis", "degraded", "unswept", "replaced", "swept")  # stage.py defines them
 
 
 class Row(typing.NamedTuple):
@@ -36,18 +37,27 @@ def uninterrupted():
 def pinned():
     """Faults that need three or more conditions, which pairs can miss."""
 
-    def before_the_sweep(scenario, *operations, accounts=("plain", "shared", "cold")):
+    def each(epoch, scenario, *operations, accounts=ACCOUNTS):
         cells = [it for it in SUPPORTED if it.operation in operations and it.account in accounts]
-        return [Row(*cell, scenario, "replaced") for cell in cells]
+        return [Row(*cell, scenario, epoch) for cell in cells]
+
+    before_the_sweep = functools.partial(each, "replaced")
 
     return [
         *before_the_sweep("none", "everything", "close"),
         *before_the_sweep("closed-recipient", "transfer", "reference", "payouts", "everything", "close", "invoice"),
-        *before_the_sweep("missed-reference", "reference", "payouts"),
+        *before_the_sweep("missed-payment", "transfer", "cheque", "reference", "payouts"),
         *before_the_sweep("old-votes", "reference", "cheque"),
         *before_the_sweep("old-certificate", "reference", "payouts", "invoice"),
         *before_the_sweep("late-approval", "transfer", "close", accounts=("shared", "cold")),
-        *(Row(*cell, "restore", "genesis") for cell in SUPPORTED if cell.operation == "reference"),
+        *before_the_sweep("rival", "transfer", "open"),
+        *each("degraded", "rival", *OPERATIONS),
+        *each("genesis", "restore", "reference"),
+        *each("genesis", "twice", "transfer", "cheque"),
+        *each("swept", "hidden-epoch", "reference"),
+        *each("unswept", "hidden-epoch-copy", "reference"),
+        *each("genesis", "other-clients", "reference", accounts=("plain", "shared")),
+        *before_the_sweep("other-clients", "reference", accounts=("plain",)),
         *map(
             named,
             (
@@ -64,7 +74,10 @@ def pinned():
                 "cli/plain/reference/lost-then-closed/genesis",
                 "shop/plain/reference/lost-then-closed/genesis",
                 "js/plain/reference/lost-then-closed/genesis",
+                "cli/plain/close/paid-while-closing/genesis",
                 "shop/plain/invoice/new-owner/genesis",
+                "shop/plain/reference/other-account/genesis",
+                "cli/plain/payouts/other-account/genesis",
             ),
         ),
     ]
@@ -76,7 +89,15 @@ def pairwise(covering):
 
 
 def quick():
-    return uninterrupted() + [named("cli/plain/reference/restore/genesis"), named("cli/plain/close/none/replaced")]
+    interrupted = (
+        "cli/plain/reference/restore/genesis",
+        "shop/plain/reference/other-clients/genesis",
+        "js/plain/transfer/twice/genesis",
+        "cli/plain/close/none/replaced",
+        "cli/plain/open/rival/replaced",
+        "js/plain/open/rival/replaced",
+    )
+    return uninterrupted() + list(map(named, interrupted))
 
 
 def everything():

@@ -5,13 +5,16 @@ the state "replaced"), and afterwards. All rows of a network finish one part bef
 """
 import dataclasses
 import re
+import time
 
 from .case import MISSED_CREDIT
 from .cells import CELLS, Refused
 from .cli_payer import DRY_RUNS, CliPayer
+from .oracle import effects_of, intended_by
 from .payer import Action, Result
 
 ONCE_ONLY = ("everything", "close", "swap")  # nothing is left for a second one
+DEAF_SECONDS = 7  # longer than a client waits for one query
 CLOSED = r"account \S+ is closed|has closed|was closed"
 
 
@@ -104,17 +107,21 @@ def killed(moment):
     return scenario
 
 
-@ordinary
-def restored(case, payer, oracle, action):
-    """A wallet from the phrase repeats a completed action. Only a reference stops it from happening again."""
-    oracle.succeeds(action, payer.run, repeated=False)
-    payer.restore()
+def repeat(oracle, action, payer):
     if action.operation in ONCE_ONLY:
         oracle.is_harmless(action, payer.run)
         oracle.has_executed(action)
     else:
         oracle.succeeds(action, payer.run, repeated=bool(action.reference))
         oracle.has_executed(*[action] * (1 if action.reference else 2))
+
+
+@ordinary
+def restored(case, payer, oracle, action):
+    """A wallet from the phrase repeats a completed action. Only a reference stops it from happening again."""
+    oracle.succeeds(action, payer.run, repeated=False)
+    payer.restore()
+    repeat(oracle, action, payer)
 
 
 @ordinary
@@ -140,6 +147,102 @@ def second_copy(case, payer, oracle, action):
     oracle.has_executed(action, *others)
 
 
+@ordinary
+def rival(case, payer, oracle, action):
+    """The client dies with one vote, and an older copy pays something else. Both must get through in the end."""
+    copy, other = payer.copy(), Action("reference", case.parent, 77, "other")
+    payer.run(action, kill_at="vote")
+    votes, before = oracle.votes(), len(oracle.requests())
+    assert len(votes) == 1, f"the client was not killed after one vote: {votes}"
+    first = copy.run(other)
+    oracle.is_not_blocked()
+    if (
+        first.status == 3 and case.row.account == "plain"
+    ):  # whether a second order splits the votes depends on the shard
+        assert not copy.has_order(other), f"the copy has signed an order that cannot get a quorum: {first.message}"
+    if [it["hash"] for it in oracle.requests()[before : before + 1]] in ([], votes):
+        oracle.succeeds(action, payer.resume)
+        actions = [action]
+    elif action.operation == "swap":  # its proposal names the number that the copy has used
+        refusal = payer.run(action)
+        assert refusal.status in (1, 2), f"the swap has lost its number, but is not refused: {refusal}"
+        assert effects_of(oracle.requests()[-1]) == intended_by(other), "the account was locked"
+        return
+    else:
+        oracle.succeeds(action, payer.run)
+        actions = [other, action]
+    if other not in actions and action.operation not in ONCE_ONLY:
+        is_proposed_again = case.row.account == "shared" and first.status != 0  # an approval is for one number
+        oracle.succeeds(other, copy.run if is_proposed_again else copy.resume, repeated=first.status == 0)
+        actions.append(other)
+    oracle.has_executed(*actions)
+
+
+@ordinary
+def twice(case, payer, oracle, action):
+    """One client repeats an action at once. Only a reference stops it from happening again."""
+    with payer.session():
+        oracle.succeeds(action, payer.run, repeated=False)
+        repeat(oracle, action, payer)
+
+
+def hidden_epoch(by_copy):
+    """The account has left the old epoch for good. A wallet that lacks the new one cannot learn it at first."""
+
+    def scenario(case):
+        payer, oracle = case.payer, case.oracle
+        late = payer.copy() if by_copy else payer
+        yield
+        yield
+        earlier = [Action("reference", case.parent, 77, it) for it in ("first", "second")]  # which use the late window
+        for action in earlier:
+            oracle.succeeds(action, payer.run, repeated=False)
+        payer.stop()
+        case.hide_epochs(DEAF_SECONDS)
+        result = late.run(case.action)
+        if result.status == 3:
+            time.sleep(max(0, case.deaf_until - time.monotonic()))
+            result = late.resume(case.action)
+        oracle.succeeds(case.action, lambda _: result)
+        oracle.has_executed(*earlier, case.action)
+
+    return scenario
+
+
+@ordinary
+def other_clients(case, payer, oracle, action):
+    """Each other client repeats the reference from an older copy. Then a payout file has it as its first row."""
+    others = case.other_clients()
+    oracle.succeeds(action, payer.run, repeated=False)
+    for other in others:
+        oracle.succeeds(action, other.run, repeated=True)
+    oracle.has_executed(action)
+    payouts = dataclasses.replace(action, operation="payouts")
+    oracle.succeeds(payouts, next(it for it in (payer, *others) if isinstance(it, CliPayer)).run, repeated=False)
+    oracle.has_executed(payouts)
+
+
+@ordinary
+def other_account(case, payer, oracle, action):
+    """A wallet from the phrase repeats a reference from another of its accounts."""
+    case.add_account()
+    oracle.succeeds(action, payer.run, repeated=False)
+    payer.restore()
+    case.account = case.accounts[-1]
+    refusal = payer.run(action)
+    assert refusal.status in (2, 422), f"not refused: {refusal}"
+    oracle.has_executed()
+
+
+@ordinary
+def paid_while_closing(case, payer, oracle, action):
+    """The client has emptied the account, and dies before any validator has the order to close it. Money arrives."""
+    payer.run(action, kill_at="next-order")
+    case.bank("transfer", case.partner, case.account, 5000)
+    payer.resume(action)
+    oracle.destroys_nothing()
+
+
 def closed_recipient(case):
     """The new quorum has missed that a recipient closed. The dry run has its own, because a read can reveal it."""
     payer = case.payer
@@ -158,16 +261,15 @@ def closed_recipient(case):
     case.oracle.has_executed()
 
 
-def missed_reference(case):
-    """The new quorum has missed the payment of a reference, which an older copy repeats."""
+def missed_payment(case):
+    """The new quorum has missed an action, which an older copy repeats."""
     copy = case.payer.copy()
     yield
     case.oracle.succeeds(case.action, case.payer.run, repeated=False)
     case.payer.stop()
     case.missed.append((case.account, "next"))
     yield
-    case.oracle.succeeds(case.action, copy.run, repeated=True)
-    case.oracle.has_executed(case.action)
+    repeat(case.oracle, case.action, copy)
 
 
 def killed_in_old_epoch(moment):
@@ -308,9 +410,16 @@ SCENARIOS = {
     "certificate": killed("certificate"),
     "restore": restored,
     "copy": second_copy,
+    "rival": rival,
+    "twice": twice,
+    "hidden-epoch": hidden_epoch(by_copy=False),
+    "hidden-epoch-copy": hidden_epoch(by_copy=True),
+    "other-clients": other_clients,
+    "other-account": other_account,
+    "paid-while-closing": paid_while_closing,
     "closed-recipient": closed_recipient,
     "lost-then-closed": lost_then_closed,
-    "missed-reference": missed_reference,
+    "missed-payment": missed_payment,
     "old-votes": killed_in_old_epoch("votes"),
     "old-certificate": killed_in_old_epoch("certificate"),
     "late-approval": late_approval,

@@ -31,7 +31,7 @@ class ShopPayer(Payer):
             "name": "shop",
             "token": self.token,
             "invoices": True,
-            "pay_from": [self.case.account],
+            "pay_from": self.case.accounts,
             "a_day": 10**9,
         }
         tokens = private_file(people.path(f"tokens-{self.name}.json"), json.dumps([right]))
@@ -112,16 +112,16 @@ class ShopPayer(Payer):
 
     def kill_during(self, request, moment):
         self.start()
-        with ThreadPoolExecutor(1) as pool, self.case.stage.relays.trap(self.case.account, moment) as sprung:
+        with ThreadPoolExecutor(1) as pool, self.case.trap(moment) as is_due:
             response = pool.submit(self.insist, *request)
             for _ in range(10 * patience):
-                if sprung.wait(0.1) or response.done():
+                if is_due() or response.done():
                     break
             self.server.kill()
             with contextlib.suppress(OSError, http.client.HTTPException):
                 raise AssertionError(f"the shop responded before its {moment}: {response.result()}")
         self.stop()
-        assert sprung.is_set(), f"the shop did not reach its {moment}"
+        assert is_due(), f"the shop did not reach its {moment}"
 
     def copy(self):
         self.case.people.do(self.name, "backup", self.case.people.path("copy"))

@@ -1,6 +1,7 @@
 """A network of four validators, which moves into one epoch state after its rows have made their accounts.
 
 genesis   No epoch has changed.
+degraded  As genesis, but validator 0 goes offline and never returns.
 unswept   An epoch has raised the fees, and no account has migrated.
 swept     As unswept, after the sweep.
 replaced  An unswept epoch has replaced seats 2 and 3. Validator 1 and the newcomers, a quorum, have missed the rows'
@@ -81,7 +82,8 @@ class Stage(contextlib.ExitStack):
 
     def change_epoch(self, miss):
         """`miss` makes the events that the new quorum lacks in the state "replaced"."""
-        if self.epoch == "genesis":
+        if self.epoch in ("genesis", "degraded"):
+            self.seats[OFFLINE].is_online = self.epoch == "genesis"
             return
         newcomers = {seat: self.start_newcomer(seat) for seat in REPLACED if self.epoch == "replaced"}
         proposal = os.path.join(self.directory, "next.json")
