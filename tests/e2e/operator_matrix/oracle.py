@@ -9,12 +9,15 @@ have as long to turn green, but must report a fault at the first call. Alerts co
 import re
 import time
 
+from machine import wait_for
+
 from .probe import ATTEMPT_SECONDS, PAYMENT_SECONDS
 from .stage import page
 from .truth import EITHER, HEALTHY
 
 CONVERGE_SECONDS, GRACE_SECONDS = 45, 5
 PUBLISH_SECONDS, SILENCE_SECONDS = 20, 3  # until a head appears, and for which none may
+EVALUATION_SECONDS = 2  # from a scrape to the alerts
 UNAVAILABLE = 3
 ACCUSATIONS = ("ZefDoubleSigning", "ZefLostVotes", "equivocation", "lost_votes")
 NO_QUORUM = ("ZefNoQuorum", "no_quorum")
@@ -61,6 +64,18 @@ class Oracle:
             self.reports.append("\n      ".join([f"{moment}:", *wrong, *said]))
         if truth.causes:
             self.past.update(AFTERMATH)
+
+    def check_lasting(self, moment, truth, observers=None):
+        """A fault that a restart does not repair must be reported after one too, once a client has paid."""
+        self.check(moment, truth, observers)
+        self.subject.stop()
+        self.subject.start()
+        started = time.time()
+        self.probe.attempt_payment()
+        query = f"min(timestamp(up)) > {started + EVALUATION_SECONDS}"
+        wait_for(lambda: self.stage.prometheus.query(query), "the alerts are about the new processes", 30)
+        self.stage.await_rest()
+        self.check(f"{moment}, after a restart", truth, observers)
 
     def unfounded(self, names, truth, true):
         """An outage has many consequences, so while there is one only what is certainly false counts."""

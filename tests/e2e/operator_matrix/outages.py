@@ -111,7 +111,7 @@ def retired_key(stage, oracle):
     old, successor = stage.subject, create_successor(stage)
     stage.replace(old, successor)
     stage.others = [successor]
-    oracle.check("while the retired key runs", RETIRED)
+    oracle.check_lasting("while the retired key runs", RETIRED)
     stage.retire(old)
     hand_over(stage, successor)
 
@@ -143,7 +143,7 @@ def lost_quorum(stage, oracle):
         stage.probe.attempt_payment()
     votes = EITHER if stage.row.epoch == "unswept" else True  # an account needs a quorum to migrate
     truth = Truth(votes, False, causes=("no_quorum",), words=peer.name, alerts=("ZefNoQuorum",))
-    oracle.check("without a quorum", truth)
+    oracle.check_lasting("without a quorum", truth)
     peer.start()
 
 

@@ -9,7 +9,7 @@ from support import zef
 
 SCRIPT = pathlib.Path(__file__).with_name("vote.mjs")
 WALLET = ("--wallet", "wallet.sqlite", "--genesis", "genesis.json", "--network", "network.json")
-WALLET_ACCOUNTS, VOTE_ACCOUNTS = 2, 64  # each request for a vote uses a new account, because old votes are repeated
+WALLET_ACCOUNTS, VOTE_ACCOUNTS = 4, 64  # each request for a vote uses a new account, because old votes are repeated
 BALANCE = 10**6
 PAYMENT_SECONDS = 30
 ATTEMPT_SECONDS = 6  # for a payment that should fail, after which the payer gives up
@@ -23,7 +23,7 @@ def owner():
 class Probe:
     def __init__(self, stage):
         self.stage, self.machine = stage, stage.machine
-        self.unused = self.payer = self.payee = None
+        self.unused = self.owned = self.payer = self.payee = None
         self.amounts = itertools.count(5)  # the wallet takes an equal payment for a repetition of an unfinished one
 
     def create_genesis(self, founders):
@@ -35,7 +35,12 @@ class Probe:
         self.machine.done("wallet", "passphrase", "--remove", *WALLET, *secret)
         owners = [it["owner"] for it in json.loads((self.machine.dir / "genesis.json").read_text())["accounts"]]
         self.unused = iter([account for account, key in enumerate(owners) if key == owner()])
-        self.payer, self.payee = [account for account, key in enumerate(owners) if key != owner()][:2]
+        self.owned = iter([account for account, key in enumerate(owners) if key != owner()])
+        self.change_accounts()
+
+    def change_accounts(self):
+        """Later payments are between two accounts without history."""
+        self.payer, self.payee = next(self.owned), next(self.owned)
 
     def query(self, command, account):
         stage = self.stage

@@ -37,7 +37,11 @@ class Directory:
         return (self.path / key).read_bytes() if (self.path / key).exists() else None
 
     def write(self, key, content):
-        (self.path / key).write_bytes(content)
+        """None deletes the object."""
+        if content is None:
+            (self.path / key).unlink(missing_ok=True)
+        else:
+            (self.path / key).write_bytes(content)
 
     def backup(self):
         return shutil.copytree(self.path, self.path.with_suffix(".backup"))
@@ -64,6 +68,7 @@ class FaultyBucket(Bucket):
     def __init__(self, public=False):
         self.read_only = False
         self.deletes = True
+        self.is_routed = True  # by a proxy in front of it
         self.archived = None  # the prefix of the keys that a lifecycle rule has moved to an archive's storage class
         self.responsive = threading.Event()
         self.responsive.set()
@@ -77,6 +82,8 @@ class FaultyBucket(Bucket):
 
     def serve(self, method, url, headers, body):
         self.responsive.wait()
+        if not self.is_routed:
+            return 404, b"404 page not found\n", ""
         return super().serve(method, url, headers, body)
 
     def respond(self, method, url, headers, body):

@@ -1,4 +1,6 @@
 """The events that break a store, an anchor or the public buckets. Each checks the fault, and then repairs it."""
+import time
+
 import operations
 from machine import wait_for
 from support import remove
@@ -27,6 +29,16 @@ def refused_writes(stage, oracle):
     reveal(stage)
     oracle.check("while the store refuses writes", NO_WRITES)
     stage.subject.store.refuse_writes(False)
+
+
+@event(excluded=("file",))
+def unrouted_store(stage, oracle):
+    """A proxy responds with a plain 404. No process may exit, and no operator may be told that the store is lost."""
+    stage.subject.store.is_routed = False
+    reveal(stage)
+    causes = ("store_unreachable", "store_refuses_writes")
+    oracle.check("while the proxy has no route", STORE_OUTAGE.but(causes=causes), seconds=75)
+    stage.subject.store.is_routed = True
 
 
 @event(excluded=("resting",), lockable="store", settings=(("health-every-s", 0),))
@@ -65,24 +77,50 @@ def lost_anchor(stage, oracle):
     subject.start()
 
 
+def damage(store, prefix):
+    """Flips a bit in each object, and returns the intact ones."""
+    intact = {key: store.read(key) for key in store.keys(prefix)}
+    assert intact, f"there is nothing in {prefix}"
+    for key, content in intact.items():
+        middle = len(content) // 2
+        store.write(key, content[:middle] + bytes([content[middle] ^ 1]) + content[middle + 1 :])
+    return intact
+
+
 @event()
 def damaged_checkpoint(stage, oracle):
     """A running worker would repair the damage from its memory, so it happens while the validator is stopped."""
     subject, store = stage.subject, stage.subject.store
     subject.stop()
-    intact = {key: store.read(key) for key in store.keys("checkpoints/")}
-    assert intact, "there is no checkpoint"
-    for key, content in intact.items():
-        middle = len(content) // 2
-        store.write(key, content[:middle] + bytes([content[middle] ^ 1]) + content[middle + 1 :])
+    intact = damage(store, "checkpoints/")
     subject.start()
     if subject.is_single:  # which starts at rest
         stage.probe.attempt_payment()
     stage.await_rest()
-    oracle.check("while shards are blocked", DAMAGE.but(votes=EITHER, pays=False))
+    oracle.check_lasting("while shards are blocked", DAMAGE.but(votes=EITHER, pays=False))
     for key, content in intact.items():
         store.write(key, content)
     oracle.check("after the objects are restored", HEALTHY, [oracle.doctor], REPAIR_SECONDS)
+
+
+@event(publishes=False)
+def damaged_book(stage, oracle):
+    """No payment reads the object, so only the doctor finds the damage. No public copy can repair it."""
+    subject, store = stage.subject, stage.subject.store
+    subject.stop()  # which writes the books
+    intact = damage(store, "books/")
+    stage.probe.change_accounts()
+    subject.start()
+    stage.probe.must_pay()
+    subject.run("doctor")
+    if stage.row.shape == "resting":  # payments keep it awake until it has read the doctor's request
+        fault = 'zef_fault{cause="damage"} == 1'
+        wait_for(lambda: stage.probe.must_pay() or stage.prometheus.query(fault) or time.sleep(1), "the scrub ends", 45)
+    # Another run of the doctor would leave a request to scrub for the restarted process.
+    oracle.check_lasting("while a book is damaged", DAMAGE.but(publishes=False), [oracle.alerts, oracle.status])
+    for key, content in intact.items():
+        store.write(key, content)
+    oracle.check("after the objects are restored", stage.healthy, [oracle.doctor], REPAIR_SECONDS)
 
 
 @event(excluded=("file",), settings=COOLING)
@@ -99,7 +137,7 @@ def archived_tables(stage, oracle):
     truth = STORE_OUTAGE.but(
         causes=("store_refuses_object",), doctor_words="storage class", unready=""
     )  # as with damage
-    oracle.check("while tables cannot be read", truth)
+    oracle.check_lasting("while tables cannot be read", truth)
     subject.store.archived = None
 
 
@@ -136,7 +174,7 @@ def check_unpublished(stage, oracle):
     stage.await_rest()
     oracle.check("while publications fail", UNPUBLISHED)
     stage.await_rest()
-    oracle.check("after more failures", UNPUBLISHED, [oracle.alerts, oracle.status])
+    oracle.check_lasting("after more failures", UNPUBLISHED, [oracle.alerts, oracle.status])
     stage.subject.public.refuse_writes(False)
     stage.healthy = HEALTHY
     stage.probe.must_pay()  # runbooks/publication-fails.md: the check follows the next payment
@@ -156,6 +194,24 @@ def never_published(stage, oracle):
     stage.subject.public.refuse_writes()
     stage.subject.start()
     check_unpublished(stage, oracle)
+
+
+@event()
+def emptied_publication(stage, oracle):
+    """The public buckets lose their objects under running workers, and still accept writes."""
+    subject, public = stage.subject, stage.subject.public
+    lost = {key: public.read(key) for key in public.keys("") if "~" not in key}
+    for key in lost:
+        public.write(key, None)
+    stage.probe.must_pay()
+    stage.await_rest()
+    oracle.check_lasting("while the buckets are empty", UNPUBLISHED.but(doctor_causes=()))
+    for key, content in lost.items():
+        if public.read(key) is None:
+            public.write(key, content)
+    subject.stop()
+    subject.start()
+    stage.probe.must_pay()
 
 
 @event(bucket="public")
