@@ -35,9 +35,10 @@ class LateDirectory {
   [[nodiscard]] Result<FileDirectory*> open() {
     ZEF_TRY(open_once());
     if (!is_replaced()) return directory_.get();
-    return fail(ErrorKind::io, fmt::format("{} was replaced by another directory. Move the original back before you "
-                                           "restart this process: on a copy of its store, a key may sign twice ({})",
-                                           path_, advice::lost_store));
+    return fail(ErrorKind::io,
+                fmt::format("{} was replaced by another directory. For a public one, restart this process. "
+                            "For a store or anchor, move the original back first: on a copy, a key may sign twice ({})",
+                            path_, advice::lost_store));
   }
 
   // False once the directory is open and has a layout without packs. Never blocks.
