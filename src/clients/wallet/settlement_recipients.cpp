@@ -28,13 +28,13 @@ Task<void> read_settlement_recipient(QuorumDriver& quorum, Uid recipient, Outcom
 }  // namespace
 
 Task<Outcome<void>> check_settlement_recipients(QuorumDriver& quorum, std::vector<Leg> legs) {
-  constexpr std::size_t reads_at_once = 256;
+  constexpr std::size_t recipients_at_once = 256;
   std::set<Uid> distinct;
   for (const Leg& leg : legs) distinct.insert(leg.recipient);
   for (const Leg& leg : legs) distinct.erase(leg.from);
   const std::vector<Uid> recipients(distinct.begin(), distinct.end());
   Outcome<void> checked;
-  co_await in_parallel(quorum.executor(), recipients.size(), reads_at_once,
+  co_await in_parallel(quorum.executor(), recipients.size(), recipients_at_once,
                        [&](std::size_t i) { return read_settlement_recipient(quorum, recipients[i], checked); });
   co_return checked;
 }
