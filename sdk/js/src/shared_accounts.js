@@ -252,7 +252,9 @@ async function lossOf(client, request) {
   if (!why) return null;
   /** @type {any[]} */
   const payments = Transfer?.payments ?? [];
-  const lost = sum(payments.filter((it) => recipients.closed.includes(it.recipient.Account?.uid)).map((it) => it.amount));
+  const lost = sum(
+    payments.filter((it) => recipients.closed.includes(it.recipient.Account?.uid)).map((it) => it.amount),
+  );
   return { state, why, burned: CloseAccount ? state.available - feeOf(client.network, request) : lost };
 }
 

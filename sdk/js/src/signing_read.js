@@ -47,13 +47,15 @@ export async function readForSigning(client, account, checkOthers, checkOwn, agr
  */
 export async function checkUnused(client, { account, next, states }) {
   const isAhead = (/** @type {any} */ it) => it?.next > next;
-  const isUnused = (/** @type {any[]} */ all) => client.weigh(all, (it) => !!it && !isAhead(it)) >= client.network.quorum;
+  const isUnused = (/** @type {any[]} */ all) =>
+    client.weigh(all, (it) => !!it && !isAhead(it)) >= client.network.quorum;
   const isUsed = (/** @type {any[]} */ all) => client.weigh(all, isAhead) > client.network.faulty;
   if (!states.some(isAhead) || isUnused(states)) return;
   const settled = (/** @type {any[]} */ all) => isUnused(all) || isUsed(all);
   const { answers } = await surveyAccount(client, account, 0, { settled, grace: denialWaitMs });
   if (isUnused(answers)) return;
-  if (isUsed(answers)) throw new LostRace(`account ${account} has already executed operation ${next}; nothing was signed`);
+  if (isUsed(answers))
+    throw new LostRace(`account ${account} has already executed operation ${next}; nothing was signed`);
   throw new Unavailable(
     `too few validators respond to show whether account ${account} has executed operation ${next}; nothing was signed, retry later`,
   );

@@ -60,7 +60,10 @@ test("a resumed closing reports the money that has arrived since, or leaves it w
   const { burned } = await result(client.run({ ...closing, dryRun: true }));
   await assert.rejects(result(client.run({ ...closing, save })), /crash/);
   await record("2", gift(500n));
-  await assert.rejects(result(client.finish(order, alice, { burn: false })), { name: "Refused", message: /would now destroy/ });
+  await assert.rejects(result(client.finish(order, alice, { burn: false })), {
+    name: "Refused",
+    message: /would now destroy/,
+  });
   assert.equal((await result(client.account("1"))).begun, false);
   assert.equal((await result(client.finish(order, alice))).burned, burned + 500n);
   assert.ok((await result(client.finish(order, alice, { burn: false }))).proof);

@@ -109,7 +109,10 @@ test("a single owner does not accept a settlement whose recipient has closed", a
   await closeRecipient();
   for (const it of [account, partner]) {
     await wallet("adopt", it);
-    assert.match((await attempt(["settle", "accept", instance, "--account", it, "--yes", "--no-wait"])).err, /is closed/);
+    assert.match(
+      (await attempt(["settle", "accept", instance, "--account", it, "--yes", "--no-wait"])).err,
+      /is closed/,
+    );
     await assert.rejects(new Swaps(client).accept({ instance, account: it, delegate: key, ...signing }), /is closed/);
     assert.equal((await client.account(it)).begun, false);
   }
