@@ -2,8 +2,10 @@
 import hashlib
 import itertools
 import os
+import signal
 import unittest
 import urllib.parse
+from concurrent.futures import ThreadPoolExecutor, as_completed
 
 from shop import call
 from support import Network, Server, done, remove, run, temporary_folder, wait_until
@@ -93,6 +95,25 @@ class Faucet(unittest.TestCase):
         self.assertEqual(self.grant("account", opened["account"])[1], {**opened, "repeated": True})
         fifth = self.grant("account", "4", **{"X-Forwarded-For": "10.0.0.3"})  # only its fee is too much
         self.assertEqual((fifth[0], fifth[1]["title"]), (429, "EmptyForToday"), fifth)
+
+    def test_one_address_cannot_occupy_the_faucet(self):
+        self.serve("--behind-proxy")
+        with ThreadPoolExecutor(67) as pool:
+
+            def post(address, accounts):
+                return [pool.submit(self.grant, "account", it, **{"X-Forwarded-For": address}) for it in accounts]
+
+            for pid in self.net.pids():  # so that admitted requests stay in progress
+                os.kill(pid, signal.SIGSTOP)
+            try:
+                flood = post("10.0.0.1", [f"0/{1000 + it}" for it in range(65)])
+                self.assertEqual(next(as_completed(flood)).result()[1]["title"], "Overloaded")
+                other = post("10.0.0.2", ["1", "1"])  # the second finds the first in progress
+                self.assertEqual(next(as_completed(other)).result()[1]["title"], "UnderWay")
+            finally:
+                for pid in self.net.pids():
+                    os.kill(pid, signal.SIGCONT)
+        self.assertEqual(sorted(it.result()[0] for it in other), [200, 503])
 
     def test_an_empty_faucet_and_a_lost_network_are_not_ready(self):
         self.serve("--metrics", "127.0.0.1:0")

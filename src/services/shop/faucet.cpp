@@ -8,6 +8,7 @@
 
 #include "base/log_digest.h"
 #include "client/tags.h"
+#include "net/fair_shares.h"
 #include "protocol/address.h"
 #include "protocol/effects.h"
 #include "shop/custody.h"
@@ -28,6 +29,7 @@ using rest::Response;
 namespace {
 
 constexpr std::uint64_t grant_body_bytes_max = 4096;
+constexpr std::size_t grants_in_progress_max = 1024;  // however many addresses claim a share
 constexpr std::size_t grants_a_day_max = 100'000;
 constexpr std::size_t history_max = 2 * grants_a_day_max;  // entries that are read back after a restart
 constexpr Duration balance_interval = std::chrono::seconds(5);
@@ -74,6 +76,7 @@ struct Faucet final : WalletService {
   Puzzles puzzles;
   Grants grants;
   std::set<std::string> under_way;  // targets
+  net::FairShares shares;           // of those, by client address
   Balance reserved = 0;             // by those that are being paid, fees included
   std::size_t opening = 0;          // of those, the ones that open an account
   bool unsure = true;               // something may have been given that `grants` does not have
@@ -103,18 +106,22 @@ struct Faucet final : WalletService {
   void on_grant(const rest::Request& request, Reply reply) {
     auto ask = grant_request_in(request, session.network.id);
     if (!ask) return reply.send(std::unexpected(std::move(ask.error())));
-    if (auto admitted = admit(*ask); !admitted) return reply.send(std::unexpected(std::move(admitted.error())));
-    scope.spawn(serve(std::move(*ask), client_address_of(request, options.behind_proxy), std::move(reply)));
+    std::string address = client_address_of(request, options.behind_proxy);
+    const net::FlowId flow{.address = std::hash<std::string>()(address)};
+    if (auto admitted = admit(*ask, flow); !admitted) return reply.send(std::unexpected(std::move(admitted.error())));
+    scope.spawn(serve(std::move(*ask), std::move(address), flow, std::move(reply)));
   }
 
-  Task<> serve(GrantRequest ask, std::string address, Reply reply) {
+  Task<> serve(GrantRequest ask, std::string address, net::FlowId flow, Reply reply) {
     under_way.insert(ask.target());
+    shares.take(flow);
     Response response = co_await give(ask, address);
+    shares.release(flow);
     under_way.erase(ask.target());
     reply.send(std::move(response));
   }
 
-  std::expected<void, Problem> admit(const GrantRequest& ask) {
+  std::expected<void, Problem> admit(const GrantRequest& ask, net::FlowId flow) {
     const std::string target = ask.target();
     // The work may be done for the bare UID, or for the checked address as it was sent.
     const bool as_written = solves(ask.puzzle, ask.written, ask.solution, options.bits);
@@ -129,7 +136,8 @@ struct Faucet final : WalletService {
     }
     if (under_way.contains(target))
       return problem(503, "UnderWay", "this grant is in progress: retry the same request shortly", 1);
-    if (under_way.size() >= options.waiting_max)
+    // A solution can be posted again, so the proof of work does not bound what one address occupies.
+    if (!shares.admits(flow, options.waiting_max) || shares.held() >= grants_in_progress_max)
       return problem(503, "Overloaded", "the faucet is busy: retry the same request shortly", 2);
     return {};
   }

@@ -18,7 +18,7 @@ struct FaucetOptions {
   std::size_t an_address = 10;   // grants in a day
   bool behind_proxy = false;     // addresses are those in X-Forwarded-For
   unsigned bits = 16;            // of the proof of work
-  std::size_t waiting_max = 64;  // grants in progress; further ones get status 503
+  std::size_t waiting_max = 64;  // grants in progress; beyond, an address that has its share gets status 503
 };
 
 // Its start finishes what was signed before. Errors of that: those of the wallet, unavailable.
