@@ -80,7 +80,8 @@ void WorkerTuning::add_to(CLI::App& app) {
   add_ranged(app, "--table-cache-mib", table_cache_mib, 0, 1'000'000,
              "Memory in MiB for caching cold accounts. All accounts fit into about 200 bytes each");
   add_ranged(app, "--cold-reads", options.tables.reads_max, std::size_t{1}, std::size_t{256},
-             "Maximum number of concurrent store reads for queries about cold accounts. Credits have as many again");
+             "Maximum number of concurrent store reads for queries about cold accounts. Credits have as many again. "
+             "So do listings, owner searches and batches, up to 16 each");
   add_ranged(app, "--table-copies", table_copies, 1, int{shard::Table::copies_max},
              "Number of copies of each new table. With 1, a single lost object can cost the validator its key");
 }

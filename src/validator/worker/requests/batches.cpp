@@ -49,8 +49,9 @@ bool has_proofs(const QueryBatch& batch) {
 
 }  // namespace
 
-Batches::Batches(Parts parts) : parts_(std::move(parts)), work_(parts_.reader.executor(), work_per_iteration) {
-  prefetches_.set_slots(prefetches_max);
+Batches::Batches(Parts parts, std::size_t reads_max)
+    : parts_(std::move(parts)), work_(parts_.reader.executor(), work_per_iteration) {
+  prefetches_.set_slots(std::min(reads_max, prefetches_max));
 }
 
 void Batches::ask(Caller caller, QueryBatch batch, std::size_t bytes) {

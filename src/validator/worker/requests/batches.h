@@ -25,7 +25,8 @@ class Batches {
     std::function<void(Caller, protocol::Query, bool follows)> add;
     std::function<void(Caller, ByteView)> respond;
   };
-  explicit Batches(Parts parts);
+  // At most `reads_max` batches prefetch rows at a time.
+  Batches(Parts parts, std::size_t reads_max);
 
   // `bytes`: the length of the encoded batch.
   void ask(Caller caller, protocol::QueryBatch batch, std::size_t bytes);

@@ -64,10 +64,10 @@ std::optional<Answer> list_from_memory(const ShardTable& shards, const SweepList
 
 }  // namespace
 
-Listings::Listings(tables::TableReader& reader, const ShardTable& shards, Respond respond)
+Listings::Listings(tables::TableReader& reader, const ShardTable& shards, Respond respond, std::size_t reads_max)
     : reader_(reader), shards_(shards), respond_(std::move(respond)), owner_work_(reader.executor(), 4 * shard_count) {
-  owner_scans_.set_slots(scans_max);
-  sweep_scans_.set_slots(scans_max);
+  owner_scans_.set_slots(std::min(reads_max, scans_max));
+  sweep_scans_.set_slots(std::min(reads_max, scans_max));
 }
 
 // ---- for sweeps

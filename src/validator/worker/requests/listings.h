@@ -20,7 +20,8 @@ class Listings {
  public:
   using Respond = std::function<void(Caller, const protocol::Answer&)>;
   // `respond` is for responses that come later. It must hold them until the records logged so far are durable.
-  Listings(tables::TableReader& reader, const ShardTable& shards, Respond respond);
+  // At most `reads_max` scans of each kind run at a time.
+  Listings(tables::TableReader& reader, const ShardTable& shards, Respond respond, std::size_t reads_max);
 
   // Each returns the response if that needs no waiting.
   [[nodiscard]] std::optional<protocol::Answer> ask(Caller caller, protocol::QueryOwned query);

@@ -127,8 +127,9 @@ class RequestServer {
   EquivocationChecker equivocation_{equivocation_parts()};
   HistoryQueue history_{history_parts(), options_.history};
   ColdReads cold_{parts_.tables, options_.cold_reads_max};
-  Listings listings_{parts_.tables, parts_.shards, std::bind_front(&RequestServer::respond_when_durable, this)};
-  Batches batches_{batch_parts()};
+  Listings listings_{parts_.tables, parts_.shards, std::bind_front(&RequestServer::respond_when_durable, this),
+                     options_.cold_reads_max};
+  Batches batches_{batch_parts(), options_.cold_reads_max};
   CreditWaiters waiters_{parts_.executor, std::bind_front(&RequestServer::respond_when_durable, this)};
   net::RpcServer clients_;
   net::RpcServer internals_;

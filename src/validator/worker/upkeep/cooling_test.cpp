@@ -445,6 +445,30 @@ TEST_F(Cooling, a_flood_of_cold_queries_does_not_delay_another_client) {
   EXPECT_GT(validator.find(home)->metrics().cold_reads.shed, 0U);
 }
 
+TEST_F(Cooling, the_limit_on_cold_reads_covers_listings_owner_searches_and_batches) {
+  options.reads_max = 1;
+  start();
+  reads.delay = 100ms;
+  net::RpcClient flooder(executor, *transport, validator.find(home)->client_address());
+  for (std::size_t kind = 0; kind < 3; ++kind) {
+    reads.count = 0;
+    for (std::uint64_t i = 0; i < 16; ++i) {
+      const Chain owner(net, i);
+      QueryOwned owned;
+      owned.owners.resize(1);
+      owned.owners[0].owner = owner.key().public_key();
+      QueryBatch batch{shard_of(owner.account()), {}};
+      batch.queries.emplace_back(QueryAccount{owner.account(), {}});
+      const std::vector<Query> queries{QueryListing{batch.shard, list_behind, Epoch(1), {}}, owned, batch};
+      flooder.call(codec::encode(queries[kind]), 1min, [](const Result<Bytes>&) {});
+    }
+    executor.advance(50ms);
+    EXPECT_LE(reads.count, 2U) << kind;  // one scan may read two tables
+    executor.advance(10s);
+    EXPECT_GT(reads.count, 2U) << kind;
+  }
+}
+
 TEST_F(Cooling, cold_accounts_are_published_in_split_shelves_and_not_again_after_a_restart) {
   for (const char* name : {"certified", "states"}) buckets[name] = std::make_shared<store::MemoryState>();
   const auto open = [this](const std::string& url) {
