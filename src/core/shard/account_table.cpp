@@ -4,6 +4,8 @@
 #include <cstring>
 #include <iterator>
 
+#include "protocol/votes.h"
+
 namespace zef::shard {
 namespace {
 
@@ -16,7 +18,63 @@ bool precedes(const PublicKey& owner, std::uint8_t magnitude, const Uid* uid, co
   return magnitude != its ? magnitude > its : *uid < account.uid;
 }
 
+// Signatures are attached to a vote later, so each counts at its longest.
+constexpr std::size_t signature_path_bytes = decltype(BatchSignature::path)::max_size_allowed * sizeof(Hash);
+
+// The heap memory of a value. A request's encoding stands in for its memos and deep UIDs.
+std::size_t heap_bytes_of(const Request& request) {
+  std::size_t bytes = encoded_size(request);
+  if (const auto* transfer = std::get_if<Transfer>(&request.operation))
+    bytes += transfer->payments.size() * sizeof(Payment);
+  if (const auto* start = std::get_if<StartInstance>(&request.operation)) {
+    bytes += start->accounts.size() * sizeof(Participant);
+    if (const auto* settlement = std::get_if<AtomicPayments>(&start->functionality))
+      bytes += settlement->legs.size() * sizeof(Leg);
+  }
+  return bytes;
+}
+
+std::size_t heap_bytes_of(const Certificate& certificate) {
+  const Request* request = request_in(certificate.value);
+  return certificate.votes.size() * (sizeof(BatchSignature) + signature_path_bytes) +
+         (request != nullptr ? heap_bytes_of(*request) : 0);
+}
+
+std::size_t heap_bytes_of(const Approvals& approved) {
+  return approved.group.keys.size() * sizeof(PublicKey) + approved.approvals.size() * sizeof(MemberApproval);
+}
+
+std::size_t heap_bytes_of(const std::vector<RequestOrder>& orders) {
+  std::size_t bytes = 0;
+  for (const RequestOrder& order : orders) {
+    bytes += sizeof(RequestOrder) + heap_bytes_of(order.request) + signature_path_bytes;
+    if (order.proof) bytes += sizeof(Proof) + heap_bytes_of(order.proof->certificate);
+    if (order.approved) bytes += sizeof(Approvals) + heap_bytes_of(*order.approved);
+  }
+  return bytes;
+}
+
 }  // namespace
+
+std::size_t AccountTable::order_bytes_of(const AccountRecord& account) {
+  std::size_t bytes = 0;
+  if (const Pending* pending = account.pending.get()) {
+    bytes += sizeof(Pending) + heap_bytes_of(pending->request) + 2 * signature_path_bytes;
+    if (pending->start) bytes += sizeof(Certificate) + heap_bytes_of(*pending->start);
+    if (pending->approved) bytes += sizeof(Approvals) + heap_bytes_of(*pending->approved);
+  }
+  if (const EpochEntry* entry = account.epoch_entry.get()) {
+    bytes += heap_bytes_of(entry->bound);
+    if (entry->named) bytes += heap_bytes_of(*entry->named);
+  }
+  return bytes;
+}
+
+std::size_t AccountTable::count_order_bytes() const {
+  std::size_t bytes = 0;
+  for (const AccountRecord& account : records_) bytes += order_bytes_of(account);
+  return bytes;
+}
 
 bool AccountTable::OwnerOrder::operator()(const AccountRecord& one, const AccountRecord& other) const {
   return precedes(*one.owner, magnitude_of(one.balance), &one.uid, other);
@@ -49,6 +107,7 @@ AccountRecord& AccountTable::add(AccountRecord record) {
   AccountRecord& account = records_.emplace_back(std::move(record));
   const bool is_new = by_uid_.insert(&account).second;
   ZEF_CHECK(is_new);
+  order_bytes_ += order_bytes_of(account);
   account.shares_owner = false;
   if (account.owner) link(account);
   recent_ = &account;
@@ -59,6 +118,7 @@ void AccountTable::remove_newest(AccountRecord& account) {
   ZEF_CHECK(&account == &records_.back());
   if (account.owner) unlink(account);
   by_uid_.erase(&account);
+  order_bytes_ -= order_bytes_of(account);
   recent_ = nullptr;
   records_.pop_back();
 }
@@ -66,6 +126,7 @@ void AccountTable::remove_newest(AccountRecord& account) {
 void AccountTable::remove_if(const std::function<bool(const AccountRecord&)>& goes) {
   by_owner_.clear();
   by_uid_ = decltype(by_uid_)();
+  order_bytes_ = 0;
   recent_ = nullptr;
   std::deque<AccountRecord> before;
   before.swap(records_);

@@ -52,6 +52,18 @@ class AccountTable {
     if (moves) link(account);
   }
 
+  // The memory of all pending orders and bounds. No fee covers these until they are executed.
+  [[nodiscard]] std::size_t order_bytes() const { return order_bytes_; }
+  // Runs `change`, which may alter the orders in the account's `pending` and `epoch_entry`.
+  void change_orders(AccountRecord& account, const auto& change) {
+    order_bytes_ -= order_bytes_of(account);
+    change();
+    order_bytes_ += order_bytes_of(account);
+  }
+  // These two walk all records.
+  [[nodiscard]] std::size_t count_order_bytes() const;
+  void recount_orders() { order_bytes_ = count_order_bytes(); }
+
   // The owner's first account after `after`, in the order of protocol::listed_before().
   [[nodiscard]] const AccountRecord* next_owned(const PublicKey& owner, const std::optional<OwnedAccount>& after) const;
 
@@ -71,6 +83,7 @@ class AccountTable {
     bool operator()(const AccountRecord& one, const AccountRecord& other) const;
   };
 
+  [[nodiscard]] static std::size_t order_bytes_of(const AccountRecord& account);
   [[nodiscard]] AccountRecord* look_up(const Uid& uid) const;
   void link(AccountRecord& account);
   void unlink(AccountRecord& account);
@@ -80,6 +93,7 @@ class AccountTable {
   boost::unordered_flat_set<AccountRecord*, UidHash, SameUid> by_uid_;
   boost::intrusive::set<AccountRecord, boost::intrusive::compare<OwnerOrder>> by_owner_;  // those with an owner
   std::deque<AccountRecord> records_;
+  std::size_t order_bytes_ = 0;
 };
 
 }  // namespace zef::shard

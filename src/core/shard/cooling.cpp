@@ -15,7 +15,9 @@ std::size_t Shard::working_count() const {
 
 std::size_t Shard::working_weight() const {
   constexpr std::size_t instance_weight = 4;
-  return working_count() + (instance_weight - 1) * state_->instances.size();
+  constexpr std::size_t bytes_per_account = 300;
+  return working_count() + (instance_weight - 1) * state_->instances.size() +
+         state_->accounts.order_bytes() / bytes_per_account;
 }
 
 bool Shard::has_cold_accounts() const { return state_->cold.accounts > 0; }

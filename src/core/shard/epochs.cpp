@@ -192,7 +192,7 @@ ShardOutput Shard::State::narrow(AccountRecord& account, const VerifiedStandings
 void Shard::State::apply_narrowing(const Narrowed& record, AccountRecord& account) {
   ZEF_CHECK(record.bound.size() < account.bound().size());  // E12: a bound only shrinks
   touch(account);
-  account.epoch_entry->bound.assign(record.bound.begin(), record.bound.end());
+  accounts.change_orders(account, [&] { account.epoch_entry->bound.assign(record.bound.begin(), record.bound.end()); });
 }
 
 void Shard::State::apply_leaving(AccountRecord& account) {
@@ -210,8 +210,10 @@ void Shard::State::apply_epoch_entry(AccountRecord& account, Epoch epoch, std::v
   auto named = revised && account.epoch + 1 == epoch.value() ? account.named() : std::nullopt;
   account.epoch = static_cast<std::uint32_t>(epoch.value());
   account.left = false;
-  account.pending.reset();
-  account.epoch_entry = std::make_unique<EpochEntry>(EpochEntry{account.next, std::move(bound), std::move(named)});
+  accounts.change_orders(account, [&] {
+    account.pending.reset();
+    account.epoch_entry = std::make_unique<EpochEntry>(EpochEntry{account.next, std::move(bound), std::move(named)});
+  });
 }
 
 Epoch Shard::votes_in(const Uid& uid) const {

@@ -147,13 +147,15 @@ void Shard::State::apply_vote(AccountRecord& account, const Request& request, co
   ZEF_CHECK(bound.size() < 2);  // E5: either request of a pair may be certified, so neither gets a vote
   ZEF_CHECK(bound.empty() || bound[0].request == request);  // E5: the bound request may be certified
   touch(account);
-  account.pending = std::make_unique<Pending>(Pending{request, hash, std::nullopt, std::move(by_owner)});
+  accounts.change_orders(account, [&] {
+    account.pending = std::make_unique<Pending>(Pending{request, hash, std::nullopt, std::move(by_owner)});
+  });
 }
 
 void Shard::State::apply_group_vote(AccountRecord& account, const GroupVoted& record, const Hash& hash) {
   ZEF_CHECK(revised);  // S5: replay refuses GroupVoted before RulesRevised
   apply_vote(account, record.request, hash, zero_signature());
-  account.pending->approved = record.approved;
+  accounts.change_orders(account, [&] { account.pending->approved = record.approved; });
 }
 
 void Shard::State::record_vote(AccountRecord& account, const VerifiedOrder& order, ShardOutput& outcome) {
@@ -180,7 +182,7 @@ void Shard::State::apply_kept_start(const StartKept& record, AccountRecord& acco
   // E9: a sweep uses this certificate to end the instance into which the vote locks the account.
   ZEF_CHECK(account.pending && certifies_start_of(record.start, account.pending->request));
   touch(account);
-  account.pending->start = record.start;
+  accounts.change_orders(account, [&] { account.pending->start = record.start; });
 }
 
 bool certifies_start_of(const Certificate& certificate, const Request& lock) {

@@ -209,9 +209,11 @@ void Shard::State::apply_execution(AccountRecord& account, const std::shared_ptr
                                                               : earliest_position(before, *item.request);
     apply_request(account, proof, item, position);
   }
-  if (moved && !account.closed) account.epoch_entry = std::make_unique<EpochEntry>(EpochEntry{account.next, {}});
-  if (account.epoch_entry && account.next.value() > account.epoch_entry->at.value() + 1) account.epoch_entry.reset();
-  if (!mutant("pending_not_cleared")) account.pending.reset();
+  accounts.change_orders(account, [&] {
+    if (moved && !account.closed) account.epoch_entry = std::make_unique<EpochEntry>(EpochEntry{account.next, {}});
+    if (account.epoch_entry && account.next.value() > account.epoch_entry->at.value() + 1) account.epoch_entry.reset();
+    if (!mutant("pending_not_cleared")) account.pending.reset();
+  });
   ZEF_CHECK(conserved_sum() == conserved);  // I4: each debit becomes an effect, a fee or a burn
 }
 

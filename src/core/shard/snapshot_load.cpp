@@ -330,6 +330,7 @@ struct Shard::Loader {
             std::make_unique<EpochEntry>(EpochEntry{it.epoch_entry->first, std::move(it.epoch_entry->second)});
     }
     apply_revised();
+    state.accounts.recount_orders();
     state.later_fees = epochs.fees;
     for (InstanceRecord& instance : instances) {
       const Uid uid = instance.terms().new_id;

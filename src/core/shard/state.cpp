@@ -81,6 +81,7 @@ void Shard::State::check_totals() const {
   };
   ZEF_CHECK(totals.accounts == accounts.size() + cold.accounts);  // each account is either working or cold
   ZEF_COSTLY_CHECK(balances_add_up());                            // I4 is read from the running sum
+  ZEF_COSTLY_CHECK(accounts.order_bytes() == accounts.count_order_bytes());
 }
 
 void Shard::State::mark_changed() {

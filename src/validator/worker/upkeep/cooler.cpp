@@ -38,7 +38,7 @@ bool Cooler::may_cool(const ServedShard& owned) const {
 std::vector<ShardId> Cooler::candidates() const {
   std::vector<ShardId> found;
   parts_.shards.for_each([&](ShardId id, const ServedShard& owned) {
-    if (may_cool(owned) && owned.shard.working_count() >= options_.rows_min &&
+    if (may_cool(owned) && owned.shard.working_weight() >= options_.rows_min &&
         retry_at_[id.value()] <= parts_.executor.now())
       found.push_back(id);
   });
@@ -51,7 +51,7 @@ Task<> Cooler::watch_memory() {
     co_await sleep_for(parts_.executor, memory_check_period);
     std::size_t bytes = 0, beside_tables = 0;
     parts_.shards.for_each([&](ShardId id, const ServedShard& owned) {
-      if (!may_cool(owned) || owned.shard.working_count() < options_.rows_min) return;
+      if (!may_cool(owned) || owned.shard.working_weight() < options_.rows_min) return;
       if (retry_at_[id.value()] <= parts_.executor.now()) bytes += owned.shard.working_weight() * bytes_per_row;
       if (owned.shard.tables()) beside_tables += owned.shard.working_weight() * bytes_per_row;
     });
@@ -103,7 +103,7 @@ Task<> Cooler::begin_period() {
   for (std::uint16_t i = 0; i < protocol::shard_count; ++i) {
     ServedShard* owned = parts_.shards.find(ShardId(i));
     if (owned == nullptr || !may_cool(*owned)) continue;
-    if (!owned->shard.tables() && owned->shard.working_count() < options_.rows_min) continue;
+    if (!owned->shard.tables() && owned->shard.working_weight() < options_.rows_min) continue;
     rows += owned->shard.working_count();
     auto records = owned->shard.begin_cooling_period(parts_.executor.now()).records;
     if (records.empty()) continue;
@@ -129,7 +129,9 @@ Task<> Cooler::cool(ShardId id) {
   ServedShard* owned = parts_.shards.find(id);
   if (owned == nullptr) co_return;
   const std::vector<shard::Row> rows = owned->shard.idle_rows();
-  if (rows.size() < options_.rows_min) co_return;
+  // A few large rows are worth a PUT too, or watch_memory() would count memory that never cools.
+  const std::size_t extra_weight = owned->shard.working_weight() - owned->shard.working_count();
+  if (rows.empty() || rows.size() + extra_weight < options_.rows_min) co_return;
   ZEF_COSTLY_CHECK(std::ranges::is_sorted(rows, {}, &shard::Row::key));  // T4: the merge compares keys in order
   const shard::Tables before = owned->shard.tables();
   const tables::TableId output{id, {owned->epoch, next_number_++, parts_.rng.next_u64()}};

@@ -407,6 +407,23 @@ TEST_F(Cooling, a_full_worker_refuses_cold_orders_until_it_has_cooled_early) {
   EXPECT_TRUE(std::holds_alternative<Voted>(validator.ask(order(5))));
 }
 
+TEST_F(Cooling, a_large_pending_order_counts_as_many_rows) {
+  start();
+  std::vector<std::pair<Uid, std::uint64_t>> payments;
+  for (std::uint64_t i = 100; i < 200; ++i) payments.emplace_back(net.uid(i), 7);
+  const auto vote_and_cool = [&](const Chain& owner) {
+    validator.start_all();
+    const SubmitOrder large{net.order(owner.peek(pay_all(payments)), owner.key())};
+    ASSERT_TRUE(std::holds_alternative<Voted>(validator.ask(large)));
+    cool();
+  };
+  options.rows_min = 16;  // it is worth a PUT
+  vote_and_cool(alice);
+  options.cool_after = 1h;  // it cools early
+  options.memory_bytes = 40 * Cooler::bytes_per_row;
+  vote_and_cool(bob);
+}
+
 TEST_F(Cooling, a_shard_that_cannot_cool_does_not_stop_the_others) {
   options.memory_bytes = 600 * Cooler::bytes_per_row;
   start();
