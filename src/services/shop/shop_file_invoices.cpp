@@ -217,8 +217,10 @@ Result<void> ShopFile::assign_to(Invoice& invoice, const IncomingPayment& paymen
   ZEF_TRY(check_not_refunded(payment, invoice.reference));
   ZEF_TRY(database_->run("UPDATE payments SET invoice = ? WHERE number = ?", invoice.reference, payment.number));
   ZEF_TRY_ASSIGN(const bool settled_now, receive(invoice, payment.amount, now));
-  return add_event("payment.assigned", fmt::format("{} {}", payment.id, invoice.reference),
-                   event_data(payment, invoice, settled_now), now);
+  // Repeated after a restore, an assignment may settle what it left open before, and must not pass for a duplicate
+  // then. A payment.received keeps its key in that case, because it reports money.
+  const std::string subject = fmt::format("{}{} {}", settled_now ? "settles " : "", payment.id, invoice.reference);
+  return add_event("payment.assigned", subject, event_data(payment, invoice, settled_now), now);
 }
 
 Result<Invoice> ShopFile::assign(const std::string& reference, const std::string& payment_id, WallTime now) {

@@ -142,6 +142,22 @@ TEST_F(ShopFileTest, an_unmatched_payment_is_listed_with_a_similar_invoice_and_a
   EXPECT_EQ(file_->counts()->unmatched_payments, 2U);
 }
 
+TEST_F(ShopFileTest, an_assignment_that_settles_only_after_a_restore_is_no_duplicate) {
+  add_invoice("r");
+  add({payment(till_, 1, 0, 40, "typo")});
+  std::filesystem::copy_file(directory_ / "w.shop", directory_ / "backup");
+  ASSERT_TRUE(file_->assign("r", "3:1:0:0", now_));
+  const Json assigned = newest_event().at("key");
+  add({payment(till_, 1, 1, 60, "r")});
+  const Json received = newest_event().at("key");
+
+  file_ = ShopFile::open(directory_ / "backup", {}).value();
+  add({payment(till_, 1, 1, 60, "r")});
+  EXPECT_EQ(newest_event().at("key"), received) << "the same money, although it settles nothing now";
+  EXPECT_TRUE(file_->assign("r", "3:1:0:0", now_).value().settled());
+  EXPECT_NE(newest_event().at("key"), assigned);
+}
+
 TEST_F(ShopFileTest, held_transfers_survive_a_restart_and_count_in_order_once_their_account_is_cleared) {
   add_invoice("a", unix_seconds(now_));
   const Clearances unverified{{till_, Clearance::unverified}};
