@@ -42,7 +42,7 @@ std::optional<InvoiceStatus> parse_invoice_status(std::string_view name) {
 }
 
 // Refunded money is due again, or a refund followed by a small payment would settle the invoice.
-Balance Invoice::due() const { return status == InvoiceStatus::open ? amount.value() - net() : 0; }
+Balance Invoice::due() const { return is_payable() ? amount.value() - net() : 0; }
 
 bool Invoice::receive(protocol::Amount payment, std::int64_t now) {
   paid += payment.value();
@@ -50,7 +50,7 @@ bool Invoice::receive(protocol::Amount payment, std::int64_t now) {
   // After a restore, a payment is counted again when its later refund is already known. A payment in full still
   // settles, unless the merchant may have rejected it: its amount was refunded, or it may have been late.
   const bool kept = payment >= amount && refunded < amount.value() && (expires_at == 0 || now < expires_at);
-  if (status != InvoiceStatus::open || (due() > 0 && !kept)) return false;
+  if (status != InvoiceStatus::open || (net() < amount.value() && !kept)) return false;
   status = InvoiceStatus::settled;
   return true;
 }
@@ -91,7 +91,7 @@ Json json_of(const Invoice& invoice, const Checkout& checkout) {
           {"description", invoice.description},
           {"created_at", time_or_null(invoice.created_at)},
           {"expires_at", time_or_null(invoice.expires_at)},
-          {"link", invoice.status == InvoiceStatus::open ? Json(payment_link(invoice, checkout)) : Json(nullptr)}};
+          {"link", invoice.is_payable() ? Json(payment_link(invoice, checkout)) : Json(nullptr)}};
 }
 
 Json summary_of(const Invoice& invoice, bool settled_now) {

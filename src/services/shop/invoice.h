@@ -39,8 +39,12 @@ struct Invoice {
   protocol::Balance refunded = 0;  // of the payments in `paid`
   bool paid_late = false;
   std::uint64_t number = 0;  // in order of creation
+  // Open only if a refund preceded its last payment, which the ledger does not show. Such an invoice is neither settled,
+  // which could ship an underpaid order, nor payable, which could charge a customer twice.
+  bool may_have_settled = false;
 
   [[nodiscard]] bool settled() const { return status == InvoiceStatus::settled; }
+  [[nodiscard]] bool is_payable() const { return status == InvoiceStatus::open && !may_have_settled; }
   [[nodiscard]] protocol::Balance net() const { return paid - refunded; }
   [[nodiscard]] protocol::Balance due() const;
   // Counts a payment, and returns whether that settled the invoice. `now` is in Unix seconds.

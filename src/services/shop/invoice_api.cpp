@@ -122,6 +122,11 @@ Response InvoiceApi::qr_code(const rest::Request& request) {
     return problem(
         409, "Conflict",
         fmt::format("invoice '{}' is {}, so it has no payment link", invoice.reference, name_of(invoice.status)));
+  if (!invoice.is_payable())
+    return problem(409, "Conflict",
+                   fmt::format("invoice '{}' may have been paid in full before its refund, so it has no payment link: "
+                               "accept it, or cancel it and create another",
+                               invoice.reference));
   ZEF_TRY(check_payable(invoice.account));
   auto image = qr_code_svg(payment_link(invoice, checkout_));
   if (!image) return problem(422, "Invalid", image.error().message);

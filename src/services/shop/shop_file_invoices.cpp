@@ -45,6 +45,17 @@ Json event_data(const IncomingPayment& payment, const Invoice& invoice, bool set
   return transfer_data(payment, payment.amount, Json::array({std::move(entry)}));
 }
 
+// Whether an open invoice was paid in full, if only the refunds count that certainly preceded its last payment.
+Result<bool> was_paid_before_refunds(ShopFile& file, const Invoice& invoice, const std::vector<Refund>& refunds) {
+  if (invoice.status != InvoiceStatus::open || invoice.paid < invoice.amount.value()) return false;
+  ZEF_TRY_ASSIGN(const auto& newest, file.payments_of(invoice, {.limit = 1}));
+  if (newest.empty()) return false;
+  protocol::Balance held = invoice.paid;
+  for (const Refund& refund : refunds)
+    if (refund.sequence_number < newest.front().refunds_from) held -= refund.amount.value();
+  return held >= invoice.amount.value();
+}
+
 }  // namespace
 
 Result<void> ShopFile::add_transfer(const client::Arrival& arrival, WallTime now) {
@@ -81,7 +92,9 @@ Result<void> ShopFile::add_transfer(const client::Arrival& arrival, WallTime now
 Result<bool> ShopFile::receive(Invoice& invoice, protocol::Amount payment, WallTime now) {
   ZEF_TRY_ASSIGN(const auto& refunds, refunds_of(invoice));
   invoice.refunded = total_of(refunds);
-  return invoice.receive(payment, unix_seconds(now));
+  const bool settled_now = invoice.receive(payment, unix_seconds(now));
+  ZEF_TRY_SET(invoice.may_have_settled, was_paid_before_refunds(*this, invoice, refunds));
+  return settled_now;
 }
 
 Result<IncomingPayment> ShopFile::payment(const std::string& id) {
@@ -140,6 +153,7 @@ Result<Invoice> ShopFile::invoice_of(const Statement& row) {
   ZEF_TRY_SET(found.paid, sum_at(row, 7));
   ZEF_TRY_ASSIGN(const auto& refunds, refunds_of(found));
   found.refunded = total_of(refunds);
+  ZEF_TRY_SET(found.may_have_settled, was_paid_before_refunds(*this, found, refunds));
   return found;
 }
 

@@ -265,6 +265,29 @@ TEST_F(ShopFileTest, a_refund_counts_only_against_payments_that_may_have_precede
   EXPECT_TRUE(file_->assign("r", refunded.id, now_).value().net() == 100);
 }
 
+TEST_F(ShopFileTest, a_restored_invoice_that_may_have_settled_before_its_refund_requests_nothing) {
+  const std::vector<std::string> references{"parts", "excess", "whole"};
+  for (const std::string& reference : references) add_invoice(reference);
+  ASSERT_TRUE(file_->add_refunds(till_,
+                                 {{0, 0, refund_memo("parts"), "1", Amount(10)},
+                                  {1, 0, refund_memo("excess"), "1", Amount(910)},
+                                  {2, 0, refund_memo("whole"), "1", Amount(100)}},
+                                 3));
+  add({payment(till_, 1, 0, 60, "parts"), payment(till_, 1, 1, 40, "parts"), payment(till_, 1, 2, 1000, "excess"),
+       payment(till_, 1, 3, 100, "whole")});
+  ASSERT_TRUE(file_->raise_refund_watermarks(file_->refund_positions().value()));
+  for (const std::string& reference : references) {
+    const Json shown = json_of(file_->invoice(reference).value(), {});
+    EXPECT_EQ(shown.at("status"), "open") << reference;
+    EXPECT_EQ(shown.at("due"), "0") << reference;
+    EXPECT_TRUE(shown.at("link").is_null()) << reference;
+  }
+  EXPECT_TRUE(file_->accept("parts", now_).value().settled());
+  add({payment(till_, 1, 4, 10, "excess"), payment(till_, 1, 5, 30, "whole")});
+  EXPECT_TRUE(file_->invoice("excess").value().settled());
+  EXPECT_TRUE(file_->invoice("whole").value().due() == 70) << "its refund preceded this payment";
+}
+
 TEST_F(ShopFileTest, a_refunded_payment_whose_assignment_is_lost_is_not_used_again) {
   add({payment(till_, 1, 0, 100, "typo"), payment(till_, 1, 1, 100, "other")});
   const std::string refunded = till_.text() + ":1:0:0", reference(60, 'r');
