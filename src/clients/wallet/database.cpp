@@ -1,15 +1,53 @@
 #include "wallet/database.h"
 
+#include <fcntl.h>
 #include <fmt/core.h>
 #include <sqlite3.h>
+#include <sys/stat.h>
 
 #include <array>
+#include <cerrno>
 #include <limits>
+#include <map>
+#include <mutex>
 
 #include "base/check.h"
 #include "base/log.h"
+#include "files/descriptor.h"
 
 namespace zef::wallet {
+namespace {
+
+constexpr int database_busy_ms_max = 2000;
+
+// Closing any descriptor of a file drops SQLite's locks on it in the whole process. The descriptor of lock_inode()
+// therefore stays open until the last connection to the file has closed.
+struct OpenInode {
+  int connections = 0;
+  files::Descriptor descriptor;
+  bool locked = false;
+};
+struct OpenInodes {
+  std::mutex mutex;
+  std::map<std::pair<std::uint64_t, std::uint64_t>, OpenInode> by_id;
+};
+OpenInodes& open_inodes() {
+  static auto* const inodes = new OpenInodes;  // outlives a static Database
+  return *inodes;
+}
+
+// Locks the first byte after those that SQLite locks. Not flock(), which covers those too on network file systems.
+bool set_inode_lock(const files::Descriptor& file, short type) {
+  constexpr off_t after_sqlite_locks = 0x40000000 + 512;
+  struct flock range{};
+  range.l_type = type;
+  range.l_whence = SEEK_SET;
+  range.l_start = after_sqlite_locks;
+  range.l_len = 1;
+  return ::fcntl(file.get(), F_OFD_SETLK, &range) == 0;
+}
+
+}  // namespace
 
 // Prepared statements by their text, for the next use.
 struct Database::Cache {
@@ -26,8 +64,13 @@ Result<std::unique_ptr<Database>> Database::open(const std::filesystem::path& pa
   const int code =
       sqlite3_open_v2(path.c_str(), &database->handle_, SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX, nullptr);
   if (code != SQLITE_OK) return std::unexpected(database->error(code));
+  if (struct stat info{}; ::stat(path.c_str(), &info) == 0) {  // a temporary database has no name
+    database->inode_.emplace(info.st_dev, info.st_ino);
+    const std::scoped_lock guard(open_inodes().mutex);
+    ++open_inodes().by_id[*database->inode_].connections;
+  }
   sqlite3_extended_result_codes(database->handle_, 1);
-  sqlite3_busy_timeout(database->handle_, 2000);  // another program may be reading the file
+  sqlite3_busy_timeout(database->handle_, database_busy_ms_max);  // another program may be reading the file
   database->cache_ = std::make_unique<Cache>();
   ZEF_TRY(database->set_aside_foreign_log());
   return database;
@@ -65,6 +108,35 @@ Result<void> Database::set_aside_foreign_log() {
 Database::~Database() {
   cache_.reset();
   if (handle_) ZEF_CHECK(sqlite3_close(handle_) == SQLITE_OK);  // no statement may outlive the database
+  leave_inode();
+}
+
+Result<void> Database::lock_inode() {
+  if (!inode_ || has_inode_lock_) return {};
+  const std::scoped_lock guard(open_inodes().mutex);
+  OpenInode& inode = open_inodes().by_id[*inode_];
+  if (!inode.descriptor.valid()) inode.descriptor = files::Descriptor(::open(path_.c_str(), O_RDWR | O_CLOEXEC));
+  if (!inode.locked && set_inode_lock(inode.descriptor, F_WRLCK)) {
+    inode.locked = has_inode_lock_ = true;
+    return {};
+  }
+  // A file that is read-only, or whose file system has no such locks, stays usable.
+  if (!inode.locked && errno != EAGAIN && errno != EACCES) return {};
+  return fail(ErrorKind::refused,
+              fmt::format("{} is in use under another name, such as a hard link or a mount of the file alone; stop the "
+                          "process that uses it, or share the whole directory with that process",
+                          path_.string()));
+}
+
+void Database::leave_inode() {
+  if (!inode_) return;
+  const std::scoped_lock guard(open_inodes().mutex);
+  OpenInode& inode = open_inodes().by_id[*inode_];
+  if (has_inode_lock_) {
+    static_cast<void>(set_inode_lock(inode.descriptor, F_UNLCK));
+    inode.locked = false;
+  }
+  if (--inode.connections == 0) open_inodes().by_id.erase(*inode_);
 }
 
 Error Database::error(int code) const {

@@ -72,6 +72,9 @@ class Database {
   Database(const Database&) = delete;
   Database& operator=(const Database&) = delete;
 
+  // Locks the file itself until this connection closes, whichever hard link or mount names it. refused: it is locked.
+  [[nodiscard]] Result<void> lock_inode();
+
   [[nodiscard]] Result<void> run(const std::string& sql);  // several statements, no values
   [[nodiscard]] Result<Statement> prepare(std::string_view sql);
   // One statement that gives no rows, with values for its question marks.
@@ -114,6 +117,7 @@ class Database {
   friend class Statement;
   explicit Database(std::filesystem::path path);
   Result<void> set_aside_foreign_log();
+  void leave_inode();
   template <class... Values>
   Result<Statement> bound(std::string_view sql, const Values&... values) {
     auto statement = prepare(sql);
@@ -124,6 +128,8 @@ class Database {
   std::filesystem::path path_;
   sqlite3* handle_ = nullptr;
   std::unique_ptr<Cache> cache_;
+  std::optional<std::pair<std::uint64_t, std::uint64_t>> inode_;  // device and number
+  bool has_inode_lock_ = false;
 };
 
 }  // namespace zef::wallet

@@ -83,7 +83,7 @@ Result<void> check_private(const std::filesystem::path& path) {
   return {};
 }
 
-// Held while a process uses the wallet; the file beside it stays.
+// Held while a process uses the wallet; the file beside it stays. Earlier releases take only this lock.
 Result<files::FileLock> lock_wallet(const std::filesystem::path& wallet) {
   const std::string path = wallet.string() + ".lock";
   auto lock = files::FileLock::take(path);
@@ -159,17 +159,29 @@ Result<void> WalletFile::create(const std::filesystem::path& path, const Network
 Result<std::unique_ptr<WalletFile>> WalletFile::open(const std::filesystem::path& path, Executor& executor,
                                                      const NetworkId& network, const WalletUse& use) {
   ZEF_TRY(check_private(path));
-  auto lock = lock_wallet(path);
+  // The WAL is beside the name, so a process that uses another name for the file would not even read the same data.
+  std::unique_ptr<Database> under_lock;
+  const auto take_locks = [&]() -> Result<files::FileLock> {
+    under_lock.reset();
+    ZEF_TRY_ASSIGN(auto& of_name, lock_wallet(path));
+    ZEF_TRY_SET(under_lock, Database::open(path));
+    ZEF_TRY(under_lock->lock_inode());
+    return std::move(of_name);
+  };
+  auto lock = take_locks();
   if (!lock && lock.error().kind == ErrorKind::refused && use.wait_max > Duration::zero() && use.on_wait)
     use.on_wait(lock.error());
   for (Duration waited{}; !lock && lock.error().kind == ErrorKind::refused && waited < use.wait_max;
        waited += lock_pause) {
     std::this_thread::sleep_for(lock_pause);
-    lock = lock_wallet(path);
+    lock = take_locks();
   }
-  const bool only_look = !lock && lock.error().kind == ErrorKind::refused && use.only_look;
+  auto opened = std::move(under_lock);  // closes before `lock` is released
+  const bool only_look = !lock && lock.error().kind == ErrorKind::refused && !opened && use.only_look;
   if (!lock && !only_look) return std::unexpected(lock.error());
-  ZEF_TRY_ASSIGN(auto& opened, Database::open(path));
+  if (only_look) {
+    ZEF_TRY_SET(opened, Database::open(path));
+  }
   Database& database = *opened;
   ZEF_TRY_ASSIGN(const auto& id, database.pragma("application_id"));
   ZEF_TRY_ASSIGN(const auto& version, database.pragma("user_version"));

@@ -33,7 +33,7 @@ Result<void> WalletFile::put_retired_key(const crypto::PublicKey& public_key, co
 }
 
 Result<void> WalletFile::replace_phrase(const SealedSecret& sealed) {
-  return write_now([&]() -> Result<void> {
+  auto replaced = write_now([&]() -> Result<void> {
     ZEF_TRY(write_setting(*database_, setting::rekeying, "yes"));
     ZEF_TRY(write_setting(*database_, setting::receiving_key, std::nullopt));
     ZEF_TRY(
@@ -42,6 +42,9 @@ Result<void> WalletFile::replace_phrase(const SealedSecret& sealed) {
                        "DELETE FROM phrase; DELETE FROM phrase_keys"));
     return insert_phrase(*database_, sealed);
   });
+  // Accounts move to this phrase next, and the WAL of a file that is mounted alone is lost with a killed container.
+  if (replaced) static_cast<void>(database_->pragma("wal_checkpoint(FULL)"));
+  return replaced;
 }
 
 Result<std::vector<RetiredPhrase>> WalletFile::retired_phrases(std::uint64_t limit) {

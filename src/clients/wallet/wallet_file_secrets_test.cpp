@@ -6,6 +6,7 @@
 #include "files/files.h"
 #include "wallet/database.h"
 #include "wallet/testing/wallets.h"
+#include "wallet/wallet_file.h"
 
 namespace zef::wallet::testing {
 namespace {
@@ -75,6 +76,32 @@ TEST_F(WalletSecrets, a_restored_backup_ignores_the_log_of_a_killed_process) {
   EXPECT_TRUE(alice->is_copy());
   EXPECT_TRUE(alice->history(a)->empty());
   EXPECT_EQ(content_of(wal + ".replaced"), left);
+}
+
+TEST_F(WalletSecrets, a_second_name_of_the_file_is_refused_while_the_first_is_in_use) {
+  ASSERT_TRUE(net.run(alice->transfer(a, to(b, 1))));
+  std::filesystem::create_hard_link(alice.file(), directory / "link");
+  for (const bool only_look : {false, true}) {
+    const auto second = Wallet::open(directory / "link", net.executor, net.network.network(), {.only_look = only_look});
+    ASSERT_FALSE(second);
+    EXPECT_EQ(second.error().kind, ErrorKind::refused);
+    EXPECT_TRUE(second.error().message.contains("under another name")) << second.error().message;
+  }
+  alice.crash();
+  {
+    const auto alone = Wallet::open(directory / "link", net.executor, net.network.network());
+    ASSERT_TRUE(alone) << alone.error().message;
+    EXPECT_FALSE((*alone)->history(a)->empty());
+  }
+  alice.start();
+  EXPECT_TRUE(net.run(alice->transfer(a, to(b, 1))));
+}
+
+TEST_F(WalletSecrets, a_new_phrase_survives_the_loss_of_the_wal) {
+  ASSERT_TRUE(alice->begin_rekey(crypto::RecoveryPhrase::generate()));
+  std::filesystem::copy_file(alice.file(), directory / "alone");
+  const auto file = WalletFile::open(directory / "alone", net.executor, net.network.id()).value();
+  EXPECT_EQ(file->retired_phrases(2)->size(), 1U);
 }
 
 TEST_F(WalletSecrets, a_backup_has_what_the_running_shop_has_committed) {
