@@ -14,6 +14,7 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "files/descriptor.h"
+#include "wallet/at_exit.h"
 
 namespace zef::wallet {
 namespace {
@@ -76,9 +77,9 @@ Result<std::unique_ptr<Database>> Database::open(const std::filesystem::path& pa
   return database;
 }
 
-// SQLite applies any log that it finds beside a database, and so would mix the pages of a killed process into a backup that
-// was copied over its file. A backup's header names the rollback journal, and a database's own log is written only after
-// its header names the WAL; hence the order of the two checks.
+// SQLite applies any log that it finds beside a database, and so would mix the pages of a killed process into a copy that
+// has replaced its file. The header of a backup or a closed database names the rollback journal, and a database has a log
+// of its own only while its header names the WAL.
 Result<void> Database::set_aside_foreign_log() {
   const std::filesystem::path wal = path_.string() + "-wal";
   std::error_code failure;
@@ -88,6 +89,15 @@ Result<void> Database::set_aside_foreign_log() {
   if (sqlite3_file_control(handle_, "main", SQLITE_FCNTL_FILE_POINTER, static_cast<void*>(&file)) != SQLITE_OK ||
       file->pMethods == nullptr)
     return {};
+  // The shared lock keeps another process from switching to the WAL before the rename.
+  constexpr int pause_ms = 10;
+  for (int waited_ms = 0;; waited_ms += pause_ms) {
+    const int code = file->pMethods->xLock(file, SQLITE_LOCK_SHARED);
+    if (code == SQLITE_OK) break;
+    if (code != SQLITE_BUSY || waited_ms >= database_busy_ms_max) return std::unexpected(error(code));
+    sqlite3_sleep(pause_ms);
+  }
+  const AtExit unlock([file] { file->pMethods->xUnlock(file, SQLITE_LOCK_NONE); });
   constexpr int versions_offset = 18;
   constexpr std::array<std::uint8_t, 2> rollback_versions{1, 1};
   std::array<std::uint8_t, 2> versions{};
@@ -96,7 +106,8 @@ Result<void> Database::set_aside_foreign_log() {
     return {};
   const std::filesystem::path aside = wal.string() + ".replaced";
   std::filesystem::rename(wal, aside, failure);
-  if (failure && failure != std::errc::no_such_file_or_directory)
+  if (failure == std::errc::no_such_file_or_directory) return {};  // its process has closed the database meanwhile
+  if (failure)
     return fail(ErrorKind::io, fmt::format("{} belongs to an earlier file at {} and cannot be renamed: {}; remove it",
                                            wal.string(), path_.string(), failure.message()));
   std::filesystem::remove(path_.string() + "-shm", failure);
@@ -105,8 +116,31 @@ Result<void> Database::set_aside_foreign_log() {
   return {};
 }
 
+// Entering and leaving the WAL changes a few bytes of the header. Without a journal file, each takes one fsync.
+Result<void> Database::use_wal() {
+  if (sqlite3_db_readonly(handle_, "main") == 1) return {};
+  const auto mode_after = [this](const char* sql) {
+    return first(sql, [](const Statement& row) -> Result<std::string> { return row.text(0); });
+  };
+  ZEF_TRY_ASSIGN(const auto& found, mode_after("PRAGMA journal_mode"));
+  if (found == "wal") {
+    wal_use_ = WalUse::found;
+    return {};
+  }
+  ZEF_TRY(run("PRAGMA journal_mode = MEMORY"));
+  ZEF_TRY(run("PRAGMA journal_mode = WAL"));
+  ZEF_TRY_ASSIGN(const auto& switched, mode_after("PRAGMA journal_mode"));
+  if (switched != "wal") return run("PRAGMA journal_mode = DELETE");
+  wal_use_ = WalUse::started;
+  return {};
+}
+
 Database::~Database() {
   cache_.reset();
+  // A file that was found in WAL mode may have its log beside another name, and that log is valid until the file changes.
+  // Leaving the WAL fails at once while a reader has it open; the next writer then retries.
+  if (wal_use_ == WalUse::started || (wal_use_ == WalUse::found && sqlite3_total_changes(handle_) > 0))
+    static_cast<void>(run("PRAGMA journal_mode = MEMORY"));
   if (handle_) ZEF_CHECK(sqlite3_close(handle_) == SQLITE_OK);  // no statement may outlive the database
   leave_inode();
 }

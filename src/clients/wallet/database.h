@@ -66,7 +66,7 @@ using RowOf = typename std::invoke_result_t<Read&, const Statement&>::value_type
 
 class Database {
  public:
-  // The file must exist. If it is a restored backup, a write-ahead log that its predecessor left is renamed first.
+  // The file must exist. If it is a restored copy, a write-ahead log that its predecessor left is renamed first.
   [[nodiscard]] static Result<std::unique_ptr<Database>> open(const std::filesystem::path& path);
   ~Database();
   Database(const Database&) = delete;
@@ -74,6 +74,8 @@ class Database {
 
   // Locks the file itself until this connection closes, whichever hard link or mount names it. refused: it is locked.
   [[nodiscard]] Result<void> lock_inode();
+  // Uses a write-ahead log until this connection closes. Only for the file's one writer: readers follow its header.
+  [[nodiscard]] Result<void> use_wal();
 
   [[nodiscard]] Result<void> run(const std::string& sql);  // several statements, no values
   [[nodiscard]] Result<Statement> prepare(std::string_view sql);
@@ -130,6 +132,7 @@ class Database {
   std::unique_ptr<Cache> cache_;
   std::optional<std::pair<std::uint64_t, std::uint64_t>> inode_;  // device and number
   bool has_inode_lock_ = false;
+  enum class WalUse { none, found, started } wal_use_ = WalUse::none;
 };
 
 }  // namespace zef::wallet

@@ -197,9 +197,10 @@ Result<std::unique_ptr<WalletFile>> WalletFile::open(const std::filesystem::path
     ZEF_TRY(database.run("PRAGMA query_only = ON"));
   }
   // Each page is checked when it is read, not the whole file at every start.
-  for (const char* setting : {"PRAGMA cell_size_check = ON", "PRAGMA journal_mode = WAL", "PRAGMA synchronous = FULL",
-                              "PRAGMA foreign_keys = ON", "PRAGMA trusted_schema = OFF"})
+  for (const char* setting : {"PRAGMA cell_size_check = ON", "PRAGMA synchronous = FULL", "PRAGMA foreign_keys = ON",
+                              "PRAGMA trusted_schema = OFF"})
     ZEF_TRY(database.run(setting));
+  if (!only_look) ZEF_TRY(database.use_wal());
   ZEF_TRY_ASSIGN(const auto& stored, database.first("SELECT network FROM wallet", read_bytes));
   const auto mine = stored ? NetworkId::from(*stored) : std::nullopt;
   if (!mine) return std::unexpected(damaged("a network"));

@@ -78,6 +78,33 @@ TEST_F(WalletSecrets, a_restored_backup_ignores_the_log_of_a_killed_process) {
   EXPECT_EQ(content_of(wal + ".replaced"), left);
 }
 
+TEST_F(WalletSecrets, a_restored_file_that_was_opened_before_ignores_the_log_of_a_killed_process) {
+  ASSERT_TRUE(alice->backup(directory / "backup"));
+  ASSERT_TRUE(Wallet::open(directory / "backup", net.executor, net.network.network()));
+  alice.crash();
+  std::filesystem::copy_file(alice.file(), directory / "copy");
+  alice.start();
+  ASSERT_TRUE(net.run(alice->transfer(a, to(b, 1))));
+  const std::string wal = alice.file().string() + "-wal";
+  const Bytes left = content_of(wal);
+  for (const char* name : {"backup", "copy"}) {
+    alice.crash();
+    std::filesystem::rename(directory / name, alice.file());
+    ASSERT_TRUE(files::write_file(wal, left, 0600));
+    alice.start();
+    EXPECT_TRUE(alice->history(a)->empty()) << name;
+    EXPECT_TRUE(std::filesystem::remove(wal + ".replaced")) << name;
+  }
+}
+
+TEST_F(WalletSecrets, a_killed_process_keeps_its_own_log) {
+  ASSERT_TRUE(net.run(alice->transfer(a, to(b, 1))));
+  std::filesystem::copy_file(alice.file(), directory / "killed");
+  std::filesystem::copy_file(alice.file().string() + "-wal", directory / "killed-wal");
+  const auto wallet = Wallet::open(directory / "killed", net.executor, net.network.network()).value();
+  EXPECT_FALSE(wallet->history(a)->empty());
+}
+
 TEST_F(WalletSecrets, a_second_name_of_the_file_is_refused_while_the_first_is_in_use) {
   ASSERT_TRUE(net.run(alice->transfer(a, to(b, 1))));
   std::filesystem::create_hard_link(alice.file(), directory / "link");
