@@ -1,5 +1,6 @@
 #include "net/loop.h"
 
+#include <csignal>
 #include <exception>
 
 #include "base/check.h"
@@ -184,6 +185,9 @@ void Loop::Impl::fire_timers() {
 void Loop::on_signals(const std::vector<int>& signals, std::move_only_function<void(int)> callback) {
   Impl::Signals& entry = impl_->signals.emplace_back(impl_->io, std::move(callback));
   for (const int signal : signals) {
+    // As under nohup. Not SIGINT, which every background job of a script ignores.
+    struct sigaction inherited{};
+    if (signal == SIGHUP && ::sigaction(signal, nullptr, &inherited) == 0 && inherited.sa_handler == SIG_IGN) continue;
     ErrorCode error;
     entry.set.add(signal, error);
     ZEF_CHECK(!error);

@@ -6,6 +6,7 @@
 
 #include <string>
 #include <thread>
+#include <vector>
 
 #include "base/testing/manual_executor.h"
 #include "net/loop_probe.h"
@@ -188,6 +189,20 @@ TEST(Loop, signals_arrive_each_time) {
   ASSERT_TRUE(turn_until(loop, [&] { return count == 11; }));
   ASSERT_EQ(::kill(::getpid(), SIGUSR1), 0);
   ASSERT_TRUE(turn_until(loop, [&] { return count == 12; }));
+}
+
+TEST(Loop, an_ignored_hangup_stays_ignored) {
+  const auto before = ::signal(SIGHUP, SIG_IGN);
+  {
+    Loop loop;
+    std::vector<int> received;
+    loop.on_signals({SIGHUP, SIGUSR1}, [&](int number) { received.push_back(number); });
+    EXPECT_EQ(::raise(SIGHUP), 0);
+    EXPECT_EQ(::raise(SIGUSR1), 0);
+    EXPECT_TRUE(turn_until(loop, [&] { return !received.empty(); }));
+    EXPECT_EQ(received, std::vector<int>{SIGUSR1});
+  }
+  ::signal(SIGHUP, before);
 }
 
 TEST(Loop, destroying_it_destroys_what_waits_without_calling_it) {
