@@ -282,6 +282,16 @@ class Configuration(Case):
         self.refused(2, "ZEF_HOLD_MS: 'hold-ms'", "balancer", env=variables(ZEF_HOLD_MS="10s"))
         self.refused(2, "remove --dir or --config", "status", "--dir", "net", "--config", "zef.toml")
 
+    def test_check_reads_the_key_files_of_azure_stores(self):
+        Path("azure.key").touch(0o600)
+        Path("azure.key").write_text("not a key")
+        url = f"azure://box?account=acc&key_file={self.root}"
+        Path("zef.toml").write_text(f'store = "{url}/azure.key"\nanchor = "{url}/absent"\n')
+        store, anchor = sorted(run("config", "check", "zef.toml", "--json").json["problems"])
+        self.assertIn("not base64", store)
+        self.assertIn("absent", anchor)
+        done("config", "check", "zef.toml", "--syntax-only")
+
     def test_files_saved_on_windows_read_like_clean_ones(self):
         for encoding in ("utf-8-sig", "utf-16", "utf-16-be"):
             os.makedirs(self.root / encoding / "alpha")

@@ -7,15 +7,13 @@
 
 #include "base/text.h"
 #include "codec/json_member.h"
-#include "crypto/private_file.h"
+#include "crypto/secret_text.h"
 #include "store/errors.h"
 #include "store/role_keys.h"
 #include "store/signing.h"
 
 namespace zef::store {
 namespace {
-
-constexpr std::size_t key_file_max = 4096;
 
 bool has_federated_token(const VariableLookup& environment) {
   return std::ranges::all_of(std::array{"AZURE_FEDERATED_TOKEN_FILE", "AZURE_CLIENT_ID", "AZURE_TENANT_ID"},
@@ -65,11 +63,10 @@ std::chrono::seconds lifetime_of(const nlohmann::json& token, WallTime now) {
 Result<AzureKeys> read_azure_keys(const std::string& key_file, const VariableLookup& environment) {
   std::string key = environment("AZURE_STORAGE_KEY");
   if (!key_file.empty()) {
-    auto read = crypto::read_private_file(key_file, key_file_max);
+    auto read = crypto::secret_text_from_file(key_file);
     if (!read) read.error().cause = ErrorCause::bad_credentials;
     ZEF_TRY_ASSIGN(const auto& file, std::move(read));
-    key = as_text(file.view());
-    while (key.ends_with('\n') || key.ends_with('\r')) key.pop_back();
+    key = trimmed(as_text(file.view()));
   }
   if (!key.empty()) {
     auto raw = from_base64(key);

@@ -207,6 +207,20 @@ TEST(AzureUrl, reads_the_key_from_a_private_file) {
   EXPECT_EQ(options->keys.key, to_bytes("key"));
 }
 
+TEST(AzureUrl, reads_a_key_file_as_editors_save_it) {
+  const zef::testing::TempDirectory directory;
+  const std::string utf8_marked = std::string("\xef\xbb\xbf") + "a2V5\r\n";
+  std::string utf16 = "\xff\xfe";
+  for (const char character : std::string("a2V5\r\n")) utf16 += std::string{character, '\0'};
+  for (const std::string& content : {utf8_marked, utf16, std::string("a2V5 \n")}) {
+    const std::string path = directory / ("key" + std::to_string(content.size()));
+    ASSERT_TRUE(files::write_private_file(path, as_bytes(content)).has_value());
+    const auto options = parse_azure_url("azure://box?account=acc&key_file=" + path, variables("", ""));
+    ASSERT_TRUE(options.has_value()) << options.error().message;
+    EXPECT_EQ(options->keys.key, to_bytes("key"));
+  }
+}
+
 TEST(AzureUrl, blames_the_credentials_for_a_missing_key_file) {
   const zef::testing::TempDirectory directory;
   const auto options = parse_azure_url("azure://box?account=acc&key_file=" + directory / "absent", variables("", ""));

@@ -11,6 +11,7 @@
 #include "daemon/store_guard.h"
 #include "ledger/store_id.h"
 #include "net/transport.h"
+#include "store/azure_store.h"
 #include "store/open_store.h"
 #include "terminal/configuration.h"
 
@@ -33,9 +34,17 @@ std::string cause_of(const Result<T>& result) {
   return result ? "" : result.error().message;
 }
 
+// Only of a key file that the URL names: the environment may have credentials only where the server runs.
+std::string fault_of_azure_key(const std::string& url) {
+  const auto azure = store::parse_azure_location(url);
+  return azure && !azure->key_file.empty() ? cause_of(store::parse_azure_url(url)) : "";
+}
+
 // Why a command would reject this value once it runs; "" if it would not.
 std::string fault_of_value(const config::Flag& flag, const std::string& value, bool open_files) {
   const std::string& key = flag.key;
+  if (open_files && value.starts_with("azure://"))
+    if (std::string fault = fault_of_azure_key(value); !fault.empty()) return fault;
   if (key == "store") return cause_of(store::check_store_url(value));
   if (key == "store-id" && !ledger::StoreId::parse_hex(value))
     return "expected the 32 hexadecimal digits that 'zef store id' prints";
