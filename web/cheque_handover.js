@@ -2,6 +2,8 @@
 // A cheque link contains a secret key, which must not stay in the address bar or in the browser's history. The tab keeps
 // the link in its session storage, so that it survives a reload, and shows the route `#claim=UID` in its place.
 
+import { tabStorage } from "./storage.js";
+
 const storageKey = (/** @type {string} */ name) => `cheque ${name}`;
 const keptLengthMax = 70_000; // more than the SDK accepts
 
@@ -13,12 +15,12 @@ export const isChequeLink = (text) =>
 export function keepLink(link) {
   const text = link.slice(0, keptLengthMax).replace(/^#/, "");
   const name = /cheque=([0-9/]*)/.exec(text.replace(/%2f/gi, "/"))?.[1] ?? "";
-  sessionStorage.setItem(storageKey(name), text);
+  tabStorage.setItem(storageKey(name), text);
   return `claim=${name}`;
 }
 
 /** The link behind `#claim=NAME`, or null. @param {string} name */
-export const keptLink = (name) => sessionStorage.getItem(storageKey(name));
+export const keptLink = (name) => tabStorage.getItem(storageKey(name));
 
 /** Replaces a cheque link in the address bar. */
 export function hideLink() {

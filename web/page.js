@@ -9,6 +9,7 @@ import { enableSearch, lookUp } from "./explorer/search.js";
 import { icon } from "./icons.js";
 import { useCurrencyOf } from "./money.js";
 import { showOperator } from "./operator/view.js";
+import { siteStorage } from "./storage.js";
 import { startWallet, walletViews } from "./wallet_routes.js";
 
 /**
@@ -79,8 +80,8 @@ async function download(path) {
 /** Names the network in the footer, and warns if this URL served another one before. @param {any} network */
 function identify(network) {
   const key = location.pathname === "/" ? "network" : `network ${location.pathname}`;
-  const known = localStorage.getItem(key);
-  localStorage.setItem(key, network.id);
+  const known = siteStorage.getItem(key);
+  siteStorage.setItem(key, network.id);
   const id = make("span", { class: "network-id" }, `, network ${network.id}`);
   place("network").replaceChildren(network.genesis.network_name, id);
   if (known !== null && known !== network.id)

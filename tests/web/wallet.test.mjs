@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { isChequeLink } from "../../web/cheque_handover.js";
+import { isChequeLink, keepLink, keptLink } from "../../web/cheque_handover.js";
 import { inBatches } from "../../web/wallet/batches.js";
 import { contactNamed, nameOf, withContact } from "../../web/wallet/contacts.js";
 import { idOf, merged, paymentsTo, repeatOf, withSeen } from "../../web/wallet/entries.js";
@@ -194,4 +194,13 @@ test("batches keep the order and bound the concurrency", async () => {
     return it;
   });
   assert.deepEqual([results, most], [items, 4]);
+});
+
+test("a cheque link is kept in memory if the browser blocks site data", (t) => {
+  const get = () => assert.fail("access is denied");
+  Object.defineProperty(globalThis, "sessionStorage", { get, configurable: true });
+  t.after(() => delete globalThis.sessionStorage);
+  assert.equal(keptLink("3/1"), null);
+  assert.equal(keepLink("#cheque=3/1&key=00"), "claim=3/1");
+  assert.equal(keptLink("3/1"), "cheque=3/1&key=00");
 });

@@ -4,6 +4,7 @@
 import { listCredits } from "../../sdk/catch_up.js";
 import { creditsTo, sum } from "../../sdk/rules.js";
 import { fingerprint } from "../dom.js";
+import { siteStorage, tabStorage } from "../storage.js";
 import { isExpired } from "../wallet/links.js";
 import { memoBytes } from "../wallet/payment_review.js";
 import { watchAccount } from "../watch.js";
@@ -31,7 +32,7 @@ const storageKey = ({ address, memo }) => `payments ${address} ${memo}`;
 
 /** Keeps verified payments for this tab: after a reload, a busy shop's newer credits would hide them. @param {Invoice} invoice @param {Arrival[]} payments */
 export function rememberPayments(invoice, payments) {
-  if (invoice.memo !== "") sessionStorage.setItem(storageKey(invoice), fingerprint(payments));
+  if (invoice.memo !== "") tabStorage.setItem(storageKey(invoice), fingerprint(payments));
 }
 
 /** @param {Invoice} invoice */
@@ -42,11 +43,11 @@ const restKey = (invoice) => `${storageKey(invoice)} ${invoice.link.paid} ${invo
  * one with a mistyped memo, and could not tell these from it. @param {Invoice} invoice @param {Arrival[]} payments
  */
 export function rememberRest(invoice, payments) {
-  if (invoice.link.isInvoice && invoice.link.paid > 0n) localStorage.setItem(restKey(invoice), fingerprint(payments));
+  if (invoice.link.isInvoice && invoice.link.paid > 0n) siteStorage.setItem(restKey(invoice), fingerprint(payments));
 }
 
 /** @param {Invoice} invoice */
-export const rememberedRest = (invoice) => arrivalsIn(localStorage.getItem(restKey(invoice)));
+export const rememberedRest = (invoice) => arrivalsIn(siteStorage.getItem(restKey(invoice)));
 
 /** @param {string | null} stored @returns {Arrival[]} */
 const arrivalsIn = (stored) =>
@@ -57,7 +58,7 @@ const arrivalsIn = (stored) =>
  * @param {import("../page.js").App} app @param {Invoice} invoice @returns {Promise<Arrival[]>}
  */
 async function knownPayments({ wallet }, invoice) {
-  const remembered = arrivalsIn(sessionStorage.getItem(storageKey(invoice)));
+  const remembered = arrivalsIn(tabStorage.getItem(storageKey(invoice)));
   const own = (await wallet?.history.paymentsTo(invoice.to, memoBytes(invoice.memo)).catch(() => [])) ?? [];
   return [...remembered, ...own.filter((it) => !it.isPending).map(({ id, amount }) => ({ id, amount }))];
 }

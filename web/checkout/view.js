@@ -12,6 +12,7 @@ import { redraw } from "../components.js";
 import { link as linkTo, make, note } from "../dom.js";
 import { icon } from "../icons.js";
 import { halves, stack } from "../layout.js";
+import { tabStorage } from "../storage.js";
 import { checkMemo, isExpired, readLink } from "../wallet/links.js";
 import { backupNotice } from "../wallet/parts.js";
 import { rememberedRest, rememberPayments, rememberRest, watchPayments } from "./arrivals.js";
@@ -34,7 +35,7 @@ const storageKey = "checkout";
 
 /** The way back for a customer who has left an open checkout to set up or fund the wallet. */
 export function checkoutReminder() {
-  const route = sessionStorage.getItem(storageKey);
+  const route = tabStorage.getItem(storageKey);
   return route ? [note("", icon("receipt"), " ", linkTo(route, "Back to the checkout"))] : [];
 }
 
@@ -52,7 +53,7 @@ export async function showCheckout(app, params, stay) {
   const { link } = invoice;
   const head = summary(app, invoice);
   const sendReceipt = receiptSender(app.network);
-  sessionStorage.setItem(storageKey, location.hash.slice(1));
+  tabStorage.setItem(storageKey, location.hash.slice(1));
 
   const result = make("div", { class: "stack", role: "status" }, make("p", { class: "busy" }, "Checking the invoice…"));
   const [notices, offers] = [stack(), stack()];
@@ -73,7 +74,7 @@ export async function showCheckout(app, params, stay) {
     head.show(state);
     if (state === "open" && !panel) offers.append((panel = payPanel(app, invoice, stay, onPaid)).element, others);
     if (state !== "open") {
-      sessionStorage.removeItem(storageKey);
+      tabStorage.removeItem(storageKey);
       others.remove();
       panel?.withdraw();
     }

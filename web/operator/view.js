@@ -5,6 +5,7 @@ import { within } from "../../sdk/gateways.js";
 import { card, empty, pageHead } from "../components.js";
 import { cleanText, field, form, note, quietButton, siteUrl } from "../dom.js";
 import { narrow, stack } from "../layout.js";
+import { tabStorage } from "../storage.js";
 import { Dashboard } from "./dashboard.js";
 
 const pollMs = 1500;
@@ -41,10 +42,10 @@ export async function showOperator({ client, network }, _, stay) {
   const stale = note("bad", "The status could not be refreshed. The data below may be stale.");
 
   const update = async () => {
-    const token = sessionStorage.getItem(tokenKey);
+    const token = tabStorage.getItem(tokenKey);
     if (token === null) return;
     const report = await fetchReport(token);
-    if (stay.over || token !== sessionStorage.getItem(tokenKey)) return;
+    if (stay.over || token !== tabStorage.getItem(tokenKey)) return;
     if (report === "denied") return signIn("Invalid token.");
     if (report === "disabled")
       return box.replaceChildren(head, card("", empty("gauge", "This gateway has no operator view.")));
@@ -60,14 +61,14 @@ export async function showOperator({ client, network }, _, stay) {
   };
   /** @param {string} why the last token was rejected */
   function signIn(why) {
-    sessionStorage.removeItem(tokenKey);
+    tabStorage.removeItem(tokenKey);
     const input = field(
       "Token",
       { name: "token", type: "password", required: "" },
       "The token is kept until you close this tab.",
     );
     const credentials = form([input], "Sign in", async ({ token }) => {
-      sessionStorage.setItem(tokenKey, cleanText(token));
+      tabStorage.setItem(tokenKey, cleanText(token));
       await update();
       return [];
     });
@@ -75,7 +76,7 @@ export async function showOperator({ client, network }, _, stay) {
     box.replaceChildren(narrow(title, card("", ...(why ? [note("bad", why)] : []), credentials)));
   }
 
-  if (sessionStorage.getItem(tokenKey) === null) signIn("");
+  if (tabStorage.getItem(tokenKey) === null) signIn("");
   else await update();
   void stay.every(pollMs, update);
   return [box];

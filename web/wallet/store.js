@@ -25,9 +25,13 @@ export class Store {
 
   /** @param {string} name @returns {Promise<Store>} */
   static async open(name) {
-    const opening = indexedDB.open(name, 1);
-    opening.onupgradeneeded = () => opening.result.createObjectStore("values");
-    return new Store(await result(opening));
+    try {
+      const opening = indexedDB.open(name, 1);
+      opening.onupgradeneeded = () => opening.result.createObjectStore("values");
+      return new Store(await result(opening));
+    } catch (cause) {
+      throw new Error("the wallet cannot use this browser’s storage; allow data for this site, then reload", { cause });
+    }
   }
 
   /** @param {string} name @returns {Promise<any>} */
