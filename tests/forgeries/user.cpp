@@ -52,7 +52,9 @@ std::optional<std::string> User::audit() {
   const std::string& source = options_.sources.front();
   switch (options_.mode) {
     case Mode::fresh: return judge(run({"audit", "--json"}, source));
-    case Mode::resumed: return judge(run({"audit", "--json", "--resume", options_.directory / "state"}, source));
+    case Mode::resumed:  // every second audit spells the URL differently from the previous one
+      return judge(run({"audit", "--json", "--resume", options_.directory / "state"},
+                       ++resumptions_ % 4 < 2 ? source : source + "/."));
     case Mode::account: return judge(run({"audit", "account", "--json", scope_.value().text()}, source));
     case Mode::mirrored: return audit_mirror();
     case Mode::exported: return audit_export();

@@ -49,6 +49,7 @@ class User {
   Commands& commands_;
   Options options_;
   Scope scope_;
+  std::uint64_t resumptions_ = 0;
   std::optional<std::uint64_t> forged_;
 };
 

@@ -93,10 +93,8 @@ struct Auditor::State {
     if (work.epochs_conflict) co_return work.file.status();
     const MonotonicTime began = work.executor.now();
     work.has_all_epochs = std::ranges::all_of(sources, &Source::has_shared_epochs);
-    std::set<const SourceState*> named;
-    for (const Source& source : sources) named.insert(source.state());
     for (Source& source : sources)
-      if (!readers->busy_for(source)) co_await source.check_links(named);
+      if (!readers->busy_for(source)) co_await source.check_links();
     bool has_news = !std::exchange(is_reviewed, true);
     for (Source& source : sources) has_news |= source.take_news();
     set_witnesses();

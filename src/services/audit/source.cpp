@@ -33,6 +33,7 @@ const Network& last_epoch_of(const Network& network, ValidatorIndex seat, const 
 Source::Source(Workspace& work, Location location) : work_(work), location_(std::move(location)) {
   for (SourceState& saved : work.sources)
     if (saved.url == without_final_slashes(url())) state_ = &saved;
+  if (state_ != nullptr) state_->is_named = true;
 }
 
 void Source::note(const Result<void>& outcome) {
@@ -64,9 +65,26 @@ void Source::clear_caches() {
 
 // ---- heads
 
+// The newest record of this key that no source holds. A copy that lags behind a record never served its heads, so it
+// must not continue that record.
+SourceState* Source::find_moved_state() const {
+  const HeadChainState own{.validator = newest_.head->head.validator, .key = newest_.key, .newest = newest_.head->id};
+  SourceState* found = nullptr;
+  for (SourceState& saved : work_.sources) {
+    const std::uint64_t head = saved.chain.newest.number;
+    if (saved.is_named || head > own.newest.number || !has_same_key(work_.network, own, saved.chain)) continue;
+    if (found == nullptr || head > found->chain.newest.number) found = &saved;
+  }
+  return found;
+}
+
 // A successor may take over its predecessor's URL, with a history of its own.
 Result<void> Source::identify() {
   const ValidatorIndex seat = newest_.head->head.validator;
+  if (state_ == nullptr) {
+    state_ = find_moved_state();
+    has_news_ |= state_ != nullptr;  // the record's claims need a review, even without a new head
+  }
   if (state_ != nullptr && state_->chain.validator != seat)
     return fail(ErrorKind::refused,
                 fmt::format("this URL serves validator {}, but the saved audit is for validator {}: start a new audit",
@@ -75,10 +93,13 @@ Result<void> Source::identify() {
     if (last_epoch_of(work_.network, seat, *newest_.key).epoch < last_epoch_of(work_.network, seat, *saved).epoch)
       return fail(ErrorKind::refused,
                   "a retired key has signed the newest head, but this URL served its successor before: check the URL");
+    state_->is_named = false;
     state_ = nullptr;
     proven_.reset();
   }
   if (state_ == nullptr) state_ = &work_.add_source(url());
+  state_->url = without_final_slashes(url());
+  state_->is_named = true;
   state_->chain.validator = seat;
   state_->chain.key = newest_.key;
   return {};
@@ -172,12 +193,11 @@ Task<> Source::seek_links() {
 }
 
 // Reads nothing, and changes nothing that another source's check depends on.
-Task<> Source::check_links(const std::set<const SourceState*>& named) {
+Task<> Source::check_links() {
   unlinked_.reset();
   if (!is_readable()) co_return;
   for (SourceState& other : work_.sources) {
-    const bool is_named = named.contains(&other);
-    if (!may_link_with(other) || (!is_named && other.faults.count > 0)) continue;
+    if (!may_link_with(other)) continue;
     const bool is_ahead = state_->chain.newest.number >= other.chain.newest.number;
     HeadChain longer(work_.head_hashes, is_ahead ? state_->chain : other.chain, work_.network, nullptr);
     const auto link = co_await longer.link_to(is_ahead ? other.chain.newest : state_->chain.newest);
@@ -185,7 +205,7 @@ Task<> Source::check_links(const std::set<const SourceState*>& named) {
       blame_fork(other.chain.newest);
     else if (link != Link::linked)
       unlinked_ = fmt::format("head {} at {}{}", other.chain.newest.number, other.url,
-                              is_named ? "" : ", which was audited earlier");
+                              other.is_named ? "" : ", which was audited earlier");
   }
 }
 

@@ -24,7 +24,7 @@ class Source {
   // Reads the heads back to those of other sources with this key.
   Task<> seek_links();
   // Compares the chains of heads that all sources have read.
-  Task<> check_links(const std::set<const SourceState*>& named);
+  Task<> check_links();
   void begin_review();
   // Whether the claim still waits for its answer.
   [[nodiscard]] bool judge(const AccountClaim& claim, Knowledge known);
@@ -65,6 +65,7 @@ class Source {
   [[nodiscard]] bool is_readable() const { return newest_.key && !error_ && !has_faults() && !work_.epochs_conflict; }
   [[nodiscard]] bool has_unknown_key() const { return newest_.head && !newest_.key; }
   [[nodiscard]] bool is_proven(const AuditFault& fault) const;
+  [[nodiscard]] Faults key_faults() const;
   [[nodiscard]] bool may_link_with(const SourceState& other) const;
   [[nodiscard]] bool is_retired() const {
     return state_->chain.key && !work_.network.newest().committee.is_member(*state_->chain.key);
@@ -77,6 +78,7 @@ class Source {
   Task<Result<NewestHead>> find_newest(const protocol::Network& network);
   void accept(Result<NewestHead> found);
   void share_epochs();
+  [[nodiscard]] SourceState* find_moved_state() const;
   Result<void> identify();
   Task<Result<void>> follow_chain();
   Task<Result<std::uint64_t>> start_within(std::uint64_t rounds);

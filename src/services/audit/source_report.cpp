@@ -38,9 +38,24 @@ bool Source::is_proven(const AuditFault& fault) const {
   return fault.is_signed && (!depends_on_epochs || work_.has_all_epochs || work_.network.newest().epoch == first_epoch);
 }
 
+// The signed faults that were found at this URL, or else those that other URLs prove against the same key.
+Faults Source::key_faults() const {
+  if (state_ == nullptr) return {};
+  Faults faults = state_->faults;
+  if (faults.count > 0 || !state_->chain.key) return faults;
+  for (const SourceState& other : work_.sources) {
+    if (!may_link_with(other)) continue;
+    for (AuditFault fault : other.faults.listed) {
+      fault.what += fmt::format(" (found at {})", other.url);
+      if (is_proven(fault)) faults.add(std::move(fault));
+    }
+  }
+  return faults;
+}
+
 bool Source::has_lasting_fault() const {
   const auto is_final = [this](const AuditFault& it) { return is_proven(it); };
-  return overdue_claims_.count > 0 || (state_ != nullptr && std::ranges::any_of(state_->faults.listed, is_final));
+  return overdue_claims_.count > 0 || std::ranges::any_of(key_faults().listed, is_final);
 }
 
 bool Source::is_stalled(const Statistics& newest) const {
@@ -81,7 +96,7 @@ SourceReport Source::report() const {
   for (const auto count : {&Statistics::under_way, &Statistics::late, &Statistics::open, &Statistics::overdrawn,
                            &Statistics::unproven_fees, &Statistics::unconfirmed})
     statistics.*count = waiting_.*count;
-  for (const Faults& faults : {state_ != nullptr ? state_->faults : Faults(), damage_, overdue_claims_}) {
+  for (const Faults& faults : {key_faults(), damage_, overdue_claims_}) {
     statistics.faults += faults.count;
     report.faults.insert(report.faults.end(), faults.listed.begin(), faults.listed.end());
   }

@@ -120,6 +120,36 @@ TEST_F(VerdictTest, a_liar_that_stops_publishing_is_clean_for_an_hour_only) {
   EXPECT_EQ(verdict_after(1), AuditVerdict::incomplete);
 }
 
+TEST_F(VerdictTest, a_saved_audit_follows_a_key_to_other_urls_and_accuses_no_lagging_copy) {
+  const auto resume_at = [&](const std::string& url, const testing::Buckets& source, int hours) {
+    zef::testing::ManualExecutor executor;
+    executor.advance(std::chrono::hours(hours));
+    std::vector<Location> locations = LocalAudit::locations_of(executor, {source});
+    locations.front().url = url;
+    Auditor auditor =
+        Auditor::open(executor, net_.genesis(), net_.network(), locations, {.state_file = directory_ / "state"})
+            .value();
+    report_ = executor.run_until(auditor.advance()).value();
+    return summary();
+  };
+  const testing::Buckets lagging;
+  bucket_.publish();
+  ASSERT_TRUE(mirror(bucket_, lagging));
+  bucket_.receive(net_.uid(1), net_.uid(3), 0, 5);
+  bucket_.publish();
+  EXPECT_EQ(resume_at("first", bucket_, 0), "clean");
+  EXPECT_EQ(resume_at("copy", lagging, 1), "clean");
+  EXPECT_NE(resume_at("second", bucket_, 1), "clean") << "the hour does not start again";
+  EXPECT_EQ(report_.verdict(), AuditVerdict::incomplete);
+
+  bucket_.segments.clear();
+  for (std::uint64_t i = 0; i < 2 * clean_age_max; ++i) bucket_.publish();
+  EXPECT_EQ(audit(), "clean") << "a fresh audit does not reach the withdrawn credit";
+  EXPECT_THAT(resume_at("third", bucket_, 1), StartsWith("back: "));
+  EXPECT_THAT(resume_at("fourth", bucket_, 1), StartsWith("back: "));
+  EXPECT_THAT(resume_at("copy", lagging, 1), HasSubstr("(found at "));
+}
+
 TEST_F(VerdictTest, a_retired_key_stays_clean_only_if_other_sources_corroborate_its_last_claims) {
   Bucket other(net_, 1);
   transfer(other, alice_, 5);

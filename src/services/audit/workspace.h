@@ -128,7 +128,8 @@ struct ReplayState {
                     &Self::fees, &Self::scans, &Self::books, &Self::superseded, &Self::share>;
 };
 
-// What the audit knows of one validator key at one URL. A successor at the same URL gets a record of its own.
+// What the audit knows of one validator key at one URL. A successor at the same URL gets a record of its own. A record
+// follows its key to a new URL (Source::find_moved_state), and its faults count at every URL (Source::key_faults).
 struct SourceState {
   std::string url;
   HeadChainState chain;
@@ -136,6 +137,7 @@ struct SourceState {
   Faults faults;                      // the faults that the source's signed heads prove, which are final
   bool fresh = true;                  // true until a pass has proven a head, or has read further back
   std::vector<Signers> equivocation;  // the signers of two certificates that it published for one sequence number
+  bool is_named = false;              // whether a source of this run holds the record; not saved
   static constexpr auto fields = codec::fields<&SourceState::url, &SourceState::chain, &SourceState::replay,
                                                &SourceState::faults, &SourceState::fresh, &SourceState::equivocation>;
 };

@@ -124,7 +124,12 @@ TEST_F(AuditCommand, finds_two_histories_of_one_validator_at_any_url_and_forgets
   EXPECT_EQ(run({rewritten, "--genesis", genesis_, "--resume", file, "--json"}), 1);
   EXPECT_EQ(json()["validators"][0]["faults"][0]["rule"], "fork") << out_;
   EXPECT_EQ(run({public_, rewritten, "--genesis", genesis_}), 1);
-  EXPECT_EQ(run({public_, public_ + "/", "--genesis", genesis_, "--resume", file}), 0);
+  for (const std::string& url : {rewritten + "/.", public_, public_ + "/."}) {
+    EXPECT_EQ(run({url, "--genesis", genesis_, "--resume", file, "--json"}), 1) << url;
+    EXPECT_EQ(json()["validators"][0]["faults"][0]["charged_to"], "key") << out_;
+  }
+  EXPECT_EQ(run({other, "--genesis", genesis_, "--resume", file}), 0) << "another key is not charged";
+  EXPECT_EQ(run({public_, public_ + "/", "--genesis", genesis_}), 0);
   EXPECT_NE(out_.find("not an independent source"), std::string::npos) << out_;
 }
 
