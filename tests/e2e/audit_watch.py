@@ -8,6 +8,7 @@ import sqlite3
 import unittest
 import urllib.request
 
+from memory_bucket import ENVIRONMENT, Bucket
 from support import Network, Server, done, remove, run, temporary_folder, wait_until
 
 RULES = pathlib.Path(__file__).parents[2] / "deploy/monitoring/rules.yml"
@@ -27,6 +28,15 @@ class Watch(unittest.TestCase):
         auditor = Server("audit", *arguments, *self.genesis, "--every", 1, "--json", err=self.root / "errors")
         self.addCleanup(auditor.kill)
         return auditor
+
+    def upload(self, directory):
+        """Returns a private bucket with the directory's files at their own paths."""
+        bucket = Bucket()
+        self.addCleanup(bucket.close)
+        for file in pathlib.Path(directory).rglob("*"):
+            if file.is_file():
+                bucket.write(str(file.relative_to(directory)), file.read_bytes())
+        return bucket
 
     def test_a_watcher_outlasts_a_bad_source_and_resumes_after_a_kill(self):
         copy = self.root / "copy"
@@ -77,6 +87,18 @@ class Watch(unittest.TestCase):
         done("wallet", "transfer", "--dir", self.network.dir, 0, 1, 7)
         wait_until(lambda: run("audit", new, *state, "--json").json["ledger_requests"] == 1, "the chain continues")
         done("audit", new, self.buckets[3], *state)
+
+    def test_an_uploaded_directory_is_a_source_and_a_mirror(self):
+        self.assertEqual(self.network.stop(), 0)
+        bucket = self.upload(self.buckets[0])
+        heads = bucket.keys("certified/heads/~")
+        self.assertTrue(heads)
+        done("audit", bucket.url, *self.genesis, env=ENVIRONMENT)
+        self.assertEqual(run("audit", "mirror", self.buckets[1], bucket.url, *self.genesis, env=ENVIRONMENT).status, 4)
+        report = done("audit", "mirror", self.buckets[0], bucket.url, *self.genesis, "--json", env=ENVIRONMENT).json
+        self.assertEqual((report["copied"], report["repaired"]), (0, 0))
+        self.assertEqual(len(bucket.keys("certified/heads/0")), len(heads), "a validator can publish there")
+        done("audit", bucket.url, *self.genesis, env=ENVIRONMENT)
 
     def test_an_export_keeps_memos_as_text(self):
         memos = {"=1+1": "'=1+1", "000123": "'000123", "May-1": "'May-1", "order-7": "order-7", "a;@b": "a;'@b"}

@@ -14,6 +14,7 @@
 #include "store/advice.h"
 #include "store/bucket_rules.h"
 #include "store/errors.h"
+#include "store/file_layout.h"
 #include "store/http_errors.h"
 #include "store/keys.h"
 #include "store/object_store.h"
@@ -28,6 +29,12 @@ inline constexpr std::uint64_t range_end_max = std::uint64_t{1} << 62;  // serve
 // A Range header can express neither an empty range nor one beyond `range_end_max`.
 [[nodiscard]] inline bool is_beyond_servers(const Range& range) {
   return range.length == 0 || range.from >= range_end_max;
+}
+
+// Whether it is the path of a numbered key in an uploaded local directory (file_layout.h). Such a path is only read.
+[[nodiscard]] inline bool is_grouped_path(std::string_view path) {
+  const std::string group = directory_of(path);
+  return is_group(group) && is_numbered(name_in_directory(path)) && !check_key(directory_of(group));
 }
 
 struct HttpCall {
@@ -85,7 +92,7 @@ inline http::ClientOptions store_client_options(const std::string& ca_file, Dura
 class HttpStore : public ObjectStore, public KeyHolder, public RuleReader {
  public:
   Task<StoreResult<std::optional<Object>>> get(std::string key, std::optional<Range> range) final {
-    if (auto bad = check_key(key)) co_return std::unexpected(std::move(*bad));
+    if (auto bad = check_key(key); bad && !is_grouped_path(key)) co_return std::unexpected(std::move(*bad));
     if (range && is_beyond_servers(*range)) co_return co_await head(std::move(key));
     ZEF_CO_TRY_ASSIGN(auto& response, co_await send(HttpCall::read(key, range)));
     if (has_no_object(response)) co_return std::nullopt;

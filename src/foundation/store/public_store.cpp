@@ -16,6 +16,7 @@
 #include "http/client.h"
 #include "store/errors.h"
 #include "store/file_layout.h"
+#include "store/forwarding_store.h"
 #include "store/http_errors.h"
 #include "store/http_store.h"
 #include "store/open_store.h"
@@ -110,24 +111,7 @@ class WebStore final : public ReadOnlyStore {
  public:
   WebStore(std::unique_ptr<http::Client> client, std::string url) : client_(std::move(client)), url_(std::move(url)) {}
 
-  Task<Read> get(std::string key, std::optional<Range> range) override {
-    std::vector<std::string> all = locations(key);
-    if (grouped_) std::ranges::reverse(all);
-    Read absent = std::nullopt;  // the first denial, if there is any
-    for (const std::string& location : all) {
-      auto object = co_await get_at(location, range);
-      if (object && *object) {
-        if (all.size() > 1) grouped_ = location != key;
-        co_return object;
-      }
-      if (!object && object.error().kind != StoreErrorKind::denied) co_return object;
-      if (absent) absent = std::move(object);
-    }
-    co_return absent;
-  }
-
- private:
-  Task<Read> get_at(std::string location, std::optional<Range> range) {
+  Task<Read> get(std::string location, std::optional<Range> range) override {
     const HttpCall call = HttpCall::read(location, range);
     auto answer = co_await client_->send({.url = url_ + location, .headers = call.headers, .window = call.window});
     if (!answer && answer.error().kind == http::TransferErrorKind::untrusted)  // without the advice for store URLs
@@ -152,9 +136,53 @@ class WebStore final : public ReadOnlyStore {
     co_return store_fail(StoreErrorKind::denied, std::move(message));
   }
 
+ private:
   std::unique_ptr<http::Client> client_;
-  std::string url_;       // ends with '/'
+  std::string url_;  // ends with '/'
+};
+
+// ---- uploaded directories
+
+// Looks for a numbered object at both of its locations.
+class EitherLayout final : public ReadOnlyStore {
+ public:
+  explicit EitherLayout(std::unique_ptr<ObjectStore> host) : host_(std::move(host)) {}
+
+  Task<Read> get(std::string key, std::optional<Range> range) override {
+    std::vector<std::string> all = locations(key);
+    if (grouped_) std::ranges::reverse(all);
+    Read absent = std::nullopt;  // the first denial, if there is any
+    for (const std::string& location : all) {
+      auto object = co_await host_->get(location, range);
+      if (object && *object) {
+        if (all.size() > 1) grouped_ = location != key;
+        co_return object;
+      }
+      if (!object && object.error().kind != StoreErrorKind::denied) co_return object;
+      if (absent) absent = std::move(object);
+    }
+    co_return absent;
+  }
+
+ private:
+  std::unique_ptr<ObjectStore> host_;
   bool grouped_ = false;  // the layout in which a numbered object was last found; it is tried first
+};
+
+// See open_mirror_store().
+class MirrorBucket final : public ForwardingStore {
+ public:
+  using ForwardingStore::ForwardingStore;
+
+  Task<Read> get(std::string key, std::optional<Range> range) override {
+    auto object = co_await inner_->get(key, range);
+    const std::string grouped = locations(key).back();
+    if (!object || *object || grouped == key) co_return object;
+    auto uploaded = co_await inner_->get(grouped, std::nullopt);
+    if (!uploaded || !*uploaded) co_return uploaded;
+    ZEF_CO_TRY(co_await inner_->put_if_absent(key, content(std::move((*uploaded)->bytes))));
+    co_return co_await inner_->get(key, range);
+  }
 };
 
 Result<std::unique_ptr<ObjectStore>> open_plain(Executor& executor, std::string_view url, std::string_view part) {
@@ -164,10 +192,13 @@ Result<std::unique_ptr<ObjectStore>> open_plain(Executor& executor, std::string_
     ZEF_TRY_ASSIGN(
         auto& client,
         http::Client::make(executor, {.ca_file = {}, .body_max = object_size_max, .external_url = std::string(url)}));
-    return std::make_unique<WebStore>(std::move(client),
-                                      fmt::format("{}{}{}/", url, url.ends_with('/') ? "" : "/", part));
+    return std::make_unique<EitherLayout>(std::make_unique<WebStore>(
+        std::move(client), fmt::format("{}{}{}/", url, url.ends_with('/') ? "" : "/", part)));
   }
-  if (is_remote_store(url)) return open_store(executor, part_of_store(url, part));
+  if (is_remote_store(url)) {
+    ZEF_TRY_ASSIGN(auto& bucket, open_store(executor, part_of_store(url, part)));
+    return std::make_unique<EitherLayout>(std::move(bucket));
+  }
   if (url.starts_with("file://")) url.remove_prefix(std::string_view("file://").size());
   if (url.find("://") != std::string_view::npos)
     return fail(
@@ -186,6 +217,15 @@ Result<std::unique_ptr<ObjectStore>> open_public_store(Executor& executor, Rng& 
                                                        std::string_view part, Duration timeout) {
   ZEF_TRY_ASSIGN(auto& opened, open_plain(executor, url, part));
   return std::make_unique<RetryingStore>(std::move(opened), executor, rng, RetryOptions{.get = {.deadline = timeout}});
+}
+
+Result<std::unique_ptr<ObjectStore>> open_mirror_store(Executor& executor, Rng& rng, std::string url,
+                                                       std::string_view part) {
+  if (!url.contains("://")) url = "file://" + std::filesystem::absolute(url).string();
+  ZEF_TRY_ASSIGN(auto& opened, open_store(executor, part_of_store(url, part)));
+  std::unique_ptr<ObjectStore> target = std::make_unique<RetryingStore>(std::move(opened), executor, rng);
+  if (is_remote_store(url)) target = std::make_unique<MirrorBucket>(std::move(target));
+  return target;
 }
 
 }  // namespace zef::store

@@ -4,7 +4,7 @@
 //   /path, file:///path                   a directory, which may be read-only
 //   s3://..., azure://..., gcs://...      as in open_store.h, with credentials
 //
-// A directory may be one that a local store wrote (file_layout.h), also behind a web server.
+// A directory may be one that a local store wrote (file_layout.h), also behind a web server or uploaded to a bucket.
 //
 // Thread rule: the store belongs to `executor`, which must outlive it. Directories are read on its thread.
 #pragma once
@@ -23,5 +23,10 @@ namespace zef::store {
 [[nodiscard]] Result<std::unique_ptr<ObjectStore>> open_public_store(Executor& executor, Rng& rng, std::string_view url,
                                                                      std::string_view part,
                                                                      Duration timeout = std::chrono::minutes(1));
+
+// Bucket `part` of a mirror's destination, for writing: a directory or a store URL. Validators read a bucket only at the
+// keys' own paths, so an object of an uploaded directory is copied to its own path when it is read.
+[[nodiscard]] Result<std::unique_ptr<ObjectStore>> open_mirror_store(Executor& executor, Rng& rng, std::string url,
+                                                                     std::string_view part);
 
 }  // namespace zef::store

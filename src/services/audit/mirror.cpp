@@ -144,9 +144,18 @@ Task<Result<std::optional<PublicHead>>> Mirror::own_head(std::string key) {
 
 // The mirror's newest head; number 0: it has none. Also learns the mirror's epochs, which the source may lack.
 Task<Result<HeadId>> Mirror::own_newest(const NewestHead& source) {
-  const auto own = co_await find_newest_head(own_, parts_.network);
+  auto own = co_await find_newest_head(own_, parts_.network);
   if (!own && own.error().kind != ErrorKind::not_found) co_return std::unexpected(own.error());
   if (own && !own->key && own->stray && own->stray->kind == ErrorKind::refused) co_return std::unexpected(*own->stray);
+  if (own && own->stray) {  // certified/head is evidence even if its numbered head is missing or differs
+    const auto read = co_await own_head(std::string(books::newest_head_key));
+    if (!read && read.error().kind != ErrorKind::refused) co_return std::unexpected(read.error());
+    if (const std::optional<PublicHead> latest = read.value_or(std::nullopt)) {
+      const auto signer = books::signer_of(parts_.network, *latest);
+      if (!own->key || (signer == own->key && latest->id.number >= own->head->id.number))
+        own = NewestHead{.head = latest, .key = signer};
+    }
+  }
   if (!own || !own->key) co_return HeadId();
   if (own->key == source.key) co_return own->head->id;
   co_return fail(ErrorKind::refused, fmt::format("the mirror holds validator {} with key {}, but the source is "
@@ -162,7 +171,8 @@ Task<Result<std::optional<PublicHead>>> Mirror::compare_heads(const NewestHead& 
   PublicHead later = *newest.head;  // which names `id`, or is it
   for (HeadId id = later.id; id.number > 0; id = later.previous()) {
     ZEF_CO_TRY_ASSIGN(auto& own, co_await own_head(books::head_key(id.number)));
-    if (own && own->id == id) {
+    const bool contradicts_last = id.number == last.number && id != last;
+    if (own && own->id == id && !contradicts_last) {
       ++metrics_.kept;
       later = std::move(*own);
       continue;
@@ -170,7 +180,8 @@ Task<Result<std::optional<PublicHead>>> Mirror::compare_heads(const NewestHead& 
     auto head =
         co_await read_linked_head(certified_, parts_.network, id, std::min(last.number + 1, id.number), id.number);
     // A head in the wrong place is damage, not evidence.
-    if (own && own->id.number == id.number && books::signer_of(parts_.network, *own)) co_return head.value_or(later);
+    if (contradicts_last || (own && own->id.number == id.number && books::signer_of(parts_.network, *own)))
+      co_return head.value_or(later);
     if (!head && !is_absence(head.error())) co_return std::unexpected(head.error());
     if (!head && (last.number == 0 || id.number < last.number)) {
       (id.number + links_required > newest.head->id.number ? metrics_.gaps : metrics_.warnings)

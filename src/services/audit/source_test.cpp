@@ -153,6 +153,21 @@ TEST_F(SourceTest, a_mirror_keeps_signed_heads_and_reports_a_fork) {
   EXPECT_EQ(audit({copy}), "clean");
 }
 
+TEST_F(SourceTest, a_mirror_without_numbered_heads_still_reports_a_fork) {
+  const testing::Buckets copy;
+  Bucket twin(net_);
+  transfer(bucket_, alice_, 5);
+  bucket_.publish();
+  ASSERT_TRUE(mirror(bucket_, copy));
+  ASSERT_TRUE(copy.certified->del(books::head_key(1)));
+  for (int i = 0; i < 2; ++i) {
+    twin.publish();
+    EXPECT_NE(mirror(twin, copy).value().fork, "") << i;
+  }
+  EXPECT_EQ(mirror(bucket_, copy).value().copied, 1U);
+  EXPECT_EQ(audit({copy}), "clean");
+}
+
 TEST_F(SourceTest, a_mirror_keeps_a_signed_epoch_and_repairs_a_damaged_one) {
   const testing::Buckets copy;
   const std::string key = ledger::epoch_key(Epoch(1));

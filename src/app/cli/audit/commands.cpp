@@ -1,7 +1,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <memory>
 
 #include "audit/export.h"
 #include "audit/mirror.h"
@@ -11,9 +10,7 @@
 #include "daemon/service_metrics.h"
 #include "files/files.h"
 #include "protocol/address.h"
-#include "store/open_store.h"
 #include "store/public_store.h"
-#include "store/retrying_store.h"
 #include "terminal/html.h"
 
 namespace zef::cli {
@@ -143,22 +140,15 @@ Result<ExitCode> run_account(const PublicationFlags& flags) {
   return exit_code_for(report);
 }
 
-Result<std::unique_ptr<store::ObjectStore>> open_target(net::Loop& loop, Rng& rng, std::string url,
-                                                        std::string_view part) {
-  if (url.find("://") == std::string::npos) url = "file://" + std::filesystem::absolute(url).string();
-  ZEF_TRY_ASSIGN(auto& opened, store::open_store(loop, store::part_of_store(url, part)));
-  return std::make_unique<store::RetryingStore>(std::move(opened), loop, rng);
-}
-
 Result<ExitCode> run_mirror(const PublicationFlags& flags) {
   ZEF_TRY_ASSIGN(auto& plan, plan_of({flags.url}, {}, flags.genesis));
   const protocol::Network network(plan.genesis);
   net::Loop loop;
   net::SystemRng rng;
   ZEF_TRY_ASSIGN(const auto& from_certified, store::open_public_store(loop, rng, flags.url, "certified"));
-  ZEF_TRY_ASSIGN(const auto& to_certified, open_target(loop, rng, flags.to, "certified"));
+  ZEF_TRY_ASSIGN(const auto& to_certified, store::open_mirror_store(loop, rng, flags.to, "certified"));
   ZEF_TRY_ASSIGN(const auto& from_states, store::open_public_store(loop, rng, flags.url, "states"));
-  ZEF_TRY_ASSIGN(const auto& to_states, open_target(loop, rng, flags.to, "states"));
+  ZEF_TRY_ASSIGN(const auto& to_states, store::open_mirror_store(loop, rng, flags.to, "states"));
   audit::Mirror mirror({loop, network, *from_certified, *from_states, *to_certified, *to_states});
   ZEF_TRY_ASSIGN(const auto& done, net::run_flow(loop, mirror.run()));
   if (flags.json) print_json(codec::to_json(done));
