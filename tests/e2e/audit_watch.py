@@ -112,13 +112,31 @@ class Watch(unittest.TestCase):
             rows = database.execute("SELECT memo FROM movement WHERE kind = 'payment' ORDER BY number").fetchall()
         self.assertEqual([memo for (memo,) in rows], list(memos.values()))
 
-    def test_through_newest_waits_for_the_answer_to_a_head(self):
-        self.assertEqual(self.network.stop(), 0)
-        copy = shutil.copytree(self.buckets[0], self.root / "copy")
-        # Head 1 has the shards of only one of the two workers, so it is proven through a later head.
+    def copy_first_head(self, index):
+        """Head 1 has the shards of only one of the two workers, so it is proven through a later head."""
+        copy = shutil.copytree(self.buckets[index], self.root / f"copy-{index}")
         for file in (copy / "certified").rglob("*"):
             if file.name == "head" or file.is_file() and "heads" in file.parts and int(file.name, 16) > 1:
                 file.unlink()
+        return copy
+
+    def test_through_newest_also_waits_for_a_source_that_was_unreadable_at_first(self):
+        self.assertEqual(self.network.stop(), 0)
+        bucket = self.upload(self.copy_first_head(1))
+        web = f"http://127.0.0.1:{bucket.server_address[1]}/bucket/v"
+        waiting = self.start(self.copy_first_head(0), web, "--through", "newest")
+        wait_until(lambda: "waiting for later heads" in waiting.errors(), "the audit waits")
+        paths, respond = [], bucket.respond
+        bucket.respond = lambda method, url, *rest: paths.append(url.path) or respond(method, url, *rest)
+        bucket.public = True
+        wait_until(lambda: paths.count("/bucket/v/certified/head") > 1, "a pass has read the source")
+        waiting.ask_to_stop(signal.SIGINT)
+        for source in waiting.ready()["validators"]:
+            self.assertIn("head 1 is not proven yet", source["gaps"])
+
+    def test_through_newest_waits_for_the_answer_to_a_head(self):
+        self.assertEqual(self.network.stop(), 0)
+        copy = self.copy_first_head(0)
         for interrupted in (True, False):
             (self.root / "errors").unlink(missing_ok=True)
             waiting = self.start(copy, "--through", "newest")

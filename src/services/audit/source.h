@@ -70,6 +70,7 @@ class Source {
   [[nodiscard]] bool is_retired() const {
     return state_->chain.key && !work_.network.newest().committee.is_member(*state_->chain.key);
   }
+  [[nodiscard]] bool has_ended(const Statistics& newest) const;
   [[nodiscard]] bool is_stalled(const Statistics& newest) const;
   [[nodiscard]] HeadChain chain() { return {work_.head_hashes, state_->chain, work_.network, &*certified_}; }
   void note(const Result<void>& outcome);

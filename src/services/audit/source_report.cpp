@@ -58,11 +58,14 @@ bool Source::has_lasting_fault() const {
   return overdue_claims_.count > 0 || std::ranges::any_of(key_faults().listed, is_final);
 }
 
+// A validator that lost its store under load can never answer its last claims.
+bool Source::has_ended(const Statistics& newest) const {
+  return is_retired() && corroborated_ &&
+         newest.overdrawn + newest.unconfirmed + newest.unpublished + newest.without_row == 0;
+}
+
 bool Source::is_stalled(const Statistics& newest) const {
-  // A validator that lost its store under load can never answer its last claims.
-  if (is_retired() && corroborated_ &&
-      newest.overdrawn + newest.unconfirmed + newest.unpublished + newest.without_row == 0)
-    return false;
+  if (has_ended(newest)) return false;
   return proven_->next_read_at && *proven_->next_read_at + await_seconds_max <= unix_seconds(work_.executor);
 }
 
@@ -109,6 +112,7 @@ SourceReport Source::report() const {
   }
   if (statistics.faults == 0 && !report.error) report.gaps = gaps(statistics);
   if (statistics.faults == 0 && proven_) {
+    report.has_ended = has_ended(statistics);
     if (report.gaps.empty() && !report.error) statistics = statistics_of(work_, proven_->record);
     statistics.proven_head = proven_->record.number;
     statistics.age = proven_->age;

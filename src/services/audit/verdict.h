@@ -133,6 +133,8 @@ struct SourceReport {
   std::vector<std::string> gaps;                // why the verdict is not clean
   std::optional<Error> error;                   // why the source could not be read
   std::vector<VoteShare> votes;
+  // The key is retired and other sources corroborate its last claims, so nothing waits for a later head.
+  bool has_ended = false;
 
   [[nodiscard]] AuditVerdict verdict() const;
 };

@@ -170,10 +170,13 @@ TEST_F(VerdictTest, a_retired_key_stays_clean_only_if_other_sources_corroborate_
   Bucket::put(*other.certified, ledger::epoch_key(Epoch(1)), codec::encode(net_.next_epoch({0})));
   EXPECT_EQ(verdict_an_hour_later(), AuditVerdict::clean);
   EXPECT_EQ(watch.statistics().proven_head, 1U);
+  EXPECT_TRUE(watch.report.sources[0].has_ended);
+  EXPECT_FALSE(watch.report.sources[1].has_ended);
 
   bucket_.receive(net_.uid(1), net_.uid(3), 0, 5);  // invented
   bucket_.publish();
   EXPECT_EQ(verdict_an_hour_later(), AuditVerdict::incomplete);
+  EXPECT_FALSE(watch.report.sources[0].has_ended);
 }
 
 TEST_F(VerdictTest, a_retired_key_may_not_drop_an_account) {

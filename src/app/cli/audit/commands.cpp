@@ -73,18 +73,18 @@ Result<ExitCode> watch_sources(const AuditFlags& flags, AuditSession& session) {
   return last;
 }
 
-// Repeats the audit until the heads that are the newest in this report are proven, or will not be.
+// Repeats the audit until the head that each source had when it was first readable is proven, or will not be.
 Result<void> await_newest(const AuditFlags& flags, AuditSession& session, AuditReport& report) {
-  const std::vector<audit::SourceReport> first = report.sources;
+  std::vector<std::uint64_t> awaited(report.sources.size());
   const MonotonicTime deadline = session.loop().now() + std::chrono::seconds(audit::await_seconds_max);
   for (bool is_first = true;; is_first = false) {
     bool waits = false;
-    for (std::size_t i = 0; i < first.size(); ++i) {
+    for (std::size_t i = 0; i < awaited.size(); ++i) {
       audit::SourceReport& source = report.sources[i];
-      if (source.statistics.proven_head >= first[i].statistics.newest_head || source.statistics.faults > 0 ||
-          source.error)
-        continue;
-      source.gaps.push_back(fmt::format("head {} is not proven yet", first[i].statistics.newest_head));
+      if (source.error || source.statistics.faults > 0 || source.has_ended) continue;
+      if (awaited[i] == 0) awaited[i] = source.statistics.newest_head;
+      if (source.statistics.proven_head >= awaited[i]) continue;
+      source.gaps.push_back(fmt::format("head {} is not proven yet", awaited[i]));
       waits = true;
     }
     if (!waits || report.faults() > 0 || session.loop().now() >= deadline) return {};
