@@ -159,6 +159,12 @@ TEST_F(AuditCommand, proves_an_account) {
 TEST_F(AuditCommand, copies_to_a_folder_that_can_be_audited) {
   ASSERT_EQ(run({"mirror", public_, directory_ / "mirror", "--genesis", genesis_, "--json"}), 0) << err_;
   EXPECT_EQ(run({directory_ / "mirror", "--genesis", genesis_}), 0) << out_ << err_;
+  const std::filesystem::path catalogs = std::filesystem::path(public_) / "certified" / "catalogs";
+  for (const auto& catalog : std::filesystem::directory_iterator(catalogs))
+    std::ofstream(catalog.path(), std::ios::app) << "x";
+  EXPECT_EQ(run({"mirror", public_, directory_ / "damaged", "--genesis", genesis_}), 5) << err_;
+  std::filesystem::remove_all(catalogs);
+  EXPECT_EQ(run({"mirror", public_, directory_ / "lacking", "--genesis", genesis_}), 2) << err_;
 }
 
 TEST_F(AuditCommand, exports_the_past_as_a_database) {
