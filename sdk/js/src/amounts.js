@@ -25,6 +25,12 @@ export class InvalidAmount extends RangeError {
   }
 }
 
+/** A caller's amount as a BigInt. BigInt() alone takes `true` for 1, and a date for trillions. @param {any} value */
+export function unitsOf(value) {
+  if (value === true || value instanceof Date) throw new TypeError(`'${value}' is not an amount; use a BigInt`);
+  return BigInt(value);
+}
+
 /** The currency in a network's name, such as "acme [EUR:2]". @param {string} name @returns {Currency | null} */
 export function currencyOf(name) {
   const found = / \[([A-Z]{3,8}):([0-9])\]$/.exec(name);
@@ -33,7 +39,7 @@ export function currencyOf(name) {
 
 /** "1,500.00 EUR", or "150,000" without a currency. @param {bigint | number | string} units @param {Currency | null} currency */
 export function formatAmount(units, currency) {
-  const value = BigInt(units);
+  const value = unitsOf(units);
   const decimals = currency?.decimals ?? 0;
   const digits = String(value < 0n ? -value : value).padStart(decimals + 1, "0");
   const point = digits.length - decimals;

@@ -5,6 +5,7 @@
 // alternative, fixed bytes are hexadecimal text, and an account is text like "3/0/17". Numbers of 64 bits and more are
 // BigInt; where they are written, whole numbers that JavaScript holds exactly and decimal text will do.
 
+import { unitsOf } from "./amounts.js";
 import { fromHex, toHex, utf8 } from "./bytes.js";
 
 /**
@@ -109,7 +110,7 @@ function whole(value, bits, signed) {
   if (typeof value === "number" && !Number.isSafeInteger(value))
     throw new RangeError(`${value} is not a safe integer; use a BigInt`);
   if (typeof value === "string" && !/^-?[0-9]+$/.test(value)) throw new RangeError(`'${value}' is not an integer`);
-  const number = BigInt(value);
+  const number = unitsOf(value);
   if ((signed ? BigInt.asIntN(bits, number) : BigInt.asUintN(bits, number)) !== number)
     throw new RangeError(`${number} does not fit into ${bits} bits`);
   return number;

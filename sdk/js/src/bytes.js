@@ -43,3 +43,15 @@ export function joinAll(parts) {
 
 /** @param {string} text @returns {Uint8Array<ArrayBuffer>} */
 export const utf8 = (text) => new Uint8Array(encoder.encode(text));
+
+/**
+ * Throws TypeError unless each element is a byte. Copying into a Uint8Array would turn any other into 0 or wrap it, and a
+ * text into a key that anyone can guess.
+ * @param {ArrayLike<unknown>} value @param {string} subject what the message calls it
+ */
+export function checkBytes(value, subject) {
+  if (value instanceof Uint8Array) return;
+  const isByte = (/** @type {unknown} */ it) => /^-?[0-9]+$/.test(String(it)) && Number(it) >= -128 && Number(it) < 256;
+  if (typeof value !== "object" || typeof value?.length !== "number" || !Array.from(value).every(isByte))
+    throw new TypeError(`${subject} must be a Uint8Array; convert it to bytes first`);
+}

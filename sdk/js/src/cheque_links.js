@@ -10,7 +10,7 @@
 
 import { InvalidAddress, readAddress } from "./address.js";
 import { encode } from "./bcs.js";
-import { fromHex, join, toHex, utf8 } from "./bytes.js";
+import { checkBytes, fromHex, join, toHex, utf8 } from "./bytes.js";
 import { childOf, Key, nodeOf } from "./keys.js";
 import { sha256 } from "./network.js";
 import { PastedLink } from "./pasted_link.js";
@@ -28,6 +28,7 @@ export class Chequebook {
   /** @param {Uint8Array} node the branch's secret and chain code */
   constructor(node) {
     if (node.length !== 64) throw new RangeError("a chequebook’s node must be 64 bytes long");
+    checkBytes(node, "a chequebook’s node");
     this.node = node;
   }
 

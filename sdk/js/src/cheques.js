@@ -4,6 +4,7 @@
 // cancellation signs a later operation only to recover a leftover: money that the link still controls afterwards.
 
 import { readAddress } from "./address.js";
+import { unitsOf } from "./amounts.js";
 import { randomHex } from "./bytes.js";
 import { readKey } from "./checked_keys.js";
 import { damagedLink, readChequeLink, seedsOfCheque, variantCount, writeChequeLink } from "./cheque_links.js";
@@ -49,7 +50,7 @@ export class Cheques {
     const { network } = client;
     if (signing.proposeTo)
       throw new NotPossible("a shared account cannot write cheques, because one member would hold the key");
-    if (BigInt(amount) < 1n) throw new NotPossible("the minimum amount of a cheque is 1");
+    if (unitsOf(amount) < 1n) throw new NotPossible("the minimum amount of a cheque is 1");
     const account = await readAddress(network, from);
     const isCopy = signing.tag ?? client.tag;
     const variant = isCopy ? 1 + (crypto.getRandomValues(new Uint32Array(1))[0] % (variantCount - 1)) : 0;

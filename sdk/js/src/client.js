@@ -3,6 +3,7 @@
 // saved order is idempotent.
 
 import { readAddress } from "./address.js";
+import { unitsOf } from "./amounts.js";
 import { submitProof } from "./catch_up.js";
 import { readKey } from "./checked_keys.js";
 import { tryClaim } from "./claim.js";
@@ -112,7 +113,7 @@ export class Client extends Reader {
     if (typeof wait === "string" && wait !== "certificate" && wait !== "execution")
       throw new TypeError(`option 'wait' must be "certificate" or "execution", not "${wait}"`);
     const uid = await readAddress(this.network, to);
-    const payments = [paymentTo(uid, BigInt(amount), memoOf({ memo, memoText }))];
+    const payments = [paymentTo(uid, unitsOf(amount), memoOf({ memo, memoText }))];
     const isEarly = wait === "certificate";
     const check = () => this.checkRecipient(uid, newAccount);
     const terms = [uid, payments[0].amount, payments[0].memo, !!newAccount, reference].join();

@@ -19,7 +19,7 @@ import { hintWaitMs } from "./sources.js";
 export async function operations(client, account, from, to) {
   account = await readAddress(client.network, account);
   const all = [];
-  for await (const page of pagesOf(client, account, from, to)) all.push(...page);
+  for await (const page of pagesOf(client, account, BigInt(from), BigInt(to))) all.push(...page);
   return all;
 }
 

@@ -3,6 +3,7 @@
 // request. A client that tags therefore opens the account empty, and then pays it with a tagged transfer.
 
 import { readAddress } from "./address.js";
+import { unitsOf } from "./amounts.js";
 import { toHex, utf8 } from "./bytes.js";
 import { readKey } from "./checked_keys.js";
 import { NotPossible } from "./errors.js";
@@ -25,7 +26,7 @@ export async function openAccount(client, options) {
   const owner = await readKey(options.owner, "the owner");
   const signing = signingOf(options);
   const parent = await readAddress(client.network, from);
-  const amount = BigInt(funding);
+  const amount = unitsOf(funding);
   const isPayable = amount > 0n && amount >= BigInt(client.network.newest.fees.min_credit);
   const isSplit = isPayable && !signing.proposeTo && (signing.tag ?? client.tag);
   const operation = (/** @type {bigint} */ number) => ({

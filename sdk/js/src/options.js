@@ -64,8 +64,7 @@ export function checkOptions(given, names, unsupported = []) {
     if (misspelt) throw new TypeError(`unknown option '${misspelt}'; did you mean '${name}'?`);
     if (flags.includes(name) && typeof value === "string" && /^(false|no|off|0)$/i.test(value))
       throw new TypeError(`option '${name}' must be true or false; the string '${value}' would count as true`);
-    if (["feeMax", "atLeast"].includes(name) && value !== undefined && value !== null && Number.isNaN(Number(value)))
-      throw new TypeError(`option '${name}' must be an amount, not '${value}'`);
+    if (["feeMax", "atLeast"].includes(name)) checkLimit(value, name);
   }
   for (const name of unsupported) {
     const found = meantAs(name);
@@ -74,6 +73,16 @@ export function checkOptions(given, names, unsupported = []) {
       : "remove it";
     if (found && given[found] !== false) throw new TypeError(`option '${found}' has no effect here; ${advice}`);
   }
+}
+
+/**
+ * Throws TypeError for a limit that would not hold: a BigInt is neither below nor above NaN or a text such as "1e6".
+ * @param {any} value @param {string} name
+ */
+function checkLimit(value, name) {
+  if (value === undefined || value === null) return;
+  if (value === true || value instanceof Date || !(0n < value || 0n >= value))
+    throw new TypeError(`option '${name}' must be an amount, not '${value}'`);
 }
 
 /** Whether a name differs only in case, separators or one slip, or is a synonym. @param {string} given @param {string} name */

@@ -51,6 +51,7 @@ export async function readPhrase(text) {
  * @param {string} phrase @param {number} count
  */
 export async function keysOf(phrase, count) {
+  if (count === null || !(count >= 0)) throw new RangeError("the count of keys must be a number, at least 0");
   const branch = await Key.branch(phrase);
   return Promise.all(Array.from({ length: count }, (_, number) => branch(number)));
 }

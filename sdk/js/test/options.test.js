@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 
 import { addressOf, Chequebook, Cheques, Client, credits, findAccounts } from "../src/index.js";
-import { InvalidAddress, operations, Swaps } from "../src/index.js";
+import { encode, InvalidAddress, Key, keysOf, newPhrase, operations, Swaps, types } from "../src/index.js";
 import { alice, Committee, payment, transfer } from "./committee.js";
 import { LockStep } from "./lock_step.js";
 import { treasury } from "./shared.js";
@@ -163,4 +163,52 @@ test("checked addresses are verified wherever an account is taken", async () => 
     assert.deepEqual(await call(await addressOf(network, uid)), await call(uid));
     await assert.rejects(call(await addressOf({ id: "11".repeat(32) }, uid)), InvalidAddress);
   }
+});
+
+test("no key is derived from a mistyped number", async () => {
+  const phrase = await newPhrase();
+  for (const number of ["1", undefined, null, NaN, -1, 1.5, 2 ** 31, true])
+    await assert.rejects(Key.fromPhrase(phrase, number), /number must be an integer/);
+  for (const count of [undefined, null, NaN, -1]) await assert.rejects(keysOf(phrase, count), RangeError);
+  const [first] = await keysOf(phrase, "1");
+  for (const number of [0, "0"]) assert.equal((await Key.fromPhrase(phrase, number)).publicKey, first.publicKey);
+});
+
+test("only bytes are taken for a seed, a chequebook or a message", async () => {
+  for (const make of [(n) => "x".repeat(n), (n) => Array(n), (n) => new Uint16Array(n).fill(256)]) {
+    await assert.rejects(Key.fromSeed(make(32)), TypeError);
+    assert.throws(() => new Chequebook(make(64)), TypeError);
+    await assert.rejects(alice.sign(make(5)), TypeError);
+  }
+  const bytes = new Uint8Array(32).fill(200);
+  const key = await Key.fromSeed(bytes);
+  for (const same of [Buffer.from(bytes), [...bytes], new Int8Array(bytes)])
+    assert.equal((await Key.fromSeed(same)).publicKey, key.publicKey);
+  assert.deepEqual(await key.sign(bytes.buffer), await key.sign(bytes));
+});
+
+test("the numbers of operations need not be BigInts", async () => {
+  const { client } = await treasury();
+  const asked = [];
+  client.ask = async (_, query) => void asked.push(query.QueryExecuted?.from);
+  await operations(client, "0", 0, 1).catch(() => {});
+  assert.ok(asked.includes(0n));
+});
+
+test("true and a date are no amounts, and a limit must be comparable", async () => {
+  const { client } = await treasury();
+  const chequebook = new Chequebook(new Uint8Array(64));
+  const from = { ...signing, from: "1" };
+  for (const amount of [true, new Date()])
+    for (const call of [
+      () => client.pay({ ...from, to: "2", amount }),
+      () => client.pay({ ...from, to: "2", amount: 5n, feeMax: amount }),
+      () => client.open({ ...from, owner: alice.publicKey, funding: amount }),
+      async () => encode(types.Asking, { account: "1", sequence_number: amount }),
+      () => new Cheques(client).write({ ...from, chequebook, amount }),
+    ])
+      await assert.rejects(call(), { name: "TypeError", message: /an amount/ });
+  const acceptance = { ...signing, instance: "1/0", account: "1", delegate: alice };
+  for (const atLeast of ["1e6", "12.50"])
+    await assert.rejects(new Swaps(client).accept({ ...acceptance, atLeast }), /must be an amount/);
 });
