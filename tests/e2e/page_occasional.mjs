@@ -197,4 +197,23 @@ async function swaps(newPage) {
   await alice.locator(`table a[href^='#${first.account}-']`).waitFor({ state: "detached" });
 }
 
-await run([setsUp, locks, swaps], [faucet]);
+async function reconnects(newPage) {
+  const [page, user] = [await newPage(), await newUser(1000)];
+  await restore(page, user.phrase);
+  const kept = await page.evaluate(async (name) => {
+    const { Store } = await import("./page/wallet/store.js");
+    const store = await Store.open(name);
+    store.database.close(); // as a browser does in a background tab
+    await Promise.all([store.set({ kept: 1 }), store.get("state")]);
+    const value = await store.get("kept");
+    store.close();
+    return value;
+  }, `zefchain ${client.network.id}`);
+  assert.equal(kept, 1);
+
+  const session = await page.context().newCDPSession(page);
+  await session.send("Storage.clearDataForOrigin", { origin: new URL(page.url()).origin, storageTypes: "indexeddb" });
+  await appears(page, "main", "Create a wallet");
+}
+
+await run([setsUp, locks, swaps, reconnects], [faucet]);

@@ -13,14 +13,43 @@
 // Every release reads `state` and `keys`, so their formats only gain optional fields.
 
 export class Store {
+  #isClosed = false;
+  /** @type {Promise<void> | undefined} */
+  #reopening;
+
   /** @param {IDBDatabase} database */
   constructor(database) {
-    this.database = database;
+    this.database = this.#watch(database);
+  }
+
+  /** @param {IDBDatabase} database */
+  #watch(database) {
     database.onversionchange = () => {
       // Another tab is deleting the wallet.
-      database.close();
+      this.close();
       location.reload();
     };
+    database.onclose = () => void this.#reopen().catch(() => {}); // the next transaction retries
+    return database;
+  }
+
+  /** Replaces a connection that the browser has closed, as in a background tab, or when the site's data is cleared. */
+  #reopen() {
+    const connect = async () => {
+      const opening = indexedDB.open(this.database.name, 1);
+      opening.onupgradeneeded = () => {
+        // The wallet is gone, so the page must not show it any longer.
+        opening.transaction?.abort();
+        location.reload();
+      };
+      const database = await result(opening).catch((cause) => {
+        throw new Error("the browser has closed the wallet’s storage; reload this page", { cause });
+      });
+      this.database.close();
+      this.database = this.#watch(database);
+      if (this.#isClosed) database.close();
+    };
+    return (this.#reopening ??= connect().finally(() => (this.#reopening = undefined)));
   }
 
   /** @param {string} name @returns {Promise<Store>} */
@@ -41,36 +70,36 @@ export class Store {
 
   /** Reads several values in one transaction. @param {string[]} names @returns {Promise<any[]>} */
   getAll(names) {
-    const values = this.database.transaction("values").objectStore("values");
-    return Promise.all(names.map((name) => result(values.get(name))));
+    return this.#transact("readonly", (values) => Promise.all(names.map((name) => result(values.get(name)))));
   }
 
   /** Writes the first values, all or none. Throws ConstraintError if one exists. @param {Record<string, any>} first */
-  async create(first) {
-    const { values, done } = this.#write();
-    for (const [name, value] of Object.entries(first)) values.add(value, name);
-    await done;
+  create(first) {
+    return this.#write((values) => {
+      for (const [name, value] of Object.entries(first)) values.add(value, name);
+    });
   }
 
   /** Writes several values, all or none. `undefined` deletes a value. @param {Record<string, any>} changes */
-  async set(changes) {
-    const { values, done } = this.#write();
-    for (const [name, value] of Object.entries(changes))
-      if (value === undefined) values.delete(name);
-      else values.put(value, name);
-    await done;
+  set(changes) {
+    return this.#write((values) => {
+      for (const [name, value] of Object.entries(changes))
+        if (value === undefined) values.delete(name);
+        else values.put(value, name);
+    });
   }
 
   /** @template T @param {string} name @param {(value: any) => T} change returns the new value @returns {Promise<T>} */
-  async change(name, change) {
-    const { values, done } = this.#write();
-    const value = change(await result(values.get(name)));
-    values.put(value, name);
-    await done;
-    return value;
+  change(name, change) {
+    return this.#write(async (values) => {
+      const value = change(await result(values.get(name)));
+      values.put(value, name);
+      return value;
+    });
   }
 
   close() {
+    this.#isClosed = true;
     this.database.close();
   }
 
@@ -79,15 +108,36 @@ export class Store {
     await result(indexedDB.deleteDatabase(this.database.name));
   }
 
-  /** Starts a transaction, which is on disk when `done` resolves. */
-  #write() {
-    const transaction = this.database.transaction("values", "readwrite", { durability: "strict" });
-    const done = new Promise((resolve, reject) => {
-      transaction.oncomplete = resolve;
-      transaction.onabort = () =>
-        reject(transaction.error ?? new Error("the browser could not save the wallet’s data"));
+  /**
+   * Resolves once the changes are on disk.
+   * @template T @param {(values: IDBObjectStore) => T | Promise<T>} use @returns {Promise<T>}
+   */
+  #write(use) {
+    return this.#transact("readwrite", async (values) => {
+      const { transaction } = values;
+      const done = new Promise((resolve, reject) => {
+        transaction.oncomplete = resolve;
+        transaction.onabort = () =>
+          reject(transaction.error ?? new Error("the browser could not save the wallet’s data"));
+      });
+      const value = await use(values);
+      await done;
+      return value;
     });
-    return { values: transaction.objectStore("values"), done };
+  }
+
+  /** @template T @param {IDBTransactionMode} mode @param {(values: IDBObjectStore) => Promise<T>} use @returns {Promise<T>} */
+  async #transact(mode, use) {
+    const begin = () => this.database.transaction("values", mode, { durability: "strict" }).objectStore("values");
+    let values;
+    try {
+      values = begin();
+    } catch (error) {
+      if (this.#isClosed || /** @type {Error} */ (error).name !== "InvalidStateError") throw error;
+      await this.#reopen();
+      values = begin();
+    }
+    return use(values);
   }
 }
 
