@@ -2,7 +2,8 @@
 import assert from "node:assert/strict";
 import { readFile, writeFile } from "node:fs/promises";
 
-import { addressOf, Cheques, keysOf, newPhrase, readKey, SharedAccounts } from "../../sdk/js/src/index.js";
+import { groupOrder } from "../../sdk/js/src/group.js";
+import { addressOf, Cheques, keysOf, newPhrase, readKey, readOrder, SharedAccounts } from "../../sdk/js/src/index.js";
 import { appears, fill, inspect, press, scan } from "./browser.mjs";
 import { balanceOf, check, client, copyPhrase, directory, expand, home, intercept } from "./page_steps.mjs";
 import { newUser, operationsOf, reaches, restore, run, signAndSend, visit, wallet } from "./page_steps.mjs";
@@ -232,6 +233,28 @@ async function approves(newPage) {
   assert.equal((await wallet("approve", await download(page), "--yes")).state, "done");
   await reaches("1", before + 12_400n);
   await appears(page, ".note.good", "Executed");
+
+  // Another member's submission stops after the votes. This wallet finishes it without the file.
+  const shared = new SharedAccounts(client);
+  const voted = async (amount) => {
+    const { order } = await client.pay({ from: "3", to: "1", amount, proposeTo: group });
+    await writeFile(file, (await shared.approve({ order, key: absent, load: () => null, save })).order);
+    await wallet("approve", file, "--offline", "--yes");
+    const signed = await groupOrder(await readOrder(network, await readFile(file)));
+    for (const validator of [0, 1, 2, 3]) await client.ask(validator, { SubmitOrder: { order: signed } });
+  };
+  await voted(100);
+  await visit(page, "wallet");
+  await appears(page, ".entries", "An order is unfinished");
+  await visit(page, "shared=3");
+  await press(page, "Finish the order");
+  await appears(page, ".note.good", /Finished an earlier order.*pays 100 to 1/);
+  await voted(200);
+  await fill(page, "To account", "1");
+  await fill(page, "Amount", "200");
+  await press(page, "Review");
+  await appears(page, "main", /pays 200 to 1.*Nothing new was proposed/);
+  await reaches("1", before + 12_700n);
 
   // A move to a new phrase keeps the old key until two orders have replaced it.
   await visit(page, "move");

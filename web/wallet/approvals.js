@@ -2,7 +2,7 @@
 // The wallet as a member of shared accounts. It approves one request for each sequence number (S6): an approval is on
 // disk before it leaves, and one tab approves at a time.
 
-import { SharedAccounts } from "../../sdk/index.js";
+import { NotPossible, SharedAccounts } from "../../sdk/index.js";
 
 /** @typedef {Awaited<ReturnType<SharedAccounts["review"]>>} Review */
 
@@ -27,7 +27,7 @@ export class Approvals {
     return exposed.map((it) => it.account);
   }
 
-  /** The wallet's keys in the order's group. @param {Review} review */
+  /** The wallet's keys in the order's group. @param {Pick<Review, "group">} review */
   memberKeys({ group }) {
     return group.keys.filter((/** @type {string} */ it) => this.wallet.keyring.has(it));
   }
@@ -48,6 +48,17 @@ export class Approvals {
     );
     await wallet.groups.remember({ ...review, order: approved.order });
     return approved;
+  }
+
+  /**
+   * Completes the order that a member submitted and left unfinished (S4). null: there is none that can still execute.
+   * @param {Pick<Review, "account" | "group">} shared
+   */
+  finish({ account, group }) {
+    const key = this.wallet.keyring.get(this.memberKeys({ group })[0]);
+    return this.wallet
+      .exclusively(() => this.shared.finish({ account, group, key }))
+      .catch((error) => (error instanceof NotPossible ? null : Promise.reject(error)));
   }
 
   /** Executes an order that has all its approvals. Idempotent. @param {Review} review @param {string} [order] a later form of it */

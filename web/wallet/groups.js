@@ -45,6 +45,7 @@ export class Groups {
           account,
           address: await addressOf(client.network, account),
           balance: state.balance,
+          isUnfinished: state.pending !== null,
           group,
           orders: known.orders,
         },

@@ -4,7 +4,7 @@
 import { InvalidOrder } from "../../sdk/index.js";
 import { accountOf, addressText } from "../addresses.js";
 import { avatar, badge, card, cardWith, empty, largeMoney, listRow, redraw } from "../components.js";
-import { cleanText, describe, field, form, link, make, more, sentence } from "../dom.js";
+import { ask, cleanText, describe, field, form, link, make, more, note, sentence } from "../dom.js";
 import { icon } from "../icons.js";
 import { entryList, halves, hint, small, stack, strong } from "../layout.js";
 import { money } from "../money.js";
@@ -29,13 +29,13 @@ const routeOf = ({ account, hash }) => `approve=${account}&order=${hash}`;
 /** Draws the list of the wallet's shared accounts, if it has any. @param {HTMLElement} box @param {Wallet} wallet */
 export async function drawSharedAccounts(box, wallet) {
   const [accounts, names] = await Promise.all([wallet.groups.current(), wallet.groups.names()]);
-  const row = (/** @type {Shared} */ { account, address, balance, group: { threshold, keys } }) => {
+  const row = (/** @type {Shared} */ { account, address, balance, isUnfinished, group: { threshold, keys } }) => {
     const members = keys.map((it) => (wallet.keyring.has(it) ? "you" : names[it] || `${it.slice(0, 6)}…`));
     const title = make("a", { href: `#shared=${account}` }, addressText(address));
     return listRow(
       avatar(account, "users"),
       title,
-      `${threshold} of ${keys.length}: ${members.join(", ")}`,
+      `${threshold} of ${keys.length}: ${members.join(", ")}${isUnfinished ? ". An order is unfinished" : ""}`,
       strong(money(balance)),
     );
   };
@@ -56,7 +56,12 @@ export async function showShared({ wallet }, params, stay) {
     return found;
   };
   const shared = await read();
-  const [balance, orders] = [stack(largeMoney(shared.balance)), stack()];
+  const [balance, orders, unfinished] = [stack(largeMoney(shared.balance)), stack(), stack()];
+  const finished = make("div", { class: "stack", role: "status" }); // outlasts the offer
+  const finishing = async () => {
+    finished.replaceChildren(...(await finish(wallet, shared)));
+    return [];
+  };
   /** @type {Map<string, Review>} the orders whose number is used */
   const ended = new Map();
   const { status, ready } = live(stay, updateMs, async () => {
@@ -67,6 +72,10 @@ export async function showShared({ wallet }, params, stay) {
       return review ? [review] : [];
     });
     redraw(balance, now.balance, () => [largeMoney(now.balance)]);
+    redraw(unfinished, now.isUnfinished, () => {
+      const state = note("warn", "An approved order is unfinished. The account takes no other until it ends.");
+      return now.isUnfinished ? [ask([state], "Finish the order", finishing)] : [];
+    });
     redraw(orders, reviews, () => [orderList(reviews.flat())]);
   });
   await ready;
@@ -75,7 +84,24 @@ export async function showShared({ wallet }, params, stay) {
   banner.classList.add("banner");
   const left = stack(banner, cardWith("Orders", link("approve", "Open an order file"), orders));
   const right = stack(proposalCard(wallet, shared), await membersCard(wallet, shared));
-  return [taskHead("Shared account"), status, halves(left, right)];
+  return [taskHead("Shared account"), status, unfinished, finished, halves(left, right)];
+}
+
+/**
+ * Completes an unfinished order, and describes it.
+ * @param {Wallet} wallet @param {Pick<Shared, "account" | "group">} shared
+ */
+async function finish(wallet, shared) {
+  const done = await wallet.approvals.finish(shared);
+  if (!done) return [];
+  const { request } = done;
+  const { account, sequence_number, operation } = request;
+  if (done.lock) {
+    const proposal = link(`swap=${operation.LockInto.instance}`, operation.LockInto.instance);
+    return [note("warn", "The account is locked into ", proposal, ", which must be confirmed or aborted first.")];
+  }
+  const view = link(`${account}:${sequence_number}`, "View the operation");
+  return [note("good", strong("✓ Finished an earlier order. "), "The account ", ...describe(request), ". ", view)];
 }
 
 /** An order for a later number becomes invalid if the account takes another course. @param {Error} error */
@@ -126,6 +152,8 @@ function proposalCard(wallet, { account, group }) {
       contactNamed(await wallet.contacts(), cleanText(values.to))?.account ??
       (await accountOf(client.network, values.to));
     const payment = { from: account, to, amount: amountOf(values.amount), memoText: checkMemo(cleanText(values.memo)) };
+    const earlier = await finish(wallet, { account, group }); // which may be this very payment
+    if (earlier.length > 0) return [...earlier, hint("Nothing new was proposed. If this is still due, review again.")];
     const { order = "" } = await client.pay({ ...payment, proposeTo: group });
     const review = await wallet.approvals.shared.review(order);
     await wallet.groups.remember(review);
