@@ -4,7 +4,7 @@ import { spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { createServer, request } from "node:http";
 
-import { addressOf, Chequebook, Cheques, keysOf } from "../../sdk/js/src/index.js";
+import { addressOf, Chequebook, Cheques, keysOf, Swaps } from "../../sdk/js/src/index.js";
 import { appears, fill, inspect, press, until } from "./browser.mjs";
 import { balanceOf, check, client, copyPhrase, expand, home, intercept, newUser, openFor } from "./page_steps.mjs";
 import { directory, operationsOf, restore, run, shownTotal, signAndSend, unlock, visit } from "./page_steps.mjs";
@@ -137,6 +137,33 @@ async function abortsWithThePhraseAlone(newPage) {
   for (const it of [restored, page]) await appears(it, "#state", "Aborted. Nothing was exchanged");
 }
 
+const proposeSwap = async ({ account, keys }) =>
+  (await new Swaps(client).propose({ from: account, key: keys[0], accounts: [account, "2"], save })).instance;
+
+async function warnsOfPaymentsIntoASwap(newPage) {
+  const user = await newUser(500_000);
+  const instance = await proposeSwap(user);
+  const [page, other] = [await newPage(), await newPage()];
+  await restore(page, user.phrase);
+  await visit(page, `swap=${instance}`);
+  await appears(page, ".ask", "with everything that it receives");
+  await press(page, `Accept and lock account ${user.account}`);
+  await appears(page, "#state", "Waiting for account 2 to lock");
+  await restore(other, user.phrase); // which never sees the proposal
+  for (const it of [page, other])
+    for (const route of ["wallet", "receive"]) {
+      await visit(it, route);
+      await appears(it, "h2", new RegExp(route, "i"));
+      await appears(it, ".note.bad", `locked into swap ${instance}. Do not receive payments`);
+      assert.equal(await it.locator("svg.qr").count(), 0);
+    }
+  await visit(page, `swap=${instance}`);
+  await press(page, "Abort");
+  await appears(page, "#state", "Aborted");
+  await visit(page, "receive");
+  await page.locator("svg.qr").waitFor();
+}
+
 async function movesAwayFromAThief(newPage) {
   const { phrase, keys, account } = await newUser(900_000);
   const page = await newPage();
@@ -231,6 +258,14 @@ async function asksAgainAtANewFee(newPage) {
 }
 
 await run(
-  [survivesOutages, losesRaces, abortsWithThePhraseAlone, movesAwayFromAThief, worksBelowASubPath, asksAgainAtANewFee],
+  [
+    survivesOutages,
+    losesRaces,
+    abortsWithThePhraseAlone,
+    warnsOfPaymentsIntoASwap,
+    movesAwayFromAThief,
+    worksBelowASubPath,
+    asksAgainAtANewFee,
+  ],
   [site],
 );

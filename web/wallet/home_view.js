@@ -12,10 +12,11 @@ import { actionRow, entryList, hint, largeAmount, small, stack } from "../layout
 import { money } from "../money.js";
 import { drawEntries, drawOrders } from "./activity_view.js";
 import { amountField, amountOf } from "./amount_field.js";
+import { inBatches } from "./batches.js";
 import { confirmation } from "./confirm.js";
 import { faucetButton } from "./faucet.js";
 import { mergeOffer } from "./merge.js";
-import { addressField, live, tabbedHead } from "./parts.js";
+import { addressField, holdNotice, live, tabbedHead } from "./parts.js";
 import { forgetSection } from "./settings_view.js";
 import { drawSharedAccounts } from "./shared_view.js";
 
@@ -32,6 +33,7 @@ const recentCount = 6;
 export async function showHome({ wallet, faucet }, _, stay) {
   const total = stack(largeAmount("—"), small("Not verified yet"));
   const [list, orders, another, merging, shared] = [stack(), stack(), stack(), stack(), stack()];
+  const locked = stack();
   const recent = stack(make("p", { class: "busy" }, "Loading…"));
   /** @type {Promise<import("./wallet.js").Account[]>} the latest reading, which the activity list follows */
   let owned = Promise.resolve([]);
@@ -52,6 +54,8 @@ export async function showHome({ wallet, faucet }, _, stay) {
     const ids = own.map((it) => it.account);
     redraw(another, ids, () => (ids.length > 0 ? [openAnother(wallet, ids)] : []));
     if (wallet.busy === 0) redraw(merging, own, () => mergeSection(wallet, own));
+    const holds = (await inBatches(own, (it) => wallet.proposals.holdOf(it))).flatMap((it) => it ?? []);
+    redraw(locked, holds, () => holds.map(holdNotice));
   });
   const search = live(stay, discoverMs, async () => {
     const before = (await wallet.state()).accounts.length;
@@ -98,6 +102,7 @@ export async function showHome({ wallet, faucet }, _, stay) {
       ? [note("bad", "The old phrase may still control accounts. ", link("move", "Continue the move"))]
       : []),
     orders,
+    locked,
     make("div", { class: "halves overview" }, stack(banner, accounts, shared), latest, tools),
   ];
 }

@@ -3,7 +3,7 @@
 
 import { within } from "../../sdk/gateways.js";
 import { buttonLink, pageHead } from "../components.js";
-import { choice, describe, field, labelled, make, note, quietButton, sentence } from "../dom.js";
+import { choice, describe, field, labelled, link, make, note, quietButton, sentence } from "../dom.js";
 import { icon } from "../icons.js";
 import { actionRow, stack, strong } from "../layout.js";
 import { money } from "../money.js";
@@ -46,6 +46,15 @@ export function backupNotice(wallet) {
   const risk = "If its data are cleared or the device is lost, only the recovery phrase restores your money.";
   const action = actionRow(buttonLink("backup", "Save your recovery phrase", "key"));
   return [note("warn", strong("This wallet exists only in this browser. "), risk, action)];
+}
+
+/** @param {import("./proposals.js").Hold} hold */
+export function holdNotice({ account, instance, isSwap }) {
+  const proposal = link(`swap=${instance}`, `${isSwap ? "swap" : "settlement"} ${instance}`);
+  const effect = isSwap
+    ? "Do not receive payments into it: if the swap is confirmed, they go to its new owner."
+    : "It cannot pay until that is confirmed or aborted.";
+  return note(isSwap ? "bad" : "warn", `Account ${account} is locked into `, proposal, `. ${effect}`);
 }
 
 /** The title of a task, with a way back. @param {string} title @param {"wallet" | "cheques"} [parent] */

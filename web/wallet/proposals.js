@@ -1,18 +1,26 @@
 // @ts-check
 // The wallet's part in swaps and settlements: the locks that it signed, and leading each proposal to its decision.
 
+import { pendingOrders } from "../../sdk/copies.js";
 import { NotPossible, Swaps } from "../../sdk/index.js";
+import { Instance } from "../../sdk/instance.js";
 
 /**
  * `locks`: what the wallet signed into the proposal; `order` is "" if another copy of the wallet signed it.
  * @typedef {{ locks: { account: string, order: string, delegate: string }[], wish: "confirm" | "abort",
  *             decided: string | null }} Swap
+ * @typedef {{ account: string, instance: string, isSwap: boolean }} Hold
  * @typedef {import("../../sdk/swaps.js").Report} Report
  */
 
 const decisionWaitMs = 20_000;
 
 export class Proposals {
+  /** @type {Map<string, boolean>} by instance; false: a settlement */
+  #isSwap = new Map();
+  /** @type {Map<string, string>} the instance, by the hash of a pending request; "" if that is no lock */
+  #pendingLocks = new Map();
+
   /** @param {import("./wallet.js").Wallet} wallet */
   constructor(wallet) {
     this.wallet = wallet;
@@ -30,6 +38,36 @@ export class Proposals {
     for (const [instance, { locks, decided }] of Object.entries((await this.wallet.state()).swaps))
       if (decided === null && locks.some((it) => it.account === account))
         throw new NotPossible(`account ${account} is locked into ${instance}; confirm or abort that proposal first`);
+  }
+
+  /**
+   * The proposal that holds an account, whichever copy of the wallet locked it. A swap gives away later payments too.
+   * @param {import("./wallet.js").Account} state @returns {Promise<Hold | null>}
+   */
+  async holdOf(state) {
+    const { account } = state;
+    const { swaps, orders } = await this.wallet.state();
+    const holds = (/** @type {Swap} */ it) => it.decided === null && it.locks.some((lock) => lock.account === account);
+    let instance = Object.keys(swaps).find((it) => holds(swaps[it]));
+    if (!instance && !orders[account]) instance = await this.#lockedElsewhere(state).catch(() => "");
+    if (!instance) return null;
+    if (!this.#isSwap.has(instance)) {
+      const found = await Instance.find(this.wallet.client, instance).catch(() => null);
+      if (found) this.#isSwap.set(instance, "AtomicSwap" in found.terms.functionality);
+    }
+    return { account, instance, isSwap: this.#isSwap.get(instance) ?? true };
+  }
+
+  /** The instance that an account's pending request locks it into, or "". @param {import("./wallet.js").Account} state */
+  async #lockedElsewhere({ account, owner, pending }) {
+    const { client, keyring } = this.wallet;
+    if (pending === null || owner === null) return "";
+    if (!this.#pendingLocks.has(pending)) {
+      const now = await client.latest(account);
+      const [order] = now?.pending === pending ? await pendingOrders(client, now, keyring.get(owner)) : [];
+      if (order) this.#pendingLocks.set(pending, order.request.operation.LockInto?.instance ?? "");
+    }
+    return this.#pendingLocks.get(pending) ?? "";
   }
 
   /** Adds a proposal to the wallet's list. @param {string} instance */

@@ -13,7 +13,7 @@ import { amountField, amountOf } from "./amount_field.js";
 import { idOf, totalOf } from "./entries.js";
 import { creditEntries } from "./history.js";
 import { checkMemo, writeLink } from "./links.js";
-import { accountName, backupNotice, live, taskHead } from "./parts.js";
+import { accountName, backupNotice, holdNotice, live, taskHead } from "./parts.js";
 import { memoBytes } from "./payment_review.js";
 import { shareable } from "./qr.js";
 
@@ -31,7 +31,8 @@ const searchMs = 3000;
 /** @type {import("../page.js").View} */
 export async function showReceive(app, params, stay) {
   const { wallet, client } = app;
-  const own = (await wallet?.owned())?.map((it) => it.account) ?? [];
+  const states = (await wallet?.owned()) ?? [];
+  const own = states.map((it) => it.account);
   const named = params.get("receive") || own[0];
   const backup = wallet ? backupNotice(wallet) : [];
   if (!named) return page("narrow", taskHead("Receive"), ...backup, await firstAccountCard(wallet, stay));
@@ -40,6 +41,9 @@ export async function showReceive(app, params, stay) {
   const warnings = own.includes(account)
     ? []
     : [note("bad", `Account ${account} is not in this wallet. You will not receive payments made to it.`)];
+  const state = states.find((it) => it.account === account);
+  const hold = state && (await wallet?.proposals.holdOf(state));
+  if (hold?.isSwap) warnings.push(holdNotice(hold));
   if (wallet?.keyring.isMoving && wallet.keyring.oldPublicKeys.includes((await client.recipient(account))?.owner))
     warnings.push(note("bad", "The old phrase still controls this account. ", link("move", "Continue the move")));
 
@@ -50,7 +54,8 @@ export async function showReceive(app, params, stay) {
   const id = emblem(
     make("p", { class: "account-id" }, addressText(address), copyButton(address, "Copy address", true)),
   );
-  const body = halves(card("", arrivals, id, code), card("Request details", request.element));
+  // A link outlives the warning beside it.
+  const body = halves(card("", arrivals, ...(hold?.isSwap ? [] : [id, code])), card("Request details", request.element));
   return page("stack", taskHead(`Receive into account ${account}`), ...warnings, ...backup, body);
 }
 

@@ -122,6 +122,7 @@ function acceptBox(wallet, report, { account, receives, fee }) {
   const meaning = text(
     `Accepting locks account ${account} until the proposal is confirmed or aborted. `,
     `You can abort until all accounts are locked. Either outcome costs a fee of up to ${money(fee)}.`,
+    report.swap ? " The account goes to its new owner with everything that it receives in the meantime." : "",
   );
   return ask([meaning], `Accept and lock account ${account}`, async () => {
     const delay = await wallet.proposals.accept(report.instance, account, {
