@@ -237,6 +237,8 @@ async function asksAgainAtANewFee(newPage) {
   await restore(page, phrase);
   await visit(page, "pay=1&amount=77");
   const before = await check(page);
+  const proposer = await newUser(500_000);
+  const instance = await proposeSwap(proposer);
 
   const epoch = (...words) => spawnSync(process.env.ZEF, ["epoch", ...words, "--dir", directory]).status === 0;
   const draft = `${directory}/next.json`;
@@ -255,6 +257,14 @@ async function asksAgainAtANewFee(newPage) {
   assert.ok(after > before);
   await signAndSend(page);
   assert.equal(await balanceOf(account), 50_000_000n - after);
+
+  // The epoch has also ended an open swap.
+  const stale = await newPage();
+  await restore(stale, proposer.phrase);
+  await visit(stale, `swap=${instance}`);
+  await appears(stale, ".badge", "Expired");
+  await appears(stale, "tr", "YouCannot lock");
+  assert.equal(await stale.getByRole("button", { name: "Accept and lock" }).count(), 0);
 }
 
 await run(

@@ -2,6 +2,7 @@
 // One swap or settlement: its participants, its consequences for this wallet, and the actions that are possible now.
 
 import { objection, Swaps } from "../../sdk/index.js";
+import { Instance } from "../../sdk/instance.js";
 import { accountOf } from "../addresses.js";
 import { badge, card, pageHead, redraw } from "../components.js";
 import { ask, link, listOf, make, more, note, siteUrl, table, text } from "../dom.js";
@@ -11,7 +12,8 @@ import { live } from "./parts.js";
 import { shareable } from "./qr.js";
 
 /**
- * @typedef {import("../../sdk/swaps.js").Report} Report
+ * `isExpired`: its epoch has ended before all accounts were locked (E9).
+ * @typedef {import("../../sdk/swaps.js").Report & { isExpired: boolean }} Report
  * @typedef {import("../../sdk/swaps.js").Party} Party
  * @typedef {import("./wallet.js").Wallet} Wallet
  * @typedef {import("./proposals.js").Swap} Swap the wallet's record of the proposal
@@ -23,24 +25,32 @@ const updateMs = 1500;
 export async function showSwap({ wallet, client }, params, stay) {
   const uid = await accountOf(client.network, params.get("swap") ?? "");
   const box = stack();
+  const { epoch } = await Instance.find(client, uid);
   let isDecided = false;
   const update = async () => {
     if (isDecided) return;
+    await client.meet();
     const { report, own } = wallet
       ? await wallet.proposals.inspect(uid)
       : { report: await new Swaps(client).inspect(uid) };
-    redraw(box, [report, own], () => parts(wallet, report, own));
+    const isExpired = report.waitsFor.length > 0 && epoch < client.network.epoch;
+    const listed = (await wallet?.state())?.accounts ?? [];
+    redraw(box, [report, own, isExpired], () => parts(wallet, { ...report, isExpired }, own, listed));
     isDecided = report.decided !== null;
   };
   await update(); // an unknown proposal is an error of the whole view
   return [narrow(live(stay, updateMs, update).status, box)];
 }
 
-/** @param {Wallet | null} wallet @param {Report} report @param {Swap | undefined} own @returns {Node[]} */
-function parts(wallet, report, own) {
+/**
+ * @param {Wallet | null} wallet @param {Report} report @param {Swap | undefined} own
+ * @param {string[]} listed the wallet's accounts: the report has no owner for one that is gone @returns {Node[]}
+ */
+function parts(wallet, report, own, listed) {
   const signed = (/** @type {Party} */ it) => !!own?.locks.some((lock) => lock.account === it.account);
   const isMine = (/** @type {Party} */ it) =>
-    signed(it) || (!report.decided && !it.locked && !!wallet?.keyring.has(it.owner));
+    signed(it) ||
+    (!report.decided && !it.locked && (it.gone ? listed.includes(it.account) : !!wallet?.keyring.has(it.owner)));
   const lines = report.parties.map((it) => {
     const holds = it.owner && !report.decided ? money(it.balance) : "";
     return [link(it.account), holds, isMine(it) ? "You" : "Other", stateOf(report, it)];
@@ -50,8 +60,8 @@ function parts(wallet, report, own) {
   const unsigned = mine.filter((it) => !signed(it));
   const consequences = make("ul", { class: "list" }, ...mine.map((it) => make("li", {}, consequence(report, it))));
   const status = badge(
-    report.decided === "Confirmed" ? "good" : report.decided ? "" : "accent",
-    report.decided ?? "Open",
+    report.decided === "Confirmed" ? "good" : report.decided || isDead(report) ? "" : "accent",
+    report.decided ?? (isDead(report) ? "Expired" : "Open"),
   );
   const creator = make("span", {}, "Proposed by account ", link(report.creator));
   return [
@@ -62,28 +72,34 @@ function parts(wallet, report, own) {
       table(["Account", ">Balance", "Owner", "State"], lines),
       ...(report.swap ? [] : [table(["Payment from", "To", ">Amount"], legs)]),
     ),
-    ...(mine.length > 0 && report.decided !== "Aborted"
+    ...(mine.length > 0 && report.decided !== "Aborted" && !isDead(report)
       ? [card(report.decided ? "Result" : "If confirmed", consequences)]
       : []),
     ...(report.decided ? [] : actions(wallet, report, unsigned, own)),
   ];
 }
 
+/** Whether an account can no longer lock. @param {Report} report */
+const isDead = ({ isExpired, parties }) => isExpired || parties.some((it) => it.gone);
+
 /** @param {Report} report */
-function summary({ decided, waitsFor, parties }) {
+function summary({ decided, waitsFor, parties, isExpired }) {
   if (decided === "Confirmed") return "Confirmed. The result is final.";
   if (decided === "Aborted") return "Aborted. Nothing was exchanged, and all accounts are released.";
   const gone = parties.filter((it) => it.gone).map((it) => it.account);
-  if (gone.length > 0) return `Account ${listOf(gone)} can no longer join, so this can only be aborted.`;
+  const remedy = parties.some((it) => it.locked) ? "Abort it to unlock, and propose again." : "Propose again.";
+  if (isExpired) return `The epoch of this proposal has ended, so no account can join. ${remedy}`;
+  if (gone.length > 0) return `Account ${listOf(gone)} can no longer join. ${remedy}`;
   if (waitsFor.length === 0) return "All accounts are locked. Confirming…";
   return `Waiting for ${waitsFor.length === 1 ? "account" : "accounts"} ${listOf(waitsFor)} to lock.`;
 }
 
 /** @param {Report} report @param {Party} party */
-function stateOf({ decided }, party) {
+function stateOf({ decided, isExpired }, party) {
   if (decided) return party.locked ? "Was locked" : "Was not locked";
   if (party.locked) return "Locked";
   if (party.gone) return `Cannot lock: already at operation ${party.next}`;
+  if (isExpired) return "Cannot lock";
   return party.ready ? "Ready to lock" : `Not at operation ${party.number} yet`;
 }
 
@@ -102,14 +118,16 @@ function consequence(report, { account, receives, pays, gets, fee }) {
  * @param {Swap | undefined} own
  */
 function actions(wallet, report, open, own) {
+  const abort = wallet && own && own.locks.length > 0 ? [abortBox(wallet, report, own)] : [];
+  if (isDead(report)) return abort;
   const nodes = wallet
     ? open.map((it) => acceptBox(wallet, report, it))
     : [note("", "You need a wallet to take part. ", link("wallet", "Set up a wallet"))];
-  if (wallet && own && own.locks.length > 0) nodes.push(abortBox(wallet, report.instance, own));
   const url = `${siteUrl("")}#swap=${report.instance}`;
   const others = text(`Send them this link or the ID ${report.instance}.`);
   return [
     ...nodes,
+    ...abort,
     more("Invite the other participants", others, ...shareable(url, `Swap or settlement ${report.instance}`)),
   ];
 }
@@ -134,14 +152,14 @@ function acceptBox(wallet, report, { account, receives, fee }) {
   });
 }
 
-/** @param {Wallet} wallet @param {string} instance @param {Swap} own */
-function abortBox(wallet, instance, own) {
-  const state =
-    own.wish === "abort"
-      ? "You asked to abort. The wallet retries until there is a decision."
-      : "You have accepted. The wallet confirms once all accounts are locked. You can close this tab and return later.";
+/** @param {Wallet} wallet @param {Report} report @param {Swap} own */
+function abortBox(wallet, report, own) {
+  const accepted = isDead(report)
+    ? "Your accounts stay locked until this is aborted."
+    : "You have accepted. The wallet confirms once all accounts are locked. You can close this tab and return later.";
+  const state = own.wish === "abort" ? "You asked to abort. The wallet retries until there is a decision." : accepted;
   return ask([text(state)], "Abort", async () => {
-    const decided = await wallet.proposals.abort(instance);
+    const decided = await wallet.proposals.abort(report.instance);
     if (decided === "Confirmed") return [note("bad", "Too late to abort: the proposal is already confirmed.")];
     return [note("good", "✓ Aborted. Your accounts are unlocked.")];
   });
