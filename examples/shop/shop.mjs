@@ -173,7 +173,8 @@ async function orderPage(reference) {
   const { status, description, link, paid, paid_late, refunded } = await invoiceFor(reference);
   const rest = `<p>${escaped(description || "Your purchase")}, ${reference}</p><p><a href="/">Continue shopping</a></p>`;
   if (paid !== "0" && refunded === paid && !link) return page(`<h2>We have refunded your payment</h2>${rest}`);
-  if (status === "settled" || shipped.rows.has(reference)) return page(`<h2>Thank you. Your order is paid.</h2>${rest}`);
+  if (status === "settled" || shipped.rows.has(reference))
+    return page(`<h2>Thank you. Your order is paid.</h2>${rest}`);
   if (paid_late) return page(`<h2>Your payment arrived too late. Ask us for a refund.</h2>${rest}`);
   if (!link) return page(`<h2>This order can no longer be paid</h2>${rest}`);
   const reload = "<script>setTimeout(() => location.reload(), 2000)</script>";
