@@ -65,7 +65,7 @@ RuleResult<> check_start(const Network& network, const Request& request) {
       return bad(fmt::format("a sequence number must not exceed {}", sequence_number_last.value()));
   }
   if (const auto* payments = std::get_if<AtomicPayments>(&instance.functionality))
-    return check_legs(network, instance, *payments);
+    return check_legs(network.in(request.epoch), instance, *payments);  // E6: a later minimum does not apply
   return {};
 }
 

@@ -80,6 +80,16 @@ TEST_F(InstanceRules, reject_legs_that_no_transfer_could_have) {
   expect_invalid(starts(payments_of({{net.uid(0), net.uid(8), Amount(5)}})), "recipient 8 can never exist");
 }
 
+TEST_F(InstanceRules, hold_legs_to_the_minimum_of_their_own_epoch) {
+  Request start = alice.peek(payments_of({{net.uid(0), net.uid(1), Amount(5)}}));
+  FeeSchedule raised = test_fees;
+  raised.min_credit = Amount(6);
+  net.begin_epoch({}, raised);
+  EXPECT_TRUE(check_start(net.network().newest(), start).has_value());
+  start.epoch = Epoch(1);
+  expect_invalid(check_start(net.network(), start), "below the minimum of 6");
+}
+
 TEST_F(InstanceRules, reject_legs_whose_sum_overflows_for_one_account) {
   const Amount half(1ULL << 63);
   expect_invalid(starts(payments_of({{net.uid(0), net.uid(1), half}, {net.uid(0), net.uid(2), half}})),
