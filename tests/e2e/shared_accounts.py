@@ -294,6 +294,17 @@ class Safeguards(WithMembers):
         os.remove(proposal)
         wait_until(lambda: run("epoch", "sweep", "--dir", self.net.dir).status == 0, "all accounts move")
 
+    def test_a_payout_order_is_quoted_at_the_fees_of_its_epoch(self):
+        self.share(11)
+        table = self.people.path("payouts.csv")
+        with open(table, "w", encoding="utf-8") as file:
+            file.write("to,amount,ref\n0,5,a\n0,6,b\n")
+        command = ("alice", "transfer", 11, "--file", table, "--out", self.order)
+        summary = self.people.attempt(*command).err
+        self.assertIn("; fees ", summary)
+        self.change_epoch()
+        self.assertEqual(self.people.attempt(*command).err, summary)
+
     def test_a_copy_warns_before_it_proposes(self):
         self.share(1)
         self.do("alice", "backup", self.people.path("old-alice"))

@@ -111,9 +111,13 @@ Task<Outcome<PayoutPlan>> PayoutRun::plan(std::vector<Payout> payouts) {
       problem +=
           ". A spreadsheet may have turned another ID into this date; write the address with its check characters";
   }
+  ZEF_CO_TRY_ASSIGN(const auto& view, or_storage(wallet_.account(from_)));
   for (std::span<const Payout> rest = plan.unpaid; !rest.empty(); ++plan.transfers) {
     const Request batch = next_batch(quorum_.network(), from_, rest, Amount::max);
-    plan.fees += fee_with_tag(fee_of(quorum_.network(), batch), batch.operation).value();
+    // An order that is written again keeps its epoch, and so its fee (E6).
+    const Request& priced =
+        options_.by_order && view.approved && view.approved->operation == batch.operation ? *view.approved : batch;
+    plan.fees += fee_with_tag(fee_of(quorum_.network(), priced), batch.operation).value();
     rest = rest.subspan(std::max<std::size_t>(std::get<Transfer>(batch.operation).payments.size() / 2, 1));
   }
   co_return plan;
