@@ -3,6 +3,7 @@
 // the certificates in their responses count. The rounds and votes that they report only choose the next step.
 
 import { hexOf } from "./bcs.js";
+import { bring } from "./catch_up.js";
 import { isTransient, NotPossible } from "./errors.js";
 import { sleep } from "./gateways.js";
 import { confirmedRequests, creatorOf, placeOfLock, zeros } from "./rules.js";
@@ -11,6 +12,7 @@ import { Request } from "./types.js";
 /** @typedef {"Confirmed" | "Aborted"} Decision */
 const bytesOf = (/** @type {any} */ request) => hexOf(Request, request);
 const graceDefault = 250;
+const startWaitsMax = 5; // for the effect that creates the instance at a validator that has caught up
 
 export class Instance {
   /** @param {import("./client.js").Client} client @param {any} proof of the request that started it @param {any} request */
@@ -95,6 +97,7 @@ export class Instance {
     const answers = await members.survey(
       async (validator) => {
         let start = null;
+        let startWaits = 0;
         for (let pause = 50; ; pause = Math.min(2 * pause, 1000)) {
           const answer = await members.ask(validator, { [kind]: { instance: this.uid, ...message, start } });
           const why = answer.Refused?.why;
@@ -103,7 +106,9 @@ export class Instance {
             continue;
           }
           if (answer.Voted) return this.#vote(validator, value, answer.Voted.vote);
-          if (!why || !isTransient(why)) return answer;
+          let awaitsStart = !!why?.NotFound && start !== null && startWaits < startWaitsMax;
+          if (awaitsStart && startWaits++ === 0) awaitsStart = await this.#executeStart(validator);
+          if (!why || !(awaitsStart || isTransient(why))) return answer;
           if (over) return null;
           await sleep(Math.min(Math.max(pause, why.Overloaded?.retry_after_ms ?? 0), 5000));
         }
@@ -119,6 +124,15 @@ export class Instance {
       certificate: voted ? { value, votes } : null,
       retryAfter: Math.max(0, ...answers.map((it) => it?.Refused?.why.InstanceRefused?.retry_after_ms ?? 0)),
     };
+  }
+
+  /**
+   * E9: a validator that knows a later epoch ignores a shown start. Whether it has now executed the creator's request.
+   * @param {number} validator
+   */
+  #executeStart(validator) {
+    const { account, sequence_number } = this.request;
+    return bring(this.members, validator, account, sequence_number + 1n).catch(() => false);
   }
 
   /**

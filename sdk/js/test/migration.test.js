@@ -91,8 +91,17 @@ test("a change of epoch in a real network", { skip: !given?.dir }, async (t) => 
   await abort((await abandonLock("9", "10", [0])).instance, "9");
   await pay(await newClient(without(2)), "11");
   const unlocked = (await swaps.propose({ ...signer("15"), accounts: ["15", "0"] })).instance;
+  const missing = new Swaps(await newClient(without(1)));
+  const missed = (await missing.propose({ ...signer("12"), accounts: ["13", "0"] })).instance;
+  await missing.accept({ ...signer("13"), instance: missed, delegate: keys[16] });
 
   await adopt(1);
+
+  await t.test("a swap of the epoch before is decided with a validator that missed its start", async () => {
+    const locks = [{ account: "13", delegate: keys[16] }];
+    const needing = new Swaps(await newClient(without(0)));
+    assert.equal((await needing.decide({ instance: missed, locks, wish: "abort", time: 5000 })).decided, "Aborted");
+  });
 
   await t.test(
     "one of two split transfers is completed, as the standing of a slow validator is waited for",

@@ -12,6 +12,7 @@ namespace zef::client {
 namespace {
 
 constexpr std::size_t starts_max = 64;
+constexpr int start_waits_max = 6;  // for the effect that creates an instance at a validator that has caught up
 
 }  // namespace
 
@@ -91,19 +92,26 @@ void InstanceDriver::Impl::spawn_all(const std::shared_ptr<Asking>& asking) {
 Task<bool> InstanceDriver::Impl::ask_one(Asking& asking, ValidatorConnection& validator) {
   Backoff delays(quorum.options().retry_delay_min, quorum.options().retry_delay_max);
   auto query = asking.query;
+  int start_waits = 0;
   while (!asking.closed) {
     if (acts_as_member) (void)co_await quorum.teach(validator);
     auto answer =
         co_await validator.ask_encoded(query, std::min(until(asking.deadline), quorum.options().answer_time_max));
     const auto* refused = answer ? std::get_if<Refused>(&*answer) : nullptr;
-    if (refused && std::holds_alternative<NotFound>(refused->why) && asking.with_start && query != asking.with_start) {
+    const bool lacks_instance = refused && std::holds_alternative<NotFound>(refused->why) && asking.with_start;
+    if (lacks_instance && query != asking.with_start) {
       query = asking.with_start;
       continue;
     }
+    // E9: a validator that knows a later epoch ignores a shown start. It has to execute the creator's request.
+    bool awaits_start = lacks_instance && asking.started && validator.weight() > 0 && start_waits < start_waits_max;
+    if (awaits_start && start_waits++ == 0)
+      awaits_start =
+          co_await quorum.catch_up_validator(validator, asking.creator, SequenceNumber(asking.started->value() + 1));
     Duration delay = delays.take(quorum.rng());
     if (!answer) {
       if (validator.weight() > 0) asking.last_error = answer.error().message;
-    } else if (refused && is_transient(refused->why)) {
+    } else if (refused && (awaits_start || is_transient(refused->why))) {
       asking.last_error = describe(refused->why);
       delay = std::max(delay, asked_delay(refused->why));
     } else {

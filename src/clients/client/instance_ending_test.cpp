@@ -120,6 +120,22 @@ TEST(InstanceWithoutLocks, is_ended_once_slow_workers_have_read_the_epoch) {
   EXPECT_EQ(view->decision(), Decision(Aborted{}));
 }
 
+TEST(InstanceOfEarlierEpoch, is_decided_by_its_owner_with_a_validator_that_missed_its_start) {
+  LocalNetwork net;
+  const auto driver = net.driver();
+  InstanceDriver instances(*driver);
+  protocol::testing::Chain starter(net.network, 7), first(net.network, 0), second(net.network, 1);
+  const protocol::testing::Agreement swap(net.network, starter, {&first, &second});
+  for (const std::size_t i : {0, 2, 3}) (void)net[i].answer(SubmitProof{swap.start_proof()});
+  const ShowEpochs shown{{net.change({})}};
+  for (const auto& validator : net.validators) (void)validator->answer(shown);
+  net.set_away(0, true);
+  const auto view = net.run(instances.drive(swap.uid(), {{first.account(), &swap.delegate(0)}}, swap.all_locks(),
+                                            DesiredDecision::abort, std::chrono::seconds(30)));
+  ASSERT_TRUE(view) << view.error().message;
+  EXPECT_EQ(view->decision(), Decision(Aborted{}));
+}
+
 struct MissedAnnouncement : InstanceEnding {
   MissedAnnouncement() : InstanceEnding(2) {}
 };

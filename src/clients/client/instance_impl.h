@@ -16,6 +16,8 @@ struct Asking : Broadcast {
   using Broadcast::Broadcast;
   std::shared_ptr<const Bytes> query;
   std::shared_ptr<const Bytes> with_start;  // for validators that lack the instance; may be null
+  Uid creator;                              // of the instance, if there is `with_start`
+  std::optional<SequenceNumber> started;    // the last number that the start's proof vouches for
   std::optional<Value> wanted;              // the value to collect votes for
   MonotonicTime deadline;
 
@@ -128,6 +130,8 @@ std::shared_ptr<Asking> InstanceDriver::Impl::ask_all(Message message, const Pro
   asking->query = std::make_shared<const Bytes>(codec::encode(Query(message)));
   message.start = start;
   asking->with_start = std::make_shared<const Bytes>(codec::encode(Query(std::move(message))));
+  asking->creator = start.account;
+  asking->started = last_number(network, start);
   asking->wanted = std::move(wanted);
   asking->deadline = deadline;
   spawn_all(asking);
