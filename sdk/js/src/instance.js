@@ -177,6 +177,13 @@ export class Instance {
     }
   }
 
+  /** Looks for the decision among what the accounts have executed, since its committee may have stopped after the sweep. */
+  async recallDecision() {
+    if (this.commit || this.epoch >= this.client.network.epoch) return;
+    const decided = await this.#asOfToday(null).catch(() => null);
+    this.commit ??= decided;
+  }
+
   /** No other committee has a say than that of its start. @param {any} value a PreCommit or Commit */
   #isOurs(value) {
     return value?.proposal.instance === this.uid && value.epoch === this.request.epoch;
@@ -185,10 +192,10 @@ export class Instance {
   /**
    * The decision that counts, when a valid one was shown; null: that is not certain. If its signers have left, anybody may have
    * their keys, and what counts is what today's validators have executed for the accounts.
-   * @param {any} shown
+   * @param {any} shown null if none was
    */
   async #asOfToday(shown) {
-    if (this.client.network.speaksForItself(shown)) return shown;
+    if (shown && this.client.network.speaksForItself(shown)) return shown;
     const executed = await Promise.all(
       this.terms.accounts.map((/** @type {any} */ it) => this.client.executed(it.account, it.sequence_number)),
     );

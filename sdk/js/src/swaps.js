@@ -113,7 +113,9 @@ export class Swaps {
     uid = await readAddress(this.client.network, uid);
     const instance = await Instance.find(this.client, uid);
     const { answered } = await instance.tell("QueryInstance", {});
-    if (answered < instance.members.committee.quorum) throw new Unavailable(`too few validators responded about ${uid}`);
+    await instance.recallDecision();
+    if (!instance.commit && answered < instance.members.committee.quorum)
+      throw new Unavailable(`too few validators responded about ${uid}`);
     return instance;
   }
 

@@ -164,6 +164,11 @@ test("a change of epoch in a real network", { skip: !given?.dir }, async (t) => 
     assert.equal((await pay(await newClient(), "6")).request.sequence_number, 1n);
   });
 
+  await t.test("after the sweep, a decision is found without the committee that made it", async () => {
+    const stopped = (_validator, query, ask) => (query.QueryInstance ? Promise.reject(new Error("offline")) : ask());
+    assert.equal((await new Swaps(await newClient(stopped)).inspect(certified.instance)).decided, "Aborted");
+  });
+
   await t.test("an account moves by two epochs, with the standings of a retired validator", async () => {
     const key = `${given.dir}/new.key`;
     const { validators } = JSON.parse(await readFile(`${given.dir}/network.json`, "utf8"));

@@ -126,7 +126,35 @@ Task<Census> list_all(Taking taking, std::vector<std::optional<std::uint64_t>>* 
   co_return std::move(taking.census);
 }
 
+// The state comes first, because a listing also omits accounts that the validator lacks. Only one page is read, since a
+// faulty validator could send pages endlessly. After a sweep that page is empty.
+Task<void> add_if_migrated(QuorumDriver& quorum, ValidatorConnection& validator, Uid account, Epoch epoch,
+                           Weight& sum) {
+  if (validator.weight() == 0) co_return;
+  const Duration timeout = quorum.options().query_time_max;
+  Nonce nonce;
+  quorum.rng().fill(nonce.bytes);
+  const auto state = co_await validator.account(account, nonce, timeout);
+  if (!state || (!state->owner && !state->closed)) co_return;
+  if (!state->closed) {
+    const auto answer = co_await validator.ask(QueryBehind{shard_of(account), epoch, std::nullopt}, timeout);
+    const auto* behind = answer ? std::get_if<Behind>(&*answer) : nullptr;
+    if (behind == nullptr || behind->more || std::ranges::count(behind->accounts, account) > 0) co_return;
+  }
+  sum += validator.weight();
+}
+
 }  // namespace
+
+Task<Weight> migrated_weight(QuorumDriver& quorum, Uid account) {
+  const Epoch epoch = quorum.network().epoch;
+  QuorumDriver& members = quorum.in(epoch);
+  Weight sum = 0;
+  co_await in_parallel(quorum.executor(), members.size(), members.size(), [&](std::size_t index) {
+    return add_if_migrated(members, members.validator(index), account, epoch, sum);
+  });
+  co_return quorum.network().epoch == epoch ? sum : Weight{0};
+}
 
 void add_silent(QuorumDriver& quorum, const Census& census, std::vector<std::string>& silent) {
   for (std::size_t i = 0; i < std::min(census.size(), quorum.size()); ++i) {

@@ -42,6 +42,10 @@ inline constexpr std::uint64_t census_accounts_max = 50'000;
 [[nodiscard]] Task<std::optional<std::set<Uid>>> list_accounts(QuorumDriver& quorum, ValidatorConnection& validator,
                                                                Epoch before, CensusScope scope = {});
 
+// The weight of the members that report the account as closed, or as open in the newest epoch. It needs no member of
+// the previous committee. The reports are unverified, so only more than f of the weight proves a migration.
+[[nodiscard]] Task<Weight> migrated_weight(QuorumDriver& quorum, Uid account);
+
 // Waits up to `effect_time_max` until the validator has no effects in flight, since those may open accounts.
 [[nodiscard]] Task<void> wait_for_effects(QuorumDriver& quorum, ValidatorConnection& validator);
 

@@ -10,6 +10,7 @@
 #include "base/log.h"
 #include "base/mutant.h"
 #include "client/account_driver.h"
+#include "client/census.h"
 #include "client/closed_recipients.h"
 #include "client/first_signer.h"
 #include "client/groups.h"
@@ -316,17 +317,22 @@ Task<Outcome<void>> AccountDriver::check_rivals(Request request) {
                   now.next.value(), uid().text()));
 }
 
-// Votes count in one epoch only, so migration may free the account (E5).
+// Votes count in one epoch only, so migration may free the account (E5). After the sweep, the standings may be gone. An
+// honest validator that has migrated the account then shows that the previous committee has left it (E4).
 Task<Outcome<void>> AccountDriver::leave_old_votes() {
   const Epoch newest = quorum_.network().epoch;
   if (moved_into_ >= newest) co_return Outcome<void>{};
   const auto moved = co_await quorum_.migrate_to_newest(uid());
-  if (!moved && moved.error().kind == FailureKind::unavailable) co_return std::unexpected(moved.error());
-  if (moved && *moved == 0)
-    co_return failed(
-        FailureKind::unavailable,
-        fmt::format("too few validators respond to move account {} into the network's newest epoch: try again",
-                    uid().text()));
+  if (moved ? *moved == 0 : moved.error().kind == FailureKind::unavailable) {
+    const Weight migrated = co_await migrated_weight(quorum_, uid());
+    if (migrated <= quorum_.network().committee.faulty_max()) {
+      if (!moved) co_return std::unexpected(moved.error());
+      co_return failed(
+          FailureKind::unavailable,
+          fmt::format("too few validators respond to move account {} into the network's newest epoch: try again",
+                      uid().text()));
+    }
+  }
   moved_into_ = newest;  // or what holds it is finished first
   co_return Outcome<void>{};
 }
@@ -485,7 +491,12 @@ Task<Outcome<Certificate>> AccountDriver::race_for_number() {
     // WrongEpoch from validators that have all moved the account: the request has missed its late window (E6).
     if (summary && !has_votes(*summary) && certificate.error().kind == FailureKind::invalid) {
       if (all_moved) co_return certificate;
-      all_moved = co_await quorum_.migrate_to_newest(uid()) == quorum_.voters();
+      const auto moved = co_await quorum_.migrate_to_newest(uid());
+      all_moved = moved == quorum_.voters();
+      if (moved && *moved == 0) {  // the previous committee may have stopped
+        const Weight migrated = co_await migrated_weight(quorum_, uid());
+        all_moved = migrated == quorum_.network().committee.total_weight();
+      }
     }
     ZEF_CO_TRY_ASSIGN(const auto& split,
                       summary ? co_await leave_split_votes(*summary, delays, insist) : Outcome<bool>(false));

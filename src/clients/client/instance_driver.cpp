@@ -292,7 +292,13 @@ InstanceDriver::~InstanceDriver() = default;
 Task<Outcome<Proof>> InstanceDriver::start_proof(Uid instance) { return impl_->start_proof(std::move(instance)); }
 Task<Outcome<InstanceView>> InstanceDriver::query(Uid instance) {
   ZEF_CO_TRY_ASSIGN(const auto& its, co_await impl_->of_instance(instance));
-  co_return co_await impl_->as_of_today(instance, co_await its->query(instance));
+  auto reported = co_await its->query(instance);
+  const bool has_responded = reported.has_value();
+  auto view = co_await impl_->as_of_today(instance, std::move(reported));
+  if (view || has_responded) co_return view;
+  auto lapsed = co_await impl_->find_lapsed(instance);  // its committee may have stopped after the sweep
+  if (lapsed) co_return std::move(*lapsed);
+  co_return view;
 }
 Task<Outcome<Certificate>> InstanceDriver::lock(RequestOrder order) {
   ZEF_CHECK(std::holds_alternative<LockInto>(order.request.operation) && order.proof);

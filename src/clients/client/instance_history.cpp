@@ -2,6 +2,7 @@
 // have leaked, so only what the current validators have executed counts.
 #include <fmt/core.h>
 
+#include "client/census.h"
 #include "client/instance_impl.h"
 
 namespace zef::client {
@@ -33,6 +34,28 @@ Task<bool> InstanceDriver::Impl::is_confirmed(InstanceView view) {
   for (std::size_t index = 0; index < view.locks.size(); ++index)
     if (!co_await quorum.bear_out(*decided_proof(view, index))) co_return false;
   co_return true;
+}
+
+// E9: a locked account migrates only after the decision, and a confirmation is executed in the instance's epoch. So it is
+// enough that all accounts have migrated, and that one has not used its number in that epoch.
+Task<std::optional<InstanceView>> InstanceDriver::Impl::find_lapsed(Uid instance) {
+  const auto start = co_await start_proof(instance);
+  if (!start) co_return std::nullopt;
+  const Epoch epoch = find_start(*start, instance)->epoch;
+  if (epoch >= quorum.network().epoch) co_return std::nullopt;
+  InstanceView view = empty_view(instance, *start);
+  for (const Participant& one : view.terms.accounts) {
+    const Weight migrated = co_await migrated_weight(quorum, one.account);
+    if (migrated < quorum.network().committee.quorum()) co_return std::nullopt;
+  }
+  for (const Participant& one : view.terms.accounts) {
+    const auto deniers = co_await quorum.find_deniers(one.account, one.sequence_number);
+    if (!deniers.empty()) co_return view;
+    const auto proof = co_await quorum.fetch_proof(one.account, one.sequence_number);
+    const Request* executed = proof ? vouched_request(*proof, one.sequence_number) : nullptr;
+    if (executed != nullptr && executed->epoch != epoch) co_return view;
+  }
+  co_return std::nullopt;
 }
 
 Task<Outcome<InstanceView>> InstanceDriver::Impl::as_of_today(Uid instance, Outcome<InstanceView> reported) {
