@@ -30,12 +30,16 @@ std::string name_of_key(const Network& network, ValidatorIndex seat, const Publi
   return std::ranges::any_of(network.newest().committee.validators(), is_namesake) ? name + " (retired)" : name;
 }
 
+// No head names its epochs, so a copy with a forged epoch makes real certificates and fees look wrong.
+bool depends_on_epochs(const AuditFault& fault) {
+  return fault.rule == "certificate" || fault.rule == "state" || fault.rule == "supply";
+}
+
 }  // namespace
 
-// No head names its epochs, so a copy with a forged epoch makes real certificates and fees look wrong.
 bool Source::is_proven(const AuditFault& fault) const {
-  const bool depends_on_epochs = fault.rule == "certificate" || fault.rule == "state" || fault.rule == "supply";
-  return fault.is_signed && (!depends_on_epochs || work_.has_all_epochs || work_.network.newest().epoch == first_epoch);
+  return fault.is_signed &&
+         (!depends_on_epochs(fault) || work_.has_all_epochs || work_.network.newest().epoch == first_epoch);
 }
 
 // The signed faults that were found at this URL, or else those that other URLs prove against the same key.
@@ -43,11 +47,13 @@ Faults Source::key_faults() const {
   if (state_ == nullptr) return {};
   Faults faults = state_->faults;
   if (faults.count > 0 || !state_->chain.key) return faults;
+  // Otherwise this source could not contradict an epoch that the other URL has forged.
+  const bool publishes_all_epochs = own_network_.newest().epoch == work_.network.newest().epoch;
   for (const SourceState& other : work_.sources) {
     if (!may_link_with(other)) continue;
     for (AuditFault fault : other.faults.listed) {
       fault.what += fmt::format(" (found at {})", other.url);
-      if (is_proven(fault)) faults.add(std::move(fault));
+      if (is_proven(fault) && (publishes_all_epochs || !depends_on_epochs(fault))) faults.add(std::move(fault));
     }
   }
   return faults;

@@ -406,9 +406,14 @@ TEST_F(SourceTest, a_copy_with_a_forged_epoch_charges_no_key) {
   protocol::testing::TestNetwork later;  // which has made the same first decision
   later.begin_epoch({1, 2});
   const Request request{Epoch(1), net_.uid(0), {}, Hash{net_.id().bytes}, Skip{}};
+  const testing::Buckets lagging;
+  bucket_.publish();
+  ASSERT_TRUE(mirror(bucket_, lagging));
   bucket_.execute(net_.uid(0), later.proof(request, {1, 2, 3}));
   bucket_.publish();
   Bucket::put(*bucket_.certified, ledger::epoch_key(Epoch(1)), codec::encode(forged));
+  audit({bucket_, lagging});
+  EXPECT_TRUE(report_.sources[1].faults.empty()) << "it does not publish that epoch";
   Bucket honest(net_, 3);
   audit({bucket_, honest}, {.state_file = directory_ / "state"});
   LocalAudit watch(net_, {bucket_, honest});
