@@ -79,17 +79,10 @@ bool blames_clock(const ErrorResponse& refusal) {
           refusal.message.contains("x-ms-date"));
 }
 
-bool refuses_keys(const ErrorResponse& refusal) {
-  return refusal.code.empty() ||  // a response to HEAD may have no code
-         refusal.code == "AuthorizationFailure" || failed_to_authenticate(refusal);
-}
-
 Task<StoreResult<http::Response>> AzureStore::send(HttpCall call) {
   return send_with_keys(
       *client_, keys_, [this, call = std::move(call)](const auto& keys) { return signed_request(call, keys); },
-      [](const http::Response& answer) {
-        return (answer.status == 401 || answer.status == 403) && refuses_keys(refusal_of(answer));
-      });
+      [](const http::Response& answer) { return answer.status == 401 || answer.status == 403; });
 }
 
 Task<StoreResult<TemporaryCredentials<AzureKeys>>> AzureStore::find_keys() {

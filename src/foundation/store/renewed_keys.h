@@ -19,6 +19,8 @@ namespace zef::store {
 // Credential services are nearby, or on the same machine.
 inline constexpr Duration renew_before = std::chrono::minutes(5);
 inline constexpr Duration ask_again_after = std::chrono::minutes(1);  // for what expires soon, or has expired
+// A role that lacks a permission is refused in every request, which must not flood its issuer.
+inline constexpr Duration reissue_interval_min = std::chrono::seconds(5);
 
 template <class Keys>
 struct TemporaryCredentials {
@@ -51,8 +53,10 @@ class RenewedKeys {
   // The store refused these. Whether there are others now: then the request is worth another try.
   [[nodiscard]] Task<bool> replaced(Keys refused) {
     if (!credentials_ || credentials_->keys != refused) co_return true;
+    if (credentials_->expires && !fetching_ && executor_.now() < next_reissue_) co_return false;
     begin_fetch();
     co_await fetched_.wait();
+    next_reissue_ = executor_.now() + reissue_interval_min;
     co_return credentials_->keys != refused;
   }
 
@@ -90,6 +94,7 @@ class RenewedKeys {
   std::optional<TemporaryCredentials<Keys>> credentials_;
   std::optional<StoreError> error_;  // of the last fetch that failed
   MonotonicTime ask_again_{};
+  MonotonicTime next_reissue_{};  // of temporary credentials that the store refuses
   bool fetching_ = false;
   bool failed_ = false;  // the last fetch
   Event fetched_;

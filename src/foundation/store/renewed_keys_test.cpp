@@ -25,5 +25,20 @@ TEST(RenewedKeys, stay_far_from_their_end_while_only_monitored) {
   EXPECT_EQ(loans, 3);
 }
 
+TEST(RenewedKeys, lasting_refusals_do_not_flood_the_issuer) {
+  zef::testing::ManualExecutor executor;
+  int loans = 0;
+  RenewedKeys<int> keys(executor, [&] {
+    ++loans;
+    return lend_until(executor.wall_now() + std::chrono::hours(1));
+  });
+  ASSERT_TRUE(executor.run_until(keys.get()));
+  for (const int expected : {2, 3}) {
+    for (int i = 0; i < 10; ++i) EXPECT_FALSE(executor.run_until(keys.replaced(1)));
+    EXPECT_EQ(loans, expected);
+    executor.advance(reissue_interval_min);
+  }
+}
+
 }  // namespace
 }  // namespace zef::store

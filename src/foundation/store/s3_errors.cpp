@@ -65,9 +65,9 @@ std::string advice_for(const ErrorResponse& refusal, ErrorCause cause, const S3L
 }  // namespace
 
 bool refuses_credentials(const ErrorResponse& refusal) {
-  return has_expired(refusal) ||
-         is_one_of(refusal.code, {"InvalidAccessKeyId", "SignatureDoesNotMatch", "InvalidSecurity", "InvalidToken"}) ||
-         (refusal.code.empty() && refusal.status == 403);  // a response to HEAD has no code
+  // Whatever the code: credentials are also revoked by withdrawing their permissions, or by suspending their user.
+  return refusal.status == 401 || refusal.status == 403 || has_expired(refusal) ||
+         is_one_of(refusal.code, {"InvalidAccessKeyId", "SignatureDoesNotMatch", "InvalidSecurity", "InvalidToken"});
 }
 
 StoreError s3_error(const ErrorResponse& refusal, bool writes, const S3Location& location) {

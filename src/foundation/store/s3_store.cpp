@@ -85,8 +85,7 @@ Task<StoreResult<http::Response>> S3Store::send(HttpCall call) {
   return send_with_keys(
       *client_, *credentials_, [this, call = std::move(call)](const auto& keys) { return signed_request(call, keys); },
       [](const http::Response& answer) {
-        return answer.status == 401 ||
-               (answer.status >= 400 && answer.status < 500 && refuses_credentials(refusal_of(answer)));
+        return answer.status >= 400 && answer.status < 500 && refuses_credentials(refusal_of(answer));
       });
 }
 

@@ -155,7 +155,7 @@ TEST_F(S3, google_takes_the_token_of_the_service_account_and_a_new_one_when_that
   });
   FakeBucket bucket;
   server_ = std::make_unique<FakeServer>([&](const FakeRequest& request) {
-    if (request.header("authorization") != "Bearer T2") return refusal(401, "AuthenticationRequired");
+    if (request.header("authorization") == "Bearer T1") return refusal(401, "AuthenticationRequired");
     return request.method == "DELETE" ? refusal(403, "AccessDenied") : bucket.answer(request);
   });
   const VariableLookup local = [&](const std::string& name) {
@@ -203,6 +203,7 @@ TEST_F(S3, etags_stand_without_quotes_where_the_store_wants_them_so) {
 TEST_F(S3, new_credentials_are_used_when_the_old_ones_are_refused) {
   std::mutex guards_good;
   std::string good = "OLD";
+  std::string code = "InvalidAccessKeyId";
   const zef::testing::TempDirectory directory;
   const auto set = [&](const char* in_file, const char* in_store) {
     std::ofstream(directory / "keys") << "[p]\naws_secret_access_key=S\naws_access_key_id=" << in_file << "\n";
@@ -211,8 +212,7 @@ TEST_F(S3, new_credentials_are_used_when_the_old_ones_are_refused) {
   };
   server_ = std::make_unique<FakeServer>([&](const FakeRequest& request) {
     const std::lock_guard lock(guards_good);
-    if (!request.header("authorization").contains("Credential=" + good + "/"))
-      return refusal(403, "InvalidAccessKeyId");
+    if (!request.header("authorization").contains("Credential=" + good + "/")) return refusal(403, code);
     return FakeReply{.headers = {{"ETag", "\"x\""}}, .body = request.body};
   });
   const VariableLookup files_only = [&](const std::string& name) {
@@ -229,6 +229,14 @@ TEST_F(S3, new_credentials_are_used_when_the_old_ones_are_refused) {
   const auto refused = create();
   ASSERT_FALSE(refused.has_value());
   EXPECT_TRUE(refused.error().message.contains("does not know this access key")) << refused.error().message;
+  for (const char* revoked : {"AccessDenied", "UserSuspended", "AllAccessDisabled"}) {
+    {
+      const std::lock_guard lock(guards_good);
+      code = revoked;
+    }
+    set(revoked, revoked);
+    EXPECT_TRUE(create().has_value()) << revoked;
+  }
 }
 
 TEST_F(S3, a_server_that_ignores_conditions_is_refused_by_the_probe) {

@@ -94,7 +94,8 @@ class AwsKey final : public CloudKey {
       nlohmann::json& answer = response.json;
       if (response.succeeded()) co_return std::move(answer);
       const std::string type = codec::text_member(answer, "__type");
-      const bool keys_are_bad = type.contains("Token") || type.contains("UnrecognizedClient");
+      const bool keys_are_bad = type.contains("Token") || type.contains("UnrecognizedClient") ||
+                                type.contains("AccessDenied") || type.contains("InvalidSignature");
       if (keys_are_bad && !again && co_await credentials_->replaced(*keys)) continue;
       std::string why = codec::text_member(answer, "message");
       if (why.empty()) why = codec::text_member(answer, "Message");

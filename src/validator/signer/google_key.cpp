@@ -52,7 +52,8 @@ class GoogleKey final : public CloudKey {
       ZEF_CO_TRY_ASSIGN(auto& response, co_await send_to(google_kms, *client_, std::move(with_token)));
       nlohmann::json& answer = response.json;
       if (response.succeeded()) co_return std::move(answer);
-      if (response.status == 401 && !again && co_await token_.replaced(*token)) continue;
+      const bool token_is_bad = response.status == 401 || response.status == 403;
+      if (token_is_bad && !again && co_await token_.replaced(*token)) continue;
       std::string why =
           answer.is_object() && answer.contains("error") ? codec::text_member(answer["error"], "message") : "";
       if (response.status == 403 && why.contains("scope"))
