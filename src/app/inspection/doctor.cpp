@@ -74,6 +74,13 @@ bool names_anchor(const Error& error) {
   return error.kind == ErrorKind::refused || error.object.starts_with(ledger::anchor_prefix);
 }
 
+// Whether a worker's scrub rewrites or supersedes this object. Findings on other objects name their own remedy.
+bool scrub_may_repair(const std::string& key, ledger::StoreFormat format) {
+  if (key.starts_with("shards/")) return format >= ledger::StoreFormat::anchored;
+  if (key.starts_with("epochs/")) return key != ledger::ballot_key();
+  return key.starts_with("checkpoints/") || key.starts_with("tables/") || key.contains("/log/");
+}
+
 // Whether the bucket still has the last head that the validator signed, and its catalogs. `zef audit` checks the rest.
 Task<Result<void>> check_last_publication(store::ObjectStore& own, store::ServerStore& certified) {
   ZEF_CO_TRY_ASSIGN(const auto& last, co_await books::read_last_head(own));
@@ -277,16 +284,22 @@ void Doctor::check_objects() {
     return (void)report_.add(
         health::passed(Check::store, done ? "the shard map, checkpoints, WAL and books are intact"
                                           : "no damage found, but not all objects were verified: raise --timeout-s"));
-  const bool repairing = request_scrub();
+  const bool asked = request_scrub();
+  const ledger::StoreFormat format =
+      run_within(loop(), step_time_max, ledger::read_format(access_->store->store())).value_or(ledger::default_format);
   for (std::string line : found | std::views::take(findings_max)) {
+    // No scrub repairs the store's refusal to return an object.
+    const bool repairing = asked && (done || ledger::is_damage(done.error()) || line != done.error().message);
     const std::string key = line.substr(0, line.find(':')), what = line.substr(0, line.find(". "));
     if (key.ends_with("/head") && repairing)
       line = what + ". From store format 5 on, a failover or a restart of that worker replaces it";
     else if (repairing && key.starts_with("books/"))
       line =
           what + ". If it was published, the workers are copying it back: run 'zef doctor' again. Otherwise restore it";
-    else if (repairing && key.contains('/'))
-      line = what + ". The workers are attempting a repair: run 'zef doctor' again";
+    else if (repairing && scrub_may_repair(key, format))
+      line = what +
+             ". The workers are attempting a repair, which needs an intact copy in their memory or the store: run 'zef "
+             "doctor' again. If this finding remains, follow the runbook";
     report_.add(health::failure(Cause::store_damaged, line));
   }
 }

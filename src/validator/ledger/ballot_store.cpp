@@ -67,6 +67,15 @@ Task<Result<Ballot>> read_ballot(store::ObjectStore& store) {
   co_return std::move(ballot.value);
 }
 
+Task<Result<std::optional<std::string>>> find_broken_ballot(store::ObjectStore& store) {
+  ZEF_CO_TRY_ASSIGN(const auto& copy, co_await read_ballot_at(store, anchored_ballot_key));
+  ZEF_CO_TRY_ASSIGN(const auto& own, co_await read_ballot_at(store, ballot_key()));
+  ZEF_CO_TRY(check_one_intact(own, copy));
+  std::optional<std::string> key;
+  if (own.intact != copy.intact) key = own.intact ? std::string(anchored_ballot_key) : ballot_key();
+  co_return key;
+}
+
 Task<Result<void>> cast_vote(store::ObjectStore& store, CastVote vote) {
   ZEF_CO_TRY_ASSIGN(const auto& owners, co_await read_owners(store));
   ZEF_CO_TRY_ASSIGN(const StoreFormat format, co_await read_format(store));

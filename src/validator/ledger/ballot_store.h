@@ -6,6 +6,8 @@
 #pragma once
 
 #include <functional>
+#include <optional>
+#include <string>
 
 #include "base/result.h"
 #include "base/task.h"
@@ -16,6 +18,10 @@ namespace zef::ledger {
 
 // The store's ballot; an empty one if there is none. Errors: corrupt, and those of the store.
 Task<Result<protocol::Ballot>> read_ballot(store::ObjectStore& store);
+
+// For format 5: the key of the ballot that is damaged or missing while the other is intact, which copy_ballot()
+// repairs. Errors: corrupt (neither is intact), and those of the store.
+Task<Result<std::optional<std::string>>> find_broken_ballot(store::ObjectStore& store);
 
 // Changes the ballot by compare-and-set, before the vote may be signed. Errors: refused (`vote` has refused).
 using CastVote = std::function<std::expected<protocol::Ballot, std::string>(protocol::Ballot)>;

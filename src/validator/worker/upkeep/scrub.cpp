@@ -37,6 +37,14 @@ Task<Result<void>> scrub_copied(store::ObjectStore& store, std::set<std::string>
   co_return Result<void>{};
 }
 
+Task<Result<void>> scrub_ballots(store::ObjectStore& store, ledger::StoreFormat format, std::set<std::string>& found) {
+  if (format < ledger::StoreFormat::anchored) co_return note_finding(found, co_await ledger::read_ballot(store));
+  const auto broken = co_await ledger::find_broken_ballot(store);
+  if (broken && *broken)
+    found.insert(fmt::format("{}: damaged or missing; the workers rewrite it from the other ballot", **broken));
+  co_return note_finding(found, broken);
+}
+
 Task<Result<std::monostate>> scrub_tables_of(tables::TableReader& reader, protocol::ShardId id, ScrubReport& report) {
   if (report.tables.contains(id))
     for (const shard::Table& table : *report.tables.at(id))
@@ -130,7 +138,7 @@ Task<Result<void>> scrub_store(Executor& executor, store::ObjectStore& store, Rn
   ZEF_CO_TRY_ASSIGN(const auto& owners, co_await read_owners(store));  // A1: before the map
   if (!owners.intact && format >= StoreFormat::anchored)
     found.insert(fmt::format("{}: damaged or missing; the workers rebuild it", owners_key));
-  ZEF_CO_TRY(note_finding(found, co_await read_ballot(store)));
+  ZEF_CO_TRY(co_await scrub_ballots(store, format, found));
   ZEF_CO_TRY(co_await scrub_copied(store, found));
   ZEF_CO_TRY_ASSIGN(const auto& survey, co_await survey_map(executor, store));
   for (const auto& [shard, why] : survey.unreadable) found.insert(why.message);

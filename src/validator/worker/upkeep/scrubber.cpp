@@ -2,6 +2,7 @@
 
 #include "base/log.h"
 #include "base/mutant.h"
+#include "ledger/ballot_store.h"
 #include "ledger/epochs.h"
 #include "ledger/fencing.h"
 #include "ledger/objects.h"
@@ -20,6 +21,15 @@ namespace {
 bool is_same_ownership(const ledger::ShardEntry& adopted, const ledger::ShardEntry& stored) {
   return stored.owner == adopted.owner && stored.epoch == adopted.epoch &&
          (adopted.range_id() == 0 || stored.range_id() == adopted.range_id());
+}
+
+// A9. Errors: corrupt (neither ballot is intact), and those of the store.
+Task<Result<void>> repair_ballot(store::ObjectStore& store) {
+  ZEF_CO_TRY_ASSIGN(const auto& broken, co_await ledger::find_broken_ballot(store));
+  if (!broken) co_return Result<void>{};
+  ZEF_CO_TRY(co_await ledger::copy_ballot(store, store));
+  log::warning("worker", "{} was damaged or missing, and has been repaired", *broken);
+  co_return Result<void>{};
 }
 
 }  // namespace
@@ -168,8 +178,11 @@ Task<Result<void>> Scrubber::pass(Groups groups, bool full) {
     if (still_serves(one) && !refused.contains(one.shard)) parts_.shards.find(one.shard)->adopted = one.entry;
   ZEF_CO_TRY(co_await ledger::allowing_damage(finish_upgrade()));
   if (!full) co_return Result<void>{};
-  if (parts_.watermark.started())
+  if (parts_.watermark.started()) {
     ZEF_CO_TRY(co_await ledger::raise_format(parts_.store, ledger::StoreFormat::anchored));
+    ZEF_CO_TRY_ASSIGN(const auto& ballots, co_await ledger::allowing_damage(repair_ballot(parts_.store)));
+    if (!ballots) unrepaired_ = ballots.error().message;
+  }
   if (!mutant("lost_epoch_stays")) ZEF_CO_TRY(co_await ledger::write_epochs(parts_.store, parts_.network));
   co_return co_await repair_objects(std::move(own));
 }

@@ -114,6 +114,26 @@ TEST_F(Repair, of_a_lost_format) {
   EXPECT_EQ(get(ledger::format_key()), format);
 }
 
+TEST_F(Repair, of_either_ballot_needs_the_other) {
+  const Bytes ballot = get(ledger::ballot_key());
+  const std::vector<std::string> keys{ledger::ballot_key(), ledger::anchored_ballot_key};
+  const auto spoil = [this](const std::string& key, bool is_lost) {
+    EXPECT_TRUE(run(joined.del(key)));
+    if (!is_lost) EXPECT_TRUE(run(joined.put_if_absent(key, store::content(Bytes(3)))));
+  };
+  for (const std::string& key : keys)
+    for (const bool is_lost : {false, true}) {
+      spoil(key, is_lost);
+      EXPECT_THAT(findings(), ::testing::ElementsAre(::testing::StartsWith(key)));
+      pass(61);
+      EXPECT_THAT(findings(), ::testing::IsEmpty());
+      EXPECT_EQ(get(ledger::ballot_key()), ballot);
+    }
+  for (const std::string& key : keys) spoil(key, false);
+  pass(61);
+  EXPECT_THAT(findings(), ::testing::ElementsAre(::testing::HasSubstr("no intact copy")));
+}
+
 TEST_F(Repair, is_not_for_a_worker_that_was_replaced) {
   const auto zombie = validator.detach(home);
   const ledger::WorkerId successor = validator.start(home).id();
