@@ -423,6 +423,8 @@ export interface Report {
   parties: Party[];
   decided: Decision | null;
   waitsFor: Uid[];
+  /** Whether it is undecided, and its epoch ended before all accounts locked. */
+  expired?: boolean;
   /** The closed accounts that an undecided settlement pays. `decide` then aborts it. */
   closedRecipients?: Uid[];
   /** The network's currency, in which `objection` shows amounts. */

@@ -20,7 +20,7 @@ import { creatorOf, feeOfLock, newOwnerOf, receivedPlace, sampleRequest, sum } f
  *             owner: string | null, balance: bigint, receives: string | null, pays: bigint, gets: bigint, fee: bigint }} Party
  * @typedef {{ instance: string, creator: string, swap: boolean, legs: { from: string, recipient: string, amount: bigint }[],
  *             parties: Party[], decided: import("./instance.js").Decision | null, waitsFor: string[],
- *             closedRecipients?: string[], currency?: import("./amounts.js").Currency | null }} Report
+ *             expired?: boolean, closedRecipients?: string[], currency?: import("./amounts.js").Currency | null }} Report
  * @typedef {import("./client.js").Signing} Signing
  */
 
@@ -29,12 +29,14 @@ import { creatorOf, feeOfLock, newOwnerOf, receivedPlace, sampleRequest, sum } f
  * @param {Report} report @param {string} account
  * @param {bigint} atLeast minimum balance of the account received, before it pays its fee for the swap
  */
-export function objection({ parties, decided, swap, closedRecipients = [], currency = null }, account, atLeast = 0n) {
+export function objection(report, account, atLeast = 0n) {
+  const { parties, decided, swap, expired, closedRecipients = [], currency = null } = report;
   const shown = (/** @type {bigint} */ units) => amountInMessage(units, currency);
   if (decided) return `the proposal is already ${decided.toLowerCase()}`;
   const own = parties.find((it) => it.account === account || it.address === account.toLowerCase());
   if (!own) return `account ${account} is not among the participants (${parties.map((it) => it.account).join(", ")})`;
   if (own.locked) return `account ${account} is already locked`;
+  if (expired) return "the proposal is from an earlier epoch, so no account can lock into it; propose it again";
   for (const it of parties.filter((party) => !party.locked)) {
     if (it.gone)
       return `account ${it.account} has advanced to operation ${it.next}, so the proposal can only be aborted`;
@@ -134,6 +136,7 @@ export class Swaps {
       currency: this.client.network.currency,
       decided: instance.decision,
       waitsFor: instance.commit ? [] : parties.filter((it) => !it.locked).map((it) => it.account),
+      expired: !instance.commit && !instance.allLocked && instance.epoch < this.client.network.epoch, // E9
       closedRecipients: await closed,
     };
   }
@@ -151,7 +154,7 @@ export class Swaps {
   }
 
   /** @param {Instance} instance @param {number} place @returns {Promise<Party>} */
-  async #party({ terms, locks, commit }, place) {
+  async #party({ terms, locks, commit, epoch }, place) {
     const { account, sequence_number: number } = terms.accounts[place];
     const lock = locks[place]?.value.kind.Lock.request;
     const early = lock || commit ? null : this.#headAt(account, number);
@@ -175,7 +178,7 @@ export class Swaps {
       receives: legs ? null : terms.accounts[receivedPlace(terms, place)].account,
       pays,
       gets: total("recipient"),
-      fee: feeOfLock(this.client.network, terms, sampleRequest(this.client.network.epoch, account, {})),
+      fee: feeOfLock(this.client.network, terms, sampleRequest(epoch, account, {})),
     };
   }
 

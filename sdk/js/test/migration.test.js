@@ -9,7 +9,7 @@ import { promisify } from "node:util";
 
 import { fromHex } from "../src/bytes.js";
 import { sleep } from "../src/gateways.js";
-import { Client, decode, keysOf, Network, NotPossible, Swaps, types, Unavailable } from "../src/index.js";
+import { Client, decode, keysOf, Network, NotPossible, objection, Swaps, types, Unavailable } from "../src/index.js";
 
 const given = JSON.parse(process.env.ZEF_NETWORK ?? "null");
 
@@ -91,6 +91,7 @@ test("a change of epoch in a real network", { skip: !given?.dir }, async (t) => 
   await abort((await abandonLock("9", "10", [0])).instance, "9");
   await pay(await newClient(without(2)), "11");
   const unlocked = (await swaps.propose({ ...signer("15"), accounts: ["15", "0"] })).instance;
+  const offered = await swaps.inspect(unlocked);
   const missing = new Swaps(await newClient(without(1)));
   const missed = (await missing.propose({ ...signer("12"), accounts: ["13", "0"] })).instance;
   await missing.accept({ ...signer("13"), instance: missed, delegate: keys[16] });
@@ -150,6 +151,12 @@ test("a change of epoch in a real network", { skip: !given?.dir }, async (t) => 
 
   await t.test("a validator that lags is caught up, when its standing and vote are needed", async () => {
     assert.equal((await pay(await newClient(without(3)), "11")).request.sequence_number, 1n);
+  });
+
+  await t.test("a swap of the epoch before keeps its fees, and is reported as expired", async () => {
+    const report = await new Swaps(await newClient()).inspect(unlocked);
+    assert.deepEqual([offered.expired, report.expired, report.parties[0].fee], [false, true, offered.parties[0].fee]);
+    assert.match(objection(report, "15"), /earlier epoch/);
   });
 
   await t.test("no lock is signed for a swap of the epoch before", async () => {
