@@ -79,8 +79,9 @@ class Actor {
     const { from, to } = this.command;
     const { balance } = await this.client.account(from);
     if (balance <= reserve) return { from, to, amount: 0n };
-    const { cost } = await this.client.pay({ from, to, amount: 1n, ...this.authority, dryRun: true });
-    return { from, to, amount: balance - reserve - (cost - 1n) };
+    const least = BigInt(this.client.network.newest.fees.min_credit);
+    const { cost } = await this.client.pay({ from, to, amount: least, ...this.authority, dryRun: true });
+    return { from, to, amount: balance - reserve - (cost - least) };
   }
 
   async transfer(more = {}) {

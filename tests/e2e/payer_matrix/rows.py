@@ -8,7 +8,7 @@ from pairwise import cover_pairs
 from .cells import ACCOUNTS, CELLS, OPERATIONS, REFUSED, SUPPORTED, Cell
 
 INTERRUPTIONS = ("none", "votes", "certificate", "restore", "copy", "rival", "twice")  # scenarios.py defines them
-EPOCHS = ("genesis", "degraded", "unswept", "replaced", "swept")  # stage.py defines them
+EPOCHS = ("genesis", "degraded", "unswept", "replaced", "swept", "retired")  # stage.py defines them
 
 
 class Row(typing.NamedTuple):
@@ -51,6 +51,8 @@ def pinned():
         *before_the_sweep("old-certificate", "reference", "payouts", "invoice"),
         *before_the_sweep("late-approval", "transfer", "close", accounts=("shared", "cold")),
         *before_the_sweep("rival", "transfer", "open"),
+        *each("retired", "old-votes", "transfer", "reference", "cheque"),
+        *each("retired", "old-certificate", "reference", "payouts", "invoice"),
         *each("degraded", "rival", *OPERATIONS),
         *each("genesis", "restore", "reference"),
         *each("genesis", "twice", "transfer", "cheque"),

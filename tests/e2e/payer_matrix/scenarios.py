@@ -12,6 +12,7 @@ from .cells import CELLS, Refused
 from .cli_payer import DRY_RUNS, CliPayer
 from .oracle import effects_of, intended_by
 from .payer import Action, Result
+from .stage import MIN_CREDIT
 
 ONCE_ONLY = ("everything", "close", "swap")  # nothing is left for a second one
 DEAF_SECONDS = 7  # longer than a client waits for one query
@@ -273,14 +274,17 @@ def missed_payment(case):
 
 
 def killed_in_old_epoch(moment):
-    """The client dies before the epoch changes, and resumes afterwards."""
+    """The client dies before the epoch changes, and resumes afterwards. Its amount is below the new minimum."""
 
     def scenario(case):
         payer, oracle = case.payer, case.oracle
-        action = payer.begin(case.action)
+        # A cheque must cover the rise of the fee for its claim.
+        amount = case.action.amount if case.row.operation == "cheque" else MIN_CREDIT // 2
+        action = payer.begin(dataclasses.replace(case.action, amount=amount))
         payer.run(action, kill_at=moment)
         yield
-        case.miss_credit()
+        if case.row.epoch == "replaced":
+            case.miss_credit()
         yield
         oracle.succeeds(action, payer.resume)
         if action.reference:

@@ -2,11 +2,12 @@
 
 genesis   No epoch has changed.
 degraded  As genesis, but validator 0 goes offline and never returns.
-unswept   An epoch has raised the fees, and no account has migrated.
+unswept   An epoch has raised the fees and the minimum credit, and no account has migrated.
 swept     As unswept, after the sweep.
 replaced  An unswept epoch has replaced seats 2 and 3. Validator 1 and the newcomers, a quorum, have missed the rows'
           last events of the old epoch. Validator 0 has executed them, and has been offline since the adoption. Only the
           retired validators can therefore tell a client. With one replaced seat, every quorum would have a witness.
+retired   An epoch has replaced seats 2 and 3. The sweep has succeeded, and the replaced validators have stopped.
 """
 import contextlib
 import itertools
@@ -20,6 +21,7 @@ from .ledger import BALANCE, Ledger
 from .relay import Relays
 
 OFFLINE, FORGETFUL, REPLACED = 0, 1, (2, 3)
+MIN_CREDIT = 70  # after a change of epoch; below the amount of every payment that is signed then
 FAST = ("--flush-delay-ms", 2)
 
 
@@ -85,24 +87,31 @@ class Stage(contextlib.ExitStack):
         if self.epoch in ("genesis", "degraded"):
             self.seats[OFFLINE].is_online = self.epoch == "genesis"
             return
-        newcomers = {seat: self.start_newcomer(seat) for seat in REPLACED if self.epoch == "replaced"}
+        newcomers = {seat: self.start_newcomer(seat) for seat in REPLACED if self.epoch in ("replaced", "retired")}
         proposal = os.path.join(self.directory, "next.json")
-        self.operate("epoch", "draft", "--out", proposal, "--fees-by", 10, *(it[0] for it in newcomers.values()))
+        prices = ("--fees-by", 10, "--min-credit", MIN_CREDIT)
+        self.operate("epoch", "draft", "--out", proposal, *prices, *(it[0] for it in newcomers.values()))
         self.operate("epoch", "approve", proposal, "--yes")
         if newcomers:
             self.operate("validator", "catch-up", proposal)
+        if self.epoch == "replaced":
             self.seats[FORGETFUL].is_online = False
             miss()
             self.seats[FORGETFUL].is_online = True
         self.operate("epoch", "adopt", proposal)
         self.is_changed = True
         self.ledger.fees.append(read(proposal)["next"]["fees"])
+        outgoing = [self.seats[seat] for seat in newcomers]
         for seat, (_, relay, gateway) in newcomers.items():
             self.ledger.retired[seat] = self.ledger.members[seat]
             self.ledger.members[seat], self.seats[seat] = gateway, relay
-        self.seats[OFFLINE].is_online = not newcomers
-        if self.epoch == "swept":
+        self.seats[OFFLINE].is_online = self.epoch != "replaced"
+        if self.epoch in ("swept", "retired"):
             self.operate("epoch", "sweep")
+        if self.epoch == "retired":
+            self.ledger.retired.clear()
+            for relay in outgoing:
+                relay.is_online = False
 
     def online_members(self):
         return [url for url, relay in zip(self.ledger.members, self.seats) if relay.is_online]
