@@ -128,6 +128,7 @@ NewEpoch Operators::draft(const std::vector<PlannedSeat>& seats) {
     info.weight = seats[index].weight;
   }
   if (rng_.chance(500'000)) next.fees.base = rng_.between(1, 8);
+  next.fees.min_credit = Amount(10);  // above the legs of earlier settlements (User::propose), and no other amount
   reassign_vacant_shares(next);
   return next;
 }

@@ -407,9 +407,12 @@ Task<Outcome<void>> User::propose(Process& process, AccountDriver& driver) {
   Functionality functionality = AtomicSwap{};
   if (rng.chance(600'000)) {
     AtomicPayments payments;
-    for (std::size_t i = 0; i < participants.size(); ++i)
-      payments.legs.push_back(
-          {participants[i].account, participants[(i + 1) % participants.size()].account, Amount(rng.between(10, 300))});
+    const bool minimum_will_rise = world_.workload.epochs_to_come && world_.workload.decided == first_epoch;
+    for (std::size_t i = 0; i < participants.size(); ++i) {
+      const Amount usual(rng.between(10, 300));
+      payments.legs.push_back({participants[i].account, participants[(i + 1) % participants.size()].account,
+                               minimum_will_rise && i == 0 ? Amount(2) : usual});
+    }
     functionality = std::move(payments);
   }
   ZEF_CO_TRY_ASSIGN(auto& started, co_await driver.start_instance(std::move(functionality), std::move(participants)));
