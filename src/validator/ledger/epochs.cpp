@@ -31,12 +31,22 @@ bool is_intact_epoch(const Network& network, const Adoption& stored, const Adopt
          (stored.what.next.number == epoch && check_signed(network.in(Epoch(epoch.value() - 1)), stored).has_value());
 }
 
+// Concurrent or interrupted writers can leave the votes of another quorum in the copy, which then reads as damage.
+Task<Result<void>> align_epoch_copy(store::ObjectStore& store, std::string key, Bytes bytes) {
+  ZEF_CO_TRY_ASSIGN(const auto& copy, co_await read_copy(store, key));
+  if (!copy || *copy == bytes) co_return Result<void>{};
+  co_return co_await write_copy(store, std::move(key), std::move(bytes));
+}
+
 Task<Result<void>> restore_epoch(store::ObjectStore& store, const Network& network, Adoption known) {
   const std::string key = epoch_key(known.what.next.number);
   const auto stored = co_await read_object<Adoption>(store, key);
   if (!stored && !is_damage(stored.error())) co_return std::unexpected(stored.error());
   if (stored && !*stored) co_return co_await create_epoch(store, std::move(known));
-  if (stored && is_intact_epoch(network, **stored, known)) co_return Result<void>{};
+  if (stored && is_intact_epoch(network, **stored, known)) {
+    ZEF_CO_TRY(co_await allowing_damage(align_epoch_copy(store, key, codec::encode(**stored))));
+    co_return Result<void>{};
+  }
   ZEF_CO_TRY(co_await repair_object(store, key, encode_object(known)));
   co_return co_await write_copy(store, key, codec::encode(known));
 }

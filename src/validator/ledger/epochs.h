@@ -18,7 +18,7 @@ Task<Result<std::uint64_t>> load_epochs(store::ObjectStore& store, const protoco
 Task<Result<void>> keep_epochs(store::ObjectStore& store, const protocol::Network& network,
                                std::vector<protocol::Adoption> decisions);
 
-// Writes the known epochs that the store lacks, or has in a damaged object.
+// Writes the known epochs that the store lacks, or has in a damaged object, and corrects a copy that differs.
 Task<Result<void>> write_epochs(store::ObjectStore& store, const protocol::Network& network);
 
 }  // namespace zef::ledger

@@ -4,6 +4,7 @@
 
 #include "base/testing/manual_executor.h"
 #include "base/testing/seeded_rng.h"
+#include "ledger/copies.h"
 #include "ledger/epochs.h"
 #include "ledger/objects.h"
 #include "ledger/reserved_store.h"
@@ -42,6 +43,17 @@ struct StoreKey : ::testing::Test {
   protocol::testing::TestNetwork net{{}};
   protocol::PublicKey founding, seated, next = protocol::testing::test_key(900).public_key();
 };
+
+TEST_F(StoreKey, the_copy_of_an_epoch_follows_its_intact_object) {
+  initialise();
+  const std::string key = epoch_key(protocol::Epoch(1));
+  protocol::Adoption other = net.network().epochs->decisions()[0];
+  other.what.round = protocol::Round(1);
+  ASSERT_TRUE(executor.run_until(write_copy(*store, key, codec::encode(other))));
+  ASSERT_FALSE(executor.run_until(get_copied(nullptr, *store, key)).has_value());
+  ASSERT_TRUE(executor.run_until(write_epochs(*store, net.network())));
+  EXPECT_TRUE(executor.run_until(get_copied(nullptr, *store, key)).has_value());
+}
 
 TEST_F(StoreKey, a_reserved_store_accepts_no_other_key) {
   ASSERT_TRUE(executor.run_until(reserve_store(*store, rng, next)));
