@@ -29,6 +29,15 @@ for (const [amount, validators] of Object.entries(votes)) {
   }
 }
 """
+# Prints why a payment from the account fails.
+paying = """
+const { Client, Key, Network } = await import(process.env.LIBRARY);
+const { readFile } = await import("node:fs/promises");
+const { genesis, gateways, phrase, account } = JSON.parse(process.env.ACCIDENT);
+const client = new Client(await Network.fromGenesis(await readFile(genesis, "utf8")), gateways, { tries: 2 });
+const key = await Key.fromPhrase(phrase, Number(account));
+await client.pay({ from: account, to: "0", amount: 5n, key, save() {} }).catch((error) => console.log(error.message));
+"""
 
 
 class Accidents(unittest.TestCase):
@@ -41,11 +50,15 @@ class Accidents(unittest.TestCase):
 
     def vote(self, account, votes):
         """`votes`: by the amount that a request pays to account 0, the validators that vote for it."""
+        self.in_javascript(careless, account, votes)
+
+    def in_javascript(self, script, account, votes=None):
         accident = {"genesis": self.net.line["genesis"], "phrase": self.phrase, "account": account, "votes": votes,
                     "gateways": [validator["gateway"] for validator in self.net.line["validators"]]}
-        told = subprocess.run(["node", "--input-type=module", "-e", careless], capture_output=True, text=True, check=False,
+        told = subprocess.run(["node", "--input-type=module", "-e", script], capture_output=True, text=True, check=False,
                               env={**os.environ, "LIBRARY": library, "ACCIDENT": json.dumps(accident)}, timeout=60)
         self.assertEqual(told.returncode, 0, told.stderr)
+        return told.stdout
 
     def next_epoch(self):
         proposal = os.path.join(self.folder, "next.json")
@@ -96,6 +109,7 @@ class Accidents(unittest.TestCase):
         swept = done("epoch", "sweep", "--dir", self.net.dir, "--json").json
         self.assertEqual((swept["left"], swept["silent"]), ([], []), "whoever is stuck holds up nobody")
         self.expect_stuck("3", "only a wallet that has the certificate can free the account")
+        self.assertIn("an earlier epoch may have certified either of two", self.in_javascript(paying, "3"))
 
     def test_a_validator_that_is_away_may_free_an_account_when_it_is_back(self):
         self.vote("1", {10: [0, 1], 20: [2]})

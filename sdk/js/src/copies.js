@@ -249,16 +249,34 @@ function canWin(client, { next, states }, hash) {
   return client.weigh(states, (it) => it?.next === next && (it.pending ?? hash) !== hash) <= client.network.faulty;
 }
 
+/** @param {any} order */
+const signedSeveral = ({ request: { account, sequence_number }, approved }) =>
+  `account ${account} is stuck: ${approved ? "its members have approved" : "copies of its key have signed"} several ` +
+  `requests for its operation ${sequence_number}`;
+
+/**
+ * An explanation if validators refuse the order by naming its own request, which is then one of two that bind the account
+ * (E5); otherwise "".
+ * @param {Client} client @param {any} order @param {any} refusal
+ */
+async function whyBoundTwice({ network }, order, refusal) {
+  const named = refusal?.PreviousRequestPending?.pending;
+  if (!named || (await network.hashOf(named)) !== (await network.hashOf(order.request))) return "";
+  return (
+    `${signedSeveral(order)}, and an earlier epoch may have certified either of two; ` +
+    "only a wallet that has the certificate can free the account"
+  );
+}
+
 /**
  * An explanation if the votes for the order's number are split so that no request can get a quorum; otherwise "".
  * @param {Client} client @param {any} order @param {Latest | null} state
  */
-export function whyStuck(client, { request: { account, sequence_number }, approved }, state) {
-  if (state?.next !== sequence_number || !state?.begun) return "";
+export function whyStuck(client, order, state) {
+  if (state?.next !== order.request.sequence_number || !state?.begun) return "";
   if (state.states.some((it) => it?.next === state.next && it.pending && canWin(client, state, it.pending))) return "";
   return (
-    `account ${account} is stuck: ${approved ? "its members have approved" : "copies of its key have signed"} several ` +
-    `requests for its operation ${sequence_number}, and validators have voted for each, so that none can get a quorum; ` +
+    `${signedSeveral(order)}, and validators have voted for each, so that none can get a quorum; ` +
     "retry in the network's next epoch, which may free the account"
   );
 }
@@ -298,7 +316,11 @@ export async function claim(client, order, { key, asker = key, soleSigner = fals
     else if (i >= client.tries)
       throw refusal && !refusal.PreviousRequestPending
         ? new Refused(refusal)
-        : new Unavailable(whyStuck(client, order, state) || "too few validators voted for the request; finish the saved order later");
+        : new Unavailable(
+            (i > 1 && (await whyBoundTwice(client, order, refusal))) || // the first attempt narrows the bound
+              whyStuck(client, order, state) ||
+              "too few validators voted for the request; finish the saved order later",
+          );
     else if (i === 1 && state?.begun) {
       await supplySignature(client, order);
       await client.move(account); // all standings may narrow a bound that is in the way

@@ -100,17 +100,20 @@ Task<bool> admits_after_stragglers(QuorumDriver& quorum, AccountSummary found, s
 
 const char* who_signed(bool members) { return members ? "its members have approved" : "copies of its key have signed"; }
 
-// The outcome of finishing another copy's request, if it got no certificate.
-Outcome<void> without_certificate(const RequestOrder& order, Failure why) {
+// An explanation if validators refuse the order by naming its own request: it is one of two that bind the account (E5).
+std::optional<std::string> why_bound_twice(const RequestOrder& order, const Failure& why) {
   const Request& request = order.request;
   const auto* pending = why.refusal ? std::get_if<PreviousRequestPending>(&*why.refusal) : nullptr;
-  if (pending != nullptr && pending->pending == request)  // it is one of two that bind the account (E5)
-    return failed(
-        FailureKind::other_pending,
-        fmt::format("account {} is stuck: {} several requests for its operation {}, and an "
-                    "earlier epoch may have certified either of two; only a wallet that has the certificate can free "
-                    "the account",
-                    request.account.text(), who_signed(order.approved.has_value()), request.sequence_number.value()));
+  if (pending == nullptr || pending->pending != request) return std::nullopt;
+  return fmt::format(
+      "account {} is stuck: {} several requests for its operation {}, and an earlier epoch may have certified either "
+      "of two; only a wallet that has the certificate can free the account",
+      request.account.text(), who_signed(order.approved.has_value()), request.sequence_number.value());
+}
+
+// The outcome of finishing another copy's request, if it got no certificate.
+Outcome<void> without_certificate(const RequestOrder& order, Failure why) {
+  if (const auto stuck = why_bound_twice(order, why)) return failed(FailureKind::other_pending, *stuck);
   if (why.kind == FailureKind::out_of_date) return {};  // another client was faster
   return std::unexpected(why.kind == FailureKind::insufficient_funds ? as_undecided(std::move(why)) : std::move(why));
 }
@@ -460,6 +463,7 @@ Task<Outcome<Certificate>> AccountDriver::race_for_number() {
   Backoff delays(quorum_.options().retry_delay_min, quorum_.options().retry_delay_max);
   if (pending_->request.epoch < quorum_.network().epoch && !pending_lock()) ZEF_CO_TRY(co_await leave_old_votes());
   bool repaired = false;
+  bool is_narrowed = false;  // the validators have seen all standings that can narrow a bound (E12)
   bool finished_other = false;
   bool all_moved = false;
   bool yields = true;
@@ -474,12 +478,17 @@ Task<Outcome<Certificate>> AccountDriver::race_for_number() {
     if (repairs) {
       if (co_await quorum_.fetch_proof(uid(), pending_->request.sequence_number))
         (void)co_await quorum_.catch_up(uid());
-      (void)co_await quorum_.migrate_to_newest(uid());
+      const auto migration = co_await quorum_.migrate_to_newest(uid());
+      is_narrowed = migration || migration.error().kind != FailureKind::unavailable;
     }
     const Request& ours = pending_->request;
     auto summary = co_await read_votes();
     if (summary && summary->next > ours.sequence_number)
       co_return failed(FailureKind::out_of_date, fmt::format("account {} was changed by another wallet", uid().text()));
+    if (const auto stuck = why_bound_twice(*pending_, certificate.error()); stuck && is_narrowed && !repairs) {
+      certificate.error().message = *stuck;
+      co_return std::unexpected(as_undecided(std::move(certificate.error())));
+    }
     if (summary && mode != ClaimMode::insist && certificate.error().kind == FailureKind::other_pending)
       yields = co_await has_rival(*summary);
     // Two abandoned orders may each hold one of the votes that ours needs.

@@ -210,6 +210,23 @@ TEST_F(ClientSplitVotes, bind_an_account_for_ever_when_two_may_be_certified) {
   expect_refused(FailureKind::other_pending, "an earlier epoch may have certified either of two");
 }
 
+TEST_F(ClientSplitVotes, that_bind_an_account_are_reported_to_both_signers) {
+  vote(10, {0, 1});
+  vote(20, {2, 3});
+  announce(net.change({}, FeeSchedule{.base = 2}), 0);
+  for (const std::uint64_t amount : {10U, 20U}) {
+    const auto signer = net.account(*driver, 0);
+    signer->share();
+    const Request request{first_epoch, signer->uid(), SequenceNumber(0), signer->chain().head,
+                          protocol::testing::pay(net.network.uid(1), amount)};
+    signer->restore(net.network.order(request, net.key(0)), std::nullopt, std::nullopt);
+    const auto finished = net.run(signer->finish_pending());
+    ASSERT_FALSE(finished.has_value());
+    EXPECT_TRUE(finished.error().message.contains("may have certified either of two")) << finished.error().message;
+    EXPECT_TRUE(signer->pending()) << "a certificate may exist";
+  }
+}
+
 TEST_F(ClientSplitVotes, wait_for_the_member_that_can_tell_which_may_be_certified) {
   vote(10, {0, 1});
   vote(20, {2});
