@@ -79,7 +79,7 @@ export function checkOptions(given, names, unsupported = []) {
  * Throws TypeError for a limit that would not hold: a BigInt is neither below nor above NaN or a text such as "1e6".
  * @param {any} value @param {string} name
  */
-function checkLimit(value, name) {
+export function checkLimit(value, name) {
   if (value === undefined || value === null) return;
   if (value === true || value instanceof Date || !(0n < value || 0n >= value))
     throw new TypeError(`option '${name}' must be an amount, not '${value}'`);

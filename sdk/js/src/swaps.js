@@ -3,11 +3,11 @@
 // Somebody proposes; each owner inspects it and locks an account; then anybody who has locked leads it to its one decision.
 
 import { addressOf, readAddress } from "./address.js";
-import { amountInMessage } from "./amounts.js";
+import { amountInMessage, unitsOf } from "./amounts.js";
 import { orderOf } from "./copies.js";
 import { LostRace, NotPossible, Unavailable } from "./errors.js";
 import { Instance } from "./instance.js";
-import { checkOptions, onceOptions, signingOf, signingOptions } from "./options.js";
+import { checkLimit, checkOptions, onceOptions, signingOf, signingOptions } from "./options.js";
 import { handled, mapConcurrently } from "./overlap.js";
 import { lead } from "./rounds.js";
 import { creatorOf, feeOfLock, newOwnerOf, receivedPlace, sampleRequest, sum } from "./rules.js";
@@ -30,6 +30,7 @@ import { creatorOf, feeOfLock, newOwnerOf, receivedPlace, sampleRequest, sum } f
  * @param {bigint} atLeast minimum balance of the account received, before it pays its fee for the swap
  */
 export function objection(report, account, atLeast = 0n) {
+  checkLimit(atLeast, "atLeast");
   const { parties, decided, swap, expired, closedRecipients = [], currency = null } = report;
   const shown = (/** @type {bigint} */ units) => amountInMessage(units, currency);
   if (decided) return `the proposal is already ${decided.toLowerCase()}`;
@@ -92,7 +93,7 @@ export class Swaps {
       participants = await reading;
     };
     const functionality = legs
-      ? { AtomicPayments: { legs: legs.map((it) => ({ ...it, amount: BigInt(it.amount) })) } }
+      ? { AtomicPayments: { legs: legs.map((it) => ({ ...it, amount: unitsOf(it.amount) })) } }
       : { AtomicSwap: {} };
     const operation = (/** @type {bigint} */ number) => ({
       StartInstance: {

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 
 import { addressOf, Chequebook, Cheques, Client, credits, findAccounts } from "../src/index.js";
-import { encode, InvalidAddress, Key, keysOf, newPhrase, operations, Swaps, types } from "../src/index.js";
+import { encode, InvalidAddress, Key, keysOf, newPhrase, objection, operations, Swaps, types } from "../src/index.js";
 import { alice, Committee, payment, transfer } from "./committee.js";
 import { LockStep } from "./lock_step.js";
 import { treasury } from "./shared.js";
@@ -206,9 +206,12 @@ test("true and a date are no amounts, and a limit must be comparable", async () 
       () => client.open({ ...from, owner: alice.publicKey, funding: amount }),
       async () => encode(types.Asking, { account: "1", sequence_number: amount }),
       () => new Cheques(client).write({ ...from, chequebook, amount }),
+      () => new Swaps(client).propose({ ...from, legs: [{ from: "1", recipient: "2", amount }] }),
     ])
       await assert.rejects(call(), { name: "TypeError", message: /an amount/ });
   const acceptance = { ...signing, instance: "1/0", account: "1", delegate: alice };
   for (const atLeast of ["1e6", "12.50"])
     await assert.rejects(new Swaps(client).accept({ ...acceptance, atLeast }), /must be an amount/);
+  for (const atLeast of ["1e6", NaN, true, new Date()])
+    assert.throws(() => objection({ parties: [] }, "1", atLeast), /must be an amount/);
 });
