@@ -284,5 +284,36 @@ class Changes(Committee):
         self.assert_recovered(3)
 
 
+class Unswept(Committee):
+    """The store is lost before the sweep of epoch 1, while account 3 is locked into a swap of epoch 0."""
+
+    def setUp(self):
+        super().setUp()
+        self.found_committee()
+        wallet = ("--wallet", "wallet.sqlite", *NETWORK, *SECRET)
+        done("wallet", "swap", "propose", 3, 5, *wallet)
+        done("wallet", "swap", "accept", "3/0", "--account", 3, "--no-wait", "--yes", *wallet)
+        done("epoch", "draft", "--out", "fees.json", "--fees-by", 10, *NETWORK)
+        adopt("fees.json")
+        self.servers["alpha"].kill()
+        remove("alpha/store")
+
+    def assert_finishes(self, run):
+        run.reach("for epoch 2")
+        adopt("alpha/recovery-1/proposal.json")
+        self.assertNotIn("--leave-behind", run.finish())
+        done("wallet", "swap", "abort", "3/0", "--wallet", "wallet.sqlite", *NETWORK, *SECRET)
+        pay(3)
+
+    def test_the_old_key_ends_the_swap(self):
+        self.assert_finishes(self.recover("--store", self.url("new")))
+
+    def test_without_the_old_key_it_waits_for_another_operators_sweep(self):
+        os.remove("alpha/validator.key")
+        run = self.recover("--store", self.url("new")).reach("ask another operator to run 'zef epoch sweep'")
+        run_zef("epoch", "sweep", "--config", "beta/zef.toml")  # its status depends on the unseated validator
+        self.assert_finishes(run)
+
+
 if __name__ == "__main__":
     unittest.main()

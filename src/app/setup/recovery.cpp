@@ -20,6 +20,7 @@ namespace zef::setup {
 namespace {
 
 constexpr Duration poll_period = std::chrono::seconds(1);
+constexpr Duration sweep_pause_max = std::chrono::minutes(1);
 constexpr int attempts_max = 5;  // of a catch-up, and of a sweep
 
 Result<crypto::SigningKey> open_key_file(const daemon::KeyFlags& flags) {
@@ -215,27 +216,78 @@ class Recovery {
     }
   }
 
-  // What `zef epoch draft` requires of the current epoch.
-  Result<void> finish_current_epoch() {
-    if (epoch() == protocol::first_epoch) return {};
-    client::Sweeper sweeper(*peers_.quorum, {.at_once = reconfig::sweep_at_once});
-    const bool swept = peers_.run(reconfig::check_swept(*peers_.quorum, [](const std::string&) {})).has_value();
-    const client::SweepReport report = peers_.run(swept ? sweeper.settle_bounds() : sweeper.run());
-    if (const std::string text = reconfig::bound_accounts_hazard(report); !text.empty()) output_.warning(text);
-    auto checked = swept ? Result<void>() : peers_.run(reconfig::check_swept(*peers_.quorum, output_.warning));
-    if (!checked && checked.error().kind == ErrorKind::refused)
-      checked.error().message += fmt::format(" to 'zef epoch draft --replace {} --out {}'. Then repeat this command",
-                                             (path_ / "descriptor.json").string(), (path_ / "proposal.json").string());
-    return checked;
+  // E9: the key with which a sweep ends abandoned instances. Empty if neither key is a member's and opens.
+  [[nodiscard]] std::optional<crypto::SigningKey> open_member_key() const {
+    const protocol::Network& before =
+        peers_.network.in(protocol::Epoch(std::max<std::uint64_t>(epoch().value(), 1) - 1));
+    for (const RecordedKey* one : {&record_.new_key, &record_.old_key}) {
+      if (!peers_.is_member(one->public_key) && !before.committee.is_member(one->public_key)) continue;
+      if (auto key = open_key_file(one->flags(directory_))) return std::move(*key);
+    }
+    return std::nullopt;
+  }
+
+  bool is_swept() {
+    return peers_.run(reconfig::check_swept(*peers_.quorum, [](const std::string&) {})).has_value();
+  }
+
+  // Whether only a payment that no sweep can finish keeps the account in its epoch. Such a payment survives an epoch.
+  bool awaits_owner(const protocol::Uid& account) {
+    const auto holds = peers_.run(peers_.quorum->holds_on(account));
+    return !holds.empty() && std::ranges::all_of(holds, [](const protocol::Refusal& held) {
+      const auto* begun = std::get_if<protocol::PreviousRequestPending>(&held);
+      return begun != nullptr && !std::holds_alternative<protocol::LockInto>(begun->pending.operation);
+    });
+  }
+
+  // What `zef epoch draft` requires of the current epoch. It waits for that, because another epoch would leave an
+  // undecided instance locked permanently (E9). Also returns once another epoch or an operator's own proposal exists.
+  Result<void> finish_current_epoch(protocol::Epoch current) {
+    if (current == protocol::first_epoch || epoch() != current) return {};
+    bool swept = is_swept();
+    const auto key = swept ? std::optional<crypto::SigningKey>() : open_member_key();
+    std::string reported;
+    for (Duration delay = poll_period;; delay = std::min<Duration>(2 * delay, sweep_pause_max)) {
+      client::Sweeper sweeper(*peers_.quorum, {.at_once = reconfig::sweep_at_once, .member = key ? &*key : nullptr});
+      const client::SweepReport report = peers_.run(swept ? sweeper.settle_bounds() : sweeper.run());
+      if (swept || is_swept()) {
+        if (const std::string text = reconfig::bound_accounts_hazard(report); !text.empty()) output_.warning(text);
+        return {};
+      }
+      if (epoch() != current) return {};
+      const auto only_owner = [this](const client::SweepReport::Left& one) { return awaits_owner(one.account); };
+      if (!report.left.empty() && std::ranges::all_of(report.left, only_owner))
+        return fail(ErrorKind::refused,
+                    fmt::format("{} accounts wait for their owners, such as {}. If they never finish, run 'zef epoch "
+                                "draft --leave-behind --replace {} --out {}'. Then repeat this command",
+                                terminal::grouped(report.left.size()), remainder_of(report, ""),
+                                (path_ / "descriptor.json").string(), proposal_path().string()));
+      const std::string why =
+          report.left.empty() ? "'zef epoch status' names the validators that lag" : remainder_of(report, "");
+      if (std::exchange(reported, why) != why)
+        output_.warning(
+            fmt::format("waiting for all accounts to enter epoch {}: ask another operator to run 'zef epoch sweep' "
+                        "with their key ({})",
+                        current.value(), why));
+      peers_.pause(delay);
+      ZEF_TRY(serve());
+      swept = is_swept();
+      if (epoch() != current || has_proposal()) return {};
+    }
+  }
+
+  [[nodiscard]] std::filesystem::path proposal_path() const { return path_ / "proposal.json"; }
+  [[nodiscard]] bool has_proposal() const {
+    const auto existing = reconfig::read_proposal(proposal_path(), peers_.network.newest());
+    return existing && existing->next.seats.at(record_.seat.value()).validator.public_key == record_.new_key.public_key;
   }
 
   // K4. A file that is still valid is kept, because it may hold votes.
   Result<void> propose(protocol::Epoch current) {
-    const std::filesystem::path file = path_ / "proposal.json";
-    const auto existing = reconfig::read_proposal(file, peers_.network.newest());
-    if (!existing || existing->next.seats.at(record_.seat.value()).validator.public_key != record_.new_key.public_key) {
-      if (epoch() == current) ZEF_TRY(finish_current_epoch());
-      if (epoch() != current) return {};
+    const std::filesystem::path file = proposal_path();
+    if (!has_proposal()) ZEF_TRY(finish_current_epoch(current));
+    if (epoch() != current) return {};
+    if (!has_proposal()) {
       reconfig::EpochProposal proposal{};
       proposal.network = peers_.network.id;
       proposal.next = with_new_key();
@@ -264,7 +316,7 @@ class Recovery {
   }
 
   Result<void> sweep() {
-    const auto key = open_key_file(record_.new_key.flags(directory_));  // only needed to end abandoned instances
+    const auto key = open_member_key();
     for (int attempt = 1;; ++attempt) {
       (void)peers_.run(peers_.quorum->teach_all());
       const auto show = [line = progress_line(peers_.loop, "migrating accounts")](const client::SweepReport& so_far) {
@@ -282,7 +334,10 @@ class Recovery {
         output_.progress(fmt::format("all accounts have migrated to epoch {}", epoch().value()));
         return {};
       }
-      if (attempt == attempts_max) return fail(ErrorKind::unavailable, "the sweep is incomplete: " + remainder);
+      if (attempt == attempts_max)
+        return fail(ErrorKind::unavailable,
+                    fmt::format("the sweep is incomplete: {}{}", remainder,
+                                key ? "" : ". Ask another operator to run 'zef epoch sweep' with their key"));
       peers_.pause(poll_period);
       ZEF_TRY(serve());
     }

@@ -1,7 +1,8 @@
 // Replaces the key and the store of a validator whose store is lost or rolled back
 // (docs/operate/runbooks/lost-store.md). The process may be killed at any point: the next run continues.
 //
-// K1. The old store and anchor are never opened. The old key signs nothing but the transfer of its reward accounts.
+// K1. The old store and anchor are never opened. The old key never votes: it only ends instances in a sweep, and
+//     transfers its reward accounts.
 // K2. The new key has never had a seat, and gets one store, which knows the newest epoch.
 // K3. The new validator serves without voting while it catches up.
 // K4. The proposal changes only this seat. Nothing here votes on it, because a thief could make such a proposal too.

@@ -46,6 +46,12 @@ Result<std::optional<crypto::SigningKey>> member_key(SweepFlags flags, const pro
   return flags.key.open_file(secret);
 }
 
+// E9: a member of the newest committee, or of the one before.
+bool may_end_instances(const protocol::Network& newest, const protocol::PublicKey& key) {
+  const protocol::Network& before = newest.in(protocol::Epoch(std::max<std::uint64_t>(newest.epoch.value(), 1) - 1));
+  return newest.committee.is_member(key) || before.committee.is_member(key);
+}
+
 bool is_done(const client::SweepReport& report) {
   return report.left.empty() && report.lagging.empty() && report.silent.empty() && report.unfinished.empty() &&
          !report.awaits_old_members;
@@ -108,6 +114,11 @@ void print_retired_keys(wallet_app::WalletSession& session) {
 Result<ExitCode> sweep(const SweepFlags& flags) {
   ZEF_TRY_ASSIGN(const auto& session, flags.network.open_newest());
   ZEF_TRY_ASSIGN(const auto& key, member_key(flags, session->network));
+  if (key && !may_end_instances(session->network.newest(), key->public_key()))
+    print_err(
+        "warning: the key {} has no seat, so it cannot end undecided swaps and settlements; to end them, have a member "
+        "sweep with its key file\n",
+        key->public_key().hex());
   client::Sweeper::Options options;
   options.accounts_per_second = flags.rate;
   options.at_once = reconfig::sweep_at_once;
