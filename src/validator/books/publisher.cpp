@@ -267,13 +267,20 @@ Task<Result<Head>> Publisher::next_head(const std::vector<Part>& parts, Publishe
 Task<Result<LastHead>> Publisher::find_head_to_continue() {
   LastHead last;
   if (parts_.own != nullptr) ZEF_CO_TRY_SET(last, co_await read_last_head(*parts_.own));
-  if (last.head) ZEF_CO_TRY(co_await check_bucket_continues(parts_.certified, *last.head));
+  const std::string key = head_key(last.number());
+  bool differs = false;  // the bucket lacks the recorded head, or has other bytes in its place
+  if (last.head) {
+    ZEF_CO_TRY_ASSIGN(const auto& found, co_await ledger::get_object(parts_.certified, key));
+    differs = !found || found->bytes != codec::encode(*last.head);
+    if (differs) ZEF_CO_TRY(co_await check_bucket_continues(parts_.certified, *last.head));
+  }
   ZEF_CO_TRY_ASSIGN(std::uint64_t number, co_await newest());
   if (last.head && number + 1 == last.number()) {  // its worker has not got that far
-    const std::string key = head_key(last.number());
     ZEF_CO_TRY(named(key, co_await parts_.certified.put_if_absent(key, ledger::encode_object(*last.head))));
     ZEF_CO_TRY_SET(number, co_await newest());
     newest_head_current_ = false;
+  } else if (differs && number == last.number()) {  // lost or damaged, and the next head replaces its last copies
+    ZEF_CO_TRY(co_await copy(parts_.certified, key, newest_->bytes));
   }
   if (number >= last.number()) co_return last;
   newest_.reset();  // a repaired `head` may lead past the gap

@@ -238,5 +238,30 @@ TEST_F(PublisherTest, refuses_a_bucket_that_lacks_its_last_head) {
   EXPECT_EQ(publish_in(bucket, 2).error().kind, ErrorKind::refused);
 }
 
+TEST_F(PublisherTest, rewrites_a_lost_or_damaged_last_head_before_it_signs_the_next) {
+  zef::testing::ManualExecutor& executor = validator_.executor();
+  const auto own = store::make_memory_store(executor);
+  const auto state = std::make_shared<store::MemoryState>();
+  const auto bucket = store::make_memory_store(executor, state);
+  const auto publish_after = [&](std::uint64_t seen) {
+    const auto& net = validator_.net();
+    Publisher publisher({executor, *bucket, *bucket, net.network(), {}, net.validator_key(0), own.get()});
+    validator_.live(20);
+    return executor.run_until(publisher.publish(validator_.parts_of(0, seen, true), validator_.read_private()));
+  };
+  ASSERT_EQ(publish_after(0).value().head, 1U);
+  for (std::uint64_t number = 1; number <= 2; ++number) {
+    const std::string key = head_key(number);
+    const Bytes intact = state->get(key, std::nullopt).value().value().bytes;
+    if (number == 1) {
+      ASSERT_TRUE(state->del(key));
+    } else {
+      state->damage(key, to_bytes("damaged"));
+    }
+    EXPECT_EQ(publish_after(number).value().head, number + 1);
+    EXPECT_EQ(state->get(key, std::nullopt).value().value().bytes, intact);
+  }
+}
+
 }  // namespace
 }  // namespace zef::books
