@@ -18,7 +18,7 @@ HARMLESS = (NOTHING,) * 3
 AFTER_A_CRASH = {
     "network": (ALL, ALL, None),
     "id": (ALL, ALL, None),
-    "epoch": (NOTHING, ALL, None),
+    "epoch": (NOTHING, NOTHING, None),
     "format": HARMLESS,
     "declared format": (NOTHING, NOTHING, None),
     "shards/04": (GROUP,) * 3,
@@ -35,7 +35,7 @@ AFTER_A_CRASH = {
     "closed watermark": HARMLESS,
 }
 REPAIRED_FROM_MEMORY = ("shards/04", "sealed slot", "inner slot", "last slot", "SEAL", "checkpoint")
-UNDER_WORKERS = AFTER_A_CRASH | dict.fromkeys(REPAIRED_FROM_MEMORY, HARMLESS) | {"epoch": (NOTHING, NOTHING, None)}
+UNDER_WORKERS = AFTER_A_CRASH | dict.fromkeys(REPAIRED_FROM_MEMORY, HARMLESS)
 
 
 class SomeObjects(DamagedStore):

@@ -170,8 +170,14 @@ TEST_F(WorkerEpochs, an_account_leaves_and_enters_and_a_restart_keeps_it_there) 
   const Answer behind = validator.ask(QueryBehind{shard_of(alice.account()), Epoch(1), {}});
   EXPECT_EQ(std::ranges::count(std::get<Behind>(behind).accounts, alice.account()), 0);
 
-  // Without the epoch's objects the shard is blocked, and the error names what to restore.
+  // The copy replaces a lost epoch.
   const std::string key = ledger::epoch_key(Epoch(1));
+  ASSERT_TRUE(validator.bucket()->del(key));
+  validator.start_all();
+  for (const char* worker : {"w0", "w1"}) EXPECT_TRUE(validator.find(worker)->blocked().empty());
+  EXPECT_TRUE(validator.bucket()->get(key, std::nullopt).value().has_value());
+
+  // Without the epoch's objects the shard is blocked, and the error names what to restore.
   for (const std::string& lost : {key, std::string(ledger::copies_prefix) + key})
     ASSERT_TRUE(validator.bucket()->del(lost));
   validator.start_all();

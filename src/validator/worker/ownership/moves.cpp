@@ -6,6 +6,8 @@
 
 #include "base/log.h"
 #include "base/mutant.h"
+#include "ledger/copies.h"
+#include "ledger/epochs.h"
 #include "ledger/fencing.h"
 #include "ledger/objects.h"
 #include "ledger/rollback.h"
@@ -19,6 +21,21 @@ namespace {
 
 bool is_older(const ledger::ShardCheckpoint& one, const ledger::ShardCheckpoint& other) {
   return std::tie(one.epoch, one.slot, one.record) < std::tie(other.epoch, other.slot, other.record);
+}
+
+// Writes a lost epoch again from its copy, and learns it. The next epoch is missing at every start, so its copy is read
+// only once a shard turns out to depend on it.
+Task<bool> restore_lost_epoch(store::ObjectStore& store, const Network& network) {
+  const Epoch lost(network.newest().epoch.value() + 1);
+  const std::string key = ledger::epoch_key(lost);
+  const auto copy = co_await ledger::read_copy(store, key);
+  if (!copy || !*copy) co_return false;
+  const auto decision = ledger::decode_object<Adoption>(key, **copy);
+  if (!decision) co_return false;
+  (void)co_await ledger::keep_epochs(store, network, std::vector<Adoption>(1, *decision));
+  if (network.newest().epoch < lost) co_return false;
+  log::warning("worker", "{} was lost, and is restored from its copy", key);
+  co_return true;
 }
 
 }  // namespace
@@ -147,8 +164,15 @@ Task<Result<Moves::Arriving>> Moves::load_and_replay(const std::vector<ledger::O
   const auto deliver = std::bind_front(&Moves::replay, this, std::ref(arriving));
   ZEF_CO_TRY_ASSIGN(const auto count,
                     co_await ledger::replay_lineage(parts_.executor, parts_.store, shards, deliver, {&blocked}));
-  replayed_ += count;
   ZEF_CO_TRY(co_await wals.finish(blocked));
+  const bool lacks_epoch =
+      std::ranges::any_of(blocked, [](const auto& one) { return one.second.cause == ErrorCause::unknown_epoch; });
+  if (lacks_epoch && co_await restore_lost_epoch(parts_.store, parts_.network)) {  // at most once per epoch
+    arriving.clear();
+    blocked.clear();
+    co_return co_await load_and_replay(shards, blocked);
+  }
+  replayed_ += count;
   for (auto& [shard, why] : blocked)
     if (why.cause == ErrorCause::unknown_epoch)
       why.message =
