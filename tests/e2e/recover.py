@@ -214,6 +214,10 @@ class Mistakes(Committee):
         run = self.recover("--store", self.url("second"), ZEF_STORE_ID=settings()["store-id"]).reach(WAITING)
         adopt("alpha/recovery-2/proposal.json")
         self.assertIn("ZEF_STORE_ID overrides", run.finish())
+        publish = ("store", "publish", "--config", "alpha/zef.toml")
+        old_buckets = (f"--{it}={self.url(f'alpha-public/{it}')}" for it in ("certified", "states"))
+        self.refused(4, "the history of another key", *publish, *old_buckets)
+        self.assertIn("nothing is published", done(*publish).out)
         self.start("alpha")
         self.assert_recovered(1)
 

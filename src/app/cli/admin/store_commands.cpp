@@ -12,6 +12,7 @@
 #include "ledger/public_urls.h"
 #include "ledger/seat.h"
 #include "ledger/shard_map.h"
+#include "ledger/store_id.h"
 #include "ledger/upgrade.h"
 #include "setup/join.h"
 #include "store/open_store.h"
@@ -59,6 +60,39 @@ Result<void> check_public(const ledger::PublicUrls& urls, const ledger::StoreIde
       print_err("warning: {}\n", store::too_closed(url));
   }
   return {};
+}
+
+// The newest head in the bucket, if it is this store's. A store of an earlier release does not know its key, so there the
+// head must only be intact.
+Result<std::optional<books::SignedHead>> own_head_in(const std::string& url,
+                                                     const std::optional<protocol::PublicKey>& key) {
+  StoreAccess bucket;
+  ZEF_TRY(bucket.reach(url));
+  const auto read = [&](std::string name) {
+    return bucket.run(ledger::read_object<books::SignedHead>(bucket.store(), std::move(name)));
+  };
+  ZEF_TRY_ASSIGN(const auto& copy, read(std::string(books::newest_head_key)));
+  if (!copy || key) return copy && books::is_signed_by(*key, *copy) ? copy : std::nullopt;
+  ZEF_TRY_ASSIGN(const auto& original, read(books::head_key(copy->head.number)));
+  return original == copy ? copy : std::nullopt;
+}
+
+// The bucket must hold this store's chain of heads, or none.
+Result<void> check_continues(StoreAccess& own, const std::string& url) {
+  if (url.empty()) return {};
+  ZEF_TRY_ASSIGN(const auto& last, own.run(books::read_last_head(own.store())));
+  if (last.head) {
+    StoreAccess bucket;
+    ZEF_TRY(bucket.reach(url));
+    return attributed_to(url, bucket.run(books::check_bucket_continues(bucket.store(), *last.head)));
+  }
+  const auto present = own_head_in(url, std::nullopt);
+  if (!present || !*present) return {};  // a damaged head does not show whose it is
+  ZEF_TRY_ASSIGN(const auto& key, own.run(ledger::bound_key_of(own.store())));
+  ZEF_TRY_ASSIGN(const bool used, own.run(ledger::has_had_workers(own.store())));
+  if (key ? books::is_signed_by(*key, **present) : used) return {};
+  return fail(ErrorKind::refused,
+              fmt::format("{} holds the history of another key: a new key needs new buckets or prefixes", url));
 }
 
 void warn_of_shared_volume(const std::string& anchor, const std::string& store) {
@@ -117,6 +151,7 @@ Result<void> run_init(const InitFlags& flags) {
   ZEF_TRY(check_public(flags.published.urls, identity));
   StoreAccess access;
   ZEF_TRY(access.open(flags.store.url, flags.store.threads));
+  ZEF_TRY(check_continues(access, flags.published.urls.certified));
   return access.run(ledger::write_public_urls(access.store(), flags.published.urls));
 }
 
@@ -174,21 +209,6 @@ struct PublishFlags {
   bool off = false;
 };
 
-// The newest head in the bucket, if it is this store's. A store of an earlier release does not know its key, so there the
-// head must only be intact.
-Result<std::optional<books::SignedHead>> own_head_in(const std::string& url,
-                                                     const std::optional<protocol::PublicKey>& key) {
-  StoreAccess bucket;
-  ZEF_TRY(bucket.reach(url));
-  const auto read = [&](std::string name) {
-    return bucket.run(ledger::read_object<books::SignedHead>(bucket.store(), std::move(name)));
-  };
-  ZEF_TRY_ASSIGN(const auto& copy, read(std::string(books::newest_head_key)));
-  if (!copy || key) return copy && books::is_signed_by(*key, *copy) ? copy : std::nullopt;
-  ZEF_TRY_ASSIGN(const auto& original, read(books::head_key(copy->head.number)));
-  return original == copy ? copy : std::nullopt;
-}
-
 // Earlier releases kept no record of their last head, so it is taken from the present bucket.
 Result<void> note_present_head(StoreAccess& own) {
   const auto urls = own.run(ledger::read_public_urls(own.store()));
@@ -199,14 +219,6 @@ Result<void> note_present_head(StoreAccess& own) {
     print_err("warning: cannot read the last head in {}, so a new bucket may lack it and fork the history: {}\n",
               urls->certified, head.error().message);
   return head && *head ? own.run(books::note_public_head(own.store(), **head)) : Result<void>();
-}
-
-Result<void> check_continues(StoreAccess& own, const std::string& url) {
-  ZEF_TRY_ASSIGN(const auto& last, own.run(books::read_last_head(own.store())));
-  if (url.empty() || !last.head) return {};
-  StoreAccess bucket;
-  ZEF_TRY(bucket.reach(url));
-  return attributed_to(url, bucket.run(books::check_bucket_continues(bucket.store(), *last.head)));
 }
 
 Result<void> run_publish(const PublishFlags& flags) {
