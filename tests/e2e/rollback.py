@@ -325,6 +325,24 @@ class Restored(OneWorker):
             self.assert_serves(rival)
             validator.stop()
 
+    def test_a_backup_signs_no_epoch_vote(self):
+        validator, proposal = self.validator, self.validator.path("proposal.json")
+        validator.start(["w0"])
+        done("epoch", "draft", *validator.publish_address(), "--out", proposal, "--fees-by", 10)
+        validator.stop()
+        backup = shutil.copytree(self.store, validator.path("backup"))
+        self.vote_and_stop(1)
+        os.rename(self.store, validator.path("right"))
+        os.rename(backup, self.store)
+        approve = ("epoch", "approve", proposal, *validator.genesis, *validator.key, *validator.anchor, "--yes")
+        before = self.contents()
+        refused = validator.run(*approve)
+        self.assertEqual((refused.status, self.contents() == before), (REFUSED, True), refused)
+        self.assertIn("the store is older than its anchor", refused.err)
+        os.rename(self.store, backup)
+        os.rename(validator.path("right"), self.store)
+        validator.done(*approve)
+
     def test_a_store_that_moved_after_a_crash_has_a_way_out(self):
         validator = self.validator
         validator.start(["w0"])

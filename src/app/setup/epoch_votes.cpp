@@ -59,7 +59,7 @@ Result<void> vote(const protocol::Network& network, const Voter& voter, const Ca
   ZEF_TRY(access.open(voter.store));
   ZEF_TRY(access.run(voter.guard.check_pin(*access.server)));
   ZEF_TRY(daemon::attach_anchor(access.loop, access.rng, *access.server, voter.anchor));
-  ZEF_TRY(access.run(daemon::check_anchor(access.loop, *access.server)));
+  ZEF_TRY(access.run(daemon::admit_anchored(access.loop, *access.server, /*waits=*/false)));
   if (voter.may_have_left && !newest.committee.is_member(key->public_key())) return {};
   ZEF_TRY_ASSIGN(const bool lost,
                  access.run(worker::has_lost_votes(access.loop, access.store(),
