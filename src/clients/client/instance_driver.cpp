@@ -34,10 +34,12 @@ std::optional<std::size_t> InstanceView::index_of(const Uid& account) const {
 }
 
 Round InstanceView::round(const Network& network) const {
+  const Request* started = find_start(start, instance);  // E9: the positions are those of its committee
+  const Committee& committee = network.in(started != nullptr ? started->epoch : network.epoch).committee;
   // More than f weight: an honest validator is there.
   std::map<Round, Weight> rounds;
-  for (const auto& [index, position] : positions) rounds[position.round] += network.committee.find(index)->weight;
-  return highest_reached(rounds, network.committee.faulty_max() + 1).value_or(Round(0));
+  for (const auto& [index, position] : positions) rounds[position.round] += committee.find(index)->weight;
+  return highest_reached(rounds, committee.faulty_max() + 1).value_or(Round(0));
 }
 
 std::optional<Proof> decided_proof(const InstanceView& view, std::size_t index) {

@@ -136,6 +136,21 @@ TEST(InstanceOfEarlierEpoch, is_decided_by_its_owner_with_a_validator_that_misse
   EXPECT_EQ(view->decision(), Decision(Aborted{}));
 }
 
+TEST(InstanceOfLaterEpoch, has_the_round_of_its_own_committee_with_an_added_seat) {
+  protocol::testing::TestNetwork net;
+  protocol::testing::Chain starter(net, 7), first(net, 0), second(net, 1);
+  const protocol::testing::Agreement swap(net, starter, {&first, &second});
+  Adoption grown = net.next_epoch();
+  grown.what.next.seats.push_back({{"new", net.account_key(5).public_key(), 1, net.uid(0)}, "new:7000"});
+  for (auto& [index, signature] : grown.votes) signature = net.sign(grown.what, net.validator_key(index.value()));
+  ASSERT_TRUE(learn(net.network(), grown).has_value());
+  InstanceView view{.instance = swap.uid(), .start = swap.start_proof(), .terms = swap.terms()};
+  std::get<Confirm>(view.start.certificate.value.kind).request.epoch = Epoch(1);
+  view.positions[ValidatorIndex(3)].round = Round(2);
+  view.positions[ValidatorIndex(4)].round = Round(2);
+  EXPECT_EQ(view.round(net.network()), Round(2));
+}
+
 struct MissedAnnouncement : InstanceEnding {
   MissedAnnouncement() : InstanceEnding(2) {}
 };
