@@ -168,10 +168,11 @@ TEST_F(Azure, a_new_key_in_the_file_is_used_when_the_old_one_is_refused) {
   };
   std::mutex guards_refused;
   std::string refused;  // a signature; those of one request with one key at one time are equal
+  std::string code;
   FakeServer server([&](const FakeRequest& request) {
     const std::lock_guard lock(guards_refused);
     if (request.header("authorization") == refused)
-      return FakeReply{.status = 403, .headers = {{"x-ms-error-code", "AuthenticationFailed"}}};
+      return FakeReply{.status = 403, .headers = {{"x-ms-error-code", code}}};
     return FakeReply{.status = 201, .headers = {{"ETag", "\"0x1\""}}};
   });
   write_key("b2xk\n");
@@ -179,13 +180,17 @@ TEST_F(Azure, a_new_key_in_the_file_is_used_when_the_old_one_is_refused) {
       fmt::format("azure://box?account=acc&endpoint={}&key_file={}", server.url(), directory / "key");
   store_ = std::move(*make_azure_store(executor_, *parse_azure_url(url, variables("", ""))));
   EXPECT_TRUE(create().has_value());
-  {
-    const std::lock_guard lock(guards_refused);
-    refused = server.seen().back().header("authorization");
+  for (const auto& [revoked, next_key] :
+       {std::pair("AuthenticationFailed", "bmV3\n"), std::pair("AuthorizationPermissionMismatch", "bGFzdA==\n")}) {
+    {
+      const std::lock_guard lock(guards_refused);
+      refused = server.seen().back().header("authorization");
+      code = revoked;
+    }
+    EXPECT_EQ(create().error().kind, StoreErrorKind::denied) << revoked;
+    write_key(next_key);
+    EXPECT_TRUE(create().has_value()) << revoked;
   }
-  EXPECT_EQ(create().error().kind, StoreErrorKind::denied);
-  write_key("bmV3\n");
-  EXPECT_TRUE(create().has_value());
 }
 
 TEST(AzureUrl, needs_an_account_and_a_key) {
