@@ -367,6 +367,11 @@ class Recovery {
                                      : "Repeating this command retries the transfer"));
     else if (transfers || state.owner == record_.new_key.public_key)
       output_.progress(fmt::format("the new key owns the reward account {}", account.text()));
+    else if (state.owner && account == seat().reward_account)  // an earlier one receives no more fees
+      output_.progress(
+          fmt::format("the reward account {} belongs to the key {}: if that key is not yours, redirect the fees with "
+                      "'zef epoch draft --reward'",
+                      account.text(), state.owner->hex()));
     return {};
   }
 
