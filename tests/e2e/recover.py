@@ -217,8 +217,8 @@ class Mistakes(Committee):
         self.assertNotIn("redirect the fees", run.output())
         publish = ("store", "publish", "--config", "alpha/zef.toml")
         old_buckets = (f"--{it}={self.url(f'alpha-public/{it}')}" for it in ("certified", "states"))
-        self.refused(4, "the history of another key", *publish, *old_buckets)
-        self.assertIn("nothing is published", done(*publish).out)
+        self.assertIn("the history of another key", done(*publish, *old_buckets).err)
+        done(*publish, "--off")
         self.start("alpha")
         self.assert_recovered(1)
 

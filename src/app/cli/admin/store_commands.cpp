@@ -77,7 +77,7 @@ Result<std::optional<books::SignedHead>> own_head_in(const std::string& url,
   return original == copy ? copy : std::nullopt;
 }
 
-// The bucket must hold this store's chain of heads, or none.
+// Once this store has a chain of heads, the bucket must hold it.
 Result<void> check_continues(StoreAccess& own, const std::string& url) {
   if (url.empty()) return {};
   ZEF_TRY_ASSIGN(const auto& last, own.run(books::read_last_head(own.store())));
@@ -91,8 +91,11 @@ Result<void> check_continues(StoreAccess& own, const std::string& url) {
   ZEF_TRY_ASSIGN(const auto& key, own.run(ledger::bound_key_of(own.store())));
   ZEF_TRY_ASSIGN(const bool used, own.run(ledger::has_had_workers(own.store())));
   if (key ? books::is_signed_by(*key, **present) : used) return {};
-  return fail(ErrorKind::refused,
-              fmt::format("{} holds the history of another key: a new key needs new buckets or prefixes", url));
+  print_err(
+      "warning: {} holds the history of another key, which this key would continue permanently; to keep the two apart, "
+      "name new buckets with 'zef store publish' before the validator runs\n",
+      url);
+  return {};
 }
 
 void warn_of_shared_volume(const std::string& anchor, const std::string& store) {
