@@ -55,7 +55,10 @@ export async function showReceive(app, params, stay) {
     make("p", { class: "account-id" }, addressText(address), copyButton(address, "Copy address", true)),
   );
   // A link outlives the warning beside it.
-  const body = halves(card("", arrivals, ...(hold?.isSwap ? [] : [id, code])), card("Request details", request.element));
+  const body = halves(
+    card("", arrivals, ...(hold?.isSwap ? [] : [id, code])),
+    card("Request details", request.element),
+  );
   return page("stack", taskHead(`Receive into account ${account}`), ...warnings, ...backup, body);
 }
 
