@@ -16,7 +16,6 @@ from concurrent.futures import ThreadPoolExecutor
 from payer_matrix import rows, table
 from payer_matrix.case import Case, accounts_needed
 from payer_matrix.cells import CELLS, REFUSED, SUPPORTED
-from payer_matrix.ledger import QUORUM
 from payer_matrix.oracle import eventually
 from payer_matrix.scenarios import SCENARIOS
 from payer_matrix.stage import Stage
@@ -66,8 +65,8 @@ class Run:
     def check_burns(self):
         ledger = self.stage.ledger
         burnt = sum(case.oracle.burnt for case in self.cases)
-        totals = eventually(ledger.burnt, lambda it: it.count(burnt) >= QUORUM)
-        assert totals.count(burnt) >= QUORUM, f"the rows have burnt {burnt}, but the validators count {totals}"
+        totals = eventually(ledger.burnt, lambda it: it.count(burnt) >= ledger.quorum)
+        assert totals.count(burnt) >= ledger.quorum, f"the rows have burnt {burnt}, but the validators count {totals}"
 
     def run(self):
         try:

@@ -71,7 +71,7 @@ class Actor {
       for (const key of this.keys) ({ order } = await shared.approve({ order, key, burn, load() {}, save: this.save }));
     const finished = await shared.submit(order, this.keys[1], { burn });
     this.finished = finished.request;
-    return this.record({ ...finished, fee });
+    return this.command.instance ? {} : this.record({ ...finished, fee }); // a lock is never executed itself
   }
 
   /** The payment that leaves `reserve` in the account. */
@@ -123,23 +123,37 @@ class Actor {
 
   async propose() {
     const { from, to } = this.command;
-    const { instance } = await new zef.Swaps(this.client).propose({ from, accounts: [from, to], ...this.signing });
-    return { instance };
+    const legs = this.command.legs?.map(([from, recipient, amount]) => ({ from, recipient, amount }));
+    const terms = legs ? { legs } : { accounts: [from, to] };
+    const done = await new zef.Swaps(this.client).propose({ from, ...terms, ...this.signing });
+    await this.complete(done);
+    return { instance: done.instance };
   }
 
   delegate() {
     return zef.Key.fromPhrase(this.command.phrases[0], 1);
   }
 
-  async swap() {
+  async lock() {
     const { instance, from } = this.command;
     const acceptance = { instance, account: from, delegate: await this.delegate(), ...this.signing };
-    await new zef.Swaps(this.client).accept(acceptance);
+    const done = await new zef.Swaps(this.client).accept(acceptance);
+    if (this.group) await this.complete(done, false);
+  }
+
+  async swap() {
+    await this.lock();
     return this.decide();
   }
 
+  settlement() {
+    return this.swap();
+  }
+
   async decide() {
-    const locks = [{ order: readFileSync(this.command.saved, "utf8"), delegate: await this.delegate() }];
+    const { from, saved } = this.command;
+    const lock = this.group ? { account: from } : { order: readFileSync(saved, "utf8") };
+    const locks = [{ ...lock, delegate: await this.delegate() }];
     const { decided, received } = await new zef.Swaps(this.client).decide({ instance: this.command.instance, locks });
     return { state: decided.toLowerCase(), received };
   }
@@ -158,8 +172,11 @@ class Actor {
 
   /** Finishes the saved order, and then the rest of the operation. */
   async resume() {
-    const { operation, saved } = this.command;
-    if (operation === "swap") return this.decide();
+    const { operation, instance, saved } = this.command;
+    if (instance) {
+      if (this.group) await this.submit();
+      return this.decide();
+    }
     let report;
     if (this.group) {
       report = await this.submit();

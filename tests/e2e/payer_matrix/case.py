@@ -13,9 +13,8 @@ from shop import private_file
 from .cells import SUPPORTED
 from .cli_payer import CliPayer
 from .js_payer import JsPayer
-from .ledger import QUORUM
 from .oracle import Oracle
-from .payer import Action
+from .payer import INSTANCES, Action
 from .shop_payer import ShopPayer
 
 FUNDING, MISSED_CREDIT = 1_000_000, 500_000_000
@@ -54,7 +53,7 @@ class Case:
         self.payers = []
         self.deaf_until = 0  # when queries for epochs get responses again
         self.missed = []  # (account, field): what the new quorum must not know when the row starts
-        self.action = Action(row.operation, self.partner if row.operation == "swap" else self.recipient)
+        self.action = Action(row.operation, self.partner if row.operation in INSTANCES else self.recipient)
         if row.operation in ("reference", "payouts", "invoice"):
             self.action = dataclasses.replace(self.action, reference="salary 1")
 
@@ -145,10 +144,11 @@ class Case:
             people.discard(name)
             self.watch(name)
 
-    def join_swap(self, action, instance=None):
-        """The partner locks its account into a swap, which it proposes itself if the payer has not."""
+    def join(self, action, instance=None):
+        """The partner locks its account into an instance. Without one, it proposes a swap itself."""
+        command = INSTANCES[action.operation]
         instance = instance or self.bank("swap", "propose", action.to, self.account)["instance"]
-        self.bank("swap", "accept", instance, "--account", action.to, "--yes", "--no-wait")
+        self.bank(command, "accept", instance, "--account", action.to, "--yes", "--no-wait")
         return dataclasses.replace(action, instance=instance)
 
     def miss_credit(self):
@@ -165,4 +165,6 @@ class Case:
         for account, field in self.missed:
             known = max(it[field] for it in ledger.states(account, ledger.retired.values()))
             stale = [it[field] < known for it in ledger.states(account, self.stage.online_members())]
-            assert stale == [True] * QUORUM, f"the new quorum does not lack '{field}' of account {account}: {stale}"
+            assert (
+                stale == [True] * ledger.quorum
+            ), f"the new quorum does not lack '{field}' of account {account}: {stale}"

@@ -4,7 +4,18 @@ import itertools
 
 CLIENTS = ("cli", "shop", "js")
 ACCOUNTS = ("plain", "shared", "cold")  # shared: 2 of 3. cold: the client's wallet is watch-only.
-OPERATIONS = ("transfer", "reference", "payouts", "everything", "open", "close", "cheque", "swap", "invoice")
+OPERATIONS = (
+    "transfer",
+    "reference",
+    "payouts",
+    "everything",
+    "open",
+    "close",
+    "cheque",
+    "swap",
+    "settlement",
+    "invoice",
+)
 
 Cell = collections.namedtuple("Cell", "client account operation")
 Refused = collections.namedtuple("Refused", "obstacle")  # a regular expression for a part of the message
@@ -25,6 +36,7 @@ _TABLES = {
         "close": (YES, YES, YES),
         "cheque": (YES, SHARED, COLD),
         "swap": (YES, SHARED, COLD),
+        "settlement": (YES, YES, COLD),
         "invoice": (NONE, NONE, NONE),
     },
     "shop": {
@@ -36,6 +48,7 @@ _TABLES = {
         "close": (NONE, NONE, NONE),
         "cheque": (NONE, NONE, NONE),
         "swap": (NONE, NONE, NONE),
+        "settlement": (NONE, NONE, NONE),
         "invoice": (YES, SHARED, COLD),  # every account sells, but only a plain one refunds
     },
     "js": {  # the SDK reads no order file of an account that is not shared
@@ -47,6 +60,7 @@ _TABLES = {
         "close": (YES, YES, NONE),
         "cheque": (YES, SHARED, NONE),
         "swap": (YES, SHARED, NONE),
+        "settlement": (YES, YES, NONE),
         "invoice": (NONE, NONE, NONE),
     },
 }

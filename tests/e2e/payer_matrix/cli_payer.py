@@ -6,7 +6,7 @@ import subprocess
 
 from support import patience, run, zef
 
-from .payer import Claim, Payer, Result
+from .payer import INSTANCES, Claim, Payer, Result
 
 DRY_RUNS = ("transfer", "reference", "payouts", "everything", "cheque")
 ADVISED_COMMAND = r"'zef wallet ([^']* --[^']*)'"
@@ -57,6 +57,9 @@ class CliPayer(Payer):
             return ("transfer", account, "--file", file.name)
         if action.operation == "swap" and not action.instance:
             return ("swap", "propose", account, to)
+        if action.operation == "settlement" and not action.instance:
+            legs = ("--leg={}:{}:{}".format(*it) for it in action.legs(account))
+            return ("settle", "propose", *legs, "--account", account)  # a watch-only one is no default
         return {
             "transfer": ("transfer", account, to, amount),
             "reference": ("transfer", account, to, amount, "--reference", action.reference),
@@ -65,6 +68,7 @@ class CliPayer(Payer):
             "close": ("close", account, "--to", to),
             "cheque": ("cheque", "write", account, amount),
             "swap": ("swap", "accept", action.instance, "--account", account, "--yes"),
+            "settlement": ("settle", "accept", action.instance, "--account", account, "--yes"),
         }[action.operation]
 
     def new_file(self):
@@ -75,18 +79,31 @@ class CliPayer(Payer):
         return ("--out", self.new_file()) if self.by_order and has_flag else ()
 
     def begin(self, action):
-        if action.operation != "swap" or self.case.row.account == "shared":  # its proposal is refused already
+        if action.operation not in INSTANCES:
             return action
-        if self.by_order:
-            return self.case.join_swap(action)
-        proposed = self.case.people.do(self.name, *self.words(action))
-        return self.case.join_swap(action, proposed["instance"])
+        if action.operation == "swap" and self.by_order:  # the proposal of a shared account is refused already
+            return self.case.join(action) if self.case.row.account == "cold" else action
+        proposed = self.run(action)
+        return proposed if proposed.status else self.case.join(action, proposed.fields["instance"])
 
     def run(self, action, kill_at=None):
         if not self.out(action):
             return self.command(self.name, *self.words(action), kill_at=kill_at)
         proposed = self.propose(action)
-        return self.submit(kill_at=kill_at) if self.files else proposed
+        return self.complete(action, kill_at) if self.files else proposed
+
+    def complete(self, action, kill_at=None):
+        """Submits the orders. After a lock, the wallet that proposed it decides, which sends the first proof."""
+        if not action.instance or kill_at in ("votes", "vote"):
+            return self.submit(kill_at=kill_at)
+        locked = self.submit()
+        return locked if locked.status else self.command(self.name, *self.words(action), kill_at=kill_at and "proof")
+
+    def lock(self, action):
+        if not self.by_order:
+            return self.without_out(action, "--no-wait")
+        proposed = self.propose(action)
+        return self.submit() if self.files else proposed
 
     def without_out(self, action, *flags):
         return self.command(self.name, *self.words(action), *flags)
@@ -109,7 +126,8 @@ class CliPayer(Payer):
             result = self.command(submitter, "approve", self.files[0], "--yes", *flags, kill_at=kill_at)
             if kill_at or result.status:
                 return result
-            assert result.fields["state"] == "done", f"the last approval left the order {result.fields['state']}"
+            state = result.fields["state"]
+            assert state in ("done", "locked"), f"the last approval left the order {state}"
             result.claims = claims = claims + result.claims
             del self.files[0]
             if not self.files:
@@ -119,7 +137,7 @@ class CliPayer(Payer):
         return self.submit("--burn")
 
     def resume(self, action):
-        return self.submit() if self.files else self.run(action)
+        return self.complete(action) if self.files else self.run(action)
 
     def dry_run(self, action):
         if action.operation not in DRY_RUNS:

@@ -11,7 +11,7 @@ import time
 
 from support import patience
 
-from .payer import Claim, Payer, Result
+from .payer import INSTANCES, Claim, Payer, Result
 
 ACTOR = os.path.join(os.path.dirname(__file__), "actor.mjs")
 
@@ -48,6 +48,7 @@ class JsPayer(Payer):
             "gateways": gateways,
             "options": {"retired": retired, "tag": self.name == "copy"},
             "from": case.account,
+            "legs": action.legs(case.account) if action.operation == "settlement" else None,
             "phrases": [case.phrase, stage.phrases["bob"]],
             "members": case.keys if case.row.account == "shared" else None,
             "owner": stage.keys["carol"],
@@ -83,10 +84,10 @@ class JsPayer(Payer):
             self.kept = None
 
     def begin(self, action):
-        if action.operation != "swap":
+        if action.operation not in INSTANCES:
             return action
-        proposed = self.command("run", dataclasses.replace(action, operation="propose"))
-        return proposed if proposed.status else self.case.join_swap(action, proposed.fields["instance"])
+        proposed = self.command("run", action, operation="propose")
+        return proposed if proposed.status else self.case.join(action, proposed.fields["instance"])
 
     def run(self, action, kill_at=None):
         return self.command("run", action, killAt=kill_at)
@@ -95,10 +96,13 @@ class JsPayer(Payer):
         return self.command("resume" if os.path.exists(self.saved) else "run", action)
 
     def dry_run(self, action):
-        return None if action.operation in ("close", "swap") else self.command("run", action, dryRun=True)
+        return None if action.operation in ("close", *INSTANCES) else self.command("run", action, dryRun=True)
 
     def propose(self, action):
         return self.command("run", action, hold=True)
+
+    def lock(self, action):
+        return self.command("lock", action, hold=True)
 
     def submit(self):
         return self.command("submit", self.case.action)

@@ -5,7 +5,6 @@ import urllib.parse
 from shop import call
 
 BALANCE = 10**9  # of each genesis account
-VALIDATORS, QUORUM = 4, 3
 
 
 def get(gateway, path):
@@ -57,15 +56,25 @@ def size_of(request):
     if kind == "OpenAccount":
         return size + uid(fields["new_id"]) + 32 + 8
     if kind == "StartInstance":
+        if settlement := fields["functionality"].get("AtomicPayments"):
+            size += 1 + sum(uid(it["from"]) + uid(it["recipient"]) + 8 for it in settlement["legs"])
         return size + uid(fields["new_id"]) + 1 + 1 + sum(uid(it["account"]) + 8 for it in fields["accounts"])
     return size + {"ChangeOwner": 32, "CloseAccount": 0, "Skip": 0}[kind]
 
 
 class Ledger:
     def __init__(self, gateways, fees):
-        self.members = list(gateways)  # of the newest committee, by index
+        self.committee = dict(enumerate(gateways))  # the newest, by index; each member has the weight 1
         self.retired = {}  # by index
-        self.fees = [fees]  # by epoch
+        self.prices = [(fees, len(gateways))]  # by epoch: the fees, and the seats that earn them
+
+    @property
+    def members(self):
+        return list(self.committee.values())
+
+    @property
+    def quorum(self):
+        return 2 * len(self.committee) // 3 + 1
 
     def states(self, account, gateways=None):
         found = [get(it, f"accounts/{account}") for it in gateways or self.members]
@@ -89,12 +98,12 @@ class Ledger:
     def fee_of(self, request):
         """As in docs/concepts/fees.md, without the units that tags burn."""
         kind, fields = operation_of(request)
-        fees = self.fees[request["epoch"]]
+        fees, seats = self.prices[request["epoch"]]
         share = fees["base"] + fees["per_byte"] * size_of(request)
         share += fees["per_remote_effect"] * len({to for to, _, _ in payments_of(request) if to})
         if kind in ("OpenAccount", "StartInstance"):
             share += fees["per_remote_effect"] + fees["per_creation"]
-        return VALIDATORS * (share + fees["per_instance_account"] * len(fields.get("accounts", [])))
+        return seats * (share + fees["per_instance_account"] * len(fields.get("accounts", [])))
 
     def replay(self, roots):
         """Replays genesis accounts that deal only with each other and their descendants.

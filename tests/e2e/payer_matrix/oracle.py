@@ -3,7 +3,7 @@ import collections
 import time
 from unittest.mock import ANY
 
-from .ledger import QUORUM, operation_of, payments_of, tags_of
+from .ledger import operation_of, payments_of, tags_of
 from .shop_payer import INVOICE
 
 DELIVERY_SECONDS = 10  # for a credit to reach its account within a validator
@@ -28,6 +28,7 @@ def intended_by(action):
         "close": [("pay", action.to, ANY, b""), ("CloseAccount",)],
         "cheque": [("open", ANY)],
         "swap": [("StartInstance",), ("ChangeOwner",)],
+        "settlement": [("StartInstance",), ("pay", action.to, action.amount, b"")],
         "invoice": [("pay", action.to, action.amount, f"Refund: {INVOICE}".encode())],
     }[action.operation]
 
@@ -60,7 +61,7 @@ class Oracle:
         """Some order can still get a quorum from the members that are online."""
         votes = self.votes()
         against = len(votes) - max(collections.Counter(votes).values(), default=0)
-        assert len(self.case.stage.online_members()) - against >= QUORUM, f"the votes are split: {votes}"
+        assert len(self.case.stage.online_members()) - against >= self.ledger.quorum, f"the votes are split: {votes}"
 
     def cost_of(self, request):
         return self.ledger.fee_of(request) + len(tags_of(request))
@@ -97,7 +98,8 @@ class Oracle:
         requests = self.requests()
         executed = [it["next"] for it in self.ledger.states(self.case.account)]
         for claim in result.claims:
-            assert sum(it > claim.number for it in executed) >= QUORUM, f"no quorum has executed {claim}: {executed}"
+            beyond = sum(it > claim.number for it in executed)
+            assert beyond >= self.ledger.quorum, f"no quorum has executed {claim}: {executed}"
             request = requests[claim.number]
             effects = effects_of(request)
             assert all(it in intended_by(action) for it in effects), f"{claim} names {effects}, which is not {action}"
@@ -150,6 +152,12 @@ class Oracle:
         for account in (self.case.account, action.to):
             assert operation_of(self.ledger.requests(account)[-1])[0] == "ChangeOwner", f"{account} was not swapped"
 
+    def check_settlement(self, action, report, requests, new):
+        assert report["state"] == "confirmed", f"the settlement ended as {report}"
+        for account, to, amount in action.legs(self.case.account):
+            effects = effects_of(self.ledger.requests(account)[-1])
+            assert effects == [("pay", to, amount, b"")], f"{account} has not paid its leg: {effects}"
+
     def agrees(self, dry_run, result):
         """A dry run and the action that followed it."""
         assert dry_run.status == 0, f"only the dry run failed, with status {dry_run.status}: {dry_run.message}"
@@ -168,6 +176,6 @@ class Oracle:
         for account, balance in self.destroys_nothing().items():
             found = eventually(
                 lambda: [int(it["balance"]) for it in self.ledger.states(account)],
-                lambda balances: balances.count(balance) >= QUORUM,
+                lambda balances: balances.count(balance) >= self.ledger.quorum,
             )
-            assert found.count(balance) >= QUORUM, f"account {account} must hold {balance}, not {found}"
+            assert found.count(balance) >= self.ledger.quorum, f"account {account} must hold {balance}, not {found}"

@@ -3,19 +3,25 @@ import abc
 import contextlib
 import dataclasses
 
+INSTANCES = {"swap": "swap", "settlement": "settle"}  # the operations that lock accounts, and their commands
+
 
 @dataclasses.dataclass(frozen=True)
 class Action:
     operation: str
-    to: str  # the recipient; the customer of an invoice; the other account of a swap
+    to: str  # the recipient; the customer of an invoice; the other account of an instance
     amount: int = 700
     reference: str = ""
-    instance: str = ""  # of a swap
+    instance: str = ""  # of a swap or settlement
 
     @property
     def payouts(self):
         """The rows of a payout file: (recipient, amount, reference)."""
         return [(self.to, self.amount, self.reference), (self.to, self.amount + 1, f"{self.reference} b")]
+
+    def legs(self, account):
+        """The payments of a settlement: (from, recipient, amount)."""
+        return [(account, self.to, self.amount), (self.to, account, self.amount + 1)]
 
 
 @dataclasses.dataclass(frozen=True)

@@ -8,7 +8,7 @@ from pairwise import cover_pairs
 from .cells import ACCOUNTS, CELLS, OPERATIONS, REFUSED, SUPPORTED, Cell
 
 INTERRUPTIONS = ("none", "votes", "certificate", "restore", "copy", "rival", "twice")  # scenarios.py defines them
-EPOCHS = ("genesis", "degraded", "unswept", "replaced", "swept", "retired")  # stage.py defines them
+EPOCHS = ("genesis", "degraded", "unswept", "replaced", "swept", "retired", "resized")  # stage.py defines them
 
 
 class Row(typing.NamedTuple):
@@ -52,7 +52,10 @@ def pinned():
         *before_the_sweep("late-approval", "transfer", "close", accounts=("shared", "cold")),
         *before_the_sweep("rival", "transfer", "open"),
         *each("retired", "old-votes", "transfer", "reference", "cheque"),
-        *each("retired", "old-certificate", "reference", "payouts", "invoice"),
+        *each("retired", "old-certificate", "reference", "payouts", "invoice", "settlement"),
+        *before_the_sweep("old-lock", "swap", "settlement"),
+        *each("resized", "old-lock", "settlement"),
+        *each("resized", "none", "swap", "settlement"),
         *each("degraded", "rival", *OPERATIONS),
         *each("genesis", "restore", "reference"),
         *each("genesis", "twice", "transfer", "cheque"),
@@ -99,7 +102,8 @@ def quick():
         "cli/plain/open/rival/replaced",
         "js/plain/open/rival/replaced",
     )
-    return uninterrupted() + list(map(named, interrupted))
+    settlements = ("js/shared/settlement/none/genesis", "cli/plain/settlement/old-lock/replaced")  # each is costly
+    return [it for it in uninterrupted() if it.operation != "settlement"] + list(map(named, interrupted + settlements))
 
 
 def everything():

@@ -11,10 +11,10 @@ from .case import MISSED_CREDIT
 from .cells import CELLS, Refused
 from .cli_payer import DRY_RUNS, CliPayer
 from .oracle import effects_of, intended_by
-from .payer import Action, Result
+from .payer import INSTANCES, Action, Result
 from .stage import MIN_CREDIT
 
-ONCE_ONLY = ("everything", "close", "swap")  # nothing is left for a second one
+ONCE_ONLY = ("everything", "close", *INSTANCES)  # nothing is left for a second one
 DEAF_SECONDS = 7  # longer than a client waits for one query
 CLOSED = r"account \S+ is closed|has closed|was closed"
 
@@ -164,9 +164,9 @@ def rival(case, payer, oracle, action):
     if [it["hash"] for it in oracle.requests()[before : before + 1]] in ([], votes):
         oracle.succeeds(action, payer.resume)
         actions = [action]
-    elif action.operation == "swap":  # its proposal names the number that the copy has used
+    elif action.operation in INSTANCES:  # its proposal names the number that the copy has used
         refusal = payer.run(action)
-        assert refusal.status in (1, 2), f"the swap has lost its number, but is not refused: {refusal}"
+        assert refusal.status in (1, 2), f"the lock has lost its number, but is not refused: {refusal}"
         assert effects_of(oracle.requests()[-1]) == intended_by(other), "the account was locked"
         return
     else:
@@ -292,6 +292,20 @@ def killed_in_old_epoch(moment):
         oracle.has_executed(action)
 
     return scenario
+
+
+def old_lock(case):
+    """All accounts lock before the epoch changes, and the client decides afterwards. Legs are below the new minimum."""
+    payer, oracle = case.payer, case.oracle
+    action = payer.begin(dataclasses.replace(case.action, amount=MIN_CREDIT // 2))
+    locked = payer.lock(action)
+    assert locked.status == 0, f"the lock failed: {locked.message}"
+    assert len(oracle.requests()) == 1, "the instance was decided too early"
+    yield
+    yield
+    case.bank("transfer", case.parent, case.partner, MIN_CREDIT)  # from which the row's wallets learn the epoch
+    oracle.succeeds(action, payer.resume)
+    oracle.has_executed(action)
 
 
 def late_approval(case):
@@ -426,6 +440,7 @@ SCENARIOS = {
     "missed-payment": missed_payment,
     "old-votes": killed_in_old_epoch("votes"),
     "old-certificate": killed_in_old_epoch("certificate"),
+    "old-lock": old_lock,
     "late-approval": late_approval,
     "after-order-file": after_order_file,
     "during-order-file": during_order_file,

@@ -8,6 +8,7 @@ replaced  An unswept epoch has replaced seats 2 and 3. Validator 1 and the newco
           last events of the old epoch. Validator 0 has executed them, and has been offline since the adoption. Only the
           retired validators can therefore tell a client. With one replaced seat, every quorum would have a witness.
 retired   An epoch has replaced seats 2 and 3. The sweep has succeeded, and the replaced validators have stopped.
+resized   An unswept epoch has added seats 4 and 5, and vacated seat 2. Every quorum has a seat that the genesis lacks.
 """
 import contextlib
 import itertools
@@ -20,7 +21,8 @@ from support import Network, Server, done, remove, temporary_folder
 from .ledger import BALANCE, Ledger
 from .relay import Relays
 
-OFFLINE, FORGETFUL, REPLACED = 0, 1, (2, 3)
+OFFLINE, FORGETFUL, VACATED = 0, 1, 2
+NEWCOMERS = {"replaced": (2, 3), "retired": (2, 3), "resized": (4, 5)}  # their seats
 MIN_CREDIT = 70  # after a change of epoch; below the amount of every payment that is signed then
 FAST = ("--flush-delay-ms", 2)
 
@@ -28,7 +30,7 @@ FAST = ("--flush-delay-ms", 2)
 class Stage(contextlib.ExitStack):
     def __init__(self, epoch, accounts):
         super().__init__()
-        self.epoch, self.accounts = epoch, accounts
+        self.epoch, self.accounts = epoch, accounts + len(NEWCOMERS.get(epoch, ()))  # with reward accounts
         self.unused = map(str, itertools.count())
         self.idle_actors = queue.SimpleQueue()
         self.is_changed = False
@@ -43,9 +45,9 @@ class Stage(contextlib.ExitStack):
         self.callback(self.relays.close)
         validators = self.net.line["validators"]
         self.ledger = Ledger([it["gateway"] for it in validators], read(self.file("genesis.json"))["fees"])
-        self.seats = [self.relays.before(it["address"]) for it in validators]
+        self.seats = {seat: self.relays.before(it["address"]) for seat, it in enumerate(validators)}
         addresses = read(self.file("network.json"))
-        for validator, relay in zip(addresses["validators"], self.seats):
+        for validator, relay in zip(addresses["validators"], self.seats.values()):
             validator["address"] = relay.address
         write(self.file("network.json"), addresses)
 
@@ -60,11 +62,12 @@ class Stage(contextlib.ExitStack):
 
     def gateways(self):
         """Returns the SDK's `gateways` and `retired`."""
-        urls = [url if it.is_online else f"http://{it.address}" for url, it in zip(self.ledger.members, self.seats)]
+        known = self.ledger.retired | self.ledger.committee  # a vacated seat keeps its index
+        urls = [known[seat] if it.is_online else f"http://{it.address}" for seat, it in self.seats.items()]
         return (urls, self.ledger.retired) if self.is_changed else (urls, {})
 
     def start_newcomer(self, seat):
-        """Returns its flag for the draft, its relay and its gateway."""
+        """Returns its flags for the draft, its relay and its gateway."""
         path = os.path.join(self.directory, f"newcomer-{seat}")
         os.mkdir(path)
         secret = ("--passphrase-file", self.file("passphrase"))
@@ -77,7 +80,11 @@ class Stage(contextlib.ExitStack):
         self.callback(server.kill)
         line = server.ready()
         relay = self.relays.before(line["client"])
-        return f"--replace=validator-{seat}={path}/key@{relay.address}", relay, line["gateway"]
+        name, is_added = f"validator-{seat}", seat not in self.seats
+        flags = [f"--{'add' if is_added else 'replace'}={name}={path}/key@{relay.address}"]
+        if is_added:
+            flags.append(f"--reward={name}={next(self.unused)}")
+        return flags, relay, line["gateway"]
 
     def operate(self, *words):
         return done(*words, "--dir", self.net.dir)
@@ -87,10 +94,13 @@ class Stage(contextlib.ExitStack):
         if self.epoch in ("genesis", "degraded"):
             self.seats[OFFLINE].is_online = self.epoch == "genesis"
             return
-        newcomers = {seat: self.start_newcomer(seat) for seat in REPLACED if self.epoch in ("replaced", "retired")}
+        newcomers = {seat: self.start_newcomer(seat) for seat in NEWCOMERS.get(self.epoch, ())}
+        changes = [flag for flags, _, _ in newcomers.values() for flag in flags]
+        if self.epoch == "resized":
+            changes.append(f"--remove=validator-{VACATED}")
         proposal = os.path.join(self.directory, "next.json")
         prices = ("--fees-by", 10, "--min-credit", MIN_CREDIT)
-        self.operate("epoch", "draft", "--out", proposal, *prices, *(it[0] for it in newcomers.values()))
+        self.operate("epoch", "draft", "--out", proposal, *prices, *changes)
         self.operate("epoch", "approve", proposal, "--yes")
         if newcomers:
             self.operate("validator", "catch-up", proposal)
@@ -100,24 +110,25 @@ class Stage(contextlib.ExitStack):
             self.seats[FORGETFUL].is_online = True
         self.operate("epoch", "adopt", proposal)
         self.is_changed = True
-        self.ledger.fees.append(read(proposal)["next"]["fees"])
-        outgoing = [self.seats[seat] for seat in newcomers]
+        outgoing = {seat: self.seats[seat] for seat in ([VACATED] if self.epoch == "resized" else newcomers)}
+        for seat in outgoing:
+            self.ledger.retired[seat] = self.ledger.committee.pop(seat)
         for seat, (_, relay, gateway) in newcomers.items():
-            self.ledger.retired[seat] = self.ledger.members[seat]
-            self.ledger.members[seat], self.seats[seat] = gateway, relay
+            self.ledger.committee[seat], self.seats[seat] = gateway, relay
+        self.ledger.prices.append((read(proposal)["next"]["fees"], len(self.seats)))
         self.seats[OFFLINE].is_online = self.epoch != "replaced"
         if self.epoch in ("swept", "retired"):
             self.operate("epoch", "sweep")
         if self.epoch == "retired":
             self.ledger.retired.clear()
-            for relay in outgoing:
+            for relay in outgoing.values():
                 relay.is_online = False
 
     def online_members(self):
-        return [url for url, relay in zip(self.ledger.members, self.seats) if relay.is_online]
+        return [url for seat, url in self.ledger.committee.items() if self.seats[seat].is_online]
 
     def settle(self):
         """Gives the newest committee everything, so that its balances can be compared."""
-        if self.epoch == "replaced":
+        if self.epoch in ("replaced", "resized"):
             self.seats[OFFLINE].is_online = True
             self.operate("epoch", "sweep")

@@ -19,6 +19,7 @@ TITLES = {
     "close": "Close",
     "cheque": "Cheque",
     "swap": "Swap",
+    "settlement": "Settlement",
     "invoice": "Invoice with refund",
 }
 
