@@ -110,6 +110,10 @@ class Accidents(unittest.TestCase):
         self.assertEqual((swept["left"], swept["silent"]), ([], []), "whoever is stuck holds up nobody")
         self.expect_stuck("3", "only a wallet that has the certificate can free the account")
         self.assertIn("an earlier epoch may have certified either of two", self.in_javascript(paying, "3"))
+        shown = self.net.wallet("show", "2", "3").json["accounts"]
+        self.assertEqual(["either of two" in account.get("frozen", "") for account in shown], [False, True])
+        self.assertIn("FROZEN", done("wallet", "show", "3", "--dir", self.net.dir).out)
+        self.assertIn("may be frozen", done("wallet", "show", "3", *self.without(3)).out)
 
     def test_a_validator_that_is_away_may_free_an_account_when_it_is_back(self):
         self.vote("1", {10: [0, 1], 20: [2]})

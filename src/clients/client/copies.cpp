@@ -15,6 +15,7 @@
 #include "client/first_signer.h"
 #include "client/groups.h"
 #include "client/instance_driver.h"
+#include "client/old_bound.h"
 #include "client/verdict.h"
 #include "protocol/request_rules.h"
 #include "protocol/signing.h"
@@ -105,10 +106,7 @@ std::optional<std::string> why_bound_twice(const RequestOrder& order, const Fail
   const Request& request = order.request;
   const auto* pending = why.refusal ? std::get_if<PreviousRequestPending>(&*why.refusal) : nullptr;
   if (pending == nullptr || pending->pending != request) return std::nullopt;
-  return fmt::format(
-      "account {} is stuck: {} several requests for its operation {}, and an earlier epoch may have certified either "
-      "of two; only a wallet that has the certificate can free the account",
-      request.account.text(), who_signed(order.approved.has_value()), request.sequence_number.value());
+  return pair_bound_text(request.account, request.sequence_number, order.approved.has_value());
 }
 
 // The outcome of finishing another copy's request, if it got no certificate.

@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "client/newcomer_catch_up.h"
+#include "client/old_bound.h"
 #include "client/sweeper.h"
 #include "client/testing/local_network.h"
 #include "protocol/testing/agreement.h"
@@ -178,6 +179,9 @@ struct ClientSplitVotes : ClientEpochs {
     EXPECT_FALSE(alice->pending()) << "nothing more is signed for this number";
   }
   [[nodiscard]] Balance received() { return net[0].account(net.network.uid(1))->balance - 1'000'000; }
+  [[nodiscard]] PairBound pair_bound() {
+    return net.run(read_pair_bound(*driver, net.run(driver->query_account(alice->uid())).value()));
+  }
 };
 
 TEST_F(ClientSplitVotes, end_in_the_next_epoch_with_any_one_when_none_was_certified) {
@@ -225,6 +229,28 @@ TEST_F(ClientSplitVotes, that_bind_an_account_are_reported_to_both_signers) {
     EXPECT_TRUE(finished.error().message.contains("may have certified either of two")) << finished.error().message;
     EXPECT_TRUE(signer->pending()) << "a certificate may exist";
   }
+}
+
+TEST_F(ClientSplitVotes, that_bind_an_account_are_read_without_a_key) {
+  vote(10, {0, 1});
+  vote(20, {2, 3});
+  for (const std::uint64_t base : {2U, 3U}) {
+    announce(net.change({}, FeeSchedule{.base = base}), 0);
+    EXPECT_EQ(pair_bound(), base == 2 ? PairBound::no : PairBound::certain) << "before the migration";
+    ASSERT_TRUE(net.run(driver->migrate_to_newest(alice->uid())).has_value());
+    EXPECT_EQ(pair_bound(), PairBound::certain);
+  }
+  net.set_away(3, true);
+  EXPECT_EQ(pair_bound(), PairBound::possible);
+}
+
+TEST_F(ClientSplitVotes, that_leave_one_request_are_not_read_as_a_pair) {
+  vote(10, {0, 1});
+  vote(20, {2});
+  announce(net.change({}, FeeSchedule{.base = 2}), 0);
+  ASSERT_TRUE(net.run(driver->migrate_to_newest(alice->uid())).has_value());
+  EXPECT_EQ(pair_bound(), PairBound::no);
+  EXPECT_EQ(next(0), SequenceNumber(0));
 }
 
 TEST_F(ClientSplitVotes, wait_for_the_member_that_can_tell_which_may_be_certified) {

@@ -3,6 +3,7 @@
 
 #include "cli/wallet/commands.h"
 #include "client/groups.h"
+#include "client/old_bound.h"
 #include "files/files.h"
 #include "files/private_file.h"
 #include "wallet/payouts.h"
@@ -71,7 +72,15 @@ Result<AccountView> current_view(wallet::Wallet& wallet, AccountView view, const
   return view;
 }
 
-Result<void> show_one(WalletSession& session, const AccountView& stored, const SummaryAnswer& answer, Shown& shown) {
+Task<client::Outcome<client::AccountSummary>> read_for_show(client::QuorumDriver& quorum, protocol::Uid account,
+                                                            client::PairBound& pair_bound) {
+  auto found = co_await quorum.read_account(std::move(account), client::Fresh::credits);
+  if (found) pair_bound = co_await client::read_pair_bound(quorum, *found);
+  co_return found;
+}
+
+Result<void> show_one(WalletSession& session, const AccountView& stored, const SummaryAnswer& answer,
+                      client::PairBound pair_bound, Shown& shown) {
   wallet::Wallet& wallet = *session.wallet;
   const std::string address = session.address(stored.uid);
   const client::AccountSummary* known = answer && *answer ? &**answer : nullptr;
@@ -101,10 +110,16 @@ Result<void> show_one(WalletSession& session, const AccountView& stored, const S
       status = fmt::format("has another {} since the last sync: run sync", stored.group ? "owner" : "key");
     else if (known->next > stored.chain.next)
       status += "; changed since the last sync: run sync";
-    if (const auto why = client::why_frozen(session.quorum->network().committee, *known, view.group.has_value())) {
+    const auto why = pair_bound == client::PairBound::certain
+                         ? std::optional(client::pair_bound_text(view.uid, known->next, view.group.has_value()))
+                         : client::why_frozen(session.quorum->network().committee, *known, view.group.has_value());
+    if (why) {
       json["frozen"] = *why;
       status = "FROZEN";
       shown.frozen += *why + "\n";
+    } else if (pair_bound == client::PairBound::possible) {
+      json["may_be_frozen"] = true;
+      status += "; may be frozen by requests of an earlier epoch: run sync";
     } else if (known->pending && !view.pending) {
       status += "; blocked by another wallet's unfinished order or lock: run sync";
     }
@@ -144,12 +159,14 @@ Exit show_accounts(const ViewFlags& flags) {
                  WalletSession::open(flags, flags.offline ? Reach::offline : Reach::online, Keys::locked));
   ZEF_TRY_ASSIGN(const auto& views, chosen(*session->wallet, flags.accounts));
   std::vector<SummaryAnswer> summaries(views.size());
+  std::vector<client::PairBound> pair_bounds(views.size(), client::PairBound::no);
   if (!flags.offline)
     summaries = session->run_each<SummaryAnswer::value_type>("accounts queried", views.size(), [&](std::size_t i) {
-      return session->quorum->read_account(views[i].uid, client::Fresh::credits);
+      return read_for_show(*session->quorum, views[i].uid, pair_bounds[i]);
     });
   Shown shown;
-  for (std::size_t i = 0; i < views.size(); ++i) ZEF_TRY(show_one(*session, views[i], summaries[i], shown));
+  for (std::size_t i = 0; i < views.size(); ++i)
+    ZEF_TRY(show_one(*session, views[i], summaries[i], pair_bounds[i], shown));
   const std::string unanswered =
       fmt::format("no quorum responded for {} of the accounts; check that the network is running, or use --offline",
                   shown.unanswered);
