@@ -247,6 +247,18 @@ async function approves(newPage) {
   await visit(page, "wallet");
   await appears(page, ".entries", "An order is unfinished");
   await visit(page, "shared=3");
+  await page.evaluate(async () => {
+    const { NotPossible, SharedAccounts } = await import("./sdk/index.js");
+    const { finish } = SharedAccounts.prototype;
+    SharedAccounts.prototype.finish = async () => {
+      SharedAccounts.prototype.finish = finish;
+      throw new NotPossible("another order won");
+    };
+  });
+  await press(page, "Finish the order");
+  await appears(page, ".note.warn", "The order was not executed: another order won.");
+  await visit(page, "wallet");
+  await visit(page, "shared=3");
   await press(page, "Finish the order");
   await appears(page, ".note.good", /Finished an earlier order.*pays 100 to 1/);
   await voted(200);

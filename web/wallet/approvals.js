@@ -2,7 +2,7 @@
 // The wallet as a member of shared accounts. It approves one request for each sequence number (S6): an approval is on
 // disk before it leaves, and one tab approves at a time.
 
-import { NotPossible, SharedAccounts } from "../../sdk/index.js";
+import { SharedAccounts } from "../../sdk/index.js";
 
 /** @typedef {Awaited<ReturnType<SharedAccounts["review"]>>} Review */
 
@@ -51,14 +51,12 @@ export class Approvals {
   }
 
   /**
-   * Completes the order that a member submitted and left unfinished (S4). null: there is none that can still execute.
+   * Completes the order that a member submitted and left unfinished (S4). null: there is none.
    * @param {Pick<Review, "account" | "group">} shared
    */
   finish({ account, group }) {
     const key = this.wallet.keyring.get(this.memberKeys({ group })[0]);
-    return this.wallet
-      .exclusively(() => this.shared.finish({ account, group, key }))
-      .catch((error) => (error instanceof NotPossible ? null : Promise.reject(error)));
+    return this.wallet.exclusively(() => this.shared.finish({ account, group, key }));
   }
 
   /** Executes an order that has all its approvals. Idempotent. @param {Review} review @param {string} [order] a later form of it */

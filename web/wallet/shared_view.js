@@ -1,7 +1,7 @@
 // @ts-check
 // A shared account (`#shared=UID`): its balance, its orders, its members, and the form that proposes a payment.
 
-import { InvalidOrder } from "../../sdk/index.js";
+import { InvalidOrder, NotPossible } from "../../sdk/index.js";
 import { accountOf, addressText } from "../addresses.js";
 import { avatar, badge, card, cardWith, empty, largeMoney, listRow, redraw } from "../components.js";
 import { ask, cleanText, describe, field, form, link, make, more, note, sentence } from "../dom.js";
@@ -59,7 +59,12 @@ export async function showShared({ wallet }, params, stay) {
   const [balance, orders, unfinished] = [stack(largeMoney(shared.balance)), stack(), stack()];
   const finished = make("div", { class: "stack", role: "status" }); // outlasts the offer
   const finishing = async () => {
-    finished.replaceChildren(...(await finish(wallet, shared)));
+    const outcome = await finish(wallet, shared).catch((error) =>
+      error instanceof NotPossible
+        ? [note("warn", `The order was not executed: ${error.message}.`)]
+        : Promise.reject(error),
+    );
+    finished.replaceChildren(...(outcome.length > 0 ? outcome : [note("", "No order is unfinished any more.")]));
     return [];
   };
   /** @type {Map<string, Review>} the orders whose number is used */
@@ -152,7 +157,10 @@ function proposalCard(wallet, { account, group }) {
       contactNamed(await wallet.contacts(), cleanText(values.to))?.account ??
       (await accountOf(client.network, values.to));
     const payment = { from: account, to, amount: amountOf(values.amount), memoText: checkMemo(cleanText(values.memo)) };
-    const earlier = await finish(wallet, { account, group }); // which may be this very payment
+    // An earlier order may be this very payment. One that can never execute is no obstacle.
+    const earlier = await finish(wallet, { account, group }).catch((error) =>
+      error instanceof NotPossible ? [] : Promise.reject(error),
+    );
     if (earlier.length > 0) return [...earlier, hint("Nothing new was proposed. If this is still due, review again.")];
     const { order = "" } = await client.pay({ ...payment, proposeTo: group });
     const review = await wallet.approvals.shared.review(order);
