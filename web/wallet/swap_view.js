@@ -2,7 +2,6 @@
 // One swap or settlement: its participants, its consequences for this wallet, and the actions that are possible now.
 
 import { objection, Swaps } from "../../sdk/index.js";
-import { Instance } from "../../sdk/instance.js";
 import { accountOf } from "../addresses.js";
 import { badge, card, pageHead, redraw } from "../components.js";
 import { ask, link, listOf, make, more, note, siteUrl, table, text } from "../dom.js";
@@ -12,8 +11,7 @@ import { live } from "./parts.js";
 import { shareable } from "./qr.js";
 
 /**
- * `isExpired`: its epoch has ended before all accounts were locked (E9).
- * @typedef {import("../../sdk/swaps.js").Report & { isExpired: boolean }} Report
+ * @typedef {import("../../sdk/swaps.js").Report} Report
  * @typedef {import("../../sdk/swaps.js").Party} Party
  * @typedef {import("./wallet.js").Wallet} Wallet
  * @typedef {import("./proposals.js").Swap} Swap the wallet's record of the proposal
@@ -25,7 +23,6 @@ const updateMs = 1500;
 export async function showSwap({ wallet, client }, params, stay) {
   const uid = await accountOf(client.network, params.get("swap") ?? "");
   const box = stack();
-  const { epoch } = await Instance.find(client, uid);
   let isDecided = false;
   const update = async () => {
     if (isDecided) return;
@@ -33,9 +30,8 @@ export async function showSwap({ wallet, client }, params, stay) {
     const { report, own } = wallet
       ? await wallet.proposals.inspect(uid)
       : { report: await new Swaps(client).inspect(uid) };
-    const isExpired = report.waitsFor.length > 0 && epoch < client.network.epoch;
     const listed = (await wallet?.state())?.accounts ?? [];
-    redraw(box, [report, own, isExpired], () => parts(wallet, { ...report, isExpired }, own, listed));
+    redraw(box, [report, own], () => parts(wallet, report, own, listed));
     isDecided = report.decided !== null;
   };
   await update(); // an unknown proposal is an error of the whole view
@@ -80,32 +76,32 @@ function parts(wallet, report, own, listed) {
 }
 
 /** Whether an account can no longer lock. @param {Report} report */
-const isDead = ({ isExpired, parties }) => isExpired || parties.some((it) => it.gone);
+const isDead = ({ expired, parties }) => expired || parties.some((it) => it.gone);
 
 /** @param {Report} report */
-function summary({ decided, waitsFor, parties, isExpired }) {
+function summary({ decided, waitsFor, parties, expired }) {
   if (decided === "Confirmed") return "Confirmed. The result is final.";
   if (decided === "Aborted") return "Aborted. Nothing was exchanged, and all accounts are released.";
   const gone = parties.filter((it) => it.gone).map((it) => it.account);
   const remedy = parties.some((it) => it.locked) ? "Abort it to unlock, and propose again." : "Propose again.";
-  if (isExpired) return `The epoch of this proposal has ended, so no account can join. ${remedy}`;
+  if (expired) return `The epoch of this proposal has ended, so no account can join. ${remedy}`;
   if (gone.length > 0) return `Account ${listOf(gone)} can no longer join. ${remedy}`;
   if (waitsFor.length === 0) return "All accounts are locked. Confirming…";
   return `Waiting for ${waitsFor.length === 1 ? "account" : "accounts"} ${listOf(waitsFor)} to lock.`;
 }
 
 /** @param {Report} report @param {Party} party */
-function stateOf({ decided, isExpired }, party) {
+function stateOf({ decided, expired }, party) {
   if (decided) return party.locked ? "Was locked" : "Was not locked";
   if (party.locked) return "Locked";
   if (party.gone) return `Cannot lock: already at operation ${party.next}`;
-  if (isExpired) return "Cannot lock";
+  if (expired) return "Cannot lock";
   return party.ready ? "Ready to lock" : `Not at operation ${party.number} yet`;
 }
 
 /** What it means for the owner of an account. @param {Report} report @param {Party} party */
 function consequence(report, { account, receives, pays, gets, fee }) {
-  // The report's fee is an upper bound at today's prices. What a decided proposal did cost is in the activity list.
+  // The report's fee is an upper bound. What a decided proposal cost is in the activity list.
   const price = report.decided ? "the fee" : `a fee of up to ${money(fee)}`;
   if (!report.swap) return `Account ${account} pays ${money(pays)} plus ${price}, and receives ${money(gets)}.`;
   const comes = report.parties.find((it) => it.account === receives);
