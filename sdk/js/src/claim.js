@@ -18,13 +18,18 @@ import { Uid } from "./types.js";
 const firstWaitMinMs = 100;
 const firstWaitMaxMs = 1000;
 
+/** @param {string} account */
+export async function shardOf(account) {
+  const hash = await sha256(encode(Uid, account));
+  return hash[0] * 4 + (hash[1] >> 6);
+}
+
 /**
  * The validators with weight, in the order in which a request claims its number.
  * @param {import("./network.js").Committee} committee @param {{ account: string, sequence_number: bigint }} request
  */
 export async function claimOrder({ validators }, { account, sequence_number }) {
-  const hash = await sha256(encode(Uid, account));
-  const first = BigInt(hash[0] * 4 + (hash[1] >> 6)) + sequence_number;
+  const first = BigInt(await shardOf(account)) + sequence_number;
   const all = validators.map((_, i) => Number((first + BigInt(i)) % BigInt(validators.length)));
   return all.filter((it) => validators[it].weight > 0n);
 }

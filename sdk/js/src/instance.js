@@ -4,6 +4,7 @@
 
 import { hexOf } from "./bcs.js";
 import { bring } from "./catch_up.js";
+import { shardOf } from "./claim.js";
 import { isTransient, NotPossible } from "./errors.js";
 import { sleep } from "./gateways.js";
 import { confirmedRequests, creatorOf, placeOfLock, zeros } from "./rules.js";
@@ -13,6 +14,26 @@ import { Request } from "./types.js";
 const bytesOf = (/** @type {any} */ request) => hexOf(Request, request);
 const graceDefault = 250;
 const startWaitsMax = 5; // for the effect that creates the instance at a validator that has caught up
+
+/**
+ * By validator, the account's state if it is closed or in the newest epoch there; otherwise null. The state is read first,
+ * because a listing also omits accounts that the validator lacks, and again afterwards, because the account may have
+ * executed a decision in between. After a sweep, the listing is empty.
+ * @param {import("./client.js").Client} client @param {string} account @returns {Promise<any[]>}
+ */
+async function migratedStates(client, account) {
+  const { epoch } = client.network;
+  const query = { QueryBehind: { shard: await shardOf(account), epoch, after: null } };
+  const before = await client.states(account);
+  const hasMigrated = async (/** @type {number} */ validator) => {
+    if (!before[validator]?.owner) return before[validator]?.closed === true;
+    const { Behind } = await client.ask(validator, query);
+    return !!Behind && !Behind.more && !Behind.accounts.includes(account);
+  };
+  const migrated = await Promise.all(before.map((_, validator) => hasMigrated(validator).catch(() => false)));
+  const after = await client.states(account);
+  return after.map((state, validator) => (migrated[validator] && client.network.epoch === epoch ? state : null));
+}
 
 export class Instance {
   /** @param {import("./client.js").Client} client @param {any} proof of the request that started it @param {any} request */
@@ -182,6 +203,27 @@ export class Instance {
     if (this.commit || this.epoch >= this.client.network.epoch) return;
     const decided = await this.#asOfToday(null).catch(() => null);
     this.commit ??= decided;
+  }
+
+  /**
+   * Whether today's validators show that it can never be confirmed (E9). A locked account migrates only after the decision,
+   * and a confirmation is executed in the instance's epoch. So it is enough that all accounts have migrated, and that one
+   * has not used its number in that epoch.
+   */
+  async hasLapsed() {
+    const { client } = this;
+    if (this.epoch >= client.network.epoch) return false;
+    /** @type {{ account: string, sequence_number: bigint }[]} */
+    const accounts = this.terms.accounts;
+    const migrated = await Promise.all(accounts.map((it) => migratedStates(client, it.account)));
+    const { quorum } = client.network;
+    if (migrated.some((states) => client.weigh(states, Boolean) < quorum)) return false;
+    for (const [place, { account, sequence_number }] of accounts.entries()) {
+      if (client.weigh(migrated[place], (it) => it !== null && it.next <= sequence_number) >= quorum) return true;
+      const found = await client.executed(account, sequence_number).catch(() => null);
+      if (found && found.request.epoch !== this.epoch) return true;
+    }
+    return false;
   }
 
   /** No other committee has a say than that of its start. @param {any} value a PreCommit or Commit */

@@ -117,7 +117,7 @@ export class Swaps {
     const instance = await Instance.find(this.client, uid);
     const { answered } = await instance.tell("QueryInstance", {});
     await instance.recallDecision();
-    if (!instance.commit && answered < instance.members.committee.quorum)
+    if (!instance.commit && answered < instance.members.committee.quorum && !(await instance.hasLapsed()))
       throw new Unavailable(`too few validators responded about ${uid}`);
     return instance;
   }

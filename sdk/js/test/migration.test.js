@@ -33,6 +33,7 @@ test("a change of epoch in a real network", { skip: !given?.dir }, async (t) => 
     return client;
   }
   const without = (away) => (validator, _, ask) => (validator === away ? Promise.reject(new Error("offline")) : ask());
+  const stopped = (_validator, query, ask) => (query.QueryInstance ? Promise.reject(new Error("offline")) : ask());
   const client = await newClient();
   const swaps = new Swaps(client);
   const signer = (account) => ({ account, from: account, key: keys[Number(account)], save() {} });
@@ -159,6 +160,10 @@ test("a change of epoch in a real network", { skip: !given?.dir }, async (t) => 
     assert.match(objection(report, "15"), /earlier epoch/);
   });
 
+  await t.test("before the sweep, only its committee can tell that a proposal has no locks", async () => {
+    await assert.rejects(new Swaps(await newClient(stopped)).inspect(unlocked), Unavailable);
+  });
+
   await t.test("no lock is signed for a swap of the epoch before", async () => {
     const save = () => assert.fail("it was signed");
     const accepted = swaps.accept({ ...signer("15"), instance: unlocked, delegate: keys[19], save });
@@ -172,8 +177,12 @@ test("a change of epoch in a real network", { skip: !given?.dir }, async (t) => 
   });
 
   await t.test("after the sweep, a decision is found without the committee that made it", async () => {
-    const stopped = (_validator, query, ask) => (query.QueryInstance ? Promise.reject(new Error("offline")) : ask());
     assert.equal((await new Swaps(await newClient(stopped)).inspect(certified.instance)).decided, "Aborted");
+  });
+
+  await t.test("after the sweep, an unaccepted proposal is reported as expired without its committee", async () => {
+    const { expired, decided } = await new Swaps(await newClient(stopped)).inspect(unlocked);
+    assert.deepEqual([expired, decided], [true, null]);
   });
 
   await t.test("an account moves by two epochs, with the standings of a retired validator", async () => {
