@@ -256,7 +256,7 @@ async function approves(newPage) {
     };
   });
   await press(page, "Finish the order");
-  await appears(page, ".note.warn", "The order was not executed: another order won.");
+  await appears(page, ".note.warn", "This wallet did not finish the order: another order won.");
   await visit(page, "wallet");
   await visit(page, "shared=3");
   await press(page, "Finish the order");

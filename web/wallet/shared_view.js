@@ -61,7 +61,7 @@ export async function showShared({ wallet }, params, stay) {
   const finishing = async () => {
     const outcome = await finish(wallet, shared).catch((error) =>
       error instanceof NotPossible
-        ? [note("warn", `The order was not executed: ${error.message}.`)]
+        ? [note("warn", `This wallet did not finish the order: ${error.message}.`)]
         : Promise.reject(error),
     );
     finished.replaceChildren(...(outcome.length > 0 ? outcome : [note("", "No order is unfinished any more.")]));
