@@ -38,8 +38,8 @@ Task<void> read_kept_standing(ValidatorConnection& member, Uid account, Epoch le
   if (given != nullptr && given->validator == member.index() && given->standing.epoch == left) kept = *given;
 }
 
-// The account has left that epoch, so its members only repeat their standings (E3). All of them together imply the
-// narrowest bound (E12).
+// The account has left that epoch at an honest member. The others repeat their standings, or leave it now, as they
+// would for anyone (E3). All standings together imply the narrowest bound (E12).
 Task<PairBound> judge_kept_standings(QuorumDriver& quorum, const AccountSummary& found, PublicKey owner, Epoch left) {
   QuorumDriver& members = quorum.in(left);
   std::vector<std::optional<SignedStanding>> by_seat(members.size());
