@@ -410,7 +410,7 @@ TEST_F(Cooling, a_full_worker_refuses_cold_orders_until_it_has_cooled_early) {
 TEST_F(Cooling, a_large_pending_order_counts_as_many_rows) {
   start();
   std::vector<std::pair<Uid, std::uint64_t>> payments;
-  for (std::uint64_t i = 100; i < 200; ++i) payments.emplace_back(net.uid(i), 7);
+  for (std::uint64_t i = 0; i < 100; ++i) payments.emplace_back(net.uid(7 + i % 9), 7);
   const auto vote_and_cool = [&](const Chain& owner) {
     validator.start_all();
     const SubmitOrder large{net.order(owner.peek(pay_all(payments)), owner.key())};
