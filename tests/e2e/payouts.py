@@ -20,7 +20,7 @@ from contextlib import closing, suppress
 
 from shop import ShopCase, call
 from shop_restores import insist
-from support import Network, Server, done, remove, run, temporary_folder, wait_until
+from support import Network, Server, done, patience, remove, run, temporary_folder, wait_until
 
 size = int(os.environ.get("SIZE", "1"))
 
@@ -123,7 +123,7 @@ class FromFile(unittest.TestCase):
         done("epoch", "adopt", proposal, "--dir", net.dir)
         done("epoch", "sweep", "--dir", net.dir)
         payer.ask_to_stop(signal.SIGCONT)
-        stopped = payer.ready()
+        stopped = json.loads(payer.process.communicate(timeout=patience)[0])
 
         self.assertEqual((payer.process.wait(), stopped["ok"]), (1, False), stopped)
         self.assertIn(stopped["paid"], range(1, rows))
