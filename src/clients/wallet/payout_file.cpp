@@ -9,6 +9,7 @@
 #include "codec/text.h"
 #include "protocol/operations.h"
 #include "wallet/payout_amounts.h"
+#include "wallet/spreadsheet_values.h"
 
 namespace zef::wallet {
 namespace {
@@ -63,7 +64,16 @@ bool is_utf8(std::string_view text) {
 
 // Whether a spreadsheet has rounded a long number, as in 1.23457E+15.
 bool is_scientific(std::string_view text) {
-  return text.contains("E+") && text.find_first_not_of("0123456789.,E+") == std::string_view::npos;
+  return lower(text).contains("e+") && text.find_first_not_of("0123456789.,Ee+") == std::string_view::npos &&
+         text.find_first_of("0123456789") == 0;
+}
+
+// Repairing such a reference would make the row a new payment.
+Result<void> check_reference_is_intact(std::string_view reference) {
+  const bool has_control = std::ranges::any_of(reference, [](char c) { return c == '\0' || c == '\x1a'; });
+  if (!has_control && !looks_like_error(reference)) return {};
+  return bad_table("the reference {}; correct it, or delete the row if it is paid",
+                   has_control ? "has a control character" : fmt::format("'{}' is an error value", reference));
 }
 
 Result<void> check_shape_of(const PayoutRecord& record, const PayoutLayout& layout) {
@@ -104,6 +114,7 @@ Result<PayoutRow> row_of(const PayoutRecord& record, const PayoutLayout& layout,
     if (is_scientific(value))
       return bad_table("the spreadsheet has rounded the {} to '{}'; format the column as text", name, value);
   }
+  ZEF_TRY(check_reference_is_intact(cell(reference_column)));
   ZEF_TRY_ASSIGN(const protocol::Amount amount, amounts.read(*record.cells));
   return PayoutRow{record.line,       cell(recipient_column), amount.value(),
                    cell(memo_column), cell(reference_column), cell(from_column)};

@@ -95,6 +95,14 @@ bool looks_like_value(std::string_view text) {
          is_one_of(lower(text), {"true", "false", "wahr", "falsch", "vrai", "faux", "vero", "falso", "verdadero"});
 }
 
+bool looks_like_error(std::string_view text) {
+  const std::string word = lower(text);
+  if (word.starts_with('#'))
+    return word.ends_with('!') || word.ends_with('?') || word.find_first_not_of('#') == std::string::npos ||
+           is_one_of(word, {"#n/a", "#n/d", "#n/b", "#nv"});
+  return (word.starts_with("err:") && word.size() == 7) || is_one_of(word, {"null", "\\n", "nan", "none", "undefined"});
+}
+
 std::optional<CellValue> value_of(std::string_view text) {
   if (std::ranges::all_of(text, is_decimal_digit)) {
     text.remove_prefix(std::min(text.find_first_not_of('0'), text.size()));

@@ -11,6 +11,8 @@ namespace zef::wallet {
 [[nodiscard]] bool looks_like_date(std::string_view text);
 // A number, a date, a time or a truth value.
 [[nodiscard]] bool looks_like_value(std::string_view text);
+// What a failed formula, a narrow column or a missing value exports: #N/A, #REF!, Err:502, ####, NULL.
+[[nodiscard]] bool looks_like_error(std::string_view text);
 // Whether the text has a character outside ASCII, or the question mark that another encoding puts in its place.
 [[nodiscard]] bool depends_on_encoding(std::string_view text);
 
