@@ -101,10 +101,11 @@ class ReadDirectory final : public ReadOnlyStore {
 
 // ---- web servers
 
-// By content, as some hosts label every file without an extension as HTML.
-bool starts_as_html(ByteView beginning) {
-  const std::string text = lower(trimmed(as_text(beginning), " \t\r\n\xEF\xBB\xBF"));
-  return text.starts_with("<!doctype html") || text.starts_with("<html");
+// Whether a 206 response ends before both the range and the file, whose size is in "Content-Range: bytes 0-255/1000".
+bool is_cut_short(const http::Response& response, const Range& range) {
+  const std::string_view header = response.header("Content-Range");
+  const auto size = parse_integer<std::uint64_t>(header.substr(header.rfind('/') + 1));
+  return size && response.body.size() < std::min(range.length, *size - std::min(range.from, *size));
 }
 
 class WebStore final : public ReadOnlyStore {
@@ -121,9 +122,12 @@ class WebStore final : public ReadOnlyStore {
     if (status == 200 || status == 206) {
       // The middle of a file may hold any text, such as a memo.
       const bool from_start = status == 200 || !range || range->from == 0;
-      if (from_start && starts_as_html(answer->beginning))
+      if (from_start && is_web_page(answer->beginning))
         co_return store_fail(StoreErrorKind::denied,
                              url_ + location + ": the server sent a web page instead of the file");
+      if (status == 206 && range && is_cut_short(*answer, *range))
+        co_return store_fail(StoreErrorKind::unavailable,
+                             url_ + location + ": the server sent only a part of the requested range");
       co_return Object{.bytes = std::move(answer->body), .tag = {}};
     }
     if (status == 404 || status == 410) co_return std::nullopt;
@@ -212,6 +216,14 @@ Result<std::unique_ptr<ObjectStore>> open_plain(Executor& executor, std::string_
 }
 
 }  // namespace
+
+// A binary file may start with '<' too, as a number does, but then a zero byte follows soon.
+bool is_web_page(ByteView beginning) {
+  constexpr std::size_t examined_bytes = 64;
+  const std::string_view start = as_text(beginning).substr(0, examined_bytes);
+  const std::string_view text = trimmed(start, " \t\r\n\xEF\xBB\xBF");
+  return text.empty() ? start.size() == examined_bytes : text.starts_with('<') && !text.contains('\0');
+}
 
 Result<std::unique_ptr<ObjectStore>> open_public_store(Executor& executor, Rng& rng, std::string_view url,
                                                        std::string_view part, Duration timeout) {

@@ -17,6 +17,10 @@
 
 namespace zef::store {
 
+// Whether an object's first bytes are markup, which some hosts and proxies send with status 200 in place of a file. The
+// content decides, because some hosts label every file without an extension as HTML.
+[[nodiscard]] bool is_web_page(ByteView beginning);
+
 // Bucket `part` of the URL. Temporary failures are retried for `timeout`. Many hosts respond to a missing object with a
 // denial, a redirect or a web page. All three are `denied`; only the caller knows whether the object has to exist. A
 // ranged GET keeps only its range in memory, whatever the server sends.

@@ -92,7 +92,7 @@ TEST_F(PublicStoreTest, finds_both_layouts_whatever_the_host_returns_for_missing
     FakeServer server([&](const FakeRequest& request) -> FakeReply {
       if (request.path().ends_with(locations_of(DirectoryLayout::grouped, grouped).front())) return {.body = "one"};
       if (request.path().ends_with(flat)) return {.body = "two"};
-      return {.status = status, .body = "\n<!DOCTYPE html><title>Not found</title>"};
+      return {.status = status, .body = "\n<!-- app --><!DOCTYPE html><title>Not found</title>"};
     });
     const auto store = open(server.url());
     for (int i = 0; i < 5; ++i) EXPECT_EQ(get(*store, grouped, Range{0, 4}), "one") << status;
@@ -102,6 +102,27 @@ TEST_F(PublicStoreTest, finds_both_layouts_whatever_the_host_returns_for_missing
     ASSERT_FALSE(missing);
     EXPECT_EQ(missing.error().kind, StoreErrorKind::denied);
   }
+}
+
+TEST(WebPage, is_any_markup_but_no_binary_file) {
+  for (const char* page : {"\xEF\xBB\xBF\n<HTML>", "<!-- app -->\n<!DOCTYPE html>", "<?xml version", "<meta charset>"})
+    EXPECT_TRUE(is_web_page(to_bytes(page))) << page;
+  EXPECT_TRUE(is_web_page(to_bytes(std::string(100, ' ') + "<html>")));
+  for (const Bytes& file : {Bytes(), Bytes{'\n'}, Bytes{1, 0, '<'}, Bytes{'<', 0, 0, 0}, Bytes{'<', 'a', 0, 0}})
+    EXPECT_FALSE(is_web_page(file));
+}
+
+TEST_F(PublicStoreTest, a_range_that_the_server_cuts_short_is_unavailable) {
+  FakeServer server([](const FakeRequest& request) {
+    const char* sent = request.header("range").starts_with("bytes=6-") ? "bytes 6-9/10" : "bytes 0-3/10";
+    return FakeReply{.status = 206, .headers = {{"Content-Range", sent}}, .body = "abcd"};
+  });
+  const auto store = open_public_store(executor_, rng_, server.url(), "certified", std::chrono::seconds(1)).value();
+  EXPECT_EQ(get(*store, "books/b", Range{0, 4}), "abcd");
+  EXPECT_EQ(get(*store, "books/b", Range{6, 100}), "abcd") << "the file ends there";
+  const auto cut = executor_.run_until(store->get("books/b", Range{0, 5}));
+  ASSERT_FALSE(cut);
+  EXPECT_EQ(cut.error().kind, StoreErrorKind::unavailable);
 }
 
 TEST_F(PublicStoreTest, keeps_only_the_range_of_a_longer_response) {

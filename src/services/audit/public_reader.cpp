@@ -3,21 +3,15 @@
 #include <algorithm>
 
 #include "base/parallel.h"
-#include "base/text.h"
 #include "crypto/sha256.h"
 #include "store/errors.h"
+#include "store/public_store.h"
 
 namespace zef::audit {
 namespace {
 
 constexpr std::uint64_t cached_bytes_max = 8U << 20;  // before a prefetch
 constexpr std::uint64_t cache_entry_bytes = 512;
-
-// Some hosts and proxies answer with status 200 and a page of their own.
-bool is_web_page(ByteView bytes) {
-  const std::string start = lower(trimmed(as_text(bytes).substr(0, 64), " \t\r\n\xEF\xBB\xBF"));
-  return start.starts_with("<!doctype html") || start.starts_with("<html");
-}
 
 }  // namespace
 
@@ -31,7 +25,7 @@ Task<Result<Bytes>> PublicReader::fetch(std::string key, store::Range range) {
   co_await wait_for_turn();
   if (!object) co_return about(key, store::to_error(std::move(object.error())));
   if (!*object) co_return about(key, {ErrorKind::not_found, "the object is missing"});
-  if (range.from == 0 && is_web_page((*object)->bytes) && !key.ends_with(crypto::sha256((*object)->bytes).hex()))
+  if (range.from == 0 && store::is_web_page((*object)->bytes) && !key.ends_with(crypto::sha256((*object)->bytes).hex()))
     co_return about(key, {ErrorKind::io, "the server sent a web page instead of the file"});
   bytes_ += (*object)->bytes.size();
   co_return std::move((*object)->bytes);
