@@ -14,9 +14,8 @@ namespace zef::audit {
 namespace {
 
 using namespace protocol;
-using codec::to_decimal;
 
-// Amounts are cast from text into columns without a type, so they are numbers as far as SQLite can count.
+// Amounts have columns without a type, because a numeric column would round the text of a large one to a REAL.
 constexpr const char* export_tables =
     "CREATE TABLE account (uid TEXT PRIMARY KEY, owner TEXT, requests INTEGER, credits INTEGER, balance, "
     "closed INTEGER, fees, address TEXT, opening, received, sent, fees_paid, burned, balance_coins TEXT) WITHOUT ROWID;"
@@ -30,6 +29,21 @@ constexpr const char* export_tables =
     "CREATE TABLE movement (sender TEXT, number INTEGER, kind TEXT, recipient TEXT, amount, memo TEXT, amount_coins "
     "TEXT);"
     "BEGIN;";
+
+// An amount is an integer if it fits SQLite's 64 signed bits, and otherwise decimal text.
+void bind_cell(wallet::Statement& row, Balance amount) {
+  if (const auto narrow = static_cast<std::int64_t>(amount); narrow == amount)
+    row.bind(narrow);
+  else
+    row.bind(codec::to_decimal(amount));
+}
+void bind_cell(wallet::Statement& row, const auto& value) { row.bind(value); }
+
+Result<void> insert_row(wallet::Database& database, std::string_view sql, const auto&... cells) {
+  ZEF_TRY_ASSIGN(auto& row, database.prepare(sql));
+  (bind_cell(row, cells), ...);
+  return row.run();
+}
 
 // Whether an English spreadsheet may read it as a number, a date or a truth value: 000123, 3/1, May-1 or true.
 bool may_become_value(std::string_view text) {
@@ -74,23 +88,20 @@ std::string AuditExport::text_cell(std::string_view text) const {
 
 Result<void> AuditExport::add_account(const LedgerAccount& account) {
   const books::AccountRow& row = account.state;
-  return database_->run(
-      "INSERT INTO account VALUES (?, ?, ?, ?, CAST(? AS NUMERIC), ?, CAST(? AS NUMERIC), ?, CAST(? AS NUMERIC), "
-      "CAST(? AS NUMERIC), CAST(? AS NUMERIC), CAST(? AS NUMERIC), CAST(? AS NUMERIC), ?)",
-      row.account.text(), row.owner ? row.owner->hex() : "", row.next.value(), row.received, to_decimal(row.balance),
-      row.closed, to_decimal(row.fees), format_address(network_.id, row.account), to_decimal(account.opening),
-      to_decimal(account.received), to_decimal(account.sent), to_decimal(account.fees_paid), to_decimal(account.burned),
-      currency_.plain(row.balance));
+  return insert_row(*database_, "INSERT INTO account VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
+                    row.account.text(), row.owner ? row.owner->hex() : "", row.next.value(), row.received, row.balance,
+                    row.closed, row.fees, format_address(network_.id, row.account), account.opening, account.received,
+                    account.sent, account.fees_paid, account.burned, currency_.plain(row.balance));
 }
 
 Result<void> AuditExport::add_movements(const LedgerRequest& entry) {
   const Request& request = entry.request;
   const std::string sender = format_address(network_.id, request.account);
   const auto add = [&](const char* kind, const Uid* recipient, Balance amount, ByteView memo = {}) {
-    return database_->run("INSERT INTO movement VALUES (?, ?, ?, ?, CAST(? AS NUMERIC), ?, ?)", sender,
-                          request.sequence_number.value(), kind,
-                          recipient != nullptr ? format_address(network_.id, *recipient) : "", to_decimal(amount),
-                          text_cell(as_text(memo)), currency_.plain(amount));
+    return insert_row(*database_, "INSERT INTO movement VALUES (?, ?, ?, ?, ?, ?, ?)", sender,
+                      request.sequence_number.value(), kind,
+                      recipient != nullptr ? format_address(network_.id, *recipient) : "", amount,
+                      text_cell(as_text(memo)), currency_.plain(amount));
   };
   if (const auto* transfer = std::get_if<Transfer>(&request.operation))
     for (const Payment& payment : transfer->payments) {
@@ -107,32 +118,32 @@ Result<void> AuditExport::add_movements(const LedgerRequest& entry) {
 
 Result<void> AuditExport::add_request(const LedgerRequest& entry) {
   const Request& request = entry.request;
-  ZEF_TRY(database_->run("INSERT INTO request VALUES (?, ?, ?, ?, ?, CAST(? AS NUMERIC), CAST(? AS NUMERIC), ?)",
-                         request.account.text(), request.sequence_number.value(), entry.hash.hex(),
-                         codec::to_json(request.operation).dump(-1, ' ', false, codec::Json::error_handler_t::replace),
-                         request.epoch.value(), to_decimal(entry.fee), to_decimal(entry.weight), entry.authentic));
+  ZEF_TRY(insert_row(*database_, "INSERT INTO request VALUES (?, ?, ?, ?, ?, ?, ?, ?)", request.account.text(),
+                     request.sequence_number.value(), entry.hash.hex(),
+                     codec::to_json(request.operation).dump(-1, ' ', false, codec::Json::error_handler_t::replace),
+                     request.epoch.value(), entry.fee, entry.weight, entry.authentic));
   return add_movements(entry);
 }
 
 LedgerVisitor AuditExport::writer() {
   const auto credit = [this](const Uid& recipient, std::uint64_t arrival, const ReceivedCredit& it) {
-    return database_->run("INSERT INTO credit VALUES (?, ?, ?, ?, CAST(? AS NUMERIC))", recipient.text(), arrival,
-                          it.sender.text(), it.sequence_number.value(), to_decimal(it.amount.value()));
+    return insert_row(*database_, "INSERT INTO credit VALUES (?, ?, ?, ?, ?)", recipient.text(), arrival,
+                      it.sender.text(), it.sequence_number.value(), Balance{it.amount.value()});
   };
   return {[this](const LedgerAccount& it) { return add_account(it); },
           [this](const LedgerRequest& it) { return add_request(it); }, credit};
 }
 
 Result<void> AuditExport::finish(const AuditResult& report) {
-  ZEF_TRY(database_->run("INSERT INTO audit VALUES (?, ?, ?, ?, ?, CAST(? AS NUMERIC), ?, ?, ?, ?, ?)",
-                         report.sources.front().statistics.head, name_of(report.verdict()), network_.id.hex(),
-                         text_cell(genesis_.network_name), network_.newest().epoch.value(),
-                         to_decimal(supply_of(genesis_)), report.quorum, report.unconfirmed_requests, currency_.code,
-                         std::uint64_t{currency_.decimals}, report.quorum_since_epoch));
+  ZEF_TRY(insert_row(*database_, "INSERT INTO audit VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
+                     report.sources.front().statistics.head, name_of(report.verdict()), network_.id.hex(),
+                     text_cell(genesis_.network_name), network_.newest().epoch.value(), Balance{supply_of(genesis_)},
+                     report.quorum, report.unconfirmed_requests, currency_.code, std::uint64_t{currency_.decimals},
+                     report.quorum_since_epoch));
   for (const SourceReport& source : report.sources)
-    ZEF_TRY(database_->run("INSERT INTO source VALUES (?, ?, ?, ?, ?, ?)", text_cell(source.url),
-                           text_cell(source.name), source.key ? source.key->hex() : "", name_of(source.verdict()),
-                           source.statistics.proven_head, source.statistics.newest_head));
+    ZEF_TRY(insert_row(*database_, "INSERT INTO source VALUES (?, ?, ?, ?, ?, ?)", text_cell(source.url),
+                       text_cell(source.name), source.key ? source.key->hex() : "", name_of(source.verdict()),
+                       source.statistics.proven_head, source.statistics.newest_head));
   ZEF_TRY(database_->run("COMMIT;"));
   unfinished_.clear();
   return {};
