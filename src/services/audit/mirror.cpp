@@ -138,7 +138,10 @@ Task<Result<std::optional<PublicHead>>> Mirror::own_head(std::string key) {
   auto head = bytes ? decode_public_head(parts_.network, *bytes) : std::unexpected(bytes.error());
   if (head) co_return std::move(*head);
   if (is_damage(head.error()) || head.error().kind == ErrorKind::invalid_input) co_return std::nullopt;
-  if (head.error().kind == ErrorKind::refused) head.error().message = own_.path_of(key) + ": " + head.error().message;
+  if (head.error().kind == ErrorKind::refused) {  // it names another network
+    if (holds_source_key_) co_return std::nullopt;
+    head.error().message = own_.path_of(key) + ": " + head.error().message;
+  }
   co_return std::unexpected(std::move(head.error()));
 }
 
@@ -157,7 +160,8 @@ Task<Result<HeadId>> Mirror::own_newest(const NewestHead& source) {
     }
   }
   if (!own || !own->key) co_return HeadId();
-  if (own->key == source.key) co_return own->head->id;
+  holds_source_key_ = own->key == source.key;
+  if (holds_source_key_) co_return own->head->id;
   co_return fail(ErrorKind::refused, fmt::format("the mirror holds validator {} with key {}, but the source is "
                                                  "validator {} with key {}: use a separate mirror for each key",
                                                  own->head->head.validator.value(), own->key->hex(),

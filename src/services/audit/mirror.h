@@ -79,6 +79,7 @@ class Mirror {
   std::vector<HeadId> lacking_;                      // newest first
   std::set<std::pair<Kind, protocol::Hash>> whole_;  // files that this run has checked or copied
   bool source_lacks_file_ = false;                   // the cause of the last error
+  bool holds_source_key_ = false;                    // whether that key has signed the mirror's newest head
   Metrics metrics_;
 };
 

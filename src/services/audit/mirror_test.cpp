@@ -60,6 +60,21 @@ TEST_F(MirrorTest, copies_what_an_audit_needs_and_repairs_what_is_damaged) {
   EXPECT_EQ(faults(), "");
 }
 
+TEST_F(MirrorTest, repairs_a_head_with_a_damaged_network_id) {
+  for (int i = 0; i < 3; ++i) {
+    validator_.live(20);
+    validator_.settle();
+  }
+  const std::uint64_t newest = run().value().head;
+  for (const std::uint64_t number : {std::uint64_t{1}, newest}) {
+    Bytes bytes = certified_->get(books::head_key(number), std::nullopt).value()->bytes;
+    bytes[9] ^= 1;
+    certified_->damage(books::head_key(number), bytes);
+    EXPECT_EQ(run().value().repaired, 1U) << number;
+  }
+  EXPECT_EQ(faults(), "");
+}
+
 TEST_F(MirrorTest, copies_nothing_that_is_damaged_itself) {
   validator_.live(300);
   validator_.publish(0, true);
