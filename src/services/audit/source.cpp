@@ -78,19 +78,24 @@ SourceState* Source::find_moved_state() const {
   return found;
 }
 
-// A successor may take over its predecessor's URL, with a history of its own.
+// A successor may take over its predecessor's URL, with a history of its own. So may another validator, unless the URL has
+// proven a head: until then, a misplaced file may have named the seat.
 Result<void> Source::identify() {
   const ValidatorIndex seat = newest_.head->head.validator;
   if (state_ == nullptr) {
     state_ = find_moved_state();
     has_news_ |= state_ != nullptr;  // the record's claims need a review, even without a new head
   }
-  if (state_ != nullptr && state_->chain.validator != seat)
+  const bool is_other_seat = state_ != nullptr && state_->chain.validator != seat;
+  // An earlier release saved neither the key nor the proven head.
+  if (is_other_seat && (state_->replay.proven > 0 || !state_->chain.key))
     return fail(ErrorKind::refused,
                 fmt::format("this URL serves validator {}, but the saved audit is for validator {}: start a new audit",
                             seat.value(), state_->chain.validator.value()));
-  if (const auto saved = state_ != nullptr ? state_->chain.key : std::nullopt; saved && saved != newest_.key) {
-    if (last_epoch_of(work_.network, seat, *newest_.key).epoch < last_epoch_of(work_.network, seat, *saved).epoch)
+  if (const auto saved = state_ != nullptr ? state_->chain.key : std::nullopt;
+      is_other_seat || (saved && saved != newest_.key)) {
+    if (!is_other_seat &&
+        last_epoch_of(work_.network, seat, *newest_.key).epoch < last_epoch_of(work_.network, seat, *saved).epoch)
       return fail(ErrorKind::refused,
                   "a retired key has signed the newest head, but this URL served its successor before: check the URL");
     state_->is_named = false;

@@ -9,6 +9,7 @@ namespace {
 using namespace protocol;
 using protocol::testing::pay;
 using testing::Bucket;
+using testing::Buckets;
 using ::testing::HasSubstr;
 using testing::LocalAudit;
 using ::testing::StartsWith;
@@ -374,6 +375,16 @@ TEST_F(VerdictTest, a_fork_is_found_in_the_middle_of_a_history) {
   for (const SourceReport& source : report_.sources)
     EXPECT_EQ(source.verdict(), AuditVerdict::incomplete) << "the order of reading proves nothing";
   EXPECT_EQ(std::pair(report_.sources[1].votes[0].votes, report_.sources[1].votes[3].votes), std::pair(50UL, 0UL));
+}
+
+TEST_F(VerdictTest, only_a_proven_head_binds_a_url_to_its_validator) {
+  Bucket other(net_, 1);
+  for (Bucket* source : {&bucket_, &other}) source->publish();
+  const Buckets misplaced;
+  Bucket::put(*misplaced.certified, books::head_key(1), other.certified->get("head", std::nullopt).value()->bytes);
+  EXPECT_NE(resume(misplaced), "clean");
+  for (int i = 0; i < 2; ++i) EXPECT_EQ(resume(bucket_), "clean");
+  EXPECT_THAT(resume(other), HasSubstr("start a new audit"));
 }
 
 }  // namespace
