@@ -3,7 +3,6 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <map>
 #include <set>
 
 #include "base/backoff.h"
@@ -17,57 +16,12 @@
 #include "client/instance_driver.h"
 #include "client/old_bound.h"
 #include "client/verdict.h"
+#include "client/votes.h"
 #include "protocol/request_rules.h"
 #include "protocol/signing.h"
 
 namespace zef::client {
 namespace {
-
-// The votes at an account's next sequence number. A vote is never withdrawn within its epoch.
-struct Votes {
-  Votes(const Committee& committee_in, const AccountSummary& found) : committee(committee_in) {
-    free = silent = committee.total_weight();
-    for (const auto& [index, state] : found.answers) {
-      const Weight weight = committee.find(index)->weight;
-      silent -= weight;
-      if (state.next > found.next) goes_on = true;
-      if (state.next != found.next || !state.pending) continue;
-      free -= weight;
-      by_request[*state.pending] += weight;
-    }
-  }
-  [[nodiscard]] bool are_split() const { return by_request.size() > 1 && !goes_on; }
-  // None of them can get a quorum any more, nor can another one.
-  [[nodiscard]] bool are_lost() const {
-    Weight most = 0;
-    for (const auto& [request, weight] : by_request) most = std::max(most, weight);
-    return are_split() && most + free < committee.quorum();
-  }
-  [[nodiscard]] bool can_win(const Hash& request) const {
-    const auto found = by_request.find(request);
-    return (found != by_request.end() ? found->second : 0) + free >= committee.quorum();
-  }
-  // How many requests would bind the account in the next epoch (E5), if the reports do not change.
-  [[nodiscard]] std::ptrdiff_t binding() const {
-    return std::ranges::count_if(by_request, [this](const auto& one) {
-      return one.second + silent >= committee.quorum() - committee.faulty_max();
-    });
-  }
-
-  const Committee& committee;
-  std::map<Hash, Weight> by_request;
-  Weight free = 0;  // has not voted, or does not respond
-  Weight silent = 0;
-  bool goes_on = false;
-};
-
-std::string what_frees(const Votes& votes) {
-  if (votes.binding() == 0) return "the account can pay again in the network's next epoch";
-  if (votes.binding() == 1) return "the network's next epoch finishes one of them, and then the account can pay again";
-  if (votes.silent > 0)
-    return "try again when all validators respond: they may show that the next epoch frees the account";
-  return "only a wallet that has the certificate of one of them can free the account";
-}
 
 // Whether a quorum has responded without a vote for these requests. It is also true if a validator is ahead, because
 // submitting an order then shows whether the number is used.
@@ -99,8 +53,6 @@ Task<bool> admits_after_stragglers(QuorumDriver& quorum, AccountSummary found, s
   co_return admits_new_order(quorum.network().committee, found, rivals);
 }
 
-const char* who_signed(bool members) { return members ? "its members have approved" : "copies of its key have signed"; }
-
 // An explanation if validators refuse the order by naming its own request: it is one of two that bind the account (E5).
 std::optional<std::string> why_bound_twice(const RequestOrder& order, const Failure& why) {
   const Request& request = order.request;
@@ -124,15 +76,6 @@ bool may_pass(const Failure& why) {
 }
 
 }  // namespace
-
-std::optional<std::string> why_frozen(const Committee& committee, const AccountSummary& found, bool is_shared) {
-  const Votes votes(committee, found);
-  if (!votes.are_lost()) return std::nullopt;
-  return fmt::format(
-      "account {} is stuck: {} several requests for its operation {}, and validators have voted for each, so that none "
-      "can get a quorum; {}",
-      found.account.text(), who_signed(is_shared), found.next.value(), what_frees(votes));
-}
 
 Task<Outcome<void>> AccountDriver::execute_other(Request request, Certificate certificate) {
   note_finished(request);

@@ -1,0 +1,29 @@
+// The votes that validators report at an account's next sequence number, and which requests can still get a quorum. A vote
+// is never withdrawn within its epoch. Internal; pure; any thread.
+#pragma once
+
+#include <map>
+
+#include "client/quorum_driver.h"
+#include "client/verdict.h"
+
+namespace zef::client {
+
+struct Votes {
+  Votes(const Committee& committee, const AccountSummary& found);
+
+  [[nodiscard]] bool are_split() const { return by_request.size() > 1 && !goes_on; }
+  // None of them can get a quorum any more, nor can another one.
+  [[nodiscard]] bool are_lost() const;
+  [[nodiscard]] bool can_win(const Hash& request) const;
+  // How many requests would bind the account in the next epoch (E5), if the reports do not change.
+  [[nodiscard]] std::ptrdiff_t binding() const;
+
+  const Committee& committee;
+  std::map<Hash, Weight> by_request;
+  Weight free = 0;  // has not voted, or does not respond
+  Weight silent = 0;
+  bool goes_on = false;
+};
+
+}  // namespace zef::client
