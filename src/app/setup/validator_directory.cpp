@@ -55,10 +55,9 @@ Result<void> ValidatorDirectory::write(const std::string& text) const {
   ZEF_TRY(config::parse_file(config_path(), text));
   if (file_.path.empty()) return files::write_file(config_path(), as_bytes(text));
   std::error_code error;
-  const auto real = std::filesystem::canonical(config_path(), error);  // a link stays a link
+  const auto mode = std::filesystem::status(config_path(), error).permissions() & std::filesystem::perms::all;
   if (error) return fail(ErrorKind::io, config_path().string() + ": " + error.message());
-  const auto mode = std::filesystem::status(real, error).permissions() & std::filesystem::perms::all;
-  return files::write_file(real, as_bytes(text), static_cast<::mode_t>(mode));
+  return files::write_file(config_path(), as_bytes(text), static_cast<::mode_t>(mode));
 }
 
 bool is_present(const std::filesystem::path& path) {

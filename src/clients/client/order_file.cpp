@@ -186,9 +186,7 @@ Result<void> write_order_file(const std::filesystem::path& path, DraftOrder& ord
   if (text.size() > order_file_bytes_max)
     return fail(ErrorKind::invalid_input,
                 fmt::format("the order for {} exceeds the 64 KiB that an order file may have", path.string()));
-  std::error_code error;
-  const std::filesystem::path target = std::filesystem::canonical(path, error);  // a symbolic link stays one
-  return files::write_file(error ? path : target, as_bytes(text));
+  return files::write_file(path, as_bytes(text));
 }
 
 }  // namespace zef::client

@@ -6,17 +6,33 @@
 
 #include <cerrno>
 
+#include "files/destination.h"
 #include "files/files.h"
 
 namespace zef::files {
 namespace {
 
 constexpr std::uint64_t holder_bytes_max = 31;
+constexpr int lock_file_flags = O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW;
 
 }  // namespace
 
 Result<FileLock> FileLock::take(const std::filesystem::path& path) {
-  Descriptor file(::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600));
+  return acquire(Descriptor(::open(path.c_str(), lock_file_flags, 0600)), path);
+}
+
+Result<FileLock> FileLock::take_beside(const std::filesystem::path& path) {
+  ZEF_TRY_ASSIGN(const auto& guarded, Destination::of(path));
+  const std::string name = "." + guarded.path.filename().string() + ".zef-lock";
+  const std::filesystem::path lock_path = guarded.path.parent_path() / name;
+  Descriptor created(::openat(guarded.directory.get(), name.c_str(), lock_file_flags | O_EXCL, 0600));
+  if (!created.valid())
+    return acquire(Descriptor(::openat(guarded.directory.get(), name.c_str(), lock_file_flags, 0600)), lock_path);
+  guarded.pass_owner_to(created);
+  return acquire(std::move(created), lock_path);
+}
+
+Result<FileLock> FileLock::acquire(Descriptor file, const std::filesystem::path& path) {
   if (!file.valid()) return io_error("open", path);
   if (::flock(file.get(), LOCK_EX | LOCK_NB) != 0) {
     if (errno != EWOULDBLOCK) return io_error("lock", path);

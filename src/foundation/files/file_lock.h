@@ -15,10 +15,13 @@ class FileLock {
  public:
   // Makes the file (0600) if it is missing; never through a symbolic link. refused: another process holds it.
   [[nodiscard]] static Result<FileLock> take(const std::filesystem::path& path);
+  // Locks a file that write_file() replaces, through a hidden file beside it. Follows links as write_file() does.
+  [[nodiscard]] static Result<FileLock> take_beside(const std::filesystem::path& path);
   // Writes into the file who has it, for holder_of().
   [[nodiscard]] Result<void> sign() const;
 
  private:
+  static Result<FileLock> acquire(Descriptor file, const std::filesystem::path& path);
   FileLock(Descriptor file, std::filesystem::path path) : file_(std::move(file)), path_(std::move(path)) {}
   Descriptor file_;
   std::filesystem::path path_;

@@ -2,17 +2,54 @@
 
 #include <fcntl.h>
 #include <fmt/core.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 
 #include <algorithm>
 #include <cerrno>
+#include <chrono>
 #include <cstring>
 #include <system_error>
+#include <thread>
 
 #include "files/descriptor.h"
+#include "files/destination.h"
 #include "files/temporary_path.h"
 
 namespace zef::files {
+namespace {
+
+constexpr int temporary_attempts_max = 2000;
+constexpr std::chrono::milliseconds temporary_pause{5};
+
+// Locks the file, and checks that it still has the name. A file system without locks does not prevent writing.
+bool lock_as_named(const Descriptor& file, int directory, const char* name) {
+  if (::flock(file.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) return false;
+  struct stat opened{};
+  struct stat named{};
+  return ::fstat(file.get(), &opened) == 0 && ::fstatat(directory, name, &named, AT_SYMLINK_NOFOLLOW) == 0 &&
+         opened.st_ino == named.st_ino;
+}
+
+// All writers of a file use one temporary name. They take turns: only the holder of its lock renames or removes it.
+Result<Descriptor> create_temporary(const Destination& to, const char* name, ::mode_t mode) {
+  const int directory = to.directory.get();
+  for (int attempt = 0; attempt < temporary_attempts_max; ++attempt) {
+    if (attempt > 0) std::this_thread::sleep_for(temporary_pause);
+    Descriptor file(::openat(directory, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode));
+    if (file.valid()) {
+      if (lock_as_named(file, directory, name)) return file;
+      continue;
+    }
+    if (errno != EEXIST) return io_error("create", to.path);
+    const Descriptor other(::openat(directory, name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
+    const bool is_left_by_crash = other.valid() ? lock_as_named(other, directory, name) : errno != ENOENT;
+    if (is_left_by_crash && ::unlinkat(directory, name, 0) != 0) return io_error("create", to.path);
+  }
+  return fail(ErrorKind::io, fmt::format("cannot replace {}: another process is writing it", to.path.string()));
+}
+
+}  // namespace
 
 std::unexpected<Error> io_error(std::string_view doing, const std::filesystem::path& path) {
   const int error = errno;
@@ -38,16 +75,16 @@ Result<Bytes> read_file(const std::filesystem::path& path, std::uint64_t size_ma
 }
 
 Result<void> write_file(const std::filesystem::path& path, ByteView content, ::mode_t mode) {
-  const std::filesystem::path fresh = temporary_path_of(path);
-  ::unlink(fresh.c_str());  // of a crash; its mode may be another
-  {
-    const Descriptor file(::open(fresh.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode));
-    if (!file.valid()) return io_error("create", path);
-    if (!write_all(file, content)) return io_error("write", path);
-    if (::fsync(file.get()) != 0) return io_error("sync", path);
-  }
-  if (::rename(fresh.c_str(), path.c_str()) != 0) return io_error("replace", path);
-  return sync_directory_of(path);
+  ZEF_TRY_ASSIGN(const auto& to, Destination::of(path));
+  const std::filesystem::path name = to.path.filename();
+  const std::filesystem::path fresh = temporary_path_of(name);
+  ZEF_TRY_ASSIGN(const auto& file, create_temporary(to, fresh.c_str(), mode));
+  to.pass_owner_to(file);
+  if (!write_all(file, content)) return io_error("write", path);
+  if (::fsync(file.get()) != 0) return io_error("sync", path);
+  if (::renameat(to.directory.get(), fresh.c_str(), to.directory.get(), name.c_str()) != 0)
+    return io_error("replace", path);
+  return sync_directory_of(to.path);
 }
 
 Result<void> sync_directory_of(const std::filesystem::path& path) {

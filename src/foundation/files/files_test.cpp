@@ -4,8 +4,11 @@
 #include <sys/stat.h>
 
 #include <fstream>
+#include <thread>
+#include <vector>
 
 #include "base/testing/temp_directory.h"
+#include "files/file_lock.h"
 #include "files/temporary_path.h"
 
 namespace zef::files {
@@ -41,6 +44,79 @@ TEST_F(Files, are_not_touched_by_a_write_that_fails) {
   ASSERT_FALSE(failed);
   EXPECT_EQ(failed.error().kind, ErrorKind::io);
   EXPECT_EQ(as_text(*read_file(path_, 100)), "old");
+}
+
+TEST_F(Files, are_written_by_several_writers_in_turn_also_after_a_crash) {
+  std::ofstream(temporary_path_of(path_)) << "left by a crash";
+  std::vector<std::jthread> writers;
+  for (const char letter : {'a', 'b', 'c'})
+    writers.emplace_back([this, letter] {
+      for (int i = 0; i < 10; ++i) {
+        ASSERT_TRUE(write_file(path_, as_bytes(std::string(1000, letter))));
+        EXPECT_EQ(fs::file_size(path_), 1000U);
+      }
+    });
+}
+
+TEST_F(Files, are_written_and_locked_through_links_even_dangling_ones) {
+  const fs::path link = directory_.path() / "release" / "link";
+  fs::create_directory(link.parent_path());
+  fs::create_symlink("../middle", link);
+  fs::create_symlink(path_, directory_.path() / "middle");
+  const auto lock = FileLock::take_beside(link);
+  ASSERT_TRUE(lock);
+  for (const std::string_view text : {"created", "replaced"}) {
+    ASSERT_TRUE(write_file(link, as_bytes(text)));
+    EXPECT_TRUE(fs::is_symlink(link));
+    EXPECT_EQ(last_line(path_, 0), text);
+    EXPECT_EQ(FileLock::take_beside(path_).error().kind, ErrorKind::refused);
+  }
+}
+
+TEST_F(Files, replace_neither_a_loop_of_links_nor_a_pipe) {
+  fs::create_symlink("loop", directory_.path() / "loop");
+  ASSERT_EQ(::mkfifo(path_.c_str(), 0600), 0);
+  for (const fs::path& path : {directory_.path() / "loop", path_}) {
+    const auto written = write_file(path, {});
+    ASSERT_FALSE(written) << path;
+    EXPECT_EQ(written.error().kind, ErrorKind::invalid_input);
+  }
+}
+
+constexpr ::uid_t another_user = 65534;
+
+bool give_to_another_user(const fs::path& path) { return ::lchown(path.c_str(), another_user, another_user) == 0; }
+
+::uid_t user_who_owns(const fs::path& path) {
+  struct stat status{};
+  EXPECT_EQ(::stat(path.c_str(), &status), 0);
+  return status.st_uid;
+}
+
+TEST_F(Files, follow_the_link_of_another_user_only_into_a_directory_of_that_user) {
+  const fs::path link = directory_.path() / "link";
+  fs::create_symlink("file", link);
+  if (::geteuid() != 0 || !give_to_another_user(link)) GTEST_SKIP() << "needs root";
+  const auto refused = write_file(link, as_bytes("text"));
+  ASSERT_FALSE(refused);
+  EXPECT_EQ(refused.error().kind, ErrorKind::refused);
+  EXPECT_FALSE(FileLock::take_beside(link));
+  EXPECT_FALSE(fs::exists(path_));
+  ASSERT_TRUE(give_to_another_user(directory_.path()));
+  ASSERT_TRUE(write_file(link, as_bytes("text")));
+  EXPECT_EQ(last_line(path_, 0), "text");
+}
+
+TEST_F(Files, keep_their_owner_unless_any_user_could_have_created_them) {
+  ASSERT_TRUE(write_file(path_, {}, 0600));
+  if (::geteuid() != 0 || !give_to_another_user(path_)) GTEST_SKIP() << "needs root";
+  ASSERT_TRUE(write_file(path_, {}, 0600));
+  EXPECT_EQ(user_who_owns(path_), another_user);
+  ASSERT_TRUE(FileLock::take_beside(path_));
+  EXPECT_EQ(user_who_owns(directory_.path() / ".file.zef-lock"), another_user);
+  fs::permissions(directory_.path(), fs::perms::all | fs::perms::sticky_bit);
+  ASSERT_TRUE(write_file(path_, {}, 0600));
+  EXPECT_EQ(user_who_owns(path_), 0U);
 }
 
 TEST_F(Files, are_bounded) {
