@@ -52,7 +52,9 @@ class Payments(unittest.TestCase):
     def test_payments_are_told_once_over_restarts(self):
         cursor = os.path.join(self.folder, "cursor")
         watch = ("watch", "5", "--cursor", cursor, "--json")
+        os.symlink("shared.cursor", cursor)
         self.assertEqual(self.wallet(*watch, "--once").out, "")
+        self.assertTrue(os.path.islink(cursor))
         self.wallet("transfer", "3", "5", "100", "--memo", "one")
         # No wallet: an account's number and the network are enough.
         files = ("--genesis", os.path.join(self.net.dir, "genesis.json"),
@@ -61,6 +63,7 @@ class Payments(unittest.TestCase):
         self.addCleanup(server.kill)
         first = server.ready()
         self.assertEqual((first["account"], first["amount"], first["payments"][0]["memo_text"]), ("5", 100, "one"))
+        self.assertIn("another process holds", self.wallet(*watch, "--once", status=4).err)
         self.wallet("transfer", "3", "5", "200")
         self.assertEqual(json.loads(server.process.stdout.readline())["amount"], 200)
         self.assertEqual(server.stop(signal.SIGINT), 0)
@@ -80,6 +83,17 @@ class Payments(unittest.TestCase):
         wait_until(lambda: has_printed(opened, 400), "the payment to the new account")
         wait_until(lambda: has_printed("5", 500), "the payment to the omitted account")
         self.assertEqual([amount for amount in printed if amount], [400, 500])
+
+    def test_an_interrupted_single_watch_fails(self):
+        for validator in self.net.line["validators"][:2]:
+            os.kill(validator["balancer_pid"], signal.SIGSTOP)
+            self.addCleanup(os.kill, validator["balancer_pid"], signal.SIGCONT)
+        cursor = os.path.join(self.folder, "interrupted")
+        watch = Server("wallet", "watch", "5", "--once", "--cursor", cursor, "--dir", self.net.dir, err=cursor + ".err")
+        self.addCleanup(watch.kill)
+        wait_until(lambda: "starting from now" in watch.errors(), "the missing cursor is announced")
+        self.assertEqual(watch.stop(), 3)
+        self.assertIn("interrupted before", watch.errors())
 
     def test_a_receipt_proves_a_payment_without_a_network(self):
         number = self.wallet("transfer", "2", "3", "1234", "--memo", "for the bike", "--json").json["sequence_number"]

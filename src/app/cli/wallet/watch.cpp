@@ -4,6 +4,7 @@
 #include "base/unix_time.h"
 #include "cli/wallet/commands.h"
 #include "client/arrivals.h"
+#include "files/file_lock.h"
 #include "files/files.h"
 #include "terminal/stop_signals.h"
 #include "wallet_app/text.h"
@@ -49,15 +50,27 @@ void print_arrival(const WatchFlags& flags, const WalletSession& session, const 
       fmt::format("{}  account {}  {}  {}, operation {}\n", row[0], arrival.account.text(), row[3], row[5], row[2]));
 }
 
+// The lock keeps two runs from printing the same payments, and from moving the cursor back.
+Result<files::FileLock> open_cursor(const std::filesystem::path& cursor, client::Arrivals& arrivals) {
+  const std::string flag = "--cursor " + cursor.string();
+  ZEF_TRY_ASSIGN(auto& lock, attributed_to(flag, files::FileLock::take_beside(cursor)));
+  if (path_exists(cursor)) {
+    ZEF_TRY_ASSIGN(const auto& content, files::read_file(cursor, cursor_bytes_max));
+    ZEF_TRY(attributed_to(flag, arrivals.resume(as_text(content), client::Arrivals::Others::are_told_whole)));
+  } else {
+    print_err("{} does not exist yet; starting from now\n", cursor.string());
+  }
+  return std::move(lock);
+}
+
 Exit watch(const WatchFlags& flags) {
   ZEF_TRY_ASSIGN(auto& accounts, watched(flags));
   ZEF_TRY_ASSIGN(const auto& session, WalletSession::open_network(flags));
   StopSignals stop(session->loop);
   client::Arrivals arrivals(*session->quorum, std::move(accounts));
-  if (!flags.cursor.empty() && path_exists(flags.cursor)) {
-    ZEF_TRY_ASSIGN(const auto& content, files::read_file(flags.cursor, cursor_bytes_max));
-    ZEF_TRY(attributed_to("--cursor " + flags.cursor.string(),
-                          arrivals.resume(as_text(content), client::Arrivals::Others::are_told_whole)));
+  std::optional<files::FileLock> cursor_lock;
+  if (!flags.cursor.empty()) {
+    ZEF_TRY_SET(cursor_lock, open_cursor(flags.cursor, arrivals));
   }
   const auto pause = std::chrono::duration_cast<Duration>(std::chrono::duration<double>(flags.every));
   std::string saved;
@@ -65,6 +78,9 @@ Exit watch(const WatchFlags& flags) {
   bool began = false;
   do {
     const auto found = run_unless_stopped(session->loop, stop, arrivals.next());
+    if (!found && flags.once)
+      return reject("interrupted", "interrupted before the payments were read; run the command again",
+                    ExitCode::unavailable);
     if (!found) break;
     if (!*found) {
       if (flags.once) return reject(found->error());
