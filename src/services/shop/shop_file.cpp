@@ -92,6 +92,10 @@ Result<std::unique_ptr<ShopFile>> ShopFile::open(const std::filesystem::path& pa
         fmt::format(
             "{} is not a state file of 'zef wallet serve' that this version can read: name another one with --state",
             path.string()));
+  if (!database->lock_inode())
+    return fail(
+        ErrorKind::refused,
+        fmt::format("another 'zef wallet serve' is using the state file {}; stop that server first", path.string()));
   // No write-ahead log: between transactions, the main file alone is complete.
   ZEF_TRY(database->run("PRAGMA journal_mode = TRUNCATE; PRAGMA synchronous = FULL; PRAGMA trusted_schema = OFF"));
   std::unique_ptr<ShopFile> file(new ShopFile(std::move(database), network));

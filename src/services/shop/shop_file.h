@@ -107,6 +107,7 @@ struct ShopCounts {
 class ShopFile {
  public:
   // Creates the file (0600) or migrates it. invalid_input: it has a later format, or is no state file.
+  // refused: another shop has it open; each would allow the whole daily limits.
   [[nodiscard]] static Result<std::unique_ptr<ShopFile>> open(const std::filesystem::path& path,
                                                               const protocol::NetworkId& network);
 

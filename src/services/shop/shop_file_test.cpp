@@ -240,6 +240,17 @@ TEST_F(ShopFileTest, a_token_spends_no_more_than_it_may_in_a_day) {
   EXPECT_TRUE(reserve("d", 1, 60));
 }
 
+TEST_F(ShopFileTest, is_open_in_one_shop_at_a_time_under_any_name) {
+  std::filesystem::create_symlink("w.shop", directory_ / "link");
+  for (const char* name : {"w.shop", "link"}) {
+    const auto second = ShopFile::open(directory_ / name, {});
+    ASSERT_FALSE(second) << name;
+    EXPECT_EQ(second.error().kind, ErrorKind::refused);
+  }
+  file_.reset();
+  EXPECT_TRUE(ShopFile::open(directory_ / "link", {}));
+}
+
 TEST_F(ShopFileTest, another_file_is_refused) {
   ASSERT_TRUE(files::write_file(directory_ / "text", as_bytes("no database at all, but a text of some length"), 0600));
   EXPECT_FALSE(ShopFile::open(directory_ / "text", {}));

@@ -95,7 +95,7 @@ Exit run_shop(const ServeFlags& given) {
   }
   if (given.sole_signer) session->wallet->act_as_sole_signer();
   ZEF_TRY_ASSIGN(auto& ignored, ignored_accounts(given, *session));
-  ZEF_TRY_ASSIGN(auto& file, shop::ShopFile::open(state, session->network.id));  // under the wallet's lock
+  ZEF_TRY_ASSIGN(auto& file, shop::ShopFile::open(state, session->network.id));
   ZEF_TRY(session->wallet->set_shop_file(state));
   ZEF_TRY_ASSIGN(const auto& listener, given.http.open(session->loop));
   ServerSignals stop(session->loop);
