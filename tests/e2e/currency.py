@@ -93,6 +93,15 @@ class WithCurrency(unittest.TestCase):
         self.do("transfer", 2, "#pay=3", "1EUR")
         self.assert_received(3, 1_001_000)
 
+    def test_an_invoice_link_is_refused_once_the_account_has_paid_more_than_it_counts(self):
+        whole, rest = (f"#pay=0&memo=parts&invoice=1&amount={terms}" for terms in ("1000", "500&paid=500"))
+        self.do("transfer", 2, 0, 500, "--memo", "parts")
+        self.assertIn("has already paid 0.0005 EUR", self.wallet("transfer", 2, whole).err)
+        self.assertNotIn("repeated", self.do("transfer", 2, rest))
+        self.assertTrue(self.do("transfer", 2, rest)["repeated"])
+        for flags in ([], ["--dry-run"]):
+            self.assertIn("has already paid 0.001 EUR", self.wallet("transfer", 2, whole, *flags).err)
+
     def test_a_label_that_means_another_recipient_is_refused(self):
         self.do("backup", self.directory / "labels")
         for label in ("13", "burn"):

@@ -7,7 +7,7 @@ import { promisify } from "node:util";
 
 import { appears, fill, inspect, press, scan, until } from "./browser.mjs";
 import { directory, home, newUser, openFor, payFromOutside, restore, run, visit, wallet } from "./page_steps.mjs";
-import { balanceOf, expand, offersNoPayment, operationsOf, reaches } from "./page_steps.mjs";
+import { balanceOf, client, expand, offersNoPayment, operationsOf, reaches } from "./page_steps.mjs";
 
 const shop = process.env.ZEF_SHOP;
 const follow = (page, name) => page.getByRole("link", { name }).first().click();
@@ -114,7 +114,8 @@ async function paysFromATerminal(newPage) {
 
 async function countsPartsAndLatePayments(newPage) {
   const page = await newPage();
-  await restore(page, (await newUser(10_000_000)).phrase);
+  const { phrase, keys, account } = await newUser(10_000_000);
+  await restore(page, phrase);
   await visit(page, "pay=1&amount=600000&memo=parts&invoice=1");
   await appears(page, "button", "Pay 0.60 DEMO");
   await payFromOutside("1", 400_000, "parts");
@@ -137,6 +138,17 @@ async function countsPartsAndLatePayments(newPage) {
   await page.reload();
   await appears(page, ".note.good", "Paid. 0.20 DEMO");
   await offersNoPayment(page);
+
+  // After a deposit of half, the first link is outdated, and the link for the rest has a reference.
+  const half = { from: account, key: keys[0], to: "1", amount: 300_000, memoText: "halves", save() {} };
+  await client.pay(half);
+  await visit(page, "pay=1&amount=600000&memo=halves&invoice=1");
+  await appears(page, "main", "has already paid 0.30 DEMO of this invoice");
+  assert.equal(await page.getByRole("button", { name: /^Pay \d/ }).count(), 0);
+  await visit(page, "pay=1&amount=300000&memo=halves&invoice=1&paid=300000");
+  await press(page, "Pay 0.30 DEMO");
+  await appears(page, ".note.good", "Paid.");
+  assert.ok((await client.pay({ ...half, reference: "invoice:1:300000:halves" })).repeated);
 
   await visit(page, "pay=1&amount=600000&memo=late&expires=1");
   await appears(page, ".note.bad", "This invoice expired");

@@ -72,7 +72,8 @@ test("a memo stays text in the checkout's command", () => {
   assert.equal(argumentsOf("a\x03b"), "");
 });
 
-test("an invoice's command keeps the deadline", () => {
+test("an invoice's command keeps the deadline, and what was paid", () => {
+  assert.deepEqual(argumentsOf("a", "invoice=1&paid=5"), ["#pay=1-k7qm&amount=1234500&memo=a&invoice=1&paid=5"]);
   assert.deepEqual(argumentsOf("a", "invoice=1&expires=17"), ["#pay=1-k7qm&amount=1234500&memo=a&expires=17"]);
   assert.deepEqual(argumentsOf("a", "invoice=1", null), ["#pay=1-k7qm&memo=a&invoice=1", "AMOUNT"]);
 });

@@ -16,7 +16,7 @@ export function payCommand({ link, address, amount, memo }) {
   const transfer = "zef wallet transfer YOUR_ACCOUNT";
   if (link.isInvoice) {
     const terms = link.expiresMs === null ? "invoice=1" : `expires=${link.expiresMs / 1000}`;
-    const fragment = `#${writeLink({ to: address, amount, memo })}&${terms}`;
+    const fragment = `#${writeLink({ to: address, amount, memo })}&${terms}${link.paid > 0n ? `&paid=${link.paid}` : ""}`;
     return `${transfer} ${quote(fragment)}${amount === null ? " AMOUNT" : ""}`;
   }
   const sum = amount === null ? "AMOUNT" : money(amount).replace(/[, ]/g, "");

@@ -54,6 +54,18 @@ export function refuseExpired(link) {
 }
 
 /**
+ * A link is outdated once the payer alone has paid more than it counts. `zef wallet` has the same rule.
+ * @param {import("./links.js").PaymentLink} link @param {bigint} paid
+ */
+function refuseOutdated(link, paid) {
+  if (isCovered(link, paid)) throw new Outdated("this wallet has already paid this invoice");
+  if (paid > link.paid)
+    throw new Outdated(
+      `this wallet has already paid ${money(paid)} of this invoice; if more is due, ask the seller for a new link`,
+    );
+}
+
+/**
  * @param {Wallet} wallet @param {Draft} draft @param {(paid: import("./wallet.js").Signed) => void} onPaid
  * @returns {Promise<import("./confirm.js").Review & { amount: bigint }>}
  */
@@ -75,22 +87,23 @@ export async function reviewPayment(wallet, draft, onPaid) {
     wallet.keyOf(from),
   ]);
   const isPriced = !!origin?.isInvoice && !!origin.amount;
-  const final = earlier.filter((it) => !it.isPending).map((it) => it.amount);
-  // A payment above `paid` is no part of that, so it can only have been for the rest.
-  if (origin && isPriced && (isCovered(origin, sum(final)) || final.some((it) => it > origin.paid && it >= amount)))
-    throw new Outdated("this wallet has already paid this invoice");
+  if (origin && isPriced) refuseOutdated(origin, sum(earlier.filter((it) => !it.isPending).map((it) => it.amount)));
   if (isPriced && earlier.some((it) => it.isPending))
     throw new Outdated("this wallet’s payment of this invoice is still pending; the wallet retries it");
   refuseExpired(origin);
   const isOpen = !!recipient?.owner;
-  // `zef wallet` finds the payment by its reference. "Pay again" must go without, and only a memo tells invoices apart.
-  const isOnce = origin?.isInvoice && memo !== "" && !earlier.some((it) => it.amount === amount);
-  const reference = isOnce ? invoiceReference(to, amount, draft.memo) : null;
+  // `zef wallet` finds the payment by its reference. Only a memo tells invoices apart.
+  const reference = origin?.isInvoice && memo !== "" ? invoiceReference(to, amount, draft.memo) : null;
   const payment = { from, to, amount, memo, reference, newAccount: !isOpen };
   const key = () => wallet.keyring.get(publicKey); // not kept, because the wallet may lock
   const newQuote = () => client.pay({ ...payment, key: key(), dryRun: true });
   let quote = await newQuote();
-  if (quote.repeated) throw new Outdated("this wallet has already paid this invoice");
+  const isUsed = !!quote.repeated;
+  if (isUsed) {
+    if (!earlier.some((it) => it.amount === amount)) throw new Outdated("this wallet has already paid this invoice");
+    payment.reference = null; // a refund may have made the same amount due again
+    quote = await newQuote();
+  }
   const { fee, cost } = quote;
   /** @type {import("./wallet.js").Operation} */
   const operation = (signing) => client.pay({ ...payment, ...signing, wait: "certificate", quote });
@@ -143,7 +156,7 @@ export async function reviewPayment(wallet, draft, onPaid) {
     return [paidNote(amount, `account ${to}. The payment is final.`, actionRow(...next))];
   };
   const usual = origin?.isInvoice ? `Pay ${money(amount)}` : "Sign and send";
-  const isRepeat = earlier.some((it) => !isPriced || it.amount === amount); // others are parts of the amount
+  const isRepeat = isPriced ? isUsed : earlier.length > 0; // the link has counted an invoice's other payments
   const label = isRepeat ? "Pay again" : isOpen ? usual : "Send anyway";
   const sign = async () => wallet.sign(from, operation, { feeMax: fee, guard, key: key() });
   return { amount, parts, label, sign, refresh: async () => (quote = await newQuote()), done };

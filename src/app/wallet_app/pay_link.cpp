@@ -42,7 +42,10 @@ Exit pay_link(OperationFlags flags) {
     ZEF_TRY_ASSIGN(const auto& account, parse_account(to));
     flags.payments.front() = to = account.text();
   }
-  if (link.is_invoice && flags.reference.empty()) flags.reference = wallet::invoice_reference(to, amount, flags.memo);
+  if (link.is_invoice && flags.reference.empty()) {
+    flags.reference = wallet::invoice_reference(to, amount, flags.memo);
+    if (link.amount && !flags.memo.empty()) flags.invoice_paid = link.paid;
+  }
   if (is_interactive(flags) && !flags.dry_run && !flags.link_has_expired) ZEF_TRY(confirm(question, "pay"));
   return make_transfer(flags);
 }

@@ -27,7 +27,8 @@ struct OperationFlags : WalletFlags {
   bool sole_signer = false;
   bool dry_run = false;
   bool new_account = false;
-  bool link_has_expired = false;  // the reference's payment may be completed or reported, but not signed
+  bool link_has_expired = false;                 // the reference's payment may be completed or reported, but not signed
+  std::optional<protocol::Amount> invoice_paid;  // the payments with this memo that an invoice's link has counted
   GroupOptions group;
   OrderOptions order;
 

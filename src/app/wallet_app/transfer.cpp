@@ -40,6 +40,19 @@ std::unexpected<Rejection> reject_expired_link() {
                 "another way, ask the recipient for a new link");
 }
 
+// A reference finds only a payment of the same link. The invoice may also have been paid by hand, or through another link.
+Attempt<> refuse_outdated_link(const SigningAccount& signing, const client::Payment& payment,
+                               protocol::Amount counted) {
+  ZEF_TRY_ASSIGN(const protocol::Balance paid,
+                 signing.session->query("checking the invoice", signing.spending().paid_so_far(payment)));
+  if (paid <= static_cast<protocol::Balance>(counted.value())) return {};
+  return reject(
+      {client::FailureKind::invalid,
+       fmt::format("account {} has already paid {} of this invoice, which is more than the link counts; nothing "
+                   "was signed. If something is still due, ask the recipient for a new link",
+                   signing.uid.text(), signing.flags.currency.format(paid))});
+}
+
 // Fails unless the expired link's payment has been made. Its unfinished order is completed first.
 Attempt<> require_paid_key(const SigningAccount& signing, const wallet::KeyPayment& payment) {
   WalletSession& session = *signing.session;
@@ -221,6 +234,7 @@ Exit make_transfer(const OperationFlags& flags) {
       return pay();
     }
   }
+  if (flags.invoice_paid) ZEF_TRY(refuse_outdated_link(signing, payments.front(), *flags.invoice_paid));
   if (flags.link_has_expired) return reject_expired_link();
   if (signing.by_order && payments.size() > client::tagged_payments_max)
     return invalid_usage("a transfer of a shared account carries at most {} payments; split it",

@@ -167,6 +167,25 @@ Task<Outcome<std::optional<Spending::Earlier>>> Spending::earlier(std::string re
   co_return Earlier{std::move(*found), std::move(repeated)};
 }
 
+Task<Outcome<Balance>> Spending::paid_so_far(Payment like) {
+  ZEF_CO_TRY_ASSIGN(const auto& view, or_storage(wallet_.account(account_)));
+  SequenceNumber end = view.chain.next;
+  if (options_.dry_run) {  // which has left the file as it was
+    ZEF_CO_TRY_ASSIGN(const auto& state, co_await quorum_.read_account(account_, Fresh::operations));
+    end = std::max(end, state.next);
+  }
+  Balance sum = 0;
+  const auto add = [&](const Request& request) {
+    const auto* transfer = std::get_if<Transfer>(&request.operation);
+    if (transfer == nullptr) return;
+    for (const Payment& payment : transfer->payments)
+      if (payment.recipient == like.recipient && payment.memo == like.memo) sum += payment.amount.value();
+  };
+  Payouts payouts(wallet_, account_);
+  ZEF_CO_TRY(co_await payouts.visit_history(end, add));
+  co_return sum;
+}
+
 Task<Outcome<Spending::Remainder>> Spending::everything(Payment payment) {
   ZEF_CO_TRY_ASSIGN(const Balance balance, co_await settled_balance());
   co_return Remainder{balance, fee_for(Transfer{{payment}}), largest(payment, balance)};

@@ -66,6 +66,10 @@ class Spending {
   [[nodiscard]] Task<Outcome<std::optional<Earlier>>> earlier(std::string reference, std::vector<Payment> payments,
                                                               bool everything);
 
+  // The sum of the account's payments with this recipient and memo, including an unfinished one. Call it after earlier()
+  // has found nothing, which updates the history.
+  [[nodiscard]] Task<Outcome<Balance>> paid_so_far(Payment like);
+
   struct Remainder {
     Balance balance = 0;
     Balance fee = 0;
