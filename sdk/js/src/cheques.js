@@ -125,11 +125,12 @@ export class Cheques {
   }
 
   /**
-   * Pays the cheque's balance, less the fee, back to the account that wrote it. If that account is not the caller's any more,
-   * or the balance is too small for a payment, the cheque's account goes to `owner` instead.
+   * Pays the cheque's balance, less the fee, back to the account that wrote it. If the balance is too small for a
+   * payment, or that account is not the caller's any more or has an unfinished operation, the cheque's account goes to
+   * `owner` instead.
    * Does the same with the leftover of a cheque that is used.
    * @param {Using & { link: string, owner: string, refund?: boolean }} options `owner`: a stored key of the caller.
-   *   `refund`: whether the writing account is the caller's; the default is that of #isStillOwn
+   *   `refund`: whether the writing account is and stays the caller's; the default is that of #isStillOwn
    */
   async cancel({ link, owner, refund, ...using }) {
     const { client } = this;
@@ -141,9 +142,12 @@ export class Cheques {
       const rest = (leftover || amount + fee) - this.#feeOf(cheque, back(0n));
       const isPayable = rest > 0n && rest >= BigInt(client.network.newest.fees.min_credit);
       const mayRefund = isPayable && (refund || refund === undefined);
-      const state = mayRefund ? await client.readFresh(writer, "owner", "open") : null;
+      const state = mayRefund ? await client.readFresh(writer, "operations", "open") : null;
       const isOwn = state?.owner && (refund || (await this.#isStillOwn(state, read.opening.request, owner)));
-      return isOwn ? back(rest) : giveAway(read.key, owner);
+      if (!isOwn) return giveAway(read.key, owner);
+      // Only the writer's key could tell a vote for a payment from one for a lock, a change of owner or a closure.
+      const mayLeave = state.states.some((it) => it?.pending && it.next >= state.next);
+      return mayLeave ? giveAway(read.key, owner ?? state.owner) : back(rest);
     };
     return this.#use(read, read.next, operation, using);
   }

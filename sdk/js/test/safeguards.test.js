@@ -211,7 +211,7 @@ test("the bound counts what the owner signed and validators may have voted for",
   }
 });
 
-test("a cancelled cheque is not refunded to an account that was given away", async (t) => {
+test("a cancelled cheque is not refunded to an account that was given away, or may be", async (t) => {
   const world = await LockStep.start(t);
   const cheques = new Cheques(await world.client());
   const writing = { from: "0", key: alice, chequebook: new Chequebook(new Uint8Array(64)), amount: 5000n, save() {} };
@@ -224,7 +224,11 @@ test("a cancelled cheque is not refunded to an account that was given away", asy
   await world.validators.record("0", skip);
   assert.equal(await kindOf({}), "Transfer");
   assert.equal(await kindOf({ refund: false }), "ChangeOwner");
-  await world.validators.record("0", { ChangeOwner: { new_owner: stranger } });
+  const given = await world.validators.prove("0", { ChangeOwner: { new_owner: stranger } });
+  world.validators.held[1] = requestsIn(given)[0];
+  for (const options of [{}, { refund: true }, { owner: undefined }])
+    assert.equal(await kindOf(options), "ChangeOwner");
+  world.validators.proofs[0].push(given);
   assert.equal(await kindOf({}), "ChangeOwner");
   assert.equal(await kindOf({ owner: stranger }), "Transfer");
   assert.equal(await kindOf({ refund: true }), "Transfer");

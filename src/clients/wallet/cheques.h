@@ -106,9 +106,10 @@ class Cheques {
   // cheque (invalid, not_found) or the cheque has ended. Losing a race is a result, not a failure. Repeating the call
   // resumes it.
   [[nodiscard]] Task<Outcome<ChequeEnd>> claim(ChequeLink link, std::string label = {});
-  // Refunds a cheque of this wallet to the writing account. If the wallet no longer owns that account, or the refund
-  // would not cover its fee, the cheque becomes an account of the wallet instead. Does the same with the
-  // leftover of a cheque that has ended. Otherwise as claim().
+  // Refunds a cheque of this wallet to the writing account. The cheque becomes an account of the wallet instead if the
+  // refund would not cover its fee, if the wallet no longer owns that account, or if the account is locked or has an
+  // unfinished operation that may give it away or close it. Does the same with the leftover of a cheque that
+  // has ended. Otherwise as claim().
   [[nodiscard]] Task<Outcome<ChequeEnd>> cancel(Uid cheque);
   // Records that the user knows the result, so that one link is not reported as two payments.
   [[nodiscard]] Result<void> acknowledge(const Uid& cheque);

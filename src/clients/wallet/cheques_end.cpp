@@ -59,6 +59,24 @@ std::string why_blocked(const Uid& cheque, const std::optional<Request>& other) 
       cheque.text());
 }
 
+// Whether the account is locked, or an unfinished operation may give it away or close it. A vote shows only a hash, so
+// every request but the saved one counts as such an operation.
+bool may_leave_wallet(const NetworkId& network, const AccountSummary& account,
+                      const std::optional<StoredRequest>& saved) {
+  std::optional<Hash> harmless;
+  if (saved && saved->request.sequence_number >= account.next) {
+    const Operation& operation = saved->request.operation;
+    if (std::holds_alternative<LockInto>(operation) || std::holds_alternative<ChangeOwner>(operation) ||
+        std::holds_alternative<CloseAccount>(operation))
+      return true;
+    harmless = hash_of(network, saved->request);
+  }
+  return std::ranges::any_of(account.answers, [&](const auto& answer) {
+    const AccountState& state = answer.second;
+    return state.next >= account.next && state.pending && state.pending != harmless;
+  });
+}
+
 }  // namespace
 
 // One attempt to end one cheque. load() comes first.
@@ -182,15 +200,16 @@ class Cheques::Ending {
     co_return Outcome<void>{};
   }
 
-  // The transfer that empties the cheque into the writing account; nothing if that would lose the money.
+  // The transfer that empties the cheque into the writing account; nothing if that could lose the money.
   Task<Outcome<std::optional<Operation>>> refund(Balance balance) {
     const Network& network = quorum().network().newest();
     Transfer transfer;
     transfer.payments.push_back({Account{opening_.account}, Amount(0), {}});
     const Balance amount = balance - fee_of(network, {network.epoch, cheque_, first_request, {}, transfer}).value();
     if (amount < std::max<Balance>(1, network.fees.min_credit.value()) || amount > Amount::max) co_return std::nullopt;
-    ZEF_CO_TRY_ASSIGN(const auto& writer, co_await quorum().query_account(opening_.account));
-    if (writer.closed || !writer.owner) co_return std::nullopt;
+    ZEF_CO_TRY_ASSIGN(const auto& writer, co_await quorum().read_account(opening_.account, Fresh::operations));
+    ZEF_CO_TRY_ASSIGN(const auto& unfinished, or_storage(impl_.file->unfinished(opening_.account)));
+    if (writer.closed || !writer.owner || may_leave_wallet(network.id, writer, unfinished)) co_return std::nullopt;
     ZEF_CO_TRY_ASSIGN(const bool mine, or_storage(impl_.recognise(*writer.owner)));
     ZEF_CO_TRY_ASSIGN(const bool rekeying, or_storage(cheques_.wallet_.is_rekeying()));
     ZEF_CO_TRY_ASSIGN(const auto& stored, or_storage(impl_.file->account(opening_.account)));

@@ -227,6 +227,32 @@ TEST_F(ChequeTest, becomes_an_account_of_the_writer_if_a_refund_would_lose_the_m
   EXPECT_EQ(balance(orphan), 5000);
 }
 
+TEST_F(ChequeTest, is_not_refunded_to_a_locked_account) {
+  const Uid first = write(alice, a).cheque;
+  const Uid second = write(alice, a).cheque;
+  Person copy(alice, directory / "copy");  // sees only the votes for the lock
+  const std::vector<Leg> legs{{a, b, Amount(2000)}, {b, a, Amount(1000)}};
+  const Uid instance = net.run(alice->propose_settlement(a, {a, b}, legs)).value();
+  ASSERT_TRUE(net.run(alice->accept(instance, a)));
+  const Balance before = balance(a);
+  EXPECT_EQ(cancel(alice, first).value().kind, EndKind::ours);
+  EXPECT_EQ(cancel(copy, second).value().kind, EndKind::ours);
+  EXPECT_EQ(balance(a), before);
+}
+
+TEST_F(ChequeTest, is_refunded_during_an_unfinished_payment_but_not_an_unfinished_gift) {
+  const Uid of_payer = write(alice, a).cheque;
+  const Uid of_gift = write(alice, b).cheque;
+  slow_down();
+  const PublicKey bobs = bob->make_key().value();
+  for (int ticks = 0; !alice->account(a).value().pending; ++ticks)
+    ASSERT_FALSE(crash_after(ticks, alice, alice->transfer(a, to(b, 100))));
+  for (int ticks = 0; !alice->account(b).value().pending; ++ticks)
+    ASSERT_FALSE(crash_after(ticks, alice, alice->give(b, bobs)));
+  EXPECT_EQ(cancel(alice, of_payer).value().kind, EndKind::refunded);
+  EXPECT_EQ(cancel(alice, of_gift).value().kind, EndKind::ours);
+}
+
 TEST_F(ChequeTest, a_quote_refuses_what_is_below_the_minimum_credit) {
   FeeSchedule fees = protocol::testing::test_fees;
   fees.min_credit = Amount(100'000);
