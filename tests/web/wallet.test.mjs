@@ -2,6 +2,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
+import { signOrder, textOf } from "../../sdk/js/src/copies.js";
+import { alice, Committee, keys, payment as paymentOf, transfer } from "../../sdk/js/test/committee.js";
 import { isChequeLink, keepLink, keptLink } from "../../web/cheque_handover.js";
 import { inBatches } from "../../web/wallet/batches.js";
 import { contactNamed, nameOf, withContact } from "../../web/wallet/contacts.js";
@@ -11,6 +13,7 @@ import { checkNewPassword, decrypt, encrypt } from "../../web/wallet/vault.js";
 import { fromWeb } from "./modules.mjs";
 
 const { checkMemo, isExpired, isKey, keyIn, linkIn, readLink, timeLeft, writeLink } = await fromWeb("wallet/links.js");
+const { Proposals } = await fromWeb("wallet/proposals.js");
 
 const read = (fragment) => readLink(new URLSearchParams(fragment));
 
@@ -182,6 +185,26 @@ test("a failed payment is repeated only by an equal one that is not older", () =
   const failed = sent(3n, payment("1", 4n));
   assert.equal(repeatOf(failed, [sent(3n, payment("1", 5n)), sent(2n, payment("1", 4n))]), undefined);
   assert.equal(repeatOf(failed, [sent(4n, payment("1", 4n))]).number, 4n);
+});
+
+test("the wallet does not choose to receive into an account that may leave it", async () => {
+  const client = await Committee.make();
+  const choice = async ({ operation, swaps = {}, pending = null, later = pending }) => {
+    const request = { epoch: 0n, account: "0", sequence_number: 0n, previous: client.network.id, operation };
+    const orders = operation ? { 0: textOf(await signOrder(client, alice, request)) } : {};
+    const keyring = { has: (key) => key === alice.publicKey };
+    const first = { account: "0", owner: alice.publicKey, pending };
+    client.latest = async () => ({ ...first, pending: later });
+    const proposals = new Proposals({ client, keyring, state: () => ({ swaps, orders }) });
+    return proposals.firstReceiver([first, { ...first, account: "1", pending: null }]);
+  };
+  const locked = (decided) => ({ swaps: { "2/0": { decided, locks: [{ account: "0" }] } } });
+  const giving = ({ publicKey }) => ({ operation: { ChangeOwner: { new_owner: publicKey } } });
+  const paying = { operation: transfer(paymentOf("2", 5n)) };
+  for (const safe of [{}, paying, giving(alice), locked("Aborted"), { pending: "ab", later: null }])
+    assert.equal(await choice(safe), "0");
+  for (const unsafe of [locked(null), giving(keys[0]), { operation: { CloseAccount: {} } }, { pending: "ab" }])
+    assert.equal(await choice(unsafe), "1");
 });
 
 test("batches keep the order and bound the concurrency", async () => {

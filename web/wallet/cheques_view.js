@@ -157,9 +157,13 @@ function cancelSection(wallet, url) {
   const { cheques } = wallet.written;
   const review = async () => {
     const { cheque, writer } = await cheques.inspect(url);
-    const refund = wallet.keyring.has((await wallet.client.recipient(writer))?.owner);
-    const options = { link: url, owner: wallet.publicKey, refund };
-    const { request, fee } = await cheques.cancel({ ...options, dryRun: true });
+    /** @param {import("../../sdk/cheques.js").Using} using */
+    const cancel = async (using) => {
+      const state = await wallet.client.latest(writer);
+      const refund = !!state && wallet.keyring.has(state.owner) && (await wallet.proposals.mayReceive(state));
+      return cheques.cancel({ link: url, owner: wallet.publicKey, refund, ...using });
+    };
+    const { request, fee } = await cancel({ dryRun: true });
     const [payment] = request.operation.Transfer?.payments ?? [];
     const result = payment
       ? [`Account ${writer} gets back `, strong(money(payment.amount))]
@@ -167,7 +171,7 @@ function cancelSection(wallet, url) {
     return {
       parts: [text(...result, `, after a fee of ${money(fee)}. If the recipient claims first, the claim wins.`)],
       label: "Sign and cancel",
-      sign: () => wallet.written.sign(url, (using) => cheques.cancel({ ...options, ...using }), fee),
+      sign: () => wallet.written.sign(url, cancel, fee),
       done: () => "",
     };
   };

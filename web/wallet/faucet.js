@@ -10,12 +10,12 @@ const attemptsMax = 10;
 const timeoutMs = 60_000; // a payment may have to wait for validators
 
 /**
- * A button that requests a grant: into the wallet's first account, or into a new account for its key.
+ * A button that requests a grant: into the first account that may receive it, or into a new account of the wallet.
  * @param {string} faucet @param {import("./wallet.js").Wallet} wallet
  */
 export function faucetButton(faucet, wallet) {
   return ask([], "Get test money", async () => {
-    const account = (await wallet.owned())[0]?.account;
+    const account = await wallet.proposals.firstReceiver(await wallet.owned());
     const signal = AbortSignal.timeout(timeoutMs);
     const { challenge, bits } = await jsonOf(fetch(urlAt(faucet, "v1/challenge"), { signal }));
     if (!(bits >= 0 && bits <= bitsMax)) throw new Error("the faucet’s proof of work is too hard for a browser");

@@ -50,7 +50,9 @@ export function mergeOffer(wallet, accounts, to, needed, onMerged) {
   const steps = target && isSafe(target) ? planMerge(wallet, accounts, target, needed) : [];
   if (steps.length === 0) return null;
   const guard = async () => {
-    if (!isSafe(await wallet.client.account(to))) throw new Error(`account ${to} has changed`);
+    const state = await wallet.client.account(to);
+    if (!state || !isSafe(state)) throw new Error(`account ${to} has changed`);
+    if (!(await wallet.proposals.mayReceive(state))) throw new Error(`account ${to} has an unfinished operation`);
   };
   const merge = async () => {
     try {

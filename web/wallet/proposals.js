@@ -4,6 +4,7 @@
 import { pendingOrders } from "../../sdk/copies.js";
 import { NotPossible, Swaps } from "../../sdk/index.js";
 import { Instance } from "../../sdk/instance.js";
+import { requestOf } from "./history.js";
 
 /**
  * `locks`: what the wallet signed into the proposal; `order` is "" if another copy of the wallet signed it.
@@ -15,11 +16,15 @@ import { Instance } from "../../sdk/instance.js";
 
 const decisionWaitMs = 20_000;
 
+/** The undecided proposal that holds an account. @param {Record<string, Swap>} swaps @param {string} account */
+const holderOf = (swaps, account) =>
+  Object.keys(swaps).find((id) => swaps[id].decided === null && swaps[id].locks.some((it) => it.account === account));
+
 export class Proposals {
   /** @type {Map<string, boolean>} by instance; false: a settlement */
   #isSwap = new Map();
-  /** @type {Map<string, string>} the instance, by the hash of a pending request; "" if that is no lock */
-  #pendingLocks = new Map();
+  /** @type {Map<string, any>} the operation, by the hash of a pending request */
+  #pendingOperations = new Map();
 
   /** @param {import("./wallet.js").Wallet} wallet */
   constructor(wallet) {
@@ -35,9 +40,9 @@ export class Proposals {
 
   /** Throws NotPossible if the account is locked into a proposal. @param {string} account */
   async checkUnlocked(account) {
-    for (const [instance, { locks, decided }] of Object.entries((await this.wallet.state()).swaps))
-      if (decided === null && locks.some((it) => it.account === account))
-        throw new NotPossible(`account ${account} is locked into ${instance}; confirm or abort that proposal first`);
+    const instance = holderOf((await this.wallet.state()).swaps, account);
+    if (instance)
+      throw new NotPossible(`account ${account} is locked into ${instance}; confirm or abort that proposal first`);
   }
 
   /**
@@ -47,9 +52,8 @@ export class Proposals {
   async holdOf(state) {
     const { account } = state;
     const { swaps, orders } = await this.wallet.state();
-    const holds = (/** @type {Swap} */ it) => it.decided === null && it.locks.some((lock) => lock.account === account);
-    let instance = Object.keys(swaps).find((it) => holds(swaps[it]));
-    if (!instance && !orders[account]) instance = await this.#lockedElsewhere(state).catch(() => "");
+    let instance = holderOf(swaps, account);
+    if (!instance && !orders[account]) instance = (await this.#pendingOperation(state))?.LockInto?.instance;
     if (!instance) return null;
     if (!this.#isSwap.has(instance)) {
       const found = await Instance.find(this.wallet.client, instance).catch(() => null);
@@ -58,16 +62,42 @@ export class Proposals {
     return { account, instance, isSwap: this.#isSwap.get(instance) ?? true };
   }
 
-  /** The instance that an account's pending request locks it into, or "". @param {import("./wallet.js").Account} state */
-  async #lockedElsewhere({ account, owner, pending }) {
+  /**
+   * Whether the wallet may choose this account to receive money: it is not locked, and no unfinished operation may
+   * give it away or close it. @param {import("./wallet.js").Account} state
+   */
+  async mayReceive(state) {
     const { client, keyring } = this.wallet;
-    if (pending === null || owner === null) return "";
-    if (!this.#pendingLocks.has(pending)) {
+    const { swaps, orders } = await this.wallet.state();
+    const isHarmless = (/** @type {any} */ it) =>
+      !!it && !it.LockInto && !it.CloseAccount && (!it.ChangeOwner || keyring.has(it.ChangeOwner.new_owner));
+    const saved = orders[state.account] && requestOf(orders[state.account]);
+    if (holderOf(swaps, state.account) || (saved && !isHarmless(saved.operation))) return false;
+    if (state.pending === null || (saved && state.pending === (await client.network.hashOf(saved)))) return true;
+    if (isHarmless(await this.#pendingOperation(state))) return true;
+    const now = await client.latest(state.account); // the operation may have finished since `state` was read
+    return now?.pending === null && keyring.has(now.owner);
+  }
+
+  /** The first of these accounts that may receive money. @param {import("./wallet.js").Account[]} states */
+  async firstReceiver(states) {
+    for (const state of states) if (await this.mayReceive(state)) return state.account;
+    return null;
+  }
+
+  /** An account's pending operation, if a validator shows it. @param {import("./wallet.js").Account} state */
+  async #pendingOperation({ account, owner, pending }) {
+    const { client, keyring } = this.wallet;
+    if (pending === null || owner === null) return null;
+    const fetchOrders = async () => {
       const now = await client.latest(account);
-      const [order] = now?.pending === pending ? await pendingOrders(client, now, keyring.get(owner)) : [];
-      if (order) this.#pendingLocks.set(pending, order.request.operation.LockInto?.instance ?? "");
+      return now?.pending === pending ? pendingOrders(client, now, keyring.get(owner)) : [];
+    };
+    if (!this.#pendingOperations.has(pending)) {
+      const [order] = await fetchOrders().catch(() => []);
+      if (order) this.#pendingOperations.set(pending, order.request.operation);
     }
-    return this.#pendingLocks.get(pending) ?? "";
+    return this.#pendingOperations.get(pending) ?? null;
   }
 
   /** Adds a proposal to the wallet's list. @param {string} instance */

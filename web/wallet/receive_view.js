@@ -33,7 +33,7 @@ export async function showReceive(app, params, stay) {
   const { wallet, client } = app;
   const states = (await wallet?.owned()) ?? [];
   const own = states.map((it) => it.account);
-  const named = params.get("receive") || own[0];
+  const named = params.get("receive") || (await wallet?.proposals.firstReceiver(states)) || own[0];
   const backup = wallet ? backupNotice(wallet) : [];
   if (!named) return page("narrow", taskHead("Receive"), ...backup, await firstAccountCard(wallet, stay));
   const account = await accountOf(client.network, named);
@@ -43,7 +43,9 @@ export async function showReceive(app, params, stay) {
     : [note("bad", `Account ${account} is not in this wallet. You will not receive payments made to it.`)];
   const state = states.find((it) => it.account === account);
   const hold = state && (await wallet?.proposals.holdOf(state));
-  if (hold?.isSwap) warnings.push(holdNotice(hold));
+  const mayLeave = hold ? hold.isSwap : !!state && !(await wallet?.proposals.mayReceive(state));
+  const unfinished = "An unfinished operation may give this account away or close it. Do not receive payments into it.";
+  if (mayLeave) warnings.push(hold ? holdNotice(hold) : note("bad", unfinished));
   if (wallet?.keyring.isMoving && wallet.keyring.oldPublicKeys.includes((await client.recipient(account))?.owner))
     warnings.push(note("bad", "The old phrase still controls this account. ", link("move", "Continue the move")));
 
@@ -55,10 +57,7 @@ export async function showReceive(app, params, stay) {
     make("p", { class: "account-id" }, addressText(address), copyButton(address, "Copy address", true)),
   );
   // A link outlives the warning beside it.
-  const body = halves(
-    card("", arrivals, ...(hold?.isSwap ? [] : [id, code])),
-    card("Request details", request.element),
-  );
+  const body = halves(card("", arrivals, ...(mayLeave ? [] : [id, code])), card("Request details", request.element));
   return page("stack", taskHead(`Receive into account ${account}`), ...warnings, ...backup, body);
 }
 
