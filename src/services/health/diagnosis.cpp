@@ -172,6 +172,16 @@ void diagnose_single(const Observation& seen, Findings& found) {
 
 bool was_seen_voting(const PeerSeen& peer) { return peer.error.empty() && !peer.resting && !peer.vacant; }
 
+Finding silence_of_own_seat(const PeerSeen& seat) {
+  if (!seat.awaited)
+    return failure(Cause::own_address_silent,
+                   fmt::format("clients get no vote from this validator at {}: {}", seat.address, seat.error));
+  return failure(Cause::own_address_silent,
+                 fmt::format("this validator's key has no seat yet: finish 'zef validator recover' or the adoption. "
+                             "Clients get no vote from {} at {}: {}",
+                             seat.name, seat.address, seat.error));
+}
+
 void diagnose_peers(const Observation& seen, Purpose purpose, Findings& found) {
   // Before its first start, a validator is not expected to respond, and its network may not have started either.
   const bool expected = seen.started || purpose == Purpose::status;
@@ -179,13 +189,11 @@ void diagnose_peers(const Observation& seen, Purpose purpose, Findings& found) {
   std::vector<std::string> down;
   for (const PeerSeen& peer : seen.peers) {
     if (!peer.error.empty()) down.push_back(peer.name);
-    if (!peer.error.empty() && !peer.own)
+    const bool ours = peer.own || peer.awaited;
+    if (!peer.error.empty() && !ours)
       found.push_back(
           warning(Cause::peer_down, fmt::format("{} at {} does not vote: {}", peer.name, peer.address, peer.error)));
-    if (!peer.error.empty() && peer.own && expected && !explained)
-      found.push_back(
-          failure(Cause::own_address_silent,
-                  fmt::format("clients get no vote from this validator at {}: {}", peer.address, peer.error)));
+    if (!peer.error.empty() && ours && expected && !explained) found.push_back(silence_of_own_seat(peer));
     if (peer.own && peer.behind > behind_max)
       found.push_back(
           warning(Cause::validator_lags, fmt::format("this validator is {} requests behind the others", peer.behind)));

@@ -64,6 +64,7 @@ struct PeerSeen {
   std::uint64_t conflicts = 0;
   bool resting = false;  // it is ready and its address is open, but it was not asked for a vote
   bool vacant = false;   // it has left the committee, and was not asked
+  bool awaited = false;  // this validator's key is to replace the seat's key, as in a recovery; excludes `own`
 };
 
 struct Observation {

@@ -182,6 +182,21 @@ TEST_F(Diagnosis, names_a_retired_key_once_whoever_knows_of_it) {
   EXPECT_THAT(doctor(), ElementsAre("failure key_retired"));
 }
 
+TEST_F(Diagnosis, fails_while_the_seat_that_its_key_awaits_gives_no_vote) {
+  seen.peers[0] = {.name = "a", .awaited = true};
+  EXPECT_THAT(doctor(), IsEmpty());  // a planned replacement
+  seen.peers[0].error = "connection refused";
+  EXPECT_THAT(status(), ElementsAre("failure own_address_silent"));
+  EXPECT_THAT(doctor(), ElementsAre("failure own_address_silent"));
+  EXPECT_THAT(root_message(), HasSubstr("no seat yet"));
+}
+
+TEST_F(Diagnosis, does_not_take_the_old_keys_vote_for_a_sign_of_life) {
+  seen.peers[0] = {.name = "a", .awaited = true};
+  make_single({.worker = {.silence = "connection refused"}});
+  EXPECT_THAT(status(), ElementsAre("failure process_down"));
+}
+
 TEST_F(Diagnosis, does_not_count_a_vacant_seat) {
   seen.peers[3].vacant = true;
   const Findings found = diagnose(seen, Purpose::doctor);
