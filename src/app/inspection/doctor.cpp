@@ -60,6 +60,15 @@ health::CertificateSeen read_certificate(const std::filesystem::path& file, cons
   return {file.string(), std::move(ends)};
 }
 
+// For a signer that could not be opened. One that fails TLS is running, so a restart would not help.
+Cause why_signer_fails(net::Loop& loop, net::Transport& transport, const net::Address& address) {
+  net::RpcClient client(loop, transport, address);
+  const auto response =
+      net::run_flow(loop, client.call(codec::encode(signer::SignerRequest(signer::AskKey{})), std::chrono::seconds(1)));
+  return !response && response.error().cause == ErrorCause::tls_failed ? Cause::tls_mismatch
+                                                                       : Cause::signer_unavailable;
+}
+
 // The clock discipline of the kernel, as NTP and chrony set it.
 health::Finding check_time_service() {
   timex state{};
@@ -353,7 +362,7 @@ void Doctor::check_signature(std::optional<Result<daemon::KeyFlags::Secret>> sec
   if (!transport) return failed(Cause::certificate_unusable, transport.error());
   signer::RemoteSigner remote(loop(), **transport, *address, {}, {.timeout = std::chrono::seconds(1)});
   if (const auto opened = run_within(loop(), step_time_max, remote.open()); !opened)
-    return failed(Cause::signer_unavailable, opened.error());
+    return failed(why_signer_fails(loop(), **transport, *address), opened.error());
   check_key(remote, Cause::signer_unavailable);
   if (!run_within(loop(), step_time_max, remote.has_approver()).value_or(true))
     report_.add(health::warning(Cause::no_approver,
