@@ -76,6 +76,7 @@ class Committee(Operators):
 
     def test_after_a_key_replacement(self):
         self.start_replacement(self.new_address())
+        done("status", "--once", *config("new"))  # the old key still votes
         self.servers["gamma"].stop()
         for step in (["approve", "--yes"], ["adopt"]):
             for name in ("alpha", "beta", "delta"):
@@ -95,6 +96,7 @@ class Committee(Operators):
         self.servers["delta"].stop()
         self.start_replacement(self.servers["delta"].line["client"])
         done("status", "--once", *config("alpha"))
+        self.refused(3, "no seat yet", "status", "--once", *config("new"))
         self.servers["gamma"].stop()
         self.refused(3, "no quorum", "status", "--once", *config("alpha"))
         doctor = run("doctor", *config("alpha"))
@@ -128,6 +130,9 @@ class Alone(Operators):
             self.pay()
             wait_until(lambda: '"resting"' in page(f"{gateway}/v1/status"), "the validator rests")
         self.assertRegex(page(f"http://{signer.line['metrics']}/metrics"), r"zef_signer_refusals_total\S* 0\n")
+        done("keys", "certificates", "other-tls", "--workers", 1)
+        stale = run("doctor", "--json", "--tls", "other-tls", *config("alpha"))
+        self.assertEqual(stale.json["cause"], "tls_mismatch", stale)
         signer.stop()
         wait_until(lambda: "signer" in run("status", "--once", *config("alpha")).err, "the fault is known at rest")
 
