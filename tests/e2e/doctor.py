@@ -4,6 +4,7 @@ import json
 import os
 import pathlib
 import shutil
+import struct
 import threading
 import unittest
 
@@ -192,6 +193,7 @@ class Running(Bundling):
         validator = self.validator
         wait_until(lambda: '"worker"' in validator.status("--json").out, "the worker is in the registry")
         validator.serve("validator", "--store", validator.store, "--genesis", validator.genesis, *validator.key)
+        self.assertEqual(validator.status("--json").json["mode"], "workers")
         validator.servers.pop("validator").kill()
         status = validator.status("--json").json
         self.assertEqual((status["mode"], status["workers"][0]["shards"]), ("workers", 1024))
@@ -276,6 +278,24 @@ class Single(Fixture):
         validator.kill()
         gone = run("status", "--json", "--store", validator.store)
         self.assertEqual((gone.status, gone.json["cause"]), (3, "process_down"), gone)
+
+    def test_a_clock_that_was_ahead_does_not_decide_the_mode(self):
+        validator, clock = Validator(self.folder / "ahead"), self.folder / "clock"
+        self.addCleanup(validator.kill)
+        clock.write_bytes(struct.pack("<qq", 0, 86_400 * 10**9))  # the wall clock is a day ahead
+        single = ("validator", "--store", validator.store, "--genesis", validator.genesis, *validator.key)
+        validator.publish_address(validator.serve(*single, "--drill-clock", clock)["client"])
+        self.assertEqual(validator.pay().status, 0)
+        validator.servers.pop("validator").stop()
+        validator.start()
+        self.assertEqual(validator.status("--json").json["mode"], "workers")
+        validator.kill()
+        status = validator.status("--json").json
+        self.assertEqual((status["mode"], status["cause"]), ("workers", "shards_unserved"))
+        validator.serve(*single)
+        self.assertEqual(
+            run("status", "--json", "--store", validator.store, "--tls", validator.tls).json["state"], "rests"
+        )
 
 
 if __name__ == "__main__":

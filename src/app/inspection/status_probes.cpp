@@ -18,6 +18,7 @@
 #include "health/redactor.h"
 #include "ledger/pool.h"
 #include "ledger/seat.h"
+#include "ledger/shard_map.h"
 #include "net/http_address.h"
 #include "protocol/epochs.h"
 #include "terminal/command.h"
@@ -69,6 +70,9 @@ Result<std::unique_ptr<NetworkAccess>> NetworkAccess::open(net::Loop& loop, cons
 
 Task<Result<void>> NetworkAccess::follow(store::ObjectStore& store) {
   ZEF_CO_TRY_SET(own_key_, co_await ledger::key_of_store(store, network_));
+  if (own_seat() || store_seat_) co_return Result<void>{};
+  ZEF_CO_TRY_ASSIGN(const auto& identity, co_await ledger::read_identity(store));
+  store_seat_ = identity.validator.value();
   co_return Result<void>{};
 }
 
@@ -118,6 +122,7 @@ Task<> NetworkAccess::probe(Duration time_max, client::SurveyEconomy economy, St
   view.network = std::move(statuses);
   view.seen.quorum = view.network->quorum;
   view.seen.peers.clear();
+  const bool awaits_seat = !own_seat() && view.seen.retired.empty();
   for (const client::ValidatorStatus& one : view.network->validators)
     view.seen.peers.push_back({.name = one.name,
                                .address = one.address,
@@ -126,7 +131,8 @@ Task<> NetworkAccess::probe(Duration time_max, client::SurveyEconomy economy, St
                                .behind = one.behind,
                                .conflicts = one.totals ? one.totals->conflicts : 0,
                                .resting = economy.resting == view.seen.peers.size(),
-                               .vacant = one.vacant});
+                               .vacant = one.vacant,
+                               .awaited = awaits_seat && store_seat_ == view.seen.peers.size()});
   const protocol::Committee& committee = network_.newest().committee;
   unsigned __int128 seen_voting = 0;
   for (std::size_t i = 0; i < std::min<std::size_t>(view.seen.peers.size(), committee.size()); ++i)
@@ -212,7 +218,8 @@ Task<http::TransferResult> fetch_page(Executor& executor, std::string url, Port 
   co_return co_await (*client)->send(std::move(request));
 }
 
-Task<health::SingleSeen> ask_single_process(Executor& executor, std::string url, std::string store_mark, Port port) {
+Task<health::SingleSeen> ask_single_process(Executor& executor, std::string url, std::string store_mark, Port port,
+                                            Mark marking) {
   constexpr std::size_t text_max = 4096;
   url += url.ends_with('/') ? "readyz" : "/readyz";
   const WallTime sent = executor.wall_now();
@@ -228,7 +235,7 @@ Task<health::SingleSeen> ask_single_process(Executor& executor, std::string url,
   const std::string_view mark = page->header(daemon::store_mark_header);
   if (!mark.empty() && mark != store_mark) co_return unanswered("another validator responds at this address");
   const bool ready = page->status == 200 && !mark.empty() && (body == "rests\n" || body == "serves\n");
-  if (!ready && page->status != 503)
+  if (!ready && (page->status != 503 || (mark.empty() && marking == Mark::required)))
     co_return unanswered(fmt::format("the response (status {}) is not that of a 'zef validator'", page->status));
   seen.resting = ready && body == "rests\n";
   seen.worker.faults = faults_in(*page, ready ? "" : body);

@@ -48,6 +48,7 @@ class NetworkAccess {
   std::optional<protocol::Epoch> surveyed_;
   MonotonicTime next_epoch_query_ = MonotonicTime::min();
   std::optional<protocol::PublicKey> own_key_;
+  std::optional<std::size_t> store_seat_;  // the seat that the store was initialised for; read only if the key has none
   std::unique_ptr<net::Transport> transport_;
   std::vector<net::Address> addresses_;
   std::optional<client::Survey> survey_;
@@ -76,11 +77,13 @@ class WorkerProbe {
 };
 
 enum class Port { metrics, external };  // the second is reached as by clients, through the environment's proxy
+// Whether a response must name its store. That of a `zef validator` does, except while it starts.
+enum class Mark { optional, required };
 
 // GET, for at most 4 MiB.
 [[nodiscard]] Task<http::TransferResult> fetch_page(Executor& executor, std::string url, Port port = Port::metrics);
 // The /readyz below this URL, which does not wake the process. A process of another store counts as silence.
 [[nodiscard]] Task<health::SingleSeen> ask_single_process(Executor& executor, std::string url, std::string store_mark,
-                                                          Port port);
+                                                          Port port, Mark marking = Mark::optional);
 
 }  // namespace zef::inspection

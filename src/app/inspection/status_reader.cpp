@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <limits>
+#include <map>
 
 #include "base/concurrent.h"
 #include "base/parallel.h"
@@ -12,6 +13,7 @@
 #include "ledger/anchor.h"
 #include "ledger/store_id.h"
 #include "net/flow.h"
+#include "net/memory_network.h"
 #include "store/errors.h"
 
 namespace zef::inspection {
@@ -33,8 +35,40 @@ bool no_worker_responds(const health::Observation& seen) {
   return std::ranges::count(seen.workers, "", &health::WorkerSeen::silence) == 0;
 }
 
+enum class Owners { none, single, workers };
+
+// The head of a `zef validator`'s worker has an address inside its process. A damaged head has no address.
+Owners owners_of(const ledger::MapSnapshot& map) {
+  Owners owners = Owners::none;
+  for (const ledger::WorkerHead& head : map.workers) {
+    if (head.internal_address.empty()) continue;
+    if (!head.internal_address.starts_with(net::MemoryNetwork::inside_host)) return Owners::workers;
+    owners = Owners::single;
+  }
+  return owners;
+}
+
+// The metrics addresses at which a `zef validator` may listen: those of the last start, the last wake, and the last wake
+// that has not ended. Clocks only put the likeliest first. An empty address is that of a process without metrics.
+std::vector<std::string> single_addresses(const costs::Registry& known, const std::optional<daemon::SingleNote>& note) {
+  std::multimap<WallTime, std::string, std::greater<>> by_time;
+  for (const bool or_ended : {true, false}) {
+    const auto wake = std::ranges::find_if(known.processes, [or_ended](const costs::ProcessInfo& process) {
+      return process.role == costs::single_role && (or_ended || !process.ended);
+    });
+    if (wake != known.processes.end())
+      by_time.emplace(wake->began, wake->facts.contains("metrics") ? wake->facts.at("metrics") : "");
+  }
+  if (note) by_time.emplace(note->started, note->metrics);
+  std::vector<std::string> addresses;
+  for (const auto& [time, address] : by_time)
+    if (std::ranges::count(addresses, address) == 0) addresses.push_back(address);
+  return addresses;
+}
+
 // The registry has a `zef validator` only while it is awake.
 void list_single_process(const std::string& metrics, std::vector<costs::ProcessInfo>& processes) {
+  if (metrics.empty()) return;
   for (const costs::ProcessInfo& process : processes)
     if (process.facts.contains("metrics") && process.facts.at("metrics") == metrics) return;
   costs::ProcessInfo resting{};
@@ -63,6 +97,7 @@ Result<std::unique_ptr<FleetAccess>> open_reachable(const FleetFlags& flags, Fle
 StatusReader::StatusReader(FleetAccess& access, NetworkAccess* network, const InspectionFlags& flags)
     : access_(access),
       store_(access.store->store()),
+      map_(access.loop, store_),
       network_(network),
       url_(flags.url),
       anchor_(flags.anchor),
@@ -70,45 +105,62 @@ StatusReader::StatusReader(FleetAccess& access, NetworkAccess* network, const In
   if (access.internal) workers_.emplace(access.loop, *access.internal);
 }
 
-// The store is in single mode if a `zef validator` has started or woken since the newest worker did. One that has never
-// woken has replaced no worker, so beside a fleet it counts only while it responds.
+// The owners of the shards decide the mode, because fencing orders them and no clock does. A process that owns nothing
+// yet, such as a `zef validator` before its first wake, counts only if it responds and the other mode does not.
 Task<Result<void>> StatusReader::read_processes(StatusView& view) {
   ZEF_CO_TRY_ASSIGN(const auto& known, co_await costs::read_registry(store_));
-  const costs::ProcessInfo* newest = nullptr;
   view.processes.clear();
-  for (const costs::ProcessInfo& process : known.processes) {
+  for (const costs::ProcessInfo& process : known.processes)
     if (costs::seems_alive(process, access_.loop.wall_now())) view.processes.push_back(process);
-    if ((process.role == "worker" || process.role == "validator") &&
-        (newest == nullptr || process.began > newest->began))
-      newest = &process;
-  }
-  std::optional<std::string> metrics;  // of the single process
-  if (newest != nullptr && newest->role == "validator")
-    metrics = newest->facts.contains("metrics") ? newest->facts.at("metrics") : "";
   ZEF_CO_TRY_ASSIGN(const auto& note, co_await daemon::read_single_note(store_));
-  const auto ran_beside_it = [&](const costs::ProcessInfo& process) {
-    return process.role == "worker" &&
-           (costs::seems_alive(process, access_.loop.wall_now()) || process.seen > note->started);
-  };
-  const bool is_noted = note && (newest == nullptr || note->started > newest->began);
-  const bool may_be_stray =
-      is_noted && !metrics && url_.empty() && !view.seen.single && std::ranges::any_of(known.processes, ran_beside_it);
-  if (is_noted) metrics = note->metrics;
-  if (url_.empty() && !metrics) co_return Result<void>{};
-  ZEF_CO_TRY_SET(store_mark_, co_await daemon::store_mark(store_));
-  if (!url_.empty())
-    view.seen.single = co_await ask_single_process(access_.loop, url_, store_mark_, Port::external);
-  else if (!metrics->empty())
-    view.seen.single = co_await ask_single_process(access_.loop, "http://" + *metrics, store_mark_, Port::metrics);
-  else
-    view.seen.single.emplace().worker.silence =
-        "it has no metrics address, so its state is unknown without --url or --network";
-  if (!view.seen.single->responds()) {
-    if (may_be_stray) view.seen.single.reset();
-  } else if (metrics && !metrics->empty()) {
-    list_single_process(*metrics, view.processes);
+  const std::vector<std::string> addresses = single_addresses(known, note);
+  (void)co_await map_.read();  // an unreadable map names no owner; the workers and the doctor report the damage
+  const Owners owners = owners_of(map_.snapshot());
+  const bool undecided = url_.empty() && !view.seen.single;
+  if (undecided && owners != Owners::single) {
+    if (addresses.empty()) co_return Result<void>{};
+    if (co_await any_worker_reports()) co_return Result<void>{};
   }
+  ZEF_CO_TRY_SET(store_mark_, co_await daemon::store_mark(store_));
+  if (url_.empty())
+    co_await find_single_process(addresses, owners == Owners::workers ? Mark::required : Mark::optional, view);
+  else
+    view.seen.single = co_await ask_single_process(access_.loop, url_, store_mark_, Port::external);
+  if (view.seen.single->responds()) {
+    if (!url_.empty() && !addresses.empty()) list_single_process(addresses.front(), view.processes);
+    co_return Result<void>{};
+  }
+  // Finding workers reads the head of every past wake, so it is skipped unless one may run.
+  const bool may_have_workers = std::ranges::any_of(
+      known.processes, [](const costs::ProcessInfo& process) { return process.role == "worker" && !process.ended; });
+  bool is_fleet = owners == Owners::workers;
+  if (undecided && owners == Owners::single && may_have_workers) is_fleet = co_await any_worker_reports();
+  if (undecided && is_fleet) view.seen.single.reset();
   co_return Result<void>{};
+}
+
+Task<bool> StatusReader::any_worker_reports() {
+  if (!workers_) co_return false;
+  const MonotonicTime asked = access_.loop.now();
+  const auto refreshed = co_await access_.fleet->refresh();
+  co_return refreshed&& std::ranges::any_of(access_.fleet->members(), [asked](const controller::FleetMember& member) {
+    return member.report && member.heard >= asked;
+  });
+}
+
+// Takes the first address that responds, or else reports the silence of the first. `mark` applies to the first: another
+// process may listen at an older address by now.
+Task<> StatusReader::find_single_process(const std::vector<std::string>& addresses, Mark mark, StatusView& view) {
+  view.seen.single.emplace().worker.silence =
+      "it has no metrics address, so its state is unknown without --url or --network";
+  for (const std::string& address : addresses) {
+    if (address.empty()) continue;
+    const bool first = address == addresses.front();
+    const health::SingleSeen seen = co_await ask_single_process(access_.loop, "http://" + address, store_mark_,
+                                                                Port::metrics, first ? mark : Mark::required);
+    if (first || seen.responds()) view.seen.single = seen;
+    if (seen.responds()) co_return list_single_process(address, view.processes);
+  }
 }
 
 Task<> StatusReader::read_peers(Depth depth, StatusView& view) {

@@ -6,9 +6,11 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "inspection/committee_watch.h"
 #include "inspection/fleet_access.h"
+#include "ledger/shard_map.h"
 
 namespace zef::inspection {
 
@@ -42,6 +44,8 @@ class StatusReader {
 
  private:
   Task<Result<void>> read_processes(StatusView& view);
+  Task<bool> any_worker_reports();
+  Task<> find_single_process(const std::vector<std::string>& addresses, Mark mark, StatusView& view);
   Task<> read_peers(Depth depth, StatusView& view);
   Task<Result<void>> read_workers(Depth depth, StatusView& view);
   Task<Result<void>> read_lease(Depth depth, StatusView& view);
@@ -51,6 +55,7 @@ class StatusReader {
 
   FleetAccess& access_;
   store::ObjectStore& store_;
+  ledger::MapReader map_;
   NetworkAccess* network_;
   std::string url_;  // of a single process; empty: the one that it registered, if any
   std::string anchor_;

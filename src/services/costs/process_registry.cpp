@@ -142,7 +142,7 @@ Task<Result<Registry>> read_registry(store::ObjectStore& store) {
 }
 
 bool seems_alive(const ProcessInfo& process, WallTime now) {
-  return !process.ended && now - process.seen < silence_max;
+  return !process.ended && std::chrono::abs(now - process.seen) < silence_max;
 }
 
 }  // namespace zef::costs

@@ -44,6 +44,8 @@ TEST_F(ProcessRegister, says_who_lives_and_what_they_have_used) {
   EXPECT_EQ(process.name, "w0");
   EXPECT_EQ(process.facts.at("metrics"), "127.0.0.1:9100");
   EXPECT_TRUE(seems_alive(process, executor.wall_now()));
+  EXPECT_TRUE(seems_alive(process, executor.wall_now() - minutes(1)));
+  EXPECT_FALSE(seems_alive(process, executor.wall_now() - minutes(60)));  // its clock was ahead
   puts = 9;
   executor.advance(minutes(30));
   EXPECT_EQ(all_puts(), 9U);
