@@ -281,10 +281,15 @@ class Changes(Committee):
         self.servers["alpha"].stop()
 
         shutil.move("mislaid.key", "alpha/validator.key")
+        config = Path("alpha/zef.toml")
+        config.write_text(config.read_text().replace(f'listen = "{address}"', "", 1))  # only [balancer] has it
         self.recover("--store", self.url("second")).reach(WAITING).kill()
+        elsewhere = f"127.0.0.1:{free_port(self.ports)}"
+        run = self.recover("--store", self.url("second"), ZEF_VALIDATOR_LISTEN=elsewhere).reach("freed its ports")
+        self.serve("gateway", "--config", config, "--listen", elsewhere)
         for role in (("worker", "--name", "w0"), ("worker", "--name", "w1"), ("balancer",), ("controller",)):
-            self.serve(*role, "--config", "alpha/zef.toml")
-        run = self.recover("--store", self.url("second")).reach(WAITING)
+            self.serve(*role, "--config", config)
+        run.reach(WAITING)
         adopt("alpha/recovery-2/proposal.json")
         run.finish()
         self.assert_recovered(3)

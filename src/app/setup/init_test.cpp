@@ -10,6 +10,7 @@
 #include "client/network_file.h"
 #include "protocol/testing/fixture.h"
 #include "setup/epoch_votes.h"
+#include "setup/interim_validator.h"
 #include "setup/join.h"
 
 namespace zef::setup {
@@ -121,6 +122,29 @@ TEST_F(NewValidator, joins_one_network_and_only_with_its_own_reward_key) {
   ASSERT_TRUE(join());
   genesis.network_name = "other";
   EXPECT_THAT(refusal_of(join()), HasSubstr("another network"));
+}
+
+TEST_F(NewValidator, a_recovery_inherits_what_the_validator_table_lacks) {
+  using Flags = std::map<std::string, std::string>;
+  const auto inherited = [&](const std::string& text, const std::string& address) {
+    EXPECT_TRUE(open().write(text));
+    return inherited_flags(open(), "old:1", address);
+  };
+  const std::string pem = "certificate = '/c'\ncertificate-key = '/k'\n", tls = "tls-listen = 'h:2'\n";
+  EXPECT_EQ(inherited("[balancer]\n" + tls + pem, "tls://a:2"),
+            (Flags{{"tls-listen", "h:2"}, {"certificate", "/c"}, {"certificate-key", "/k"}}));
+  EXPECT_EQ(inherited(tls + "[balancer]\n" + pem, "tls://a:2"),
+            (Flags{{"certificate", "/c"}, {"certificate-key", "/k"}}));
+  EXPECT_EQ(inherited("[validator]\n" + tls + pem + "[balancer]\nlisten = 'h:3'\n" + tls + pem, "tls://a:2"), Flags());
+  EXPECT_EQ(inherited("[gateway]\nlisten = 'h:2'\n" + pem, "https://a"),
+            (Flags{{"http-listen", "h:2"}, {"https", "true"}, {"certificate", "/c"}, {"certificate-key", "/k"}}));
+  EXPECT_EQ(inherited("[validator]\nlisten = '0.0.0.0:1'\n[balancer]\nlisten = 'h:3'", "a:2"),
+            (Flags{{"listen", "h:3"}}));
+  EXPECT_EQ(inherited("[validator]\nlisten = 'h:4'\n[balancer]\nlisten = 'h:3'", "a:2"), Flags());
+  EXPECT_EQ(inherited("[validator]\n[balancer]\nlisten = '0.0.0.0:1'", "a:2"), (Flags{{"listen", "0.0.0.0:2"}}));
+  EXPECT_EQ(
+      inherited("[worker]\ngenesis = '/g'\npin-refusal-file = '/p'\nstore = 'file:///old'\nlisten = 'h:5'", "a:2"),
+      (Flags{{"genesis", "/g"}, {"pin-refusal-file", "/p"}}));
 }
 
 }  // namespace

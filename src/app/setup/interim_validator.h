@@ -4,16 +4,21 @@
 // Thread rule: the main thread.
 #pragma once
 
-#include "daemon/validator_key.h"
 #include "localnet/managed_process.h"
+#include "setup/recovery_record.h"
 
 namespace zef::setup {
 
+// The flags that `zef validator` needs from the tables of separate processes, to serve `address` and to use the key and
+// the store. `directory` may have been read while its listeners were still those for `old_address`.
+[[nodiscard]] std::map<std::string, std::string> inherited_flags(const ValidatorDirectory& directory,
+                                                                 const std::string& old_address,
+                                                                 const std::string& address);
+
 class InterimValidator {
  public:
-  // It opens `key` itself: a configured signer is stopped, or still has the old key.
-  InterimValidator(net::Loop& loop, const std::filesystem::path& config, const daemon::KeyFlags& key,
-                   const std::filesystem::path& log);
+  // It opens the new key itself: a configured signer is stopped, or still has the old key.
+  InterimValidator(net::Loop& loop, const ValidatorDirectory& directory, const RecoveryRecord& record);
   InterimValidator(const InterimValidator&) = delete;
   InterimValidator& operator=(const InterimValidator&) = delete;
   ~InterimValidator() { stop(); }

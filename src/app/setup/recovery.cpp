@@ -21,7 +21,8 @@ namespace {
 
 constexpr Duration poll_period = std::chrono::seconds(1);
 constexpr Duration sweep_pause_max = std::chrono::minutes(1);
-constexpr int attempts_max = 5;  // of a catch-up, and of a sweep
+constexpr Duration interim_trial = std::chrono::seconds(15);  // for a proxy to notice the interim validator
+constexpr int attempts_max = 5;                               // of a catch-up, and of a sweep
 
 Result<crypto::SigningKey> open_key_file(const daemon::KeyFlags& flags) {
   if (flags.key.empty()) return fail(ErrorKind::refused, "the signer has that key");
@@ -38,6 +39,13 @@ std::string remainder_of(const client::SweepReport& report, const std::string& n
       return fmt::format("account {}: {}", accounts->front().account.text(), accounts->front().why);
   if (report.lagging.contains(name)) return fmt::format("{} has {} accounts behind", name, report.lagging.at(name));
   return std::ranges::count(report.silent, name) > 0 ? name + " does not respond" : "";
+}
+
+// The settings with which `zef validator` serves such an address without a proxy.
+std::string_view listener_keys(const std::string& address) {
+  if (address.starts_with("tls://")) return "tls-listen, certificate and certificate-key";
+  if (address.starts_with("https://")) return "http-listen, https, certificate and certificate-key";
+  return address.starts_with("http://") ? "http-listen" : "listen";
 }
 
 using config::toml_string;
@@ -111,7 +119,7 @@ class Recovery {
         records_(std::move(records)),
         record_(records_.back()),
         path_(record_.path(directory)),
-        validator_(peers.loop, directory.config_path(), record_.new_key.flags(directory), path_ / "validator.log") {}
+        validator_(peers.loop, directory, record_) {}
 
   Result<void> run() {
     output_.progress("the new key is " + record_.new_key.flags(directory_).key);
@@ -178,20 +186,29 @@ class Recovery {
   }
 
   // K3. Returns once the new key responds at the public address, from the operator's servers or from the interim one.
+  // An interim validator that the address has never reached is stopped, because those servers may need its ports.
   Result<void> serve() {
+    std::optional<MonotonicTime> deadline;
     for (std::string reported; !why_not_serving().empty(); peers_.pause(poll_period)) {
-      auto started = validator_.start();
+      auto started = interim_ == Interim::stopped ? Result<void>() : validator_.start();
+      if (!deadline) deadline = peers_.loop.now() + interim_trial;
       const std::string why = why_not_serving();
       if (why.empty()) break;
       if (!started && started.error().kind == ErrorKind::io)
         started.error().message += ". Stop any process of the old validator, then repeat this command";
       ZEF_TRY(started);
       if (std::exchange(reported, why) != why)
-        output_.warning(
-            fmt::format("waiting for the validator at {}, which {}. If that address leads to other "
-                        "machines, start their servers with the settings in {}",
-                        record_.address, why, directory_.config_path().string()));
+        output_.warning(fmt::format("waiting for the validator at {}, which {}", record_.address, why));
+      if (interim_ != Interim::untried || peers_.loop.now() < *deadline) continue;
+      validator_.stop();
+      interim_ = Interim::stopped;
+      output_.warning(fmt::format(
+          "{} does not reach this command's own validator, which has stopped and freed its ports. Start your servers "
+          "with the settings in {}, here or on other machines, and this command continues. Or set {} in [validator], "
+          "and repeat this command",
+          record_.address, directory_.config_path().string(), listener_keys(record_.address)));
     }
+    if (deadline && interim_ == Interim::untried) interim_ = Interim::reached;
     return {};
   }
 
@@ -397,6 +414,7 @@ class Recovery {
   RecoveryRecord& record_;  // the last of them
   std::filesystem::path path_;
   InterimValidator validator_;
+  enum class Interim { untried, reached, stopped } interim_ = Interim::untried;
 };
 
 }  // namespace

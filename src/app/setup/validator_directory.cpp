@@ -24,7 +24,8 @@ Result<ValidatorDirectory> ValidatorDirectory::open(const std::filesystem::path&
       return {};
     };
     ZEF_TRY(collect({}, directory.written_));
-    ZEF_TRY(collect(terminal::environment_variables("ZEF_"), directory.settings_));
+    ZEF_TRY(collect(terminal::environment_variables("ZEF_"), directory.role_settings_[role.name]));
+    directory.settings_.insert(directory.role_settings_[role.name].begin(), directory.role_settings_[role.name].end());
   }
   for (const config::Entry& entry : directory.file_.entries)  // such as a `network` that no role uses yet
     if (entry.table.empty() && !entry.values.empty()) directory.written_.emplace(entry.key, entry.values.front());
@@ -33,6 +34,11 @@ Result<ValidatorDirectory> ValidatorDirectory::open(const std::filesystem::path&
 
 std::string ValidatorDirectory::setting(const std::string& key, const std::string& otherwise) const {
   return settings_.contains(key) ? settings_.at(key) : otherwise;
+}
+
+std::string ValidatorDirectory::setting_of(const std::string& role, const std::string& key) const {
+  const auto& settings = role_settings_.at(role);
+  return settings.contains(key) ? settings.at(key) : "";
 }
 
 std::string ValidatorDirectory::written(const std::string& key) const {

@@ -28,6 +28,8 @@ class ValidatorDirectory {
 
   // The value that the validator's processes get from the file and the environment, or `otherwise`.
   [[nodiscard]] std::string setting(const std::string& key, const std::string& otherwise = "") const;
+  // The value that one role, such as "balancer", gets from the file and the environment; "" if it has none.
+  [[nodiscard]] std::string setting_of(const std::string& role, const std::string& key) const;
   // The value in the file alone; "" if it has none.
   [[nodiscard]] std::string written(const std::string& key) const;
   // Whether the key is in the directory of a signer, and so must stay out of this one.
@@ -50,6 +52,7 @@ class ValidatorDirectory {
   config::File file_;
   std::map<std::string, std::string> settings_;
   std::map<std::string, std::string> written_;
+  std::map<std::string, std::map<std::string, std::string>> role_settings_;
 };
 
 [[nodiscard]] bool is_present(const std::filesystem::path& path);
