@@ -118,6 +118,15 @@ TEST_F(Drafts, warn_of_a_seat_that_only_http_reaches) {
   EXPECT_THAT(hazards_of(net.network(), next), ElementsAre(HasSubstr("only the HTTP address https://b.example")));
 }
 
+TEST_F(Drafts, warn_of_a_member_whose_weight_exceeds_f) {
+  now.seats[0].validator.weight = 2;
+  EXPECT_THAT(hazards_of(net.network(), now), ElementsAre(HasSubstr(name(0) + " has weight 2")));
+  ASSERT_EQ(draft({.remove = {name(3)}}), "");
+  EXPECT_THAT(hazards_of(net.network(), next), IsEmpty()) << "three members";
+  for (const std::size_t i : {1U, 2U}) now.seats[i].validator.weight = 2;
+  EXPECT_THAT(hazards_of(net.network(), now), IsEmpty()) << "f is 2";
+}
+
 TEST_F(Drafts, warn_of_fees_that_the_operator_cannot_spend) {
   ASSERT_EQ(draft({.replace = {name(3) + "=" + described()}}), "");
   EXPECT_FALSE(reward_needs_review(now, next, 2));

@@ -64,6 +64,21 @@ void compare_seats(const protocol::Seat& now, const protocol::Seat& next, std::v
                                 before.reward_account.text()));
 }
 
+// With fewer than four members, no choice of weights tolerates every member's failure.
+void warn_of_heavy_members(const protocol::NewEpoch& next, std::vector<std::string>& lines) {
+  std::vector<protocol::ValidatorInfo> members;
+  for (const protocol::Seat& seat : next.seats)
+    if (seat.validator.weight > 0) members.push_back(seat.validator);
+  if (members.size() < 4) return;
+  const auto faulty_max = protocol::Committee(members).faulty_max();
+  for (const protocol::ValidatorInfo& member : members)
+    if (member.weight > faulty_max)
+      lines.push_back(
+          fmt::format("{} has weight {}, but the committee tolerates faults of weight {} at most, so that "
+                      "validator alone could halt payments: change the weights (docs/operate/reconfiguration.md)",
+                      member.name, member.weight, faulty_max));
+}
+
 }  // namespace
 
 std::vector<std::string> differences(const protocol::NewEpoch& now, const protocol::NewEpoch& next) {
@@ -90,6 +105,7 @@ std::vector<std::string> differences(const protocol::NewEpoch& now, const protoc
 
 std::vector<std::string> hazards_of(const protocol::Network& newest, const protocol::NewEpoch& next) {
   std::vector<std::string> lines;
+  warn_of_heavy_members(next, lines);
   unsigned __int128 staying = 0;
   for (const protocol::Seat& seat : next.seats) {
     const protocol::ValidatorInfo& validator = seat.validator;
