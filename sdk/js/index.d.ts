@@ -427,6 +427,8 @@ export interface Report {
   expired?: boolean;
   /** The closed accounts that an undecided settlement pays. `decide` then aborts it. */
   closedRecipients?: Uid[];
+  /** The unopened accounts that it pays. Show them before `accept`, which refuses to pay one that can never open. */
+  unopenedRecipients?: { account: Uid; canOpen: boolean }[];
   /** The network's currency, in which `objection` shows amounts. */
   currency?: Currency | null;
 }

@@ -8,7 +8,7 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 
 from shared_accounts import WithMembers, members, read, write
-from support import patience, zef
+from support import done, patience, zef
 
 SUBMIT_ORDER, SUBMIT_PROOF = 0, 1
 
@@ -82,6 +82,14 @@ class Alone(Interrupting):
         self.repeat("bank", 3, "give", 3, self.keys[0])
         self.repeat("bank", 4, "close", 4, "--to", 0, operations=2, after=1)
         self.repeat("bank", 5, "share", 5, *members(self.keys, 2), operations=2, after=1)
+
+    def test_the_proposal_of_an_ended_epoch_is_made_again(self):
+        words, proposal = ("swap", "propose", 0, 1), self.people.path("epoch.json")
+        self.interrupt("bank", *words, at=SUBMIT_ORDER)
+        done("epoch", "draft", "--dir", self.net.dir, "--out", proposal, "--fees-by", 10)
+        done("epoch", "approve", proposal, "--dir", self.net.dir, "--yes")
+        done("epoch", "adopt", proposal, "--dir", self.net.dir)
+        self.assertFalse(self.do("bank", "swap", "status", self.do("bank", *words)["instance"])["expired"])
 
     def test_skip_does_not_send_the_order_that_it_should_cancel(self):
         self.do("bank", "backup", self.people.path("canceller"))

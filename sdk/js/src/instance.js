@@ -208,7 +208,7 @@ export class Instance {
   /**
    * Whether today's validators show that it can never be confirmed (E9). A locked account migrates only after the decision,
    * and a confirmation is executed in the instance's epoch. So it is enough that all accounts have migrated, and that one
-   * has not used its number in that epoch.
+   * has not used its number for a confirmation in that epoch.
    */
   async hasLapsed() {
     const { client } = this;
@@ -221,9 +221,16 @@ export class Instance {
     for (const [place, { account, sequence_number }] of accounts.entries()) {
       if (client.weigh(migrated[place], (it) => it !== null && it.next <= sequence_number) >= quorum) return true;
       const found = await client.executed(account, sequence_number).catch(() => null);
-      if (found && found.request.epoch !== this.epoch) return true;
+      if (found && !this.#mayConfirm(found.request)) return true;
     }
     return false;
+  }
+
+  /** Whether a confirmation can have this request of a participant. @param {any} request */
+  #mayConfirm(request) {
+    const delegate = request.operation.ChangeOwner?.new_owner ?? zeros;
+    const lock = { ...request, epoch: this.epoch, operation: { LockInto: { instance: this.uid, delegate } } };
+    return bytesOf(confirmedRequests(this.terms, [lock])[0]) === bytesOf(request);
   }
 
   /** No other committee has a say than that of its start. @param {any} value a PreCommit or Commit */

@@ -12,7 +12,7 @@ import { checkOptions, onceOptions, signingOf, signingOptions } from "./options.
 import { isSameOrder, merged, missingOf, readOrder, writeOrder } from "./order_file.js";
 import { recipientsOf, reviewOrder, whyBurns } from "./review.js";
 import { creatorOf, feeOf, sum } from "./rules.js";
-import { Swaps } from "./swaps.js";
+import { Swaps, whyLost } from "./swaps.js";
 import { whyNetworkId } from "./validity.js";
 
 /**
@@ -248,7 +248,7 @@ async function lossOf(client, request) {
     recipientsOf(client, request, settlement),
   ]);
   if (state === null || state.next !== request.sequence_number) return null;
-  const why = whyBurns(client.network, request, state, recipients);
+  const why = whyBurns(client.network, request, state, recipients) || (settlement && whyLost(settlement, request.account));
   if (!why) return null;
   /** @type {any[]} */
   const payments = Transfer?.payments ?? [];

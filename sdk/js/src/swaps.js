@@ -20,7 +20,8 @@ import { creatorOf, feeOfLock, newOwnerOf, receivedPlace, sampleRequest, sum } f
  *             owner: string | null, balance: bigint, receives: string | null, pays: bigint, gets: bigint, fee: bigint }} Party
  * @typedef {{ instance: string, creator: string, swap: boolean, legs: { from: string, recipient: string, amount: bigint }[],
  *             parties: Party[], decided: import("./instance.js").Decision | null, waitsFor: string[],
- *             expired?: boolean, closedRecipients?: string[], currency?: import("./amounts.js").Currency | null }} Report
+ *             expired?: boolean, closedRecipients?: string[], unopenedRecipients?: { account: string, canOpen: boolean }[],
+ *             currency?: import("./amounts.js").Currency | null }} Report
  * @typedef {import("./client.js").Signing} Signing
  */
 
@@ -46,6 +47,8 @@ export function objection(report, account, atLeast = 0n) {
     if (it.balance < it.pays) return `account ${it.account} holds ${shown(it.balance)} and would have to pay ${shown(it.pays)}`;
   }
   if (closedRecipients.length > 0) return whyClosed(closedRecipients[0]);
+  const lost = whyLost(report, own.account);
+  if (lost) return lost;
   const comes = swap && parties.find((it) => it.account === own.receives);
   return comes && comes.balance < atLeast
     ? `the account to be received, ${comes.account}, holds ${shown(comes.balance)}, less than ${shown(atLeast)}`
@@ -55,6 +58,25 @@ export function objection(report, account, atLeast = 0n) {
 /** @param {string} recipient */
 const whyClosed = (recipient) =>
   `account ${recipient} is closed, and funds sent to it would be burned, so the proposal can only be aborted`;
+
+/** @param {string} recipient */
+const whyNeverOpen = (recipient) => `account ${recipient} can never be opened, so funds sent to it would be lost`;
+
+/**
+ * The recipients that one participant pays and that are not open.
+ * @param {Pick<Report, "legs" | "unopenedRecipients">} report @param {string} payer
+ */
+export const unopenedPaidBy = ({ legs, unopenedRecipients = [] }, payer) =>
+  unopenedRecipients.filter(({ account }) => legs.some((it) => it.from === payer && it.recipient === account));
+
+/**
+ * Names a recipient of this participant that can never open; "" if there is none.
+ * @param {Report} report @param {string} payer
+ */
+export function whyLost(report, payer) {
+  const lost = unopenedPaidBy(report, payer).find((it) => !it.canOpen);
+  return lost ? whyNeverOpen(lost.account) : "";
+}
 
 export class Swaps {
   /** @param {import("./client.js").Client} client */
@@ -89,7 +111,10 @@ export class Swaps {
     let participants = [];
     const check = async () => {
       const reading = handled(mapConcurrently(accounts, participantOf));
-      await mapConcurrently(new Set(legs?.map((it) => it.recipient)), (it) => this.client.checkRecipient(it, newAccount));
+      await mapConcurrently(new Set(legs?.map((it) => it.recipient)), async (it) => {
+        await this.client.checkRecipient(it, newAccount);
+        if (newAccount && !(await this.#canOpen(it, []))) throw new NotPossible(whyNeverOpen(it));
+      });
       participants = await reading;
     };
     const functionality = legs
@@ -117,8 +142,11 @@ export class Swaps {
     const instance = await Instance.find(this.client, uid);
     const { answered } = await instance.tell("QueryInstance", {});
     await instance.recallDecision();
-    if (!instance.commit && answered < instance.members.committee.quorum && !(await instance.hasLapsed()))
-      throw new Unavailable(`too few validators responded about ${uid}`);
+    if (instance.commit || answered >= instance.members.committee.quorum) return instance;
+    if (!(await instance.hasLapsed())) throw new Unavailable(`too few validators responded about ${uid}`);
+    // What a minority still holds binds no account.
+    instance.locks.fill(null);
+    instance.precommit = null;
     return instance;
   }
 
@@ -126,7 +154,8 @@ export class Swaps {
   async #report(instance) {
     const { terms } = instance;
     // A recipient that cannot be read must not fail the report, which precedes an abort.
-    const closed = instance.precommit || instance.commit ? [] : this.#closedRecipients(instance).catch(() => []);
+    const none = { closedRecipients: [], unopenedRecipients: [] };
+    const recipients = instance.precommit || instance.commit ? none : this.#recipients(instance).catch(() => none);
     const parties = await Promise.all(instance.locks.map((_, place) => this.#party(instance, place)));
     return {
       instance: instance.uid,
@@ -138,20 +167,42 @@ export class Swaps {
       decided: instance.decision,
       waitsFor: instance.commit ? [] : parties.filter((it) => !it.locked).map((it) => it.account),
       expired: !instance.commit && !instance.allLocked && instance.epoch < this.client.network.epoch, // E9
-      closedRecipients: await closed,
+      ...(await recipients),
     };
   }
 
   /**
-   * The closed accounts that a settlement pays. Payers are not read, because a locked account cannot close.
-   * @param {Instance} instance @returns {Promise<string[]>}
+   * The accounts that a settlement pays and that are closed or not open. Payers are not read, because a locked account cannot close.
+   * @param {Instance} instance
    */
-  async #closedRecipients({ terms }) {
+  async #recipients({ terms }) {
     /** @type {{ from: string, recipient: string }[]} */
     const legs = terms.functionality.AtomicPayments?.legs ?? [];
     const uids = [...new Set(legs.map((it) => it.recipient))].filter((uid) => !legs.some((it) => it.from === uid));
     const states = await mapConcurrently(uids, (it) => this.client.recipient(it));
-    return uids.filter((_, i) => states[i]?.closed);
+    const unopened = uids.filter((_, i) => !states[i]?.closed && !states[i]?.owner);
+    // An unreadable parent must not hide a closed recipient, or hold up a decision.
+    const canOpen = await mapConcurrently(unopened, (it) => this.#canOpen(it, terms.accounts).catch(() => true));
+    return {
+      closedRecipients: uids.filter((_, i) => states[i]?.closed),
+      unopenedRecipients: unopened.map((account, i) => ({ account, canOpen: canOpen[i] })),
+    };
+  }
+
+  /**
+   * Whether an account was opened or still can be. Only its parent's operation with the last number of its ID opens it.
+   * @param {string} uid @param {{ account: string, sequence_number: bigint }[]} participants their numbers open nothing
+   * @returns {Promise<boolean>}
+   */
+  async #canOpen(uid, participants) {
+    const creator = creatorOf(uid);
+    if (creator === null) return !!(await this.client.recipient(uid))?.owner;
+    const { account, number } = creator;
+    if (participants.some((it) => it.account === account && it.sequence_number === number)) return false;
+    const parent = await this.client.latest(account);
+    if (parent && parent.next > number)
+      return "OpenAccount" in (await this.client.certified(account, number)).request.operation;
+    return !parent?.closed && (!!parent?.owner || this.#canOpen(account, participants));
   }
 
   /** @param {Instance} instance @param {number} place @returns {Promise<Party>} */
@@ -215,8 +266,12 @@ export class Swaps {
       return { LockInto: { instance: instance.uid, delegate: delegate.publicKey } };
     };
     const check = async () => {
-      const [closed] = await this.#closedRecipients(instance); // the report omits those that it could not read
+      const recipients = await this.#recipients(instance); // the report omits those that it could not read
+      const [closed] = recipients.closedRecipients;
       if (closed) throw new NotPossible(whyClosed(closed));
+      await mapConcurrently(unopenedPaidBy({ ...report, ...recipients }, account), async (it) => {
+        if (!(await this.#canOpen(it.account, instance.terms.accounts))) throw new NotPossible(whyNeverOpen(it.account));
+      });
     };
     const signing = { ...signingOf(others), save: save && ((/** @type {string} */ order) => save(order, delegate)) };
     const done = await this.client.run({ ...signing, account, operation }, { check, start: instance });
@@ -259,7 +314,7 @@ export class Swaps {
     }
     if (!instance.commit) {
       if (delegates.length === 0) throw new NotPossible(`none of these accounts is locked into ${uid}`);
-      const burns = async () => (await this.#closedRecipients(instance)).length > 0;
+      const burns = async () => (await this.#recipients(instance)).closedRecipients.length > 0;
       await lead(instance, delegates, wish === "abort" ? "Aborted" : "Confirmed", performance.now() + time, burns);
     }
     const swapped = instance.decision === "Confirmed" && "AtomicSwap" in instance.terms.functionality;

@@ -10,6 +10,7 @@ import { promisify } from "node:util";
 import { fromHex } from "../src/bytes.js";
 import { sleep } from "../src/gateways.js";
 import { Client, decode, keysOf, Network, NotPossible, objection, Swaps, types, Unavailable } from "../src/index.js";
+import { Instance } from "../src/instance.js";
 
 const given = JSON.parse(process.env.ZEF_NETWORK ?? "null");
 
@@ -91,6 +92,7 @@ test("a change of epoch in a real network", { skip: !given?.dir }, async (t) => 
   const certified = await abandonLock("7", "8", [0, 1, 2]);
   await abort((await abandonLock("9", "10", [0])).instance, "9");
   await pay(await newClient(without(2)), "11");
+  const ignored = (await swaps.propose({ ...signer("15"), accounts: ["15", "12"] })).instance; // both propose next
   const unlocked = (await swaps.propose({ ...signer("15"), accounts: ["15", "0"] })).instance;
   const offered = await swaps.inspect(unlocked);
   const missing = new Swaps(await newClient(without(1)));
@@ -181,8 +183,18 @@ test("a change of epoch in a real network", { skip: !given?.dir }, async (t) => 
   });
 
   await t.test("after the sweep, an unaccepted proposal is reported as expired without its committee", async () => {
-    const { expired, decided } = await new Swaps(await newClient(stopped)).inspect(unlocked);
-    assert.deepEqual([expired, decided], [true, null]);
+    for (const instance of [unlocked, ignored]) {
+      const { expired, decided } = await new Swaps(await newClient(stopped)).inspect(instance);
+      assert.deepEqual([expired, decided], [true, null]);
+    }
+  });
+
+  await t.test("a lapsed proposal has no locks, whatever a minority of its committee shows", async (t) => {
+    t.mock.method(Instance.prototype, "recallDecision", async function () {
+      this.locks.fill({ value: { kind: { Lock: { request: { operation: { LockInto: {} } } } } } });
+    });
+    const { expired, waitsFor } = await new Swaps(await newClient(stopped)).inspect(unlocked);
+    assert.deepEqual([expired, waitsFor], [true, ["15", "0"]]);
   });
 
   await t.test("an account moves by two epochs, with the standings of a retired validator", async () => {

@@ -159,6 +159,26 @@ test("swaps in a real network", { skip: given === null }, async (t) => {
       while ((await client.account(account))?.balance !== (before[i]?.balance ?? 0n) - pays - fee + gets);
   });
 
+  await t.test("no account locks to pay a recipient that can never open", async () => {
+    const paying = (/** @type {string} */ recipient) => {
+      const legs = [
+        { from: "2", recipient: "3", amount: 300 },
+        { from: "3", recipient, amount: 200 },
+      ];
+      return propose({ legs, newAccount: true });
+    };
+    const later = await swaps.inspect(await paying("3/999/0"));
+    assert.deepEqual([later.unopenedRecipients, objection(later, "3")], [[{ account: "3/999/0", canOpen: true }], ""]);
+    const usedByLock = `3/${(await client.account("3"))?.next}`;
+    const usedByStart = `2/${(await client.account("2"))?.next}`;
+    for (const recipient of [usedByStart, usedByLock, `${usedByLock}/0`]) {
+      const instance = await paying(recipient);
+      assert.equal(objection(await swaps.inspect(instance), "2"), "");
+      await assert.rejects(accept(disk(), instance, "3"), /can never be opened/);
+    }
+    await assert.rejects(paying(usedByStart), /can never be opened/);
+  });
+
   await t.test("without a quorum nothing is decided, and nothing is lost", async () => {
     const alice = disk();
     const instance = await propose({ accounts: ["2", "3"] });

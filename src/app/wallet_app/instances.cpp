@@ -2,6 +2,7 @@
 
 #include "wallet_app/instances.h"
 
+#include "wallet/settlement_recipients.h"
 #include "wallet_app/amounts.h"
 
 namespace zef::wallet_app {
@@ -28,11 +29,17 @@ Exit propose_instance(WalletSession& session, const InstanceFlags& flags, const 
   for (const Uid& account : accounts)  // before any advice to write an order
     if (const auto view = session.wallet->account(account); flags.swap && view && view->group)
       return wallet::no_swaps(account);
-  Uid instance;
+  std::optional<Uid> instance;
   if (const Resumed resumed = resume_repeated(session, payer, repeats)) {
     ZEF_TRY_ASSIGN(const auto& completed, *resumed);
     instance = payer.child(completed.request.sequence_number);
-  } else {
+    if (completed.request.epoch < session.quorum->network().epoch) {  // E9
+      print_err("the epoch of {} {} has ended, so no account can lock into it; proposing a new one\n",
+                name_of_kind(flags.swap), instance->text());
+      instance.reset();
+    }
+  }
+  if (!instance) {
     ZEF_TRY_ASSIGN(const bool by_order, needs_order(session, payer, flags.order));
     wallet::SharedAccounts shared(*session.wallet);
     if (by_order)
@@ -44,13 +51,13 @@ Exit propose_instance(WalletSession& session, const InstanceFlags& flags, const 
                                                : session.wallet->propose_swap(payer, accounts)));
   }
   flags.print({{"ok", true},
-               {"instance", instance.text()},
+               {"instance", instance->text()},
                {"kind", name_of_kind(flags.swap)},
                {"accounts", codec::to_json(accounts)}},
               fmt::format("{0} {1} is proposed among accounts {2}\n"
                           "each owner accepts with: zef wallet {3} accept {1} --account ACCOUNT\n"
                           "check progress with: zef wallet {3} status {1}\n",
-                          name_of_kind(flags.swap), instance.text(), list_of(accounts), group_of_kind(flags.swap)));
+                          name_of_kind(flags.swap), instance->text(), list_of(accounts), group_of_kind(flags.swap)));
   session.update_other_validators();
   return ExitCode::ok;
 }
@@ -138,6 +145,18 @@ std::vector<Uid> signed_into(WalletSession& session, const Uid& instance) {
   return {};
 }
 
+// Fails if an account pays a recipient that can never open, and warns of each recipient that is not open yet.
+Attempt<> review_own_legs(WalletSession& session, const InstanceReport& about, const std::vector<Uid>& accounts) {
+  for (const Uid& account : accounts) {
+    ZEF_TRY_ASSIGN(const auto& unopened, session.run("checking the recipients", wallet::find_unopened_recipients(
+                                                                                    *session.quorum, about, account)));
+    for (const Uid& recipient : unopened)
+      print_err("warning: account {} pays account {}, which is not open; the money is lost unless it is opened later\n",
+                account.text(), recipient.text());
+  }
+  return {};
+}
+
 // Locks the accounts that are not locked yet. Returns an exit code if it wrote an order instead. A lock that was signed
 // before a crash is completed without checks or confirmation.
 Attempt<std::optional<ExitCode>> lock(WalletSession& session, const InstanceFlags& flags, const InstanceReport& about,
@@ -161,6 +180,7 @@ Attempt<std::optional<ExitCode>> lock(WalletSession& session, const InstanceFlag
     if (!flags.json) print_out(report_text(about, flags.currency));
     if (const std::string what = objection(about, at_least, flags.currency); !what.empty())
       return reject("not_acceptable", what);
+    ZEF_TRY(review_own_legs(session, about, unsigned_yet));
     if (!flags.yes)
       ZEF_TRY(
           confirm(fmt::format("\nLock {} {}? The lock lasts until all participants have locked or one of them aborts.",
@@ -223,6 +243,8 @@ Exit propose_settlement(const InstanceFlags& flags) {
   std::vector<Uid> recipients;
   for (const protocol::Leg& leg : legs) recipients.push_back(leg.recipient);
   ZEF_TRY(session->check_recipients(recipients, flags.new_account));
+  if (flags.new_account)
+    ZEF_TRY(session->run("checking the recipients", wallet::find_unopened_recipients(*session->quorum, legs)));
   protocol::AtomicPayments payments;
   payments.legs.assign(legs.begin(), legs.end());
   return propose_instance(*session, flags, payer, accounts, payments);

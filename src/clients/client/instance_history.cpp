@@ -24,6 +24,21 @@ bool fulfil(const StartInstance& terms, const std::vector<Request>& requests) {
   return confirmed_requests(terms, in_order) == requests;
 }
 
+// Whether a confirmation of these terms can have this request at this index.
+bool may_confirm(const StartInstance& terms, std::size_t index, const Request& request) {
+  const auto* given = std::get_if<ChangeOwner>(&request.operation);
+  Request lock = request;
+  lock.operation = LockInto{terms.new_id, given != nullptr ? given->new_owner : PublicKey{}};
+  std::vector<Request> locks(terms.accounts.size(), lock);
+  std::vector<const Request*> in_order;
+  for (std::size_t i = 0; i < locks.size(); ++i) {
+    locks[i].account = terms.accounts[i].account;
+    locks[i].sequence_number = terms.accounts[i].sequence_number;
+    in_order.push_back(&locks[i]);
+  }
+  return confirmed_requests(terms, in_order)[index] == request;
+}
+
 }  // namespace
 
 // Whether every account has executed the request that the terms specify.
@@ -37,7 +52,7 @@ Task<bool> InstanceDriver::Impl::is_confirmed(InstanceView view) {
 }
 
 // E9: a locked account migrates only after the decision, and a confirmation is executed in the instance's epoch. So it is
-// enough that all accounts have migrated, and that one has not used its number in that epoch.
+// enough that all accounts have migrated, and that one has not used its number for a confirmation in that epoch.
 Task<std::optional<InstanceView>> InstanceDriver::Impl::find_lapsed(Uid instance) {
   const auto start = co_await start_proof(instance);
   if (!start) co_return std::nullopt;
@@ -48,12 +63,13 @@ Task<std::optional<InstanceView>> InstanceDriver::Impl::find_lapsed(Uid instance
     const Weight migrated = co_await migrated_weight(quorum, one.account);
     if (migrated < quorum.network().committee.quorum()) co_return std::nullopt;
   }
-  for (const Participant& one : view.terms.accounts) {
+  for (std::size_t index = 0; index < view.terms.accounts.size(); ++index) {
+    const Participant& one = view.terms.accounts[index];
     const auto deniers = co_await quorum.find_deniers(one.account, one.sequence_number);
     if (!deniers.empty()) co_return view;
     const auto proof = co_await quorum.fetch_proof(one.account, one.sequence_number);
     const Request* executed = proof ? vouched_request(*proof, one.sequence_number) : nullptr;
-    if (executed != nullptr && executed->epoch != epoch) co_return view;
+    if (executed != nullptr && (executed->epoch != epoch || !may_confirm(view.terms, index, *executed))) co_return view;
   }
   co_return std::nullopt;
 }

@@ -293,6 +293,7 @@ Task<Outcome<void>> SharedAccounts::review_lock(const DraftOrder& order, OrderRe
   if (!review.locked) {
     ZEF_CO_TRY(impl_.check_ready(report, account));
     ZEF_CO_TRY(co_await check_settlement_recipients(*impl_.quorum, report.legs));
+    ZEF_CO_TRY(co_await find_unopened_recipients(*impl_.quorum, report, account));  // review_recipients() warns
   }
   if (!member_index(order.group, lock->delegate)) review.warnings.emplace_back(foreign_delegate);
   review.instance = std::move(report);

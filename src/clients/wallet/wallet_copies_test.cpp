@@ -207,6 +207,24 @@ TEST_P(LostLocks, that_may_be_certified_stay_while_the_swap_is_undecided) {
   }
 }
 
+struct IgnoredSwap : LostLocks {
+  IgnoredSwap() : LostLocks(0) {}
+};
+
+TEST_F(IgnoredSwap, has_lapsed_without_its_committee_if_its_accounts_did_something_else) {
+  for (const std::size_t account : {0, 1}) ASSERT_TRUE(net.run(net.account(*others, account)->run(Skip{})));
+  change_epoch({3});
+  sweep();
+  net[0].intercept([](const Query& query) -> std::optional<Answer> {
+    if (std::holds_alternative<QueryInstance>(query)) return Refused{Overloaded{}};
+    return std::nullopt;
+  });
+  InstanceDriver instances(*others);
+  const auto view = net.run(instances.query(instance));
+  ASSERT_TRUE(view) << view.error().message;
+  EXPECT_FALSE(view->decided);
+}
+
 // ---- the wallet signed the lock itself, or is a backup from after that; the parameter is as above
 
 struct OwnLocks : LostLocks {
@@ -225,6 +243,12 @@ struct OwnLocks : LostLocks {
 INSTANTIATE_TEST_SUITE_P(Votes, OwnLocks, ::testing::Values(1, 2, 3));
 
 TEST_P(OwnLocks, end_with_a_transfer_after_a_sweep) { expect_pays(); }
+
+TEST_P(OwnLocks, are_not_listed_once_they_are_skipped) {
+  expect_pays();
+  const InstanceEntry entry = restored->instances().value().at(0);
+  EXPECT_TRUE(entry.decided || entry.locked.empty());
+}
 
 TEST_P(OwnLocks, end_with_an_abort_after_a_sweep) {
   const auto report = net.run(restored->drive(instance, DesiredDecision::abort, std::chrono::seconds(60)));

@@ -107,6 +107,12 @@ Task<Outcome<InstanceView>> Wallet::Impl::decide(StoredInstance stored, DesiredD
   ZEF_CO_TRY_ASSIGN(auto& view, co_await instances->query(stored.instance));
   if (stored.decided) view.decided = stored.decided;
   if (!view.decided) {
+    std::vector<StoredLock> holding;  // a skipped lock must not keep the others from being released
+    for (const StoredLock& lock : stored.locks) {
+      ZEF_CO_TRY_ASSIGN(const bool skipped, or_storage(is_skipped(*file, lock)));
+      if (!skipped) holding.push_back(lock);
+    }
+    if (!holding.empty()) stored.locks = std::move(holding);
     std::vector<crypto::SigningKey> keys;
     std::vector<Delegate> delegates;
     keys.reserve(stored.locks.size());

@@ -191,4 +191,8 @@ struct Wallet::Impl {
   TaskScope scope;  // last
 };
 
+// Whether the account has executed something else in place of an uncertified lock, as a later epoch may do (E9). A change
+// of owner does not count, because it may be a confirmed swap that the wallet has yet to apply.
+[[nodiscard]] Result<bool> is_skipped(WalletFile& file, const StoredLock& lock);
+
 }  // namespace zef::wallet

@@ -259,6 +259,13 @@ Task<Outcome<InstanceReport>> Wallet::Impl::inspect(Uid instance) {
 
 Task<Outcome<InstanceReport>> Wallet::inspect(Uid instance) { return impl_->inspect(std::move(instance)); }
 
+Result<bool> is_skipped(WalletFile& file, const StoredLock& lock) {
+  if (lock.certificate) return false;
+  ZEF_TRY_ASSIGN(const auto& stored, file.request(lock.account, lock.number));
+  return stored && stored->state == RequestState::executed &&
+         !std::holds_alternative<ChangeOwner>(stored->request.operation);
+}
+
 Result<std::vector<InstanceEntry>> Wallet::instances() {
   ZEF_TRY_ASSIGN(auto& stored, impl_->file->instances());
   std::vector<InstanceEntry> entries;
@@ -269,6 +276,8 @@ Result<std::vector<InstanceEntry>> Wallet::instances() {
     if (one.start)
       if (const Request* start = find_start(*one.start, one.instance)) entry.terms = started_by(*start);
     for (const StoredLock& lock : one.locks) {
+      ZEF_TRY_ASSIGN(const bool skipped, is_skipped(*impl_->file, lock));
+      if (skipped && !one.decided) continue;
       entry.locked.push_back(lock.account);
       entry.finished &= lock.settled;
     }
@@ -313,6 +322,7 @@ Task<Outcome<PublicKey>> Wallet::Impl::delegate_for(Uid instance, Uid account) {
   if (shared && report.swap) co_return no_swaps(account);
   ZEF_CO_TRY(check_ready(report, account));
   ZEF_CO_TRY(co_await check_settlement_recipients(*quorum, report.legs));
+  ZEF_CO_TRY(co_await find_unopened_recipients(*quorum, report, account));
   if (shared) co_return shared->group.keys[shared->members.front()];
   ZEF_CO_TRY_ASSIGN(const auto& key, or_storage(new_key()));  // saved before any request names it
   co_return key.public_key();

@@ -178,6 +178,25 @@ TEST_F(Swaps, a_settlement_is_not_joined_once_any_recipient_has_closed) {
   expect_decided(drive(alice, settlement, DesiredDecision::abort), aborted);
 }
 
+TEST_F(Swaps, no_account_locks_to_pay_a_recipient_that_can_never_open) {
+  Person& alice = person(0);
+  Person& bob = person(1, 3);
+  expect_pays(bob, c);
+  ASSERT_TRUE(net.run(bob->close(Uid::genesis(3), true)));
+  const auto accept_paying = [&](const char* recipient) {
+    const std::vector<Leg> legs{{a, b, Amount(500)}, {b, *Uid::parse(recipient), Amount(100)}};
+    return net.run(bob->accept(net.run(alice->propose_settlement(a, {a, b}, legs)).value(), b));
+  };
+  // The number went to a transfer, also for a grandchild; the parent has closed; the lock itself takes the number.
+  for (const char* recipient : {"2/0", "2/0/5", "3/5", "1/0"}) {
+    const auto refused = accept_paying(recipient);
+    ASSERT_FALSE(refused) << recipient;
+    EXPECT_THAT(refused.error().message, HasSubstr("can never be opened"));
+    EXPECT_FALSE(bob->account(b)->pending);
+  }
+  EXPECT_TRUE(accept_paying("2/1"));
+}
+
 TEST_F(Swaps, a_settlement_is_aborted_if_a_recipient_closes_after_the_last_lock) {
   Person& alice = person(0);
   Person& bob = person(1, 2);
