@@ -84,6 +84,7 @@ class Alone(Interrupting):
         self.repeat("bank", 5, "share", 5, *members(self.keys, 2), operations=2, after=1)
 
     def test_the_proposal_of_an_ended_epoch_is_made_again(self):
+        # Sorts last in its class, whose other cases need the first epoch.
         words, proposal = ("swap", "propose", 0, 1), self.people.path("epoch.json")
         self.interrupt("bank", *words, at=SUBMIT_ORDER)
         done("epoch", "draft", "--dir", self.net.dir, "--out", proposal, "--fees-by", 10)
