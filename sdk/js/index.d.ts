@@ -646,7 +646,8 @@ export class Cheques {
    */
   claim(options: ChequeUse): Promise<Done & { cheque: Uid; account: Uid; amount: bigint }>;
   /**
-   * Pays the balance or leftover to the writer. If it is too small, or `refund` is false, `owner` gets the account.
+   * Pays the balance or leftover to the writer. `owner` gets the account instead if that is too small, `refund` is false,
+   * or the writer has an unfinished operation.
    * `refund` defaults to whether the writer belongs to `owner` or has not changed its owner since it wrote the cheque.
    * Finding that out may read all of the writer's later operations.
    */

@@ -157,14 +157,17 @@ function cancelSection(wallet, url) {
   const { cheques } = wallet.written;
   const review = async () => {
     const { cheque, writer } = await cheques.inspect(url);
+    let mayRefund = true;
     /** @param {import("../../sdk/cheques.js").Using} using */
     const cancel = async (using) => {
       const state = await wallet.client.latest(writer);
-      const refund = !!state && wallet.keyring.has(state.owner) && (await wallet.proposals.mayReceive(state));
+      const refund =
+        mayRefund && !!state && wallet.keyring.has(state.owner) && (await wallet.proposals.mayReceive(state));
       return cheques.cancel({ link: url, owner: wallet.publicKey, refund, ...using });
     };
     const { request, fee } = await cancel({ dryRun: true });
     const [payment] = request.operation.Transfer?.payments ?? [];
+    mayRefund = !!payment; // no refund is signed unless the review has shown it
     const result = payment
       ? [`Account ${writer} gets back `, strong(money(payment.amount))]
       : [`Cheque ${cheque} becomes an account of this wallet`];

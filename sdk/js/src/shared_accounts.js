@@ -248,7 +248,8 @@ async function lossOf(client, request) {
     recipientsOf(client, request, settlement),
   ]);
   if (state === null || state.next !== request.sequence_number) return null;
-  const why = whyBurns(client.network, request, state, recipients) || (settlement && whyLost(settlement, request.account));
+  const why =
+    whyBurns(client.network, request, state, recipients) || (settlement && whyLost(settlement, request.account));
   if (!why) return null;
   /** @type {any[]} */
   const payments = Transfer?.payments ?? [];

@@ -11,6 +11,7 @@ import { checkLimit, checkOptions, onceOptions, signingOf, signingOptions } from
 import { handled, mapConcurrently } from "./overlap.js";
 import { lead } from "./rounds.js";
 import { creatorOf, feeOfLock, newOwnerOf, receivedPlace, sampleRequest, sum } from "./rules.js";
+import { sequenceNumberMax } from "./validity.js";
 
 /**
  * An account that takes part at its operation `number`. `ready`: nothing can happen to it any more before it locks, so its
@@ -173,15 +174,15 @@ export class Swaps {
 
   /**
    * The accounts that a settlement pays and that are closed or not open. Payers are not read, because a locked account cannot close.
-   * @param {Instance} instance
+   * @param {Instance} instance @param {boolean} [isClosedOnly]
    */
-  async #recipients({ terms }) {
+  async #recipients({ terms }, isClosedOnly = false) {
     /** @type {{ from: string, recipient: string }[]} */
     const legs = terms.functionality.AtomicPayments?.legs ?? [];
     const uids = [...new Set(legs.map((it) => it.recipient))].filter((uid) => !legs.some((it) => it.from === uid));
     const states = await mapConcurrently(uids, (it) => this.client.recipient(it));
-    const unopened = uids.filter((_, i) => !states[i]?.closed && !states[i]?.owner);
-    // An unreadable parent must not hide a closed recipient, or hold up a decision.
+    const unopened = uids.filter((_, i) => !isClosedOnly && !states[i]?.closed && !states[i]?.owner);
+    // An unreadable parent must not hide a closed recipient.
     const canOpen = await mapConcurrently(unopened, (it) => this.#canOpen(it, terms.accounts).catch(() => true));
     return {
       closedRecipients: uids.filter((_, i) => states[i]?.closed),
@@ -198,6 +199,7 @@ export class Swaps {
     const creator = creatorOf(uid);
     if (creator === null) return !!(await this.client.recipient(uid))?.owner;
     const { account, number } = creator;
+    if (number > sequenceNumberMax) return false;
     if (participants.some((it) => it.account === account && it.sequence_number === number)) return false;
     const parent = await this.client.latest(account);
     if (parent && parent.next > number)
@@ -314,7 +316,7 @@ export class Swaps {
     }
     if (!instance.commit) {
       if (delegates.length === 0) throw new NotPossible(`none of these accounts is locked into ${uid}`);
-      const burns = async () => (await this.#recipients(instance)).closedRecipients.length > 0;
+      const burns = async () => (await this.#recipients(instance, true)).closedRecipients.length > 0;
       await lead(instance, delegates, wish === "abort" ? "Aborted" : "Confirmed", performance.now() + time, burns);
     }
     const swapped = instance.decision === "Confirmed" && "AtomicSwap" in instance.terms.functionality;
