@@ -114,7 +114,11 @@ Task<Result<void>> StatusReader::read_processes(StatusView& view) {
     if (costs::seems_alive(process, access_.loop.wall_now())) view.processes.push_back(process);
   ZEF_CO_TRY_ASSIGN(const auto& note, co_await daemon::read_single_note(store_));
   const std::vector<std::string> addresses = single_addresses(known, note);
-  (void)co_await map_.read();  // an unreadable map names no owner; the workers and the doctor report the damage
+  if (url_.empty() && access_.loop.now() >= map_due_) {
+    constexpr Duration map_lasts = std::chrono::minutes(1);  // for a live view, since a read costs 17 GETs
+    (void)co_await map_.read();  // an unreadable map names no owner; the workers and the doctor report the damage
+    map_due_ = access_.loop.now() + map_lasts;
+  }
   const Owners owners = owners_of(map_.snapshot());
   const bool undecided = url_.empty() && !view.seen.single;
   if (undecided && owners != Owners::single) {

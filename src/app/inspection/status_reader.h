@@ -56,6 +56,7 @@ class StatusReader {
   FleetAccess& access_;
   store::ObjectStore& store_;
   ledger::MapReader map_;
+  MonotonicTime map_due_{};
   NetworkAccess* network_;
   std::string url_;  // of a single process; empty: the one that it registered, if any
   std::string anchor_;

@@ -74,7 +74,8 @@ Result<std::unique_ptr<AuditExport>> AuditExport::create(const std::filesystem::
                                                          const Network& network, Printable printable) {
   std::unique_ptr<AuditExport> created(new AuditExport(genesis, network, std::move(printable)));
   ZEF_TRY(files::write_file(file, {}));
-  created->unfinished_ = file;
+  std::error_code error;
+  created->unfinished_ = std::filesystem::canonical(file, error);  // the target of a symbolic link
   ZEF_TRY_SET(created->database_, wallet::Database::open(file));
   // A crash leaves a file that is made again.
   ZEF_TRY(created->database_->run("PRAGMA synchronous = OFF;" + std::string(export_tables)));

@@ -176,10 +176,11 @@ Finding silence_of_own_seat(const PeerSeen& seat) {
   if (!seat.awaited)
     return failure(Cause::own_address_silent,
                    fmt::format("clients get no vote from this validator at {}: {}", seat.address, seat.error));
-  return failure(Cause::own_address_silent,
-                 fmt::format("this validator's key has no seat yet: finish 'zef validator recover' or the adoption. "
-                             "Clients get no vote from {} at {}: {}",
-                             seat.name, seat.address, seat.error));
+  return failure(
+      Cause::own_address_silent,
+      fmt::format("this validator's key has no seat yet: finish 'zef validator recover' or 'zef epoch adopt'. "
+                  "Clients get no vote from {} at {}: {}",
+                  seat.name, seat.address, seat.error));
 }
 
 void diagnose_peers(const Observation& seen, Purpose purpose, Findings& found) {
