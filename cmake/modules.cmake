@@ -9,6 +9,7 @@
 #              OPTIMIZE <speed (default), size or none; cmake/optimization.cmake>
 #              HOT <regular expression: files that are optimised for speed all the same>
 #              COLD <regular expression: files that are not optimised, whatever the module's level>
+#              FUZZED <regular expression: parsers that are sanitized although their module is not; cmake/sanitizers.cmake>
 #              APART <regular expression: files that are left out of the unity build>)
 #   zef_program(<target> NAME <file name> MODULE <module whose main.cpp it is>)
 #
@@ -99,7 +100,7 @@ function(zef_unity target)
   set_target_properties(${target} PROPERTIES UNITY_BUILD ${ZEF_UNITY} UNITY_BUILD_BATCH_SIZE 0)
 endfunction()
 
-# Compiles some files of a module at another level.
+# Compiles some files of a module at another level. Further arguments go to zef_compile_as.
 function(zef_module_part module part level sources libraries)
   if(NOT sources)
     return()
@@ -107,12 +108,12 @@ function(zef_module_part module part level sources libraries)
   add_library(zef_${module}_${part} OBJECT ${sources})
   target_link_libraries(zef_${module}_${part} PRIVATE zef_options ${libraries})
   zef_unity(zef_${module}_${part})
-  zef_compile_as(zef_${module}_${part} ${module} SHIPPED OPTIMIZE ${level})
+  zef_compile_as(zef_${module}_${part} ${module} SHIPPED OPTIMIZE ${level} ${ARGN})
   target_sources(zef_${module} PRIVATE $<TARGET_OBJECTS:zef_${module}_${part}>)
 endfunction()
 
 function(zef_module module)
-  cmake_parse_arguments(PARSE_ARGV 1 arg "" "OPTIMIZE;HOT;COLD;APART" "USES;PARTS;LIBRARIES;TEST_USES;TEST_LIBRARIES")
+  cmake_parse_arguments(PARSE_ARGV 1 arg "" "OPTIMIZE;HOT;COLD;FUZZED;APART" "USES;PARTS;LIBRARIES;TEST_USES;TEST_LIBRARIES")
   foreach(other IN LISTS arg_USES)
     if(NOT other IN_LIST ZEF_MODULES)
       message(FATAL_ERROR "module '${module}' names '${other}', which is not declared below it")
@@ -146,7 +147,7 @@ function(zef_module module)
     file(APPEND "${PROJECT_BINARY_DIR}/layers/${ZEF_LAYER}" "${together}\n")
   endif()
 
-  foreach(part IN ITEMS HOT COLD)
+  foreach(part IN ITEMS HOT COLD FUZZED)
     set(${part}_sources "")
     if(arg_${part})
       set(${part}_sources ${module_sources})
@@ -165,6 +166,7 @@ function(zef_module module)
   zef_compile_as(zef_${module} ${module} SHIPPED)
   zef_module_part(${module} hot speed "${HOT_sources}" "${below};${arg_LIBRARIES}")
   zef_module_part(${module} cold none "${COLD_sources}" "${below};${arg_LIBRARIES}")
+  zef_module_part(${module} fuzzed size "${FUZZED_sources}" "${below};${arg_LIBRARIES}" FUZZER)
   if(NOT ZEF_TESTS)
     return()
   endif()

@@ -54,7 +54,7 @@ function(zef_pch_library target headers options)
 endfunction()
 
 # Compiles a target like the module: with its level, unless OPTIMIZE names another, and with the headers that it needs.
-# TEST: unoptimised, with GoogleTest. SHIPPED: its objects are part of the module. FUZZER: a fuzzer's own file.
+# TEST: unoptimised, with GoogleTest. SHIPPED: its objects are part of the module. FUZZER: sanitized for a fuzzer.
 function(zef_compile_as target module)
   cmake_parse_arguments(PARSE_ARGV 2 arg "TEST;SHIPPED;FUZZER" "OPTIMIZE" "")
   get_target_property(level zef_${module} ZEF_OPTIMIZE)

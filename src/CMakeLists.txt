@@ -82,10 +82,11 @@ zef_layer(clients)
 
 # Connections to validators, the quorum driver, and operations on accounts and instances.
 zef_module(client OPTIMIZE size HOT "/(submit|execute|gathering|validator_connection|quorum_driver|verdict|account_driver|account_orders|order_signer|transport)\\.cpp$"
-  USES base files codec crypto protocol net http TEST_USES shard)
+  FUZZED "/order_file\\.cpp$" USES base files codec crypto protocol net http TEST_USES shard)
 
 # A person's accounts, keys, orders and certificates in one file, and operations that survive a crash.
-zef_module(wallet OPTIMIZE size USES base files codec crypto protocol net client LIBRARIES SQLite::SQLite3 TEST_USES shard)
+zef_module(wallet OPTIMIZE size FUZZED "/([a-z]+_link|payout_(amounts|file|layout)|spreadsheet_values)\\.cpp$"
+  USES base files codec crypto protocol net client LIBRARIES SQLite::SQLite3 TEST_USES shard)
 
 zef_layer(services)
 

@@ -30,7 +30,7 @@ class Plan(Project):
     def test_only_the_wallet_and_the_modules_below_it_are_compiled(self):
         commands = self.call("ninja", "-Cbuild", "-tcommands", "all")
         targets = set(re.findall(r" -o \S*/zef_(\w+)\.dir/\S+\.o ", commands))
-        modules = {target.removesuffix("_hot") for target in targets if not target.endswith("_pch")}
+        modules = {re.sub("_(hot|fuzzed)$", "", target) for target in targets if not target.endswith("_pch")}
         self.assertEqual(modules, set("base files codec crypto protocol net http client wallet".split()))
         self.assertFalse((self.directory / "build/CPackConfig.cmake").exists())
 
