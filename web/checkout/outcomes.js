@@ -16,8 +16,9 @@ import { totalOf } from "./state.js";
 
 /** @param {Invoice} invoice @param {Arrival[]} payments @param {boolean} mayBeLate */
 export function paidCard(invoice, payments, mayBeLate) {
-  const words = `${money(totalOf(payments))} went to account ${invoice.to}. The payment is final. `;
   const { link, amount } = invoice;
+  const parts = link.paid > 0n && payments.length > 1 ? ", including earlier payments" : "";
+  const words = `${money(totalOf(payments))} went to account ${invoice.to}${parts}. The payment is final. `;
   const excess = link.isInvoice && amount ? totalOf(payments) - link.paid - amount : 0n;
   const advice = "more than the invoice asked for. Ask the seller for a refund, unless you have had one.";
   return card(

@@ -66,7 +66,9 @@ async function progress(wallet, box, notices) {
     await wallet.changeKeys((keyring) => keyring.endMove());
     const next =
       "The old phrase owns no account that this wallet could find. Restore your other devices from the new one. " +
-      "It can still approve for shared accounts that are not listed in this browser: have its key replaced there.";
+      "It can still approve for shared accounts that are not listed in this browser: have its key replaced there. " +
+      "It also controls open cheques that are not listed here, such as those of an account that you closed, gave away " +
+      "or swapped: claim them by their links.";
     return [
       ...warnings,
       card("", empty("check", "The move is complete", next), buttonLink("wallet", "Open the wallet")),

@@ -48,9 +48,11 @@ Attempt<> refuse_outdated_link(const SigningAccount& signing, const client::Paym
   if (paid <= static_cast<protocol::Balance>(counted.value())) return {};
   return reject(
       {client::FailureKind::invalid,
-       fmt::format("account {} has already paid {} of this invoice, which is more than the link counts; nothing "
-                   "was signed. If something is still due, ask the recipient for a new link",
-                   signing.uid.text(), signing.flags.currency.format(paid))});
+       fmt::format(
+           "account {} has already paid {} of this invoice, which is more than the link counts; nothing new "
+           "was signed. Run 'zef wallet sync' to complete an unfinished payment, and ask the recipient for a new "
+           "link if more is due",
+           signing.uid.text(), signing.flags.currency.format(paid))});
 }
 
 // Fails unless the expired link's payment has been made. Its unfinished order is completed first.
