@@ -25,18 +25,26 @@ Result<void> check_one_intact(const Anchored<Ballot>& own, const Anchored<Ballot
   return corrupt_object(ballot_key(), "damaged or missing, and the anchor has no intact copy");
 }
 
-// Orders ballots: the result grows with every vote.
-auto progress_of(const Ballot& ballot) {
-  return std::tuple(ballot.number, ballot.round, ballot.approved.has_value(),
-                    ballot.lock ? std::optional(ballot.lock->what.round) : std::nullopt);
+// Adds to a ballot the votes that only `other` records. After a rollback and an interrupted vote, one ballot can have
+// the later round and the other the later lock, so neither may simply replace the other.
+Ballot merge_ballots(Ballot ballot, const Ballot& other) {
+  if (ballot.number != other.number) return ballot.number < other.number ? other : ballot;
+  if (ballot.round < other.round || (ballot.round == other.round && !ballot.approved)) {
+    ballot.round = other.round;
+    ballot.approved = other.approved;
+  }
+  if (other.lock && (!ballot.lock || ballot.lock->what.round < other.lock->what.round)) ballot.lock = other.lock;
+  return ballot;
 }
 
-// Leaves the later of this ballot and the stored one at the key, with a checksum.
+bool lacks_votes_of(const Ballot& ballot, const Ballot& other) { return merge_ballots(ballot, other) != ballot; }
+
+// Merges this ballot into the one at the key, with a checksum. The compare-and-set keeps a concurrent vote.
 Task<Result<void>> advance_ballot(store::ObjectStore& store, std::string key, Ballot ballot) {
   for (;;) {
     ZEF_CO_TRY_ASSIGN(const auto& stored, co_await read_ballot_at(store, key));
-    const Ballot& later = std::ranges::max(stored.value, ballot, {}, progress_of);
-    ZEF_CO_TRY_ASSIGN(const bool written, co_await write_object(store, key, encode_checksummed(later), stored.tag));
+    const store::Content merged = encode_checksummed(merge_ballots(stored.value, ballot));
+    ZEF_CO_TRY_ASSIGN(const bool written, co_await write_object(store, key, merged, stored.tag));
     if (written) co_return Result<void>{};
   }
 }
@@ -67,13 +75,18 @@ Task<Result<Ballot>> read_ballot(store::ObjectStore& store) {
   co_return std::move(ballot.value);
 }
 
-Task<Result<std::optional<std::string>>> find_broken_ballot(store::ObjectStore& store) {
+Task<Result<BallotComparison>> compare_ballots(store::ObjectStore& store) {
+  // The copy is written last and read first, so a concurrent vote cannot make the store's ballot look stale.
   ZEF_CO_TRY_ASSIGN(const auto& copy, co_await read_ballot_at(store, anchored_ballot_key));
   ZEF_CO_TRY_ASSIGN(const auto& own, co_await read_ballot_at(store, ballot_key()));
   ZEF_CO_TRY(check_one_intact(own, copy));
-  std::optional<std::string> key;
-  if (own.intact != copy.intact) key = own.intact ? std::string(anchored_ballot_key) : ballot_key();
-  co_return key;
+  BallotComparison compared;
+  compared.copy_lags = lacks_votes_of(copy.value, own.value);
+  if (own.intact != copy.intact)
+    compared.damage = fmt::format("{}: damaged or missing", own.intact ? anchored_ballot_key : ballot_key());
+  else if (lacks_votes_of(own.value, copy.value))
+    compared.damage = fmt::format("{}: older than {}", ballot_key(), anchored_ballot_key);
+  co_return compared;
 }
 
 Task<Result<void>> cast_vote(store::ObjectStore& store, CastVote vote) {
@@ -90,7 +103,7 @@ Task<Result<void>> copy_ballot(store::ObjectStore& store, store::ObjectStore& an
   ZEF_CO_TRY_ASSIGN(const auto& own, co_await read_ballot_at(store, ballot_key()));
   ZEF_CO_TRY_ASSIGN(const auto& copy, co_await read_ballot_at(store, anchored_ballot_key));
   ZEF_CO_TRY(check_one_intact(own, copy));
-  const Ballot& latest = std::ranges::max(own.value, copy.value, {}, progress_of);
+  const Ballot latest = merge_ballots(own.value, copy.value);
   ZEF_CO_TRY(co_await advance_ballot(store, ballot_key(), latest));
   co_return co_await advance_ballot(anchor, anchored_ballot_key, latest);
 }

@@ -42,4 +42,12 @@ Task<Result<std::optional<Bytes>>> get_copied(Executor* executor, store::ObjectS
   co_return got ? std::optional(std::move(got->bytes)) : std::nullopt;
 }
 
+Task<Result<std::optional<Bytes>>> find_repair(store::ObjectStore& store, std::string key) {
+  ZEF_CO_TRY_ASSIGN(auto& copy, co_await allowing_damage(read_copy(store, key)));
+  if (!copy || !*copy) co_return std::nullopt;
+  ZEF_CO_TRY_ASSIGN(const auto& got, co_await allowing_damage(get_object(store, key)));
+  if (got && *got && (*got)->bytes == **copy) co_return std::nullopt;
+  co_return std::move(*copy);
+}
+
 }  // namespace zef::ledger

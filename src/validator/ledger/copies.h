@@ -18,6 +18,8 @@ Task<Result<std::optional<Bytes>>> read_copy(store::ObjectStore& store, std::str
 // Reads the object and its copy, in parallel if there is an executor. A missing or damaged copy is ignored.
 // Errors: corrupt (they differ), and those of the store.
 Task<Result<std::optional<Bytes>>> get_copied(Executor* executor, store::ObjectStore& store, std::string key);
+// The bytes of an intact copy, if the object is missing or differs from them. Only for objects that never change.
+Task<Result<std::optional<Bytes>>> find_repair(store::ObjectStore& store, std::string key);
 
 template <class T>
 Task<Result<std::optional<T>>> read_copied(Executor* executor, store::ObjectStore& store, std::string key) {

@@ -5,6 +5,7 @@
 #include "base/testing/manual_executor.h"
 #include "base/testing/seeded_rng.h"
 #include "ledger/ballot_store.h"
+#include "ledger/checksummed.h"
 #include "ledger/external_anchor.h"
 #include "ledger/objects.h"
 #include "ledger/upgrade.h"
@@ -65,6 +66,22 @@ TEST_F(EpochVoting, an_enrolment_keeps_the_ballot_of_the_internal_anchor) {
   store = std::make_unique<ExternalAnchor>(std::move(store), std::move(anchor));
   EXPECT_FALSE(approve(net.next_epoch({1}).what.next).has_value());
   EXPECT_TRUE(approve(next).has_value());
+}
+
+TEST_F(EpochVoting, a_repair_keeps_the_later_round_of_one_ballot_and_the_lock_of_the_other) {
+  const protocol::NewEpoch next = net.next_epoch({0}).what.next;
+  const protocol::Approval lock{.what = {protocol::Round(1), next}, .votes = {}};
+  const protocol::Ballot locked{next.number, protocol::Round(1), std::nullopt, lock};
+  const protocol::Ballot later{next.number, protocol::Round(2), next, std::nullopt};
+  ASSERT_TRUE(executor.run_until(store->put_if_absent(ballot_key(), encode_checksummed(later))));
+  ASSERT_TRUE(executor.run_until(store->put_if_absent(anchored_ballot_key, encode_checksummed(locked))));
+  EXPECT_EQ(executor.run_until(compare_ballots(*store)).value().damage, "epochs/vote: older than anchor/ballot");
+
+  ASSERT_TRUE(executor.run_until(copy_ballot(*store, *store)));
+  EXPECT_EQ(executor.run_until(read_ballot(*store)).value(), (protocol::Ballot{next.number, later.round, next, lock}));
+  const BallotComparison repaired = executor.run_until(compare_ballots(*store)).value();
+  EXPECT_EQ(repaired.damage, "");
+  EXPECT_FALSE(repaired.copy_lags);
 }
 
 TEST_F(EpochVoting, refuses_a_key_without_a_vote_and_the_store_of_another_validator) {

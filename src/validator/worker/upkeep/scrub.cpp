@@ -8,6 +8,7 @@
 #include "ledger/ownership.h"
 #include "ledger/public_urls.h"
 #include "ledger/rollback.h"
+#include "ledger/seat.h"
 #include "shard/shard.h"
 #include "tables/scrub.h"
 #include "worker/state/slices.h"
@@ -28,7 +29,11 @@ Result<void> note_finding(std::set<std::string>& found, const Result<T>& step) {
 
 Task<Result<void>> scrub_copied(store::ObjectStore& store, std::set<std::string>& found) {
   constexpr std::size_t keys_max = 100'000;
-  ZEF_CO_TRY(note_finding(found, co_await ledger::read_public_urls(store)));  // first, for its own advice
+  // These two come first, for their own advice.
+  ZEF_CO_TRY(note_finding(found, co_await ledger::read_public_urls(store)));
+  ZEF_CO_TRY_ASSIGN(const auto& newcomer, co_await ledger::find_repair(store, ledger::newcomer_key));
+  if (newcomer)
+    found.insert(fmt::format("{}: damaged or missing; the workers rewrite it from its copy", ledger::newcomer_key));
   ZEF_CO_TRY_ASSIGN(const auto& keys,
                     co_await ledger::list_objects(store, std::string(ledger::copies_prefix), "", keys_max));
   for (const std::string& key : keys)
@@ -39,10 +44,10 @@ Task<Result<void>> scrub_copied(store::ObjectStore& store, std::set<std::string>
 
 Task<Result<void>> scrub_ballots(store::ObjectStore& store, ledger::StoreFormat format, std::set<std::string>& found) {
   if (format < ledger::StoreFormat::anchored) co_return note_finding(found, co_await ledger::read_ballot(store));
-  const auto broken = co_await ledger::find_broken_ballot(store);
-  if (broken && *broken)
-    found.insert(fmt::format("{}: damaged or missing; the workers rewrite it from the other ballot", **broken));
-  co_return note_finding(found, broken);
+  const auto compared = co_await ledger::compare_ballots(store);
+  if (compared && !compared->damage.empty())
+    found.insert(compared->damage + "; the workers rewrite it from the other ballot");
+  co_return note_finding(found, compared);
 }
 
 Task<Result<std::monostate>> scrub_tables_of(tables::TableReader& reader, protocol::ShardId id, ScrubReport& report) {

@@ -3,10 +3,12 @@
 #include "base/log.h"
 #include "base/mutant.h"
 #include "ledger/ballot_store.h"
+#include "ledger/copies.h"
 #include "ledger/epochs.h"
 #include "ledger/fencing.h"
 #include "ledger/objects.h"
 #include "ledger/ownership.h"
+#include "ledger/seat.h"
 #include "ledger/upgrade.h"
 #include "tables/scan.h"
 #include "tables/scrub.h"
@@ -25,11 +27,17 @@ bool is_same_ownership(const ledger::ShardEntry& adopted, const ledger::ShardEnt
 
 // A9. Errors: corrupt (neither ballot is intact), and those of the store.
 Task<Result<void>> repair_ballot(store::ObjectStore& store) {
-  ZEF_CO_TRY_ASSIGN(const auto& broken, co_await ledger::find_broken_ballot(store));
-  if (!broken) co_return Result<void>{};
+  ZEF_CO_TRY_ASSIGN(const auto& compared, co_await ledger::compare_ballots(store));
+  if (compared.damage.empty() && !compared.copy_lags) co_return Result<void>{};
   ZEF_CO_TRY(co_await ledger::copy_ballot(store, store));
-  log::warning("worker", "{} was damaged or missing, and has been repaired", *broken);
+  if (!compared.damage.empty()) log::warning("worker", "{}; it has been repaired", compared.damage);
   co_return Result<void>{};
+}
+
+Task<Result<void>> repair_newcomer(store::ObjectStore& store) {
+  ZEF_CO_TRY_ASSIGN(auto& intact, co_await ledger::find_repair(store, ledger::newcomer_key));
+  if (!intact) co_return Result<void>{};
+  co_return co_await ledger::repair_object(store, ledger::newcomer_key, store::content(std::move(*intact)));
 }
 
 }  // namespace
@@ -94,6 +102,8 @@ std::string Scrubber::damage() const {
 Task<> Scrubber::run() {
   Backoff delays(std::chrono::seconds(1), std::chrono::minutes(1));
   if ((co_await schedule_.resume()).value_or(false)) scrub_soon();
+  // Until its repair, a vote has only one record. The next full scrub repeats an attempt that fails.
+  if (parts_.watermark.started()) (void)co_await repair_ballot(parts_.store);
   for (bool last = false; !last;) {
     last = finishing_;
     wanted_.reset();
@@ -183,6 +193,7 @@ Task<Result<void>> Scrubber::pass(Groups groups, bool full) {
     ZEF_CO_TRY_ASSIGN(const auto& ballots, co_await ledger::allowing_damage(repair_ballot(parts_.store)));
     if (!ballots) unrepaired_ = ballots.error().message;
   }
+  ZEF_CO_TRY(co_await ledger::allowing_damage(repair_newcomer(parts_.store)));
   if (!mutant("lost_epoch_stays")) ZEF_CO_TRY(co_await ledger::write_epochs(parts_.store, parts_.network));
   co_return co_await repair_objects(std::move(own));
 }

@@ -1,9 +1,12 @@
 // What workers repair, and what damage costs where they cannot.
 #include "worker/upkeep/scrubber.h"
 
+#include "ledger/ballot_store.h"
+#include "ledger/copies.h"
 #include "ledger/fencing.h"
 #include "ledger/objects.h"
 #include "ledger/ownership.h"
+#include "ledger/seat.h"
 #include "ledger/upgrade.h"
 #include "worker/testing/anchored_workers.h"
 
@@ -132,6 +135,35 @@ TEST_F(Repair, of_either_ballot_needs_the_other) {
   for (const std::string& key : keys) spoil(key, false);
   pass(61);
   EXPECT_THAT(findings(), ::testing::ElementsAre(::testing::HasSubstr("no intact copy")));
+}
+
+TEST_F(Repair, of_a_stale_ballot_happens_at_the_start_and_a_lagging_copy_is_no_finding) {
+  const Bytes blank = get(ledger::ballot_key());
+  ASSERT_TRUE(run(ledger::cast_vote(joined, [](protocol::Ballot ballot) {
+    ballot.round = protocol::Round(1);
+    return ballot;
+  })));
+  const Bytes voted = get(ledger::ballot_key());
+  for (const std::string& key : {ledger::ballot_key(), std::string(ledger::anchored_ballot_key)}) {
+    crash_all();
+    ASSERT_TRUE(run(joined.del(key)));
+    ASSERT_TRUE(run(joined.put_if_absent(key, store::content(Bytes(blank)))));
+    EXPECT_EQ(findings().size(), key == ledger::ballot_key() ? 1U : 0U) << key;
+    validator.start_all();
+    pass(1);
+    EXPECT_EQ(run(joined.get(key, std::nullopt)).value().value().bytes, voted) << key;
+  }
+}
+
+TEST_F(Repair, of_the_newcomer_object_uses_its_copy) {
+  const Bytes intact(8);
+  ASSERT_TRUE(run(ledger::write_copy(joined, ledger::newcomer_key, intact)));
+  for (const bool is_lost : {true, false}) {
+    if (!is_lost) put(ledger::newcomer_key, Bytes(3));
+    EXPECT_THAT(findings(), ::testing::ElementsAre(::testing::HasSubstr("rewrite it from its copy")));
+    pass(61);
+    EXPECT_EQ(get(ledger::newcomer_key), intact);
+  }
 }
 
 TEST_F(Repair, is_not_for_a_worker_that_was_replaced) {
