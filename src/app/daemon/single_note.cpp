@@ -50,9 +50,9 @@ Task<Result<void>> request_scrub(store::ObjectStore& store) {
 
 Task<> serve_scrub_requests(Executor& executor, store::ObjectStore& store, std::function<void()> scrub) {
   for (;;) {
-    co_await sleep_for(executor, store::WatchedStore::poll_period);  // this read then replaces an idle store's test
     const auto request = co_await store.get(scrub_request_key);
     if (request && *request && co_await store.del(scrub_request_key)) scrub();
+    co_await sleep_for(executor, store::WatchedStore::poll_period);  // the read then replaces an idle store's test
   }
 }
 

@@ -31,7 +31,8 @@ inline constexpr const char* store_mark_header = "Zef-Store";
 Task<Result<std::string>> store_mark(store::ObjectStore& store);
 
 Task<Result<void>> request_scrub(store::ObjectStore& store);
-// Calls `scrub` within 10 s of each request. Never returns.
+// Calls `scrub` at once if a request is waiting, because a wake may be brief, and within 10 s of each later one.
+// Never returns.
 Task<> serve_scrub_requests(Executor& executor, store::ObjectStore& store, std::function<void()> scrub);
 
 }  // namespace zef::daemon
