@@ -277,7 +277,9 @@ class Changes(Committee):
         self.assertRegex(run.output(), "the reward account 5 belongs to the key .* 'zef epoch draft --reward'")
         self.assertEqual(settings()["validator"]["listen"], address)
         self.start("alpha")
-        self.assertRegex(done("epoch", "sweep", *NETWORK).out, "keep its key .* owns the reward account 100")
+        self.assertRegex(
+            done("epoch", "sweep", *NETWORK).out, "if it still runs with the key .* keep that key.* account 100"
+        )
         self.servers["alpha"].stop()
 
         shutil.move("mislaid.key", "alpha/validator.key")

@@ -80,20 +80,19 @@ client::SweepReport run_sweep(wallet_app::WalletSession& session, client::Sweepe
 
 // What to do with the key that `old` had in this seat.
 std::string advice_on_key(wallet_app::WalletSession& session, const protocol::ValidatorInfo& old, std::size_t seat) {
-  const std::string key = old.public_key.hex();
   const auto accounts =
       session.run("reading the reward accounts", reconfig::read_reward_accounts(*session.quorum, seat));
   if (!accounts)
-    return fmt::format("keep its key {} and sweep again, because its reward accounts cannot be read: {}", key,
+    return fmt::format("keep that key and sweep again, because its reward accounts cannot be read: {}",
                        visible(accounts.error().message));
   std::string owned;
   for (const client::AccountSummary& one : *accounts)
     if (one.owner == old.public_key) owned += (owned.empty() ? "" : " and ") + one.account.text();
-  if (owned.empty()) return "destroy its key " + key;
+  if (owned.empty()) return "destroy that key";
   return fmt::format(
-      "keep its key {}, which still owns the reward account {}: import the key into a wallet and run 'zef wallet "
+      "keep that key, which still owns the reward account {}: import the key into a wallet and run 'zef wallet "
       "rotate' before you destroy it",
-      key, owned);
+      owned);
 }
 
 // By name, because the operator may be thinking of a proposal that has not been decided.
@@ -104,7 +103,9 @@ void print_retired_keys(wallet_app::WalletSession& session) {
   for (std::size_t seat = 0; seat < before.committee.size(); ++seat) {
     const protocol::ValidatorInfo& old = before.committee.validators()[seat];
     if (old.weight == 0 || newest.committee.is_member(old.public_key)) continue;
-    print_out("next: stop the old validator {} and {}\n", visible(old.name), advice_on_key(session, old, seat));
+    // After a recovery, the only validator of that name has the new key.
+    print_out("next: stop the old validator {} if it still runs with the key {}, and {}\n", visible(old.name),
+              old.public_key.hex(), advice_on_key(session, old, seat));
     any = true;
   }
   if (!any)
