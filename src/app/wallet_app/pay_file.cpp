@@ -27,7 +27,7 @@ Exit reject_rows(const OperationFlags& flags, std::vector<wallet::RowProblem> pr
 // A file whose rows have all passed their checks.
 class FilePayment {
  public:
-  FilePayment(SigningAccount& signing, wallet::PayoutRun& run, const FilePayouts& file, const wallet::PayoutPlan& plan)
+  FilePayment(SigningAccount& signing, wallet::PayoutRun& run, const FilePayouts& file, wallet::PayoutPlan& plan)
       : signing_(signing), flags_(signing.flags), run_(run), file_(file), plan_(plan) {}
 
   Exit run() {
@@ -100,11 +100,11 @@ class FilePayment {
     std::size_t paid = 0;
     std::uint64_t fees = 0;
     std::optional<Progress> progress(std::in_place, session.loop, "rows paid");
-    auto outcome = net::run_flow(session.loop, run_.pay(plan_.unpaid, [&](std::size_t count, protocol::Amount fee) {
+    auto outcome = net::run_flow(session.loop, run_.pay(plan_, [&](std::size_t count, protocol::Amount fee) {
       paid += count;
       fees += fee.value();
       if (signing_.max_fee) session.wallet->limit_fees(protocol::Amount(signing_.max_fee->value() - fees));
-      progress->update(paid, plan_.unpaid.size());
+      progress->update(plan_.paid + paid, file_.lines.size());
     }));
     progress.reset();
     const codec::Json rows = json_with({{"paid", paid}}, listed());
@@ -135,7 +135,7 @@ class FilePayment {
   const OperationFlags& flags_;
   wallet::PayoutRun& run_;
   const FilePayouts& file_;
-  const wallet::PayoutPlan& plan_;
+  wallet::PayoutPlan& plan_;
 };
 
 }  // namespace
@@ -150,7 +150,7 @@ Exit pay_file(const OperationFlags& flags) {
     ZEF_TRY(run.refuse_twin(file.payouts));
     ZEF_TRY(signing.complete_submitted_order());
   }
-  const auto plan = session.run("checking the rows", run.plan(file.payouts));
+  auto plan = session.run("checking the rows", run.plan(file.payouts));
   std::vector<wallet::RowProblem>& problems = file.table.problems;
   if (plan)
     for (const auto& [position, message] : plan->problems) problems.push_back({file.lines[position], message});

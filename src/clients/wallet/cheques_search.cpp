@@ -8,6 +8,7 @@
 
 #include "base/parallel.h"
 #include "wallet/cheque_file.h"
+#include "wallet/former_accounts.h"
 #include "wallet/openings.h"
 
 namespace zef::wallet {
@@ -53,6 +54,8 @@ class Cheques::Search {
   }
 
   Task<Outcome<void>> search(Uid account) {
+    ZEF_CO_TRY_ASSIGN(const auto& former, co_await find_former_accounts(impl_, account));
+    for (const Uid& writer : former) visit(writer);
     const SequenceNumber start = searched_[account];
     if (start == finished) co_return Outcome<void>{};
     const auto summary = co_await impl_.quorum->query_account(account);

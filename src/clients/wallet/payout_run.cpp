@@ -124,7 +124,8 @@ Task<Outcome<PayoutPlan>> PayoutRun::plan(std::vector<Payout> payouts) {
 }
 
 // A long run outlasts the plan's checks. So the payer and the next recipients are read again beside each batch.
-Task<Outcome<void>> PayoutRun::pay(std::span<const Payout> unpaid, std::function<void(std::size_t, Amount)> on_paid) {
+Task<Outcome<void>> PayoutRun::pay(PayoutPlan& plan, std::function<void(std::size_t, Amount)> on_paid) {
+  const std::span<const Payout> unpaid = plan.unpaid;
   for (std::size_t done = 0, checked = std::min(unpaid.size(), batch_payouts_max); done < unpaid.size();) {
     const std::size_t end =
         checked >= done + 2 * batch_payouts_max ? checked : std::min(unpaid.size(), checked + batch_payouts_max);
@@ -133,7 +134,13 @@ Task<Outcome<void>> PayoutRun::pay(std::span<const Payout> unpaid, std::function
     const Payouts::Step step = co_await payouts_.pay_some(unpaid.subspan(done, checked - done));
     ZEF_CO_TRY(step.outcome);
     const bool is_new = !step.outcome->acknowledged.empty();
-    on_paid(step.count, is_new ? fee_with_tag(step.outcome->fee, step.outcome->request.operation) : Amount(0));
+    for (std::size_t i = done; !is_new && i < done + step.count; ++i) {
+      ++plan.paid;
+      plan.paid_by[plan.positions[i]] = step.outcome->request.sequence_number;
+      plan.amount -= unpaid[i].payment.amount.value();
+    }
+    on_paid(is_new ? step.count : 0,
+            is_new ? fee_with_tag(step.outcome->fee, step.outcome->request.operation) : Amount(0));
     ZEF_CO_TRY_ASSIGN(const auto& refused, co_await recipients.result());
     if (!refused.empty()) co_return std::unexpected(refused.begin()->second);
     done += step.count;

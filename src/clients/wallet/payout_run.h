@@ -31,9 +31,10 @@ class PayoutRun {
   [[nodiscard]] Outcome<void> refuse_twin(std::span<const Payout> payouts);
   // Completes what the account has pending, and signs nothing new.
   [[nodiscard]] Task<Outcome<PayoutPlan>> plan(std::vector<Payout> payouts);
-  // Pays in order, and stops at the first failure. `on_paid` receives a number of payouts and the fee that they cost now.
-  [[nodiscard]] Task<Outcome<void>> pay(std::span<const Payout> unpaid,
-                                        std::function<void(std::size_t, Amount)> on_paid);
+  // Pays `plan.unpaid` in order, and stops at the first failure. After each step, `on_paid` receives the number of payouts
+  // made now and their fee. Those that another copy has made since the plan move to its `paid` and `paid_by`, and leave
+  // its `amount`.
+  [[nodiscard]] Task<Outcome<void>> pay(PayoutPlan& plan, std::function<void(std::size_t, Amount)> on_paid);
 
  private:
   // The recipients that must not be paid, with the reasons.

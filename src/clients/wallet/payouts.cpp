@@ -6,7 +6,10 @@
 #include "client/tags.h"
 #include "protocol/effects.h"
 #include "protocol/request_rules.h"
+#include "wallet/former_accounts.h"
 #include "wallet/openings.h"
+#include "wallet/spending.h"
+#include "wallet/wallet_rows.h"
 
 namespace zef::wallet {
 namespace {
@@ -20,6 +23,24 @@ Task<Outcome<void>> peek_if_used(Wallet& wallet, QuorumDriver& quorum, Uid accou
   for (std::size_t i = 0; i < paid.size(); ++i)
     if (auto& one = paid[i]) found.emplace(i, std::move(*one));
   co_return Outcome<void>{};
+}
+
+Result<Payouts::Found> find_in_tag_index(Wallet::Impl& impl, const Uid& from,
+                                         const std::vector<std::string>& references) {
+  Payouts::Found found;
+  Database& database = impl.file->database();
+  ZEF_TRY_ASSIGN(const bool has_tags, has_table(database, "transfer_tags"));
+  if (!has_tags) return found;
+  ZEF_TRY_ASSIGN(const auto& others,
+                 database.all("SELECT uid FROM accounts WHERE uid != ? AND EXISTS "
+                              "(SELECT 1 FROM transfer_tags WHERE transfer_tags.uid = accounts.uid)",
+                              read_uid, from.text()));
+  for (const Uid& account : others)
+    for (std::size_t i = 0; i < references.size(); ++i) {
+      ZEF_TRY_ASSIGN(auto& paid, find_tagged_payment(impl, account, references[i]));
+      if (paid) found.emplace(i, ReferencedPayment{std::move(*paid), true});
+    }
+  return found;
 }
 
 Task<void> keep_search_failure(Task<Outcome<void>> search, Outcome<void>& searched) {
@@ -75,16 +96,20 @@ Result<KnownReferences> Payouts::known_references() {
 
 Task<Outcome<Payouts::Found>> Payouts::find_in_other_accounts(std::vector<std::string> references) {
   Found found;
-  if (!wallet_.is_copy() || references.empty()) co_return found;
-  ZEF_CO_TRY_ASSIGN(auto& others, or_storage(impl_.file->accounts()));
-  std::erase_if(others, [&](const StoredAccount& it) { return it.chain.account == from_ || !it.announced; });
-  std::ranges::stable_partition(others, [](const StoredAccount& it) { return it.chain.next > SequenceNumber(0); });
+  if (references.empty()) co_return found;
+  if (!wallet_.is_copy()) co_return or_storage(find_in_tag_index(impl_, from_, references));
+  ZEF_CO_TRY_ASSIGN(auto& stored, or_storage(impl_.file->accounts()));
+  std::erase_if(stored, [&](const StoredAccount& it) { return it.chain.account == from_ || !it.announced; });
+  std::ranges::stable_partition(stored, [](const StoredAccount& it) { return it.chain.next > SequenceNumber(0); });
+  ZEF_CO_TRY_ASSIGN(const auto& former, or_storage(former_accounts(*impl_.file)));
+  std::vector<Uid> others;
+  for (const StoredAccount& one : stored) others.push_back(one.chain.account);
+  others.insert(others.end(), former.begin(), former.end());
   const std::size_t count = std::min(others.size(), searched_accounts_max);
   const std::size_t at_once = references.size() <= batch_payouts_max ? count : 1;  // each search keeps every tag
   Outcome<void> searched;
   co_await in_parallel(impl_.executor, count, at_once, [&](std::size_t i) {
-    return keep_search_failure(peek_if_used(wallet_, *impl_.quorum, others[i].chain.account, references, found),
-                               searched);
+    return keep_search_failure(peek_if_used(wallet_, *impl_.quorum, others[i], references, found), searched);
   });
   if (!searched) co_return std::unexpected(std::move(searched.error()));
   if (found.empty()) warn_of_unsearched_accounts(others.size() - count);

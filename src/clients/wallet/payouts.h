@@ -19,8 +19,12 @@ struct Payout {
 inline constexpr std::size_t batch_payouts_max = decltype(Transfer::payments)::max_size_allowed / 2;
 // A tag depends on its account, so only the wallet that paid knows that another account has used a reference. A copy
 // searches this many other accounts instead, each at the cost of the history that it lacks, and warns of the rest.
+// An unmarked wallet searches only the history in its file, which adds no round trip to a payment.
 inline constexpr std::size_t searched_accounts_max = 16;
 void warn_of_unsearched_accounts(std::size_t count);
+// wallet_transfer.cpp: the account's certified payment in the file that has the reference's tag, in either spelling.
+[[nodiscard]] Result<std::optional<Request>> find_tagged_payment(Wallet::Impl& impl, const Uid& account,
+                                                                 const std::string& reference);
 
 // The request for the longest prefix of `payouts` that is valid and costs at most `funds`. It may have no payments.
 [[nodiscard]] Request next_batch(const Network& network, const Uid& from, std::span<const Payout> payouts,
@@ -45,7 +49,7 @@ class Payouts {
   // Completes the pending operation of the account, if any.
   [[nodiscard]] Task<Outcome<void>> finish_pending();
   [[nodiscard]] Result<KnownReferences> known_references();
-  // The payments that other accounts of a copy have made under these references, by index. Changes nothing.
+  // The transfers that other accounts, also former ones, have made under these references, by index. Changes nothing.
   using Found = std::map<std::size_t, ReferencedPayment>;
   [[nodiscard]] Task<Outcome<Found>> find_in_other_accounts(std::vector<std::string> references);
   // Visits each request of the account below `end`, from the file or else from the validators, and then the one that the

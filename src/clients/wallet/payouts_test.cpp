@@ -17,9 +17,9 @@ class Batches : public PayerAndNewcomer {
   }
   Task<Outcome<void>> pay_all(Person& who, std::vector<Payout> payouts) {
     PayoutRun run(who.wallet(), who.quorum(), a, {});
-    ZEF_CO_TRY_ASSIGN(const auto& plan, co_await run.plan(std::move(payouts)));
+    ZEF_CO_TRY_ASSIGN(auto& plan, co_await run.plan(std::move(payouts)));
     EXPECT_TRUE(plan.problems.empty());
-    co_return co_await run.pay(plan.unpaid, [](std::size_t, Amount) {});
+    co_return co_await run.pay(plan, [](std::size_t, Amount) {});
   }
   std::int64_t received() { return static_cast<std::int64_t>(balance(b) - 1'000'000'000); }
 };
@@ -88,6 +88,31 @@ TEST_F(Batches, are_refused_from_another_account_also_by_a_restored_backup) {
   }
 }
 
+TEST_F(Batches, of_a_copy_are_refused_from_another_account_by_the_original_after_a_sync) {
+  Person copy(alice, directory / "copy");
+  ASSERT_TRUE(net.run(pay_all(copy, rows(0, 2))));
+  ASSERT_TRUE(net.run(copy->transfer_once(a, to(b, 1000), "/row 2")) && net.run(alice->sync(a)));
+  Payouts payouts(alice.wallet(), b);
+  const auto found = net.run(payouts.find_in_other_accounts({"row 0", "row 1", "row 2", "row 3"})).value();
+  ASSERT_EQ(found.size(), 3U);
+  EXPECT_EQ(found.at(1).request.account, a);
+  EXPECT_EQ(found.at(2).request.sequence_number, SequenceNumber(1));
+}
+
+TEST_F(Batches, that_a_copy_pays_after_the_plan_count_as_paid_earlier) {
+  Person copy(alice, directory / "copy");
+  PayoutRun run(alice.wallet(), alice.quorum(), a, {});
+  PayoutPlan plan = net.run(run.plan(rows(0, 5))).value();
+  ASSERT_TRUE(net.run(pay_all(copy, rows(0, 3))));
+  std::size_t paid_now = 0;
+  ASSERT_TRUE(net.run(run.pay(plan, [&](std::size_t count, Amount) { paid_now += count; })));
+  EXPECT_EQ(paid_now, 2U);
+  EXPECT_EQ(plan.paid, 3U);
+  EXPECT_EQ(plan.paid_by.size(), 3U);
+  EXPECT_TRUE(plan.amount == 2000);
+  EXPECT_EQ(received(), 5000);
+}
+
 TEST_F(Batches, are_found_in_a_history_that_an_earlier_release_has_fetched) {
   Person backup(alice, directory / "backup");
   ASSERT_TRUE(net.run(pay_all(alice, rows(0, 3))));
@@ -131,9 +156,9 @@ TEST_F(Batches, stop_before_a_recipient_that_has_closed_since_the_plan) {
   std::vector<Payout> payouts = rows(0, 200);
   payouts.back().payment.recipient = Account{Uid::genesis(6)};
   PayoutRun run(alice.wallet(), alice.quorum(), a, {});
-  const PayoutPlan plan = net.run(run.plan(payouts)).value();
+  PayoutPlan plan = net.run(run.plan(payouts)).value();
   ASSERT_TRUE(net.run(carol->close(Uid::genesis(6), true)));
-  const auto paid = net.run(run.pay(plan.unpaid, [](std::size_t, Amount) {}));
+  const auto paid = net.run(run.pay(plan, [](std::size_t, Amount) {}));
   EXPECT_TRUE(!paid && paid.error().kind == FailureKind::closed);
   EXPECT_EQ(received(), 128'000);
 }

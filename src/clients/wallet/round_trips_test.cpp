@@ -110,10 +110,10 @@ TEST_F(RoundTrips, of_batches) {
   while (payouts.size() < 3 * batch_payouts_max)
     payouts.push_back({to(b, 500).front(), std::to_string(payouts.size())});
   PayoutRun run(alice.wallet(), alice.quorum(), a, {});
-  const PayoutPlan plan = timed(run.plan(payouts)).value();
+  PayoutPlan plan = timed(run.plan(payouts)).value();
   EXPECT_EQ(counted, 3);
   Balance fees = 0;
-  EXPECT_EQ(trips(run.pay(plan.unpaid, [&](std::size_t, Amount fee) { fees += fee.value(); })), 9);
+  EXPECT_EQ(trips(run.pay(plan, [&](std::size_t, Amount fee) { fees += fee.value(); })), 9);
   EXPECT_TRUE(plan.transfers == 3 && fees == plan.fees);
 }
 

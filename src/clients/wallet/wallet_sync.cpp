@@ -1,11 +1,16 @@
 // Synchronises an account's state and history from the validators. Its credits are read in wallet_credits.cpp.
 #include "client/groups.h"
+#include "wallet/former_accounts.h"
 #include "wallet/spending.h"
 #include "wallet/wallet_impl.h"
 
 namespace zef::wallet {
 
-Task<Outcome<SyncReport>> Wallet::sync(Uid account_uid) { return impl_->sync(std::move(account_uid)); }
+Task<Outcome<SyncReport>> Wallet::sync(Uid account_uid) {
+  ZEF_CO_TRY_ASSIGN(auto& report, co_await impl_->sync(account_uid));
+  static_cast<void>(co_await find_former_accounts(*impl_, account_uid));  // after a failure, the next sync retries
+  co_return std::move(report);
+}
 
 Task<Outcome<SyncReport>> Wallet::sync_received(Uid account_uid) {
   if (!impl_->quorum) co_return failed(FailureKind::unavailable, not_connected);

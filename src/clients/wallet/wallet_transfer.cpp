@@ -22,6 +22,7 @@
 #include "protocol/effects.h"
 #include "wallet/at_exit.h"
 #include "wallet/openings.h"
+#include "wallet/payouts.h"
 #include "wallet/shared_accounts.h"
 #include "wallet/spending.h"
 #include "wallet/wallet_impl.h"
@@ -60,6 +61,19 @@ ReferencedPayment referenced_part(const NetworkId& network, Request request, con
   if (tag == payments.end()) return {std::move(request), done};
   Request part{request.epoch, request.account, request.sequence_number, request.previous, Transfer{{*(tag - 1), *tag}}};
   return {std::move(part), done, std::make_shared<const Request>(std::move(request))};
+}
+
+Result<std::optional<Request>> find_tagged_payment(Wallet::Impl& impl, const Uid& account,
+                                                   const std::string& reference) {
+  for (const auto& spelling : {std::optional(reference), other_spelling(reference)}) {
+    if (!spelling) continue;
+    const Payment tag = reference_tag(impl.network.id, account, *spelling);
+    ZEF_TRY_ASSIGN(const auto& number, find_either_tag(*impl.file, account, tag));
+    if (!number) continue;
+    ZEF_TRY_ASSIGN(auto& stored, impl.file->request(account, *number));
+    if (stored) return referenced_part(impl.network.id, std::move(stored->request), *spelling, true).request;
+  }
+  return std::nullopt;
 }
 
 bool is_tagged_for(const NetworkId& network, const Request& request, const std::string& reference) {

@@ -24,6 +24,10 @@ constexpr const char* unknown_groups =
     "the old phrase can still approve for any shared account that this wallet does not list, as after a restore, "
     "because validators cannot find accounts by member. For each, run 'zef wallet adopt ACCOUNT', then 'zef wallet "
     "rotate ACCOUNT --out FILE'";
+constexpr const char* unknown_cheques =
+    "the old phrase can still claim the open cheques of a closed or given-away account that this wallet never saw. "
+    "'zef wallet sync', then 'zef wallet cheque list', finds those of accounts closed into its own. For all, list them "
+    "in a wallet from 'zef wallet restore --everywhere --empty' with the old phrase. Cancel each in this wallet";
 
 // Why the rekey is unfinished. A missing quorum counts only if it is the sole cause, because a retry then suffices.
 client::Failure rekey_failure(const wallet::RekeyReport& done) {
@@ -74,7 +78,7 @@ std::string rekey_text(const wallet::RekeyReport& done, const std::vector<protoc
     text +=
         "The accounts that this wallet knows are out of the old phrase's reach. Make a new "
         "backup, and replace the copies. Give out only new keys from 'zef wallet key'.\n";
-  return text + "warning: " + unknown_groups + "\n";
+  return text + "warning: " + unknown_groups + "\nwarning: " + unknown_cheques + "\n";
 }
 
 Exit rekey(const RekeyFlags& flags) {
@@ -99,7 +103,7 @@ Exit rekey(const RekeyFlags& flags) {
         {{"account", one.account.text()}, {"error", client::to_string(one.why.kind)}, {"message", one.why.message}});
   codec::Json json = json_with({{"ok", done.finished()},
                                 {"resumed", resumed},
-                                {"warnings", codec::Json::array({unknown_groups})},
+                                {"warnings", codec::Json::array({unknown_groups, unknown_cheques})},
                                 {"moved", codec::to_json(done.moved)},
                                 {"not_moved", std::move(unmoved)},
                                 {"aborted", codec::to_json(done.aborted)},

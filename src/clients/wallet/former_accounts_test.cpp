@@ -1,0 +1,52 @@
+#include "wallet/former_accounts.h"
+
+#include "wallet/cheques.h"
+#include "wallet/payouts.h"
+#include "wallet/testing/payees.h"
+
+namespace zef::wallet::testing {
+namespace {
+
+class FormerAccounts : public PayerAndNewcomer {
+ protected:
+  // Alice claims a cheque of another wallet.
+  Uid receive_account() {
+    Cheques writer(carol.wallet()), claimer(alice.wallet());
+    ChequeLink link = net.run(writer.write(Uid::genesis(6), Amount(500'000))).value().link;
+    Uid account = link.cheque;
+    EXPECT_TRUE(net.run(claimer.claim(std::move(link))));
+    return account;
+  }
+  void close_into_b(Person& who, const Uid& account) {
+    ASSERT_TRUE(net.run(who->transfer(account, to(b, 100'000))) && net.run(who->close(account, true)));
+    ASSERT_GT(balance(b), 0);
+  }
+
+  Person carol{net, directory / "carol", 6, 1};
+  Person backup{alice, directory / "backup"};
+};
+
+TEST_F(FormerAccounts, lose_their_cheques_in_a_rekey) {
+  const Uid former = receive_account();
+  Cheques cheques(alice.wallet());
+  const Uid cheque = net.run(cheques.write(former, Amount(300'000))).value().link.cheque;
+  close_into_b(alice, former);
+  ASSERT_TRUE(net.run(backup->sync_received(b)) && backup->begin_rekey(crypto::RecoveryPhrase::generate()));
+  EXPECT_EQ(net.run(backup->finish_rekey(std::chrono::seconds(60))).value().cancelled_cheques, std::vector{cheque});
+}
+
+TEST_F(FormerAccounts, are_searched_for_references_unlike_those_of_strangers) {
+  const Uid former = receive_account();
+  ASSERT_TRUE(net.run(alice->transfer_once(former, to(Uid::genesis(7), 1000), "own")));
+  ASSERT_TRUE(net.run(carol->transfer_once(Uid::genesis(6), to(Uid::genesis(7), 1000), "foreign")));
+  close_into_b(alice, former);
+  close_into_b(carol, Uid::genesis(6));
+  ASSERT_TRUE(net.run(backup->sync(b)));
+  Payouts payouts(backup.wallet(), b);
+  const auto found = net.run(payouts.find_in_other_accounts({"own", "foreign"})).value();
+  ASSERT_EQ(found.size(), 1U);
+  EXPECT_EQ(found.at(0).request.account, former);
+}
+
+}  // namespace
+}  // namespace zef::wallet::testing
