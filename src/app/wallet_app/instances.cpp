@@ -4,6 +4,7 @@
 
 #include "wallet/settlement_recipients.h"
 #include "wallet_app/amounts.h"
+#include "wallet_app/operations.h"
 
 namespace zef::wallet_app {
 
@@ -181,6 +182,8 @@ Attempt<std::optional<ExitCode>> lock(WalletSession& session, const InstanceFlag
     if (const std::string what = objection(about, at_least, flags.currency); !what.empty())
       return reject("not_acceptable", what);
     ZEF_TRY(review_own_legs(session, about, unsigned_yet));
+    if (about.swap)
+      for (const Uid& account : unsigned_yet) warn_of_open_cheques(session, account);
     if (!flags.yes)
       ZEF_TRY(
           confirm(fmt::format("\nLock {} {}? The lock lasts until all participants have locked or one of them aborts.",

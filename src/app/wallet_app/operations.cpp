@@ -19,18 +19,6 @@ using client::Completed;
 using client::Outcome;
 using protocol::Uid;
 
-// For an account that leaves the wallet: a restored wallet may not find the account, and so its cheques.
-void warn_of_open_cheques(WalletSession& session, const Uid& writer) {
-  const auto known = wallet::Cheques(*session.wallet).known().value_or(std::vector<wallet::Cheque>());
-  const auto count = std::ranges::count_if(
-      known, [&](const wallet::Cheque& one) { return !has_ended(one.state) && one.uid.parent() == writer; });
-  if (count > 0)
-    print_err(
-        "account {0} has written {1}, which can still be claimed or cancelled. A wallet restored from the phrase may "
-        "need 'zef wallet cheque list --from {0}' to find them\n",
-        writer.text(), counted(static_cast<std::size_t>(count), "open cheque"));
-}
-
 // C4: fees that are credited to a closed account are burned.
 void warn_of_reward_account(const WalletSession& session, const Uid& account) {
   for (const protocol::ValidatorInfo& validator : session.quorum->network().newest().committee.validators())
@@ -153,6 +141,17 @@ Task<Outcome<Completed>> completion_of(Task<Outcome<wallet::Opened>> opening) {
 }
 
 }  // namespace
+
+void warn_of_open_cheques(WalletSession& session, const Uid& writer) {
+  const auto known = wallet::Cheques(*session.wallet).known().value_or(std::vector<wallet::Cheque>());
+  const auto count = std::ranges::count_if(
+      known, [&](const wallet::Cheque& one) { return !has_ended(one.state) && one.uid.parent() == writer; });
+  if (count > 0)
+    print_err(
+        "account {0} has written {1}, which can still be claimed or cancelled. A wallet restored from the phrase may "
+        "need 'zef wallet cheque list --from {0}' to find them\n",
+        writer.text(), counted(static_cast<std::size_t>(count), "open cheque"));
+}
 
 Exit open_account(const OperationFlags& flags) {
   ZEF_TRY_ASSIGN(const auto& funding, parse_amount(flags.funding, flags.currency));

@@ -27,14 +27,16 @@ Task<Outcome<void>> peek_if_used(Wallet& wallet, QuorumDriver& quorum, Uid accou
 
 Result<Payouts::Found> find_in_tag_index(Wallet::Impl& impl, const Uid& from,
                                          const std::vector<std::string>& references) {
+  constexpr std::size_t searches_max = 4096;  // pairs of an account and a reference
+  const std::uint64_t accounts_max = std::max(searched_accounts_max, searches_max / references.size());
   Payouts::Found found;
   Database& database = impl.file->database();
   ZEF_TRY_ASSIGN(const bool has_tags, has_table(database, "transfer_tags"));
   if (!has_tags) return found;
   ZEF_TRY_ASSIGN(const auto& others,
                  database.all("SELECT uid FROM accounts WHERE uid != ? AND EXISTS "
-                              "(SELECT 1 FROM transfer_tags WHERE transfer_tags.uid = accounts.uid)",
-                              read_uid, from.text()));
+                              "(SELECT 1 FROM transfer_tags WHERE transfer_tags.uid = accounts.uid) LIMIT ?",
+                              read_uid, from.text(), accounts_max));
   for (const Uid& account : others)
     for (std::size_t i = 0; i < references.size(); ++i) {
       ZEF_TRY_ASSIGN(auto& paid, find_tagged_payment(impl, account, references[i]));

@@ -25,7 +25,8 @@ constexpr const char* unknown_groups =
     "because validators cannot find accounts by member. For each, run 'zef wallet adopt ACCOUNT', then 'zef wallet "
     "rotate ACCOUNT --out FILE'";
 constexpr const char* unknown_cheques =
-    "the old phrase can still claim the open cheques of a closed or given-away account that this wallet never saw. "
+    "the old phrase can still claim the open cheques of a closed, swapped or given-away account that this wallet never "
+    "saw. "
     "'zef wallet sync', then 'zef wallet cheque list', finds those of accounts closed into its own. For all, list them "
     "in a wallet from 'zef wallet restore --everywhere --empty' with the old phrase. Cancel each in this wallet";
 
