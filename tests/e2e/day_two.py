@@ -1,7 +1,9 @@
 """Operating a network of `zef validator` processes, each with the directory and configuration of the first guide."""
 
 import os
+import resource
 import shutil
+import socket
 import unittest
 import urllib.request
 from pathlib import Path
@@ -119,6 +121,15 @@ class Alone(Operators):
     def setUp(self):
         super().setUp()
         self.found_all("alpha")
+
+    def test_idle_clients_leave_descriptors_for_the_store(self):
+        server = self.start("alpha", preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_NOFILE, (128, 512)))
+        for listener in ("client", "gateway"):
+            address = ("127.0.0.1", int(server.line[listener].rpartition(":")[2]))
+            for _ in range(300):
+                self.addCleanup(socket.create_connection(address, source_address=("127.0.0.2", 0)).close)
+        self.assertIn("is lowered to 128 to fit the limit of 512 open files", server.errors())
+        self.pay()
 
     def test_a_signer_added_later_signs_in_every_wake(self):
         done("validator", "init", "alpha", "--signer", self.new_address())

@@ -13,6 +13,7 @@
 #include "crypto/keys.h"
 #include "crypto/verify_path.h"
 #include "demo/demo.h"
+#include "net/descriptor_limit.h"
 #include "net/system_rng.h"
 #include "wallet/cheque_link.h"
 
@@ -237,6 +238,7 @@ int run_program(int argc, const char* const* argv, AddDrills add_drills) {
 
 int run_process(int argc, const char* const* argv, AddDrills add_drills) {
   std::signal(SIGPIPE, SIG_IGN);  // a closed socket or pipe fails one write, not the process
+  net::raise_descriptor_limit();
   auto ready = add_drills == add_drills_names ? forward_to_drills_program(argc, argv) : Result<void>();
   if (ready) ready = crypto::protect_process();
   if (!ready) return print_error(ready.error(), asks_for_json(arguments_of(argc, argv)));

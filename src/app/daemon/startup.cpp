@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/log.h"
+#include "net/descriptor_limit.h"
 #include "net/own_address.h"
 
 namespace zef::daemon {
@@ -31,6 +32,16 @@ Result<std::unique_ptr<ServerLogs>> Startup::open_logs(const LogFlags& flags, lo
   if (!unused.of_other_roles.empty())
     log::info("cli", "this role ignores the settings {}", fmt::format("{}", fmt::join(unused.of_other_roles, ", ")));
   return std::move(logs);
+}
+
+std::size_t fit_max_connections(std::size_t wanted, std::size_t servers) {
+  const std::size_t fitting = net::connections_that_fit(wanted, servers);
+  if (fitting < wanted)
+    log::warning("cli",
+                 "--max-connections {} is lowered to {} to fit the limit of {} open files: raise the hard limit "
+                 "(ulimit -Hn, LimitNOFILE)",
+                 wanted, fitting, net::descriptor_limit());
+  return fitting;
 }
 
 Result<void> check_listeners(std::initializer_list<ListenFlag> listeners) {

@@ -8,6 +8,7 @@
 #include "drills/commands.h"
 #include "drills/https_wallets.h"
 #include "drills/stand_in_testbed.h"
+#include "net/descriptor_limit.h"
 
 namespace zef::drills {
 
@@ -30,14 +31,11 @@ constexpr std::size_t committee_size = 4;
 constexpr std::array measured_kinds{ProcessKind::gateway, ProcessKind::balancer, ProcessKind::worker,
                                     ProcessKind::controller};
 
-Result<void> allow_descriptors(std::uint64_t connections) {
+Result<void> check_descriptors(std::uint64_t connections) {
   constexpr std::uint64_t others = 512;
-  rlimit limit{};
-  ::getrlimit(RLIMIT_NOFILE, &limit);
-  limit.rlim_cur = limit.rlim_max;
-  if (::setrlimit(RLIMIT_NOFILE, &limit) == 0 && connections + others <= limit.rlim_max) return {};
+  if (connections + others <= net::descriptor_limit()) return {};
   return invalid_usage("{} connections exceed this process's limit of {} open files: lower --wallets, or add --alone",
-                       connections, limit.rlim_max);
+                       connections, net::descriptor_limit());
 }
 
 // The first of the usable cores, and the others. A single core is shared.
@@ -173,7 +171,7 @@ class WalletsBench {
 };
 
 Result<ExitCode> bench_wallets(const WalletsFlags& flags) {
-  ZEF_TRY(allow_descriptors(flags.wallets * (flags.alone ? 1 : committee_size)));
+  ZEF_TRY(check_descriptors(flags.wallets * (flags.alone ? 1 : committee_size)));
   ZEF_TRY_ASSIGN(const auto& keys, localnet::ScratchDirectory::make("tls"));
   ZEF_TRY(net::make_internal_ca(keys->path()));
   ZEF_TRY_ASSIGN(const auto& files, net::make_node_certificate(keys->path(), "gateway"));

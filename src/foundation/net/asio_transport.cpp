@@ -13,6 +13,7 @@
 #include "net/asio_acceptor.h"
 #include "net/asio_connection.h"
 #include "net/crowds.h"
+#include "net/descriptor_limit.h"
 #include "net/tls_keys.h"
 
 namespace zef::net {
@@ -75,7 +76,7 @@ class ListenerCore : public std::enable_shared_from_this<ListenerCore> {
     const auto core =
         std::make_shared<ConnectionCore>(loop_, std::move(socket), limits_, std::move(session), std::move(peer));
     if (!tls_) return deliver(core);
-    if (handshakes_.size() >= handshakes_max) {
+    if (handshakes_.size() >= handshakes_allowed_) {
       const ConnectionId other = eviction_.who_gives_way_to(core->peer()).value_or(handshakes_.begin()->first);
       take_from_handshakes(other)->abandon();
     }
@@ -109,6 +110,7 @@ class ListenerCore : public std::enable_shared_from_this<ListenerCore> {
 
   Loop& loop_;
   const Limits limits_;
+  const std::size_t handshakes_allowed_ = std::clamp<std::size_t>(descriptor_limit() / 8, 1, handshakes_max);
   std::shared_ptr<TlsKeys> tls_;
   Tcp::acceptor acceptor_;
   OnAccept on_accept_;

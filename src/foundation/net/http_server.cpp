@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "net/asio_acceptor.h"
+#include "net/descriptor_limit.h"
 #include "net/http_connection.h"
 #include "net/loop_impl.h"
 // After Asio, which this module compiles once.
@@ -162,6 +163,7 @@ Result<std::unique_ptr<HttpServer>> HttpServer::serve(Loop& loop, const Address&
   else
     ZEF_TRY_SET(acceptor, open_local_acceptor(loop, options.door.socket));
   auto state = std::make_shared<State>(loop, std::move(*acceptor), std::move(handler), options);
+  state->shared->options.connections_max = connections_that_fit(options.connections_max);
   state->accept();
   return std::unique_ptr<HttpServer>(new HttpServer(std::move(state)));
 }

@@ -97,6 +97,7 @@ Result<ExitCode> run_balancer(const BalancerFlags& flags, const Startup& startup
                                                             : net::make_tcp_transport(process.loop));
   if (startup.dry_run) return ExitCode::ok;
   ZEF_TRY(process.open_store(flags.store));
+  options.server.connections_max = fit_max_connections(options.server.connections_max);
   options.held_bytes_max = flags.held_mib_max << 20;
   balancer::Balancer balancer(process.loop, process.rng, process.store->store(), *transport, std::move(options));
   ZEF_TRY(process.open_metrics(flags.metrics, "balancer", "balancer", /*needs_store=*/false));

@@ -102,7 +102,7 @@ Result<void> run_gateway(const GatewayFlags& flags, const Startup& startup) {
                             .version = std::string(version.number),
                             .page = std::move(page),
                             .operator_view = std::move(operator_view),
-                            .connections_max = flags.connections_max,
+                            .connections_max = fit_max_connections(flags.connections_max),
                             .events_max = flags.web.events_max});
   gateway.router().add({.method = "GET", .path = "/readyz", .summary = "Succeeds until the gateway begins to drain"},
                        [&stop](const rest::Request& /*request*/, rest::Reply reply) {

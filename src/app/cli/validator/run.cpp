@@ -102,14 +102,15 @@ Result<SingleValidator::Options> single_options(const SingleFlags& flags, Server
   if (flags.listen != "off") ZEF_TRY_SET(options.balancer.address, listen_address("--listen", flags.listen));
   if (!flags.tls_listen.empty())
     ZEF_TRY_SET(options.balancer.tls_address, listen_address("--tls-listen", flags.tls_listen));
-  options.balancer.server.connections_max = flags.connections_max + gateway::Upstream::connections;
+  const std::size_t connections_max = fit_max_connections(flags.connections_max, /*servers=*/2);
+  options.balancer.server.connections_max = connections_max + gateway::Upstream::connections;
   options.balancer.hold_time_max = std::chrono::milliseconds(flags.hold_ms);
   options.gateway = {.address = http.address,
                      .listener = http.listener,
                      .version = std::string(version.number),
                      .page = std::move(page),
                      .answer_time_max = options.balancer.hold_time_max + options.balancer.answer_time_max,
-                     .connections_max = flags.connections_max,
+                     .connections_max = connections_max,
                      .events_max = flags.web.events_max};
   return options;
 }
