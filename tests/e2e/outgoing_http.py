@@ -26,6 +26,11 @@ PASSWORD = "Summer#27/a@b%41"
 IN_URL = "Summer#27/a@b%2541"  # only the percent sign is encoded
 
 
+def proxied(address):
+    """The same port of this machine, under a name that is not exempt from proxies as loopback is."""
+    return address.replace("127.0.0.1", "0.0.0.0")
+
+
 class Tunnel(socketserver.BaseRequestHandler):
     """A proxy that needs a password, and leads every CONNECT to its server's `target`."""
 
@@ -54,14 +59,28 @@ class Site(http.server.SimpleHTTPRequestHandler):
         self.server.paths.put(self.path)
 
 
+class LoginPage(Site):
+    """A proxy that responds itself."""
+
+    def do_POST(self):
+        self.rfile.read(int(self.headers["Content-Length"]))
+        self.server.paths.put(self.headers["webhook-id"])
+        self.send_response(self.server.statuses.pop(0) if self.server.statuses else 200)
+        self.send_header("Content-Type", "text/html")
+        self.end_headers()
+
+    def log_message(self, *_):
+        pass
+
+
 class Proxy(Operators):
     def setUp(self):
         super().setUp()
         self.found_all("alpha")
         issue = "openssl req -x509 -newkey ed25519 -nodes -keyout web.key -out web.pem -subj /CN=web"
-        subprocess.run([*issue.split(), "-addext", "subjectAltName=IP:127.0.0.1"], check=True, capture_output=True)
+        subprocess.run([*issue.split(), "-addext", "subjectAltName=IP:0.0.0.0"], check=True, capture_output=True)
         self.proxy = self.run_server(socketserver.ThreadingTCPServer(("127.0.0.1", 0), Tunnel))
-        self.hidden = f"https://{self.new_address()}"  # only the proxy reaches it
+        self.hidden = f"https://{proxied(self.new_address())}"  # only the proxy reaches it
 
     def run_server(self, server):
         server.daemon_threads = True
@@ -105,7 +124,7 @@ class Proxy(Operators):
         )
         self.assertEqual(status.json["state"], "serves")
         without_proxy = self.environment() | {"HTTPS_PROXY": f"http://{closed}"}
-        pay(ready["gateway"], without_proxy)
+        pay(proxied(ready["gateway"]), without_proxy)
         with self.assertRaisesRegex(AssertionError, "proxy is used only for validators with a URL"):
             pay(closed, without_proxy)
 
@@ -137,14 +156,13 @@ class Proxy(Operators):
         run(*ask, env=self.environment())
         self.assertEqual(site.paths.get_nowait(), "/v1/challenge")
 
-    def test_webhooks_use_the_proxy(self):
+    def pay_a_shop(self, webhook, environment):
         self.start("alpha")
-        site = self.hide_site()
         write_private("tokens.json", json.dumps([{"name": "shop", "token": "t" * 32}]))
         write_private("webhook.secret", "whsec_" + base64.b64encode(bytes(32)).decode())
         shutil.copy("wallet.sqlite", "shop.sqlite")
         shop = ("--wallet", "shop.sqlite", *WALLET[2:], *NETWORK)
-        hook = ("--webhook", f"{self.hidden}/hook", "--webhook-secret-file", "webhook.secret")
+        hook = ("--webhook", webhook, "--webhook-secret-file", "webhook.secret")
         self.serve(
             "wallet",
             "serve",
@@ -154,9 +172,22 @@ class Proxy(Operators):
             "--tokens",
             "tokens.json",
             *hook,
-            env=self.environment(),
+            env=environment,
         )
         self.pay()
+
+    def test_a_proxys_own_response_neither_delivers_nor_disables_a_webhook(self):
+        proxy = http.server.ThreadingHTTPServer(("127.0.0.1", 0), LoginPage)
+        proxy.paths, proxy.statuses = queue.Queue(), [200, 410]
+        port = self.run_server(proxy).server_address[1]
+        self.pay_a_shop(self.hidden.replace("https:", "http:"), {"http_proxy": f"http://127.0.0.1:{port}"})
+        sent = []
+        while not sent or sent.count(sent[0]) < 3:
+            sent.append(proxy.paths.get(timeout=patience))
+
+    def test_webhooks_use_the_proxy(self):
+        site = self.hide_site()
+        self.pay_a_shop(f"{self.hidden}/hook", self.environment())
         self.assertEqual(site.paths.get(timeout=patience), "/hook")
 
 

@@ -222,6 +222,7 @@ Task<TransferResult> Client::send(Request request) {
 Task<TransferResult> Client::send_by_any_route(Request request) {
   const bool proxied = prefers_proxy_;
   TransferResult first = co_await send_by(request, proxied);
+  if (first && first->may_be_from_proxy) prefers_proxy_ = false;
   if (!was_not_sent(first)) co_return first;
   TransferResult second = co_await send_by(std::move(request), !proxied);
   if (was_not_sent(second)) {
@@ -230,13 +231,12 @@ Task<TransferResult> Client::send_by_any_route(Request request) {
     co_return std::unexpected(
         TransferError{first.error().kind, fmt::format("{}; through the proxy: {}", direct, through)});
   }
-  // A proxy responds to plain HTTP itself if the server is down, which proves nothing about the route.
-  if (second && second->status / 100 == 2 && !second->header("content-type").starts_with("text/html"))
-    prefers_proxy_ = !proxied;
+  if (second && !second->may_be_from_proxy) prefers_proxy_ = !proxied;
   co_return second;
 }
 
 Task<TransferResult> Client::send_by(Request request, bool proxied) {
+  const bool proxy_can_respond = proxied && !request.url.starts_with("https:");
   TransferResult result = co_await from_callback<TransferResult>([this, &request, proxied](auto done) {
     auto waiting = std::make_shared<decltype(done)>(std::move(done));
     const MonotonicTime deadline = transfers_->deadline_of(request);
@@ -249,6 +249,9 @@ Task<TransferResult> Client::send_by(Request request, bool proxied) {
                                          });
                                        }));
   });
+  if (result && proxy_can_respond)
+    result->may_be_from_proxy =
+        result->status / 100 == 2 ? lower(result->header("content-type")).starts_with("text/html") : !prefers_proxy_;
   if (external_ && !result && result.error().kind == TransferErrorKind::untrusted)
     result.error().message += " (SSL_CERT_FILE names a file of CA certificates to trust)";
   co_return result;

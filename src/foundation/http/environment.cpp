@@ -1,5 +1,7 @@
 #include "http/environment.h"
 
+#include <arpa/inet.h>
+
 #include <cstdlib>
 #include <vector>
 
@@ -9,6 +11,16 @@ namespace zef::http {
 namespace {
 
 bool is_https(std::string_view url) { return url.starts_with("https:"); }
+
+bool names_loopback(std::string_view url) {
+  if (const std::size_t scheme = url.find("://"); scheme != std::string_view::npos) url.remove_prefix(scheme + 3);
+  url = url.substr(0, url.find_first_of("/?#"));
+  url.remove_prefix(url.rfind('@') + 1);  // npos + 1 is 0
+  const std::string host = lower(url.substr(0, url.find(':')));
+  in_addr address{};
+  return url.starts_with("[::1]") || host == "localhost" || host.ends_with(".localhost") ||
+         (host.starts_with("127.") && ::inet_pton(AF_INET, host.c_str(), &address) == 1);
+}
 
 std::string decoded(std::string_view text) { return percent_decoded(text).value_or(std::string(text)); }
 
@@ -34,6 +46,7 @@ std::string process_variable(const char* name) {
 }
 
 std::optional<Proxy> proxy_for(std::string_view url, const Variables& variable) {
+  if (names_loopback(url)) return std::nullopt;
   // Not HTTP_PROXY, which a web server's clients can set for its CGI programs.
   const auto names = is_https(url) ? std::vector{"https_proxy", "HTTPS_PROXY", "all_proxy", "ALL_PROXY"}
                                    : std::vector{"http_proxy", "all_proxy", "ALL_PROXY"};

@@ -20,6 +20,7 @@ struct Proxy {
 };
 
 // Reads the same variables as curl. A password need not be percent-encoded. libcurl applies NO_PROXY itself.
+// A loopback URL has no proxy, which would take it for its own machine.
 [[nodiscard]] std::optional<Proxy> proxy_for(std::string_view url, const Variables& variable = process_variable);
 // SSL_CERT_FILE if the server or its proxy uses https; empty: the system's CAs.
 [[nodiscard]] std::string ca_file_for(std::string_view url, const Variables& variable = process_variable);

@@ -24,6 +24,14 @@ TEST(HttpEnvironment, chooses_the_variable_by_the_scheme) {
   EXPECT_EQ(ca_file_for("http://a", having({{"http_proxy", "https://p"}, {"SSL_CERT_FILE", "f"}})), "f");
 }
 
+TEST(HttpEnvironment, never_proxies_loopback) {
+  const Variables all = having({{"ALL_PROXY", "a"}});
+  for (const char* url : {"http://127.0.0.1:80/a@b", "https://u:p@127.8.0.1", "http://LocalHost?x", "http://[::1]:80"})
+    EXPECT_EQ(proxy_for(url, all), std::nullopt) << url;
+  for (const char* url : {"http://127.example", "http://localhost.example", "http://localhost@a", "http://[::1:2]"})
+    EXPECT_TRUE(proxy_for(url, all)) << url;
+}
+
 TEST(HttpEnvironment, separates_any_password_from_the_address) {
   for (const std::string password : {"plain", "Summer#27", "a/b?c", "a@b", "a:b", "a://b", "100%", "123#"}) {
     EXPECT_EQ(parsed("http://ann:" + password + "@proxy:3128"), (Proxy{"http://proxy:3128", "ann", password}));

@@ -16,6 +16,10 @@ WebhookAttempt judge_attempt(const http::TransferResult& outcome, WallTime now) 
     return {.kind = unsent ? unreachable : rejected, .error = outcome.error().message};
   }
   const int status = outcome->status;
+  if (outcome->may_be_from_proxy)
+    return {.kind = unreachable,
+            .error = fmt::format("status {}, possibly from the proxy: the receiver must respond with 2xx and no HTML",
+                                 status)};
   if (status / 100 == 2) return {};
   const bool is_busy = status == 429 || (status >= 502 && status <= 504);
   return {.kind = status == 410 ? gone : (is_busy ? busy : rejected),

@@ -21,7 +21,7 @@ struct WebhookAttempt {
     delivered,    // 2xx
     rejected,     // any other status, or no response: this event may be the cause
     busy,         // 429, 502, 503, 504
-    unreachable,  // nothing was sent
+    unreachable,  // nothing was sent, or possibly only to a proxy
     gone,         // 410
   };
   Kind kind = Kind::delivered;
