@@ -161,7 +161,8 @@ class ShopFile {
   // ---- webhook deliveries
   [[nodiscard]] Result<std::vector<std::string>> accounts_with_pending();
   [[nodiscard]] Result<std::optional<WebhookDelivery>> first_pending(const std::string& account);
-  [[nodiscard]] Result<std::optional<WebhookDelivery>> first_due_retry(WallTime now);
+  // A retry more than `delay_max` ahead is due too: the clock was set back since.
+  [[nodiscard]] Result<std::optional<WebhookDelivery>> first_due_retry(WallTime now, Duration delay_max);
   [[nodiscard]] Result<void> save(const WebhookDelivery& delivery);
   // Without a status: all that are not delivered.
   [[nodiscard]] Result<std::vector<WebhookDelivery>> deliveries(std::optional<DeliveryStatus> status, Paging page);

@@ -82,12 +82,17 @@ Result<std::optional<WebhookDelivery>> ShopFile::first_pending(const std::string
       delivery_of, account);
 }
 
-Result<std::optional<WebhookDelivery>> ShopFile::first_due_retry(WallTime now) {
-  return database_->first(
-      fmt::format(
-          "{} INDEXED BY events_retrying WHERE delivery = 2 AND next_attempt_ms <= ? ORDER BY next_attempt_ms, id",
-          select_deliveries),
-      delivery_of, to_unix_ms(now));
+Result<std::optional<WebhookDelivery>> ShopFile::first_due_retry(WallTime now, Duration delay_max) {
+  const auto first_that_is = [this](std::string_view comparison, WallTime time) {
+    return database_->first(
+        fmt::format(
+            "{} INDEXED BY events_retrying WHERE delivery = 2 AND next_attempt_ms {} ? ORDER BY next_attempt_ms, id",
+            select_deliveries, comparison),
+        delivery_of, to_unix_ms(time));
+  };
+  auto due = first_that_is("<=", now);
+  if (!due || *due) return due;
+  return first_that_is(">", now + delay_max);
 }
 
 Result<void> ShopFile::save(const WebhookDelivery& delivery) {

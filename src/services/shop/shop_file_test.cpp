@@ -57,6 +57,18 @@ class ShopFileTest : public ::testing::Test {
   const WallTime now_{std::chrono::seconds(1'700'000'000)};
 };
 
+TEST_F(ShopFileTest, a_retry_beyond_the_longest_delay_is_due) {
+  const std::chrono::hours day(24);
+  add({payment(till_, 1, 0, 100)});
+  WebhookDelivery delivery = file_->deliveries(std::nullopt, {}).value().at(0);
+  delivery.status = DeliveryStatus::retrying;
+  delivery.next_attempt = now_ + day;
+  ASSERT_TRUE(file_->save(delivery));
+  EXPECT_FALSE(file_->first_due_retry(now_, day).value());
+  EXPECT_TRUE(file_->first_due_retry(now_ + day, day).value());
+  EXPECT_TRUE(file_->first_due_retry(now_ - day, day).value());
+}
+
 TEST_F(ShopFileTest, a_payment_is_one_event_however_often_it_is_told) {
   add({payment(till_, 0, 1, 5), payment(till_, 0, 2, 6)}, "here");
   open();

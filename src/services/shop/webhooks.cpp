@@ -69,7 +69,13 @@ Task<> Webhooks::deliver_in_order(std::string account) {
 
 Task<> Webhooks::retry_set_aside() {
   while (true) {
-    auto next = file_.first_due_retry(executor_.wall_now());
+    const WallTime now = executor_.wall_now();
+    // No pause is that long, even as save_state() rounds it up, so the clock was set back.
+    if (paused_until_ > now + retry_after_max + std::chrono::seconds(1)) {
+      paused_until_ = {};
+      static_cast<void>(save_state());  // otherwise the next start ends the pause again
+    }
+    auto next = file_.first_due_retry(now, std::max(options_.retries.delay_max, retry_after_max));
     if (state() != State::active || !next || !*next || !co_await attempt(std::move(**next)))
       co_await sleep_for(executor_, webhook_tick);
   }
