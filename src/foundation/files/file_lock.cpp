@@ -18,7 +18,15 @@ constexpr int lock_file_flags = O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW;
 }  // namespace
 
 Result<FileLock> FileLock::take(const std::filesystem::path& path) {
-  return acquire(Descriptor(::open(path.c_str(), lock_file_flags, 0600)), path);
+  const Descriptor directory(::open((path.parent_path() / ".").c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
+  struct stat parent{};
+  if (!directory.valid() || ::fstat(directory.get(), &parent) != 0) return io_error("open", path);
+  const std::string name = path.filename().string();
+  Descriptor created(::openat(directory.get(), name.c_str(), lock_file_flags | O_EXCL, 0600));
+  if (!created.valid())
+    return acquire(Descriptor(::openat(directory.get(), name.c_str(), lock_file_flags, 0600)), path);
+  [[maybe_unused]] const int refused = ::fchown(created.get(), parent.st_uid, parent.st_gid);  // only root may
+  return acquire(std::move(created), path);
 }
 
 Result<FileLock> FileLock::take_beside(const std::filesystem::path& path) {

@@ -13,7 +13,8 @@ namespace zef::files {
 
 class FileLock {
  public:
-  // Makes the file (0600) if it is missing; never through a symbolic link. refused: another process holds it.
+  // Makes the file (0600) if it is missing; never through a symbolic link. Root gives it to the directory's owner, who
+  // would otherwise be locked out. refused: another process holds it.
   [[nodiscard]] static Result<FileLock> take(const std::filesystem::path& path);
   // Locks a file that write_file() replaces, through a hidden file beside it. Follows links as write_file() does.
   [[nodiscard]] static Result<FileLock> take_beside(const std::filesystem::path& path);

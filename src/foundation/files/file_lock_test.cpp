@@ -1,6 +1,7 @@
 #include "files/file_lock.h"
 
 #include <gtest/gtest.h>
+#include <sys/stat.h>
 
 #include <optional>
 
@@ -27,6 +28,14 @@ TEST_F(FileLocks, are_held_once_and_free_when_their_holder_goes) {
   EXPECT_EQ(second.error().kind, ErrorKind::refused);
   first.reset();
   EXPECT_TRUE(FileLock::take(path_));
+}
+
+TEST_F(FileLocks, belong_to_the_owner_of_their_directory) {
+  if (::chown(directory_.path().c_str(), 12345, 12345) != 0) GTEST_SKIP() << "needs root";
+  ASSERT_TRUE(FileLock::take(path_));
+  struct stat status{};
+  ASSERT_EQ(::stat(path_.c_str(), &status), 0);
+  EXPECT_EQ(status.st_uid, 12345U);
 }
 
 TEST_F(FileLocks, say_who_signed_them) {
