@@ -87,6 +87,7 @@ Result<void> WalletFile::copy_to(const std::filesystem::path& path) {
     if (is_present(target)) return std::unexpected(machine_error(target, EEXIST));
   ZEF_TRY_ASSIGN(const auto& shop_path, shop_file());
   const bool shop = shop_path && is_present(*shop_path);  // a shop that is gone must not prevent a backup of the keys
+  if (shop_path && !shop && errno != ENOENT && errno != ENOTDIR) return files::io_error("read", *shop_path);
   if (shop) {
     ZEF_TRY_ASSIGN(const auto& database, Database::open(*shop_path));
     ZEF_TRY(write_snapshot(*database, shop_copy, nullptr));

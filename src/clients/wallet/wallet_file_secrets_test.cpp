@@ -132,6 +132,9 @@ TEST_F(WalletSecrets, a_new_phrase_survives_the_loss_of_the_wal) {
 }
 
 TEST_F(WalletSecrets, a_backup_has_what_the_running_shop_has_committed) {
+  std::filesystem::create_symlink("loop", directory / "loop");  // unreadable for root too
+  ASSERT_TRUE(alice->set_shop_file(directory / "loop/state"));
+  EXPECT_FALSE(alice->backup(directory / "incomplete"));
   const std::filesystem::path state = directory / "elsewhere";
   ASSERT_TRUE(alice->set_shop_file(state));
   ASSERT_TRUE(alice->backup(directory / "early"));

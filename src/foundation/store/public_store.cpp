@@ -210,7 +210,10 @@ Result<std::unique_ptr<ObjectStore>> open_plain(Executor& executor, std::string_
         fmt::format("\"{}\": not a readable location; use a directory, https://, s3://, azure:// or gcs://", url));
   const std::filesystem::path directory = std::filesystem::path(url) / part;
   std::error_code error;
-  if (!std::filesystem::is_directory(directory, error))
+  const std::filesystem::file_status status = std::filesystem::status(directory, error);
+  if (!std::filesystem::status_known(status))
+    return fail(ErrorKind::io, fmt::format("cannot read {}: {}", directory.string(), error.message()));
+  if (!std::filesystem::is_directory(status))
     return fail(ErrorKind::not_found, fmt::format("{}: there is no such directory", directory.string()));
   return std::make_unique<ReadDirectory>(directory);
 }

@@ -54,6 +54,8 @@ TEST_F(PublicStoreTest, reads_a_folder_that_a_local_store_wrote_and_writes_nothi
     EXPECT_EQ(put.error().kind, StoreErrorKind::denied);
   }
   EXPECT_EQ(open_public_store(executor_, rng_, directory / "nothing", "certified").error().kind, ErrorKind::not_found);
+  std::filesystem::create_symlink("loop", directory / "loop");  // unreadable for root too
+  EXPECT_EQ(open_public_store(executor_, rng_, directory / "loop", "certified").error().kind, ErrorKind::io);
 }
 
 TEST_F(PublicStoreTest, reads_from_a_web_server_that_is_busy_now_and_then) {
