@@ -24,16 +24,17 @@ using namespace terminal;
 
 namespace {
 
-// Two public buckets, or none.
+// Both public URLs, or none.
 struct PublicFlags {
   ledger::PublicUrls urls;
 
   void add_to(CLI::App& app) {
-    app.add_option("--certified", urls.certified,
-                   "URL of a publicly readable bucket in which to publish certified operations. Needs --states. "
-                   "Payments, balances and memos become public permanently");
+    app.add_option(
+        "--certified", urls.certified,
+        "Where to publish certified operations: URL/certified, in a publicly readable bucket. Needs --states. "
+        "Payments, balances and memos become public permanently");
     app.add_option("--states", urls.states,
-                   "URL of a second publicly readable bucket in which to publish account states. Needs --certified");
+                   "Where to publish account states: URL/states, beside the URL/certified of --certified");
   }
   [[nodiscard]] Result<void> check() const {
     if (urls.certified.empty() != urls.states.empty())
@@ -46,8 +47,28 @@ struct PublicFlags {
   }
 };
 
+// The X of X/part; nullopt if the URL ends otherwise. Parameters, such as credentials, may differ between the parts.
+std::optional<std::string_view> parent_of_part(std::string_view url, std::string_view part) {
+  if (!store::directory_of_store(url)) url = url.substr(0, url.find('?'));
+  while (url.ends_with('/')) url.remove_suffix(1);
+  if (!url.ends_with(fmt::format("/{}", part))) return std::nullopt;
+  url.remove_suffix(part.size() + 1);
+  return url.ends_with(":/") ? std::nullopt : std::optional(url);  // a bucket's name is no prefix
+}
+
+// Only a warning, because a web server may map any two locations below one address.
+void warn_unless_one_source(const ledger::PublicUrls& urls) {
+  const auto parent = parent_of_part(urls.certified, "certified");
+  if (urls.certified.empty() || (parent && parent == parent_of_part(urls.states, "states"))) return;
+  print_err(
+      "warning: audits and mirrors of this validator will fail, because they read certified/ and states/ below one "
+      "URL. Use --certified URL/certified --states URL/states in one bucket, unless a web server or CDN serves both "
+      "locations that way\n");
+}
+
 // Before anything relies on them.
 Result<void> check_public(const ledger::PublicUrls& urls, const ledger::StoreIdentity& identity) {
+  warn_unless_one_source(urls);
   for (const std::string& url : {urls.certified, urls.states}) {
     if (url.empty()) continue;
     StoreAccess access;
