@@ -130,8 +130,14 @@ Task<Result<void>> Publication::publish(Occasion occasion) {
 }
 
 Task<Result<void>> Publication::publish_round(Round& round) {
-  parts_.shards.for_each([&](ShardId id, const ServedShard& owned) { round.epochs[id] = owned.epoch; });
+  bool converting = false;
+  parts_.shards.for_each([&](ShardId id, const ServedShard& owned) {
+    round.epochs[id] = owned.epoch;
+    converting |= !owned.history.empty();
+  });
   ZEF_CO_TRY_SET(round.seen, co_await publisher_->newest());
+  // The first head waits for the conversion: auditors would find credits from unpublished shards overdue.
+  if (converting && round.seen == 0) co_return Result<void>{};
   // Z2. If the head is still Active now, every successor will see this public head or a later one, and its book sets
   // will win over ours (books::put_book_set), however long this worker pauses from here on.
   if (!mutant("zombie_publishes")) ZEF_CO_TRY(co_await ledger::check_active(parts_.store, parts_.self));

@@ -187,6 +187,20 @@ TEST_F(PublicationAcrossActivations, a_start_publishes_what_a_killed_worker_exec
   }
 }
 
+TEST_F(PublicationAcrossActivations, short_lives_convert_legacy_history_before_the_first_head) {
+  validator.use_format(ledger::StoreFormat::places);
+  start(fast);
+  all_pay();
+  rest();
+  validator.use_format(ledger::StoreFormat::books);
+  for (std::size_t life = 0; life <= ledger::group_count && heads() == 0; ++life) {
+    start(fast);
+    executor.advance(options.conversion.pause * 3 / 2);
+    rest();
+  }
+  EXPECT_TRUE(all_is_public());
+}
+
 TEST_F(PublicationAcrossActivations, short_lives_work_off_a_backlog) {
   options.books.compact_from = 100;
   for (int life = 0; life < 20; ++life) {

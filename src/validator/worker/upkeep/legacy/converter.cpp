@@ -24,13 +24,25 @@ ArchiveName archive_of(const History::Position& position) {
 }  // namespace
 
 Task<> Converter::run() {
-  for (std::size_t group = 0;; group = (group + 1) % ledger::group_count) {
+  for (;;) {
+    for (std::size_t group = 0; group < ledger::group_count; ++group) {
+      if (!has_work(group)) continue;  // without a pause, so that short activations reach the last group
+      if (const auto done = co_await convert(group); !done && !store::is_store_outage(done.error()))
+        log::warning("worker", "cannot convert the history of group {} to books, will retry: {}", group,
+                     done.error().message);
+      co_await sleep_for(parts_.executor, options_.pause);
+    }
     co_await sleep_for(parts_.executor, options_.pause);
-    if (!parts_.books.writes_books()) continue;
-    if (const auto done = co_await convert(group); !done && !store::is_store_outage(done.error()))
-      log::warning("worker", "cannot convert the history of group {} to books, will retry: {}", group,
-                   done.error().message);
   }
+}
+
+bool Converter::has_work(std::size_t group) const {
+  if (!parts_.books.writes_books()) return false;
+  for (std::size_t i = 0; i < ledger::group_size; ++i) {
+    const ServedShard* owned = parts_.shards.find(ledger::shard_in(group, i));
+    if (owned != nullptr && !owned->history.empty()) return true;
+  }
+  return false;
 }
 
 Task<Result<void>> Converter::convert(std::size_t group) {

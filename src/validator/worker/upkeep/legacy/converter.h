@@ -15,7 +15,7 @@ namespace zef::worker {
 class Converter {
  public:
   struct Options {
-    Duration pause = std::chrono::seconds(10);  // before a group
+    Duration pause = std::chrono::seconds(10);  // after a converted group, and between passes
     std::size_t book_bytes = 8U << 20;          // of records, for one book
   };
   struct Parts {
@@ -42,6 +42,7 @@ class Converter {
   using Shards = std::map<protocol::ShardId, Shard>;
 
   Task<> run();
+  [[nodiscard]] bool has_work(std::size_t group) const;
   Task<Result<void>> convert(std::size_t group);
   // Reads each account's next records from a few archives. Returns the bytes read, or 0 at the end.
   Task<Result<std::size_t>> read_some(Shards& shards);
