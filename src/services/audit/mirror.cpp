@@ -233,9 +233,13 @@ Task<Result<std::optional<Bytes>>> Mirror::find_fork(const NewestHead& newest) {
 Task<Result<void>> Mirror::note_denied_epoch(const NewestHead& newest) {
   if (!newest.unreadable_epoch) co_return Result<void>();
   ZEF_CO_TRY(co_await certified_.probe(books::head_key(UINT64_MAX), head_bytes_max));
-  (certified_.denial() ? metrics_.warnings : metrics_.gaps)
-      .push_back(fmt::format("the next epoch, if there is one, was not copied ({}): check the source's permissions",
-                             newest.unreadable_epoch->message));
+  const bool denies_missing = static_cast<bool>(certified_.denial());
+  (denies_missing ? metrics_.warnings : metrics_.gaps)
+      .push_back(fmt::format(
+          "the next epoch, if there is one, was not copied ({}): {}", newest.unreadable_epoch->message,
+          denies_missing
+              ? "this is normal for a source that denies access to missing files, as a bucket that allows only GET does"
+              : "check the source's permissions"));
   co_return Result<void>();
 }
 

@@ -196,6 +196,7 @@ TEST_F(SourceTest, a_mirror_reports_the_heads_and_epochs_that_it_could_not_copy)
   EXPECT_EQ(gaps_and_warnings(), std::pair(1UL, 0UL));
   Bucket::put(*bucket_.certified, books::head_key(UINT64_MAX), page);
   EXPECT_EQ(gaps_and_warnings(), std::pair(0UL, 1UL)) << "this host may deny access to all that it lacks";
+  EXPECT_TRUE(mirror(bucket_, testing::Buckets()).value().warnings.at(0).contains("this is normal"));
   ASSERT_TRUE(bucket_.certified->del(ledger::epoch_key(Epoch(1))));
   Bucket::put(*bucket_.certified, books::head_key(3), page);
   EXPECT_EQ(gaps_and_warnings(), std::pair(1UL, 0UL));
