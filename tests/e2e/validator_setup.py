@@ -166,7 +166,8 @@ class Setup(Case):
 
     def test_descriptors_and_geneses_that_do_not_fit_are_refused(self):
         self.init("alpha")
-        done("validator", "init", "alpha", "--address", "https://alpha.example")
+        hint = done("validator", "init", "alpha", "--address", "https://alpha.example").err
+        self.assertIn("set http-listen, https, certificate and certificate-key in [validator]", hint)
         self.init("beta", "--network-name", "other")
         shared = ("--name", "c", "--address", "127.0.0.1:1", "--store", f"file://{self.root}/alpha/store")
         self.refused(4, "belongs to a validator already", "validator", "init", "c", *shared)

@@ -41,13 +41,6 @@ std::string remainder_of(const client::SweepReport& report, const std::string& n
   return std::ranges::count(report.silent, name) > 0 ? name + " does not respond" : "";
 }
 
-// The settings with which `zef validator` serves such an address without a proxy.
-std::string_view listener_keys(const std::string& address) {
-  if (address.starts_with("tls://")) return "tls-listen, certificate and certificate-key";
-  if (address.starts_with("https://")) return "http-listen, https, certificate and certificate-key";
-  return address.starts_with("http://") ? "http-listen" : "listen";
-}
-
 using config::toml_string;
 
 config::NewKeys keys_of(const ValidatorDirectory& directory, const RecoveryRecord& record) {
@@ -418,6 +411,12 @@ class Recovery {
 };
 
 }  // namespace
+
+std::string_view listener_keys(const std::string& address) {
+  if (address.starts_with("tls://")) return "tls-listen, certificate and certificate-key";
+  if (address.starts_with("https://")) return "http-listen, https, certificate and certificate-key";
+  return address.starts_with("http://") ? "http-listen" : "listen";
+}
 
 Result<void> recover(const ValidatorDirectory& directory, const RecoveryRequest& request,
                      const RecoveryOutput& output) {

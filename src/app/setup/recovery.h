@@ -13,6 +13,7 @@
 
 #include <functional>
 #include <string>
+#include <string_view>
 
 #include "setup/validator_directory.h"
 
@@ -37,5 +38,8 @@ struct RecoveryOutput {
 // other operators, and for the new validator to be reachable.
 [[nodiscard]] Result<void> recover(const ValidatorDirectory& directory, const RecoveryRequest& request,
                                    const RecoveryOutput& output);
+
+// The settings with which `zef validator` serves such an address without a proxy.
+[[nodiscard]] std::string_view listener_keys(const std::string& address);
 
 }  // namespace zef::setup

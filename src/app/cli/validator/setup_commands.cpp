@@ -60,8 +60,8 @@ void print_next_steps(const ValidatorInitFlags& flags, const ValidatorDirectory&
               unspendable_reward(descriptor.name));
   if (!result.rollback_risk.empty()) print_err("warning: {}\n", daemon::with_remedy(result.rollback_risk));
   if (descriptor.address.contains("://"))
-    print_err("Set the port and the certificate for {} in {}, or put a proxy in front of the validator.\n",
-              descriptor.address, visible(directory.config_path().string()));
+    print_err("To serve {}, set {} in [validator] of {}, or put a proxy in front of the validator.\n",
+              descriptor.address, listener_keys(descriptor.address), visible(directory.config_path().string()));
   if (!result.generated_key.empty()) print_err("Back up {} and its passphrase.\n", visible(result.generated_key));
   if (!is_present(directory.joined_path()))
     print_err("Send {} to the other operators, then run: zef validator join {} --genesis FILE\n",
