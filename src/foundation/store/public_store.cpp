@@ -145,6 +145,14 @@ class WebStore final : public ReadOnlyStore {
   std::string url_;  // ends with '/'
 };
 
+// Requests to s3://, azure:// and gcs:// URLs are always signed, even if the bucket is public.
+template <class E>
+E with_anonymous_advice(E error) {
+  if (error.cause == ErrorCause::bad_credentials)
+    error.message += "; to read a public bucket without credentials, give its https:// URL";
+  return error;
+}
+
 // ---- uploaded directories
 
 // Looks for a numbered object at both of its locations.
@@ -158,6 +166,7 @@ class EitherLayout final : public ReadOnlyStore {
     Read absent = std::nullopt;  // the first denial, if there is any
     for (const std::string& location : all) {
       auto object = co_await host_->get(location, range);
+      if (!object) object = std::unexpected(with_anonymous_advice(std::move(object.error())));
       if (object && *object) {
         if (all.size() > 1) grouped_ = location != key;
         co_return object;
@@ -200,8 +209,9 @@ Result<std::unique_ptr<ObjectStore>> open_plain(Executor& executor, std::string_
         std::move(client), fmt::format("{}{}{}/", url, url.ends_with('/') ? "" : "/", part)));
   }
   if (is_remote_store(url)) {
-    ZEF_TRY_ASSIGN(auto& bucket, open_store(executor, part_of_store(url, part)));
-    return std::make_unique<EitherLayout>(std::move(bucket));
+    auto bucket = open_store(executor, part_of_store(url, part));
+    if (!bucket) return std::unexpected(with_anonymous_advice(bucket.error()));
+    return std::make_unique<EitherLayout>(std::move(*bucket));
   }
   if (url.starts_with("file://")) url.remove_prefix(std::string_view("file://").size());
   if (url.find("://") != std::string_view::npos)
