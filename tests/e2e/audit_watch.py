@@ -94,6 +94,9 @@ class Watch(unittest.TestCase):
         bucket = self.upload(self.buckets[0])
         heads = bucket.keys("certified/heads/~")
         self.assertTrue(heads)
+        anonymous = {"HOME": str(self.root), "AWS_EC2_METADATA_DISABLED": "true"}
+        refused = run("audit", bucket.url, *self.genesis, env=anonymous)
+        self.assertIn("give its https:// URL", refused.out + refused.err)
         done("audit", bucket.url, *self.genesis, env=ENVIRONMENT)
         self.assertEqual(run("audit", "mirror", self.buckets[1], bucket.url, *self.genesis, env=ENVIRONMENT).status, 4)
         report = done("audit", "mirror", self.buckets[0], bucket.url, *self.genesis, "--json", env=ENVIRONMENT).json
