@@ -80,10 +80,11 @@ class Watch(unittest.TestCase):
         publish = ("store", "publish", "--store", f"file://{self.network.dir}/validator-3/store")
         move = (*publish, "--certified", f"file://{new}/certified", "--states", f"file://{new}/states")
         self.assertIn("would be a fork", run(*move).err)
+        self.assertIn("below one URL", run(*move[:-1], f"file://{self.root}/states").err)
         done(*publish, "--off")
         self.assertIn("would be a fork", run(*move).err)
         done("audit", "mirror", self.buckets[3], new, *self.genesis)
-        done(*move)
+        self.assertNotIn("below one URL", done(*move).err)
         done("wallet", "transfer", "--dir", self.network.dir, 0, 1, 7)
         wait_until(lambda: run("audit", new, *state, "--json").json["ledger_requests"] == 1, "the chain continues")
         done("audit", new, self.buckets[3], *state)
@@ -93,6 +94,9 @@ class Watch(unittest.TestCase):
         bucket = self.upload(self.buckets[0])
         heads = bucket.keys("certified/heads/~")
         self.assertTrue(heads)
+        anonymous = {"HOME": str(self.root), "AWS_EC2_METADATA_DISABLED": "true"}
+        refused = run("audit", bucket.url, *self.genesis, env=anonymous)
+        self.assertIn("give its https:// URL", refused.out + refused.err)
         done("audit", bucket.url, *self.genesis, env=ENVIRONMENT)
         self.assertEqual(run("audit", "mirror", self.buckets[1], bucket.url, *self.genesis, env=ENVIRONMENT).status, 4)
         report = done("audit", "mirror", self.buckets[0], bucket.url, *self.genesis, "--json", env=ENVIRONMENT).json
