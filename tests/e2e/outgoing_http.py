@@ -176,9 +176,9 @@ class Proxy(Operators):
         )
         self.pay()
 
-    def test_a_proxys_own_response_neither_delivers_nor_disables_a_webhook(self):
+    def test_a_proxys_own_response_does_not_count_as_the_receivers(self):
         proxy = http.server.ThreadingHTTPServer(("127.0.0.1", 0), LoginPage)
-        proxy.paths, proxy.statuses = queue.Queue(), [200, 410]
+        proxy.paths, proxy.statuses = queue.Queue(), [200, 403]
         port = self.run_server(proxy).server_address[1]
         self.pay_a_shop(self.hidden.replace("https:", "http:"), {"http_proxy": f"http://127.0.0.1:{port}"})
         sent = []

@@ -231,7 +231,7 @@ Task<TransferResult> Client::send_by_any_route(Request request) {
     co_return std::unexpected(
         TransferError{first.error().kind, fmt::format("{}; through the proxy: {}", direct, through)});
   }
-  if (second && !second->may_be_from_proxy) prefers_proxy_ = !proxied;
+  if (second && second->status / 100 == 2 && !second->may_be_from_proxy) prefers_proxy_ = !proxied;
   co_return second;
 }
 
@@ -249,9 +249,12 @@ Task<TransferResult> Client::send_by(Request request, bool proxied) {
                                          });
                                        }));
   });
-  if (result && proxy_can_respond)
-    result->may_be_from_proxy =
-        result->status / 100 == 2 ? lower(result->header("content-type")).starts_with("text/html") : !prefers_proxy_;
+  if (result && proxy_can_respond) {
+    const int status = result->status;
+    const bool is_typical = status == 403 || status == 407 || (status >= 502 && status <= 504);
+    result->may_be_from_proxy = status / 100 == 2 ? lower(result->header("content-type")).starts_with("text/html")
+                                                  : is_typical && !prefers_proxy_;
+  }
   if (external_ && !result && result.error().kind == TransferErrorKind::untrusted)
     result.error().message += " (SSL_CERT_FILE names a file of CA certificates to trust)";
   co_return result;

@@ -58,7 +58,7 @@ struct Response {
   std::vector<Header> headers;
   Bytes body;
   // A proxy responds to plain HTTP itself if it refuses or the server is down. Set for a 2xx web page that came through
-  // a proxy, and for any other status until the proxy has relayed a success.
+  // a proxy, and for 403, 407 and 502 to 504 until the proxy has relayed a success.
   bool may_be_from_proxy = false;
   Bytes beginning = {};  // the first 64 bytes that the server sent as its body, also outside the window
 
