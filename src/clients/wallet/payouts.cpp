@@ -14,11 +14,15 @@
 namespace zef::wallet {
 namespace {
 
+// The file keeps no history of a former account, so each search fetches all of it. An open one has another owner.
+constexpr SequenceNumber former_operations_max{1024};
+
 Task<Outcome<void>> peek_if_used(Wallet& wallet, QuorumDriver& quorum, Uid account,
                                  const std::vector<std::string>& references, Payouts::Found& found) {
   const auto state = co_await quorum.read_account(account, Fresh::operations);
   if (!state && state.error().kind != FailureKind::not_found) co_return std::unexpected(state.error());
   if (!state || state->next == SequenceNumber(0)) co_return Outcome<void>{};  // which saves hashing every reference
+  if (!wallet.account(account) && (!state->closed || state->next > former_operations_max)) co_return Outcome<void>{};
   ZEF_CO_TRY_ASSIGN(auto& paid, co_await wallet.peek_references(account, references));
   for (std::size_t i = 0; i < paid.size(); ++i)
     if (auto& one = paid[i]) found.emplace(i, std::move(*one));
@@ -37,11 +41,13 @@ Result<Payouts::Found> find_in_tag_index(Wallet::Impl& impl, const Uid& from,
                  database.all("SELECT uid FROM accounts WHERE uid != ? AND EXISTS "
                               "(SELECT 1 FROM transfer_tags WHERE transfer_tags.uid = accounts.uid) LIMIT ?",
                               read_uid, from.text(), accounts_max));
-  for (const Uid& account : others)
-    for (std::size_t i = 0; i < references.size(); ++i) {
+  for (const Uid& account : others) {
+    ZEF_TRY_ASSIGN(const auto& watched, impl.file->read_setting(setting::watched(account)));
+    for (std::size_t i = 0; !watched && i < references.size(); ++i) {  // a watched account may be a stranger's
       ZEF_TRY_ASSIGN(auto& paid, find_tagged_payment(impl, account, references[i]));
       if (paid) found.emplace(i, ReferencedPayment{std::move(*paid), true});
     }
+  }
   return found;
 }
 

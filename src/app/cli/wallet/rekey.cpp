@@ -25,10 +25,9 @@ constexpr const char* unknown_groups =
     "because validators cannot find accounts by member. For each, run 'zef wallet adopt ACCOUNT', then 'zef wallet "
     "rotate ACCOUNT --out FILE'";
 constexpr const char* unknown_cheques =
-    "the old phrase can still claim the open cheques of a closed, swapped or given-away account that this wallet never "
-    "saw. "
-    "'zef wallet sync', then 'zef wallet cheque list', finds those of accounts closed into its own. For all, list them "
-    "in a wallet from 'zef wallet restore --everywhere --empty' with the old phrase. Cancel each in this wallet";
+    "the old phrase can still claim the open cheques of any closed, swapped or given-away account that this wallet "
+    "never saw. Run 'zef wallet sync', then 'zef wallet cheque list --from ACCOUNT' for each such account, and cancel "
+    "them. 'zef wallet restore --everywhere --empty' with the old phrase finds the accounts that its keys have owned";
 
 // Why the rekey is unfinished. A missing quorum counts only if it is the sole cause, because a retry then suffices.
 client::Failure rekey_failure(const wallet::RekeyReport& done) {
