@@ -81,8 +81,9 @@ class PublicBuckets(unittest.TestCase):
             done(*init, closed)
             warned = done("store", "publish", "--store", closed, "--certified", below(closed, "certified"), "--states",
                           below(opened, "states"))
-            self.assertIn("is not publicly readable", warned.err)
-            self.assertEqual(warned.err.count("warning"), 1, warned)
+            self.assertEqual(warned.err.count("is not publicly readable"), 1, warned)
+            self.assertIn("read certified/ and states/ below one URL", warned.err)
+            self.assertEqual(warned.err.count("warning"), 2, warned)
 
 
 if __name__ == "__main__":
