@@ -246,6 +246,7 @@ TEST_P(OwnLocks, end_with_a_transfer_after_a_sweep) { expect_pays(); }
 
 TEST_P(OwnLocks, are_not_listed_once_they_are_skipped) {
   expect_pays();
+  ASSERT_TRUE(net.run(restored->finish_decided()));  // as a sync does; the sweep has aborted a certified lock
   const InstanceEntry entry = restored->instances().value().at(0);
   EXPECT_TRUE(entry.decided || entry.locked.empty());
 }

@@ -70,7 +70,7 @@ TEST_F(EpochVoting, an_enrolment_keeps_the_ballot_of_the_internal_anchor) {
 
 TEST_F(EpochVoting, a_repair_keeps_the_later_round_of_one_ballot_and_the_lock_of_the_other) {
   const protocol::NewEpoch next = net.next_epoch({0}).what.next;
-  const protocol::Approval lock{.what = {protocol::Round(1), next}, .votes = {}};
+  const protocol::Approval lock{.what = {protocol::Round(1), next}, .votes = net.next_epoch({0}).votes};
   const protocol::Ballot locked{next.number, protocol::Round(1), std::nullopt, lock};
   const protocol::Ballot later{next.number, protocol::Round(2), next, std::nullopt};
   ASSERT_TRUE(executor.run_until(store->put_if_absent(ballot_key(), encode_checksummed(later))));
