@@ -64,7 +64,7 @@ class Case:
         signer = "cold" if row.account == "cold" else "payer"
         key = stage.keys["alice"]
         # A search by key must not find the accounts of other rows.
-        is_restored = row.client == "cli" and row.scenario in ("restore", "other-account")
+        is_restored = row.client == "cli" and row.scenario in ("restore", "other-account", "closed-payer")
         if row.client == "shop" or is_restored or row.scenario == "other-clients":
             key = people.member(signer)
         elif row.client == "cli":

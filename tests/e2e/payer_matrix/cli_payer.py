@@ -55,13 +55,15 @@ class CliPayer(Payer):
             with open(self.case.people.path("payouts.csv"), "w", encoding="utf-8") as file:
                 file.writelines(f"{to},{amount},,{reference}\n" for to, amount, reference in action.payouts)
             return ("transfer", account, "--file", file.name)
+        if action.link:
+            return ("transfer", account, action.link)
         if action.operation == "swap" and not action.instance:
             return ("swap", "propose", account, to)
         if action.operation == "settlement" and not action.instance:
             legs = ("--leg={}:{}:{}".format(*it) for it in action.legs(account))
             return ("settle", "propose", *legs, "--account", account)  # a watch-only one is no default
         return {
-            "transfer": ("transfer", account, to, amount),
+            "transfer": ("transfer", account, to, amount, *(("--memo", action.memo) if action.memo else ())),
             "reference": ("transfer", account, to, amount, "--reference", action.reference),
             "everything": ("transfer", account, to, "everything"),
             "open": ("open", account, "--funding", amount, "--owner", self.case.stage.keys["carol"]),

@@ -20,8 +20,8 @@ def effects_of(request):
 def intended_by(action):
     """The check of the balance covers the amounts that are ANY, and the claim that of a cheque."""
     return {
-        "transfer": [("pay", action.to, action.amount, b"")],
-        "reference": [("pay", action.to, action.amount, b"")],
+        "transfer": [("pay", action.to, action.amount, action.memo.encode())],
+        "reference": [("pay", action.to, action.amount, action.memo.encode())],
         "payouts": [("pay", to, amount, b"") for to, amount, _ in action.payouts],
         "everything": [("pay", action.to, ANY, b"")],
         "open": [("open", action.amount)],

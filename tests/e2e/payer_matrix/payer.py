@@ -13,6 +13,8 @@ class Action:
     amount: int = 700
     reference: str = ""
     instance: str = ""  # of a swap or settlement
+    memo: str = ""  # only the command line supports these two
+    link: str = ""
 
     @property
     def payouts(self):

@@ -63,6 +63,11 @@ def pinned():
         *each("unswept", "hidden-epoch-copy", "reference"),
         *each("genesis", "other-clients", "reference", accounts=("plain", "shared")),
         *before_the_sweep("other-clients", "reference", accounts=("plain",)),
+        *(
+            Row("cli", it, "reference", "invoice-in-parts", epoch)
+            for it in ACCOUNTS
+            for epoch in ("genesis", "replaced")
+        ),
         *map(
             named,
             (
@@ -83,6 +88,8 @@ def pinned():
                 "shop/plain/invoice/new-owner/genesis",
                 "shop/plain/reference/other-account/genesis",
                 "cli/plain/payouts/other-account/genesis",
+                "cli/plain/reference/closed-payer/genesis",
+                "cli/plain/payouts/closed-payer/genesis",
             ),
         ),
     ]

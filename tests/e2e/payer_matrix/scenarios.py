@@ -236,6 +236,36 @@ def other_account(case, payer, oracle, action):
 
 
 @ordinary
+def closed_payer(case, payer, oracle, action):
+    """The payer is closed into another account, from which a wallet from the phrase repeats the reference."""
+    case.add_account()
+    oracle.succeeds(action, payer.run, repeated=False)
+    oracle.succeeds(Action("close", case.accounts[-1]), payer.run)
+    payer.restore()
+    case.account = case.accounts[-1]
+    check_sync(payer.sync(), finished=0, lost=0)
+    assert payer.run(action).status == 2, "the reference was not refused"
+    oracle.has_executed()
+
+
+@ordinary
+def invoice_in_parts(case, payer, oracle, action):
+    """Half of an invoice is paid by hand, and half by its second link. No copy then pays the first link."""
+    copy, half = payer.copy(), action.amount
+    deposit = Action("transfer", action.to, half, memo="order")
+    link = f"#pay={action.to}&memo=order&invoice=1&amount="
+    whole = dataclasses.replace(action, amount=2 * half, memo="order", link=f"{link}{2 * half}")
+    rest = dataclasses.replace(action, memo="order", link=f"{link}{half}&paid={half}")
+    oracle.succeeds(deposit, payer.run, repeated=False)
+    is_refused(case, whole, payer.run, "already paid")
+    oracle.succeeds(rest, payer.run, repeated=False)
+    dry_run = copy.dry_run(whole)
+    dry_run_refuses(dry_run, is_refused(case, whole, copy.run, "already paid", copy), "already paid")
+    oracle.succeeds(rest, copy.run, repeated=True)
+    oracle.has_executed(deposit, rest)
+
+
+@ordinary
 def paid_while_closing(case, payer, oracle, action):
     """The client has emptied the account, and dies before any validator has the order to close it. Money arrives."""
     payer.run(action, kill_at="next-order")
@@ -434,6 +464,8 @@ SCENARIOS = {
     "hidden-epoch-copy": hidden_epoch(by_copy=True),
     "other-clients": other_clients,
     "other-account": other_account,
+    "closed-payer": closed_payer,
+    "invoice-in-parts": invoice_in_parts,
     "paid-while-closing": paid_while_closing,
     "closed-recipient": closed_recipient,
     "lost-then-closed": lost_then_closed,
