@@ -56,10 +56,16 @@ std::optional<std::string_view> parent_of_part(std::string_view url, std::string
   return url.ends_with(":/") ? std::nullopt : std::optional(url);  // a bucket's name is no prefix
 }
 
+std::string_view endpoint_parameter(std::string_view url) {
+  url.remove_prefix(std::min(url.find("endpoint="), url.size()));
+  return url.substr(0, url.find('&'));
+}
+
 // Only a warning, because a web server may map any two locations below one address.
 void warn_unless_one_source(const ledger::PublicUrls& urls) {
   const auto parent = parent_of_part(urls.certified, "certified");
-  if (urls.certified.empty() || (parent && parent == parent_of_part(urls.states, "states"))) return;
+  const bool is_one_server = endpoint_parameter(urls.certified) == endpoint_parameter(urls.states);
+  if (urls.certified.empty() || (is_one_server && parent && parent == parent_of_part(urls.states, "states"))) return;
   print_err(
       "warning: audits and mirrors of this validator will fail, because they read certified/ and states/ below one "
       "URL. Use --certified URL/certified --states URL/states in one bucket, unless a web server or CDN serves both "
