@@ -31,7 +31,7 @@ TEST_F(FormerAccounts, lose_their_cheques_in_a_rekey) {
   Cheques cheques(alice.wallet());
   const Uid cheque = net.run(cheques.write(former, Amount(300'000))).value().link.cheque;
   close_into_b(alice, former);
-  ASSERT_TRUE(net.run(backup->sync_received(b)) && backup->begin_rekey(crypto::RecoveryPhrase::generate()));
+  ASSERT_TRUE(backup->begin_rekey(crypto::RecoveryPhrase::generate()));
   EXPECT_EQ(net.run(backup->finish_rekey(std::chrono::seconds(60))).value().cancelled_cheques, std::vector{cheque});
 }
 

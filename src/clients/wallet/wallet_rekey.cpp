@@ -30,6 +30,11 @@ Failure loss_of(const AccountView& view) {
           std::nullopt};
 }
 
+// Counts the new credits. Those that cannot be fetched are left to the next sync.
+Task<void> fetch_new_credits(Wallet& wallet, Uid account, std::uint64_t& count) {
+  if (const auto synced = co_await wallet.sync_received(std::move(account))) count += synced->received;
+}
+
 class Rekey {
  public:
   Rekey(Wallet& wallet, Wallet::Impl& impl, Duration time) : wallet_(wallet), impl_(impl), time_(time) {}
@@ -328,6 +333,12 @@ Task<Outcome<RekeyReport>> Wallet::finish_rekey(Duration time) {
   if (!claims && (claims.error().kind == FailureKind::unavailable || claims.error().kind == FailureKind::storage))
     report.discovery.coverage = Coverage::partial;
   ZEF_CO_TRY(co_await cheques.cancel_retired(report));
+  // Credits reveal former accounts and so their cheques (former_accounts.h). They come last, because they may be many.
+  std::uint64_t credits = 0;
+  ZEF_CO_TRY_ASSIGN(const auto& views, or_storage(accounts()));
+  co_await in_parallel(impl_->executor, report.finished() ? views.size() : 0, moves_at_once,
+                       [&](std::size_t i) { return fetch_new_credits(*this, views[i].uid, credits); });
+  if (credits > 0) ZEF_CO_TRY(co_await cheques.cancel_retired(report));
   if (report.finished()) ZEF_CO_TRY(or_storage(impl_->file->put_setting(setting::rekeying, std::nullopt)));
   co_return std::move(report);
 }

@@ -26,8 +26,8 @@ constexpr const char* unknown_groups =
     "rotate ACCOUNT --out FILE'";
 constexpr const char* unknown_cheques =
     "the old phrase can still claim the open cheques of any closed, swapped or given-away account that this wallet "
-    "never saw. Run 'zef wallet sync', then 'zef wallet cheque list --from ACCOUNT' for each such account, and cancel "
-    "them. 'zef wallet restore --everywhere --empty' with the old phrase finds the accounts that its keys have owned";
+    "never saw. For each, run 'zef wallet cheque list --from ACCOUNT', and cancel them in this wallet. With the old "
+    "phrase, 'zef wallet restore --wallet NEW --everywhere --empty --json' lists such accounts under 'gone'";
 
 // Why the rekey is unfinished. A missing quorum counts only if it is the sole cause, because a retry then suffices.
 client::Failure rekey_failure(const wallet::RekeyReport& done) {
