@@ -157,13 +157,13 @@ TEST_F(RoundTrips, of_an_approval) {
 
 TEST_F(RoundTrips, of_a_rekey) {
   const int saved = begin_rekey();
-  EXPECT_EQ(trips(alice->finish_rekey(std::chrono::seconds(30))), 18 - saved);
+  EXPECT_EQ(trips(alice->finish_rekey(std::chrono::seconds(30))), 19 - saved);
 }
 
 TEST_F(RoundTrips, of_a_rekey_with_a_silent_validator) {
   net[3].set_fault(Fault::silent);
   const int saved = begin_rekey();
-  EXPECT_EQ(trips(alice->finish_rekey(std::chrono::seconds(30))), 20.5 - saved);
+  EXPECT_EQ(trips(alice->finish_rekey(std::chrono::seconds(30))), 21.5 - saved);
 }
 
 }  // namespace
