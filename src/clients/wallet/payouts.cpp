@@ -29,7 +29,7 @@ Task<Outcome<void>> peek_if_used(Wallet& wallet, QuorumDriver& quorum, Uid accou
   co_return Outcome<void>{};
 }
 
-Result<Payouts::Found> find_in_tag_index(Wallet::Impl& impl, const Uid& from,
+Result<Payouts::Found> find_in_tag_index(Wallet& wallet, Wallet::Impl& impl, const Uid& from,
                                          const std::vector<std::string>& references) {
   constexpr std::size_t searches_max = 4096;  // pairs of an account and a reference
   const std::uint64_t accounts_max = std::max(searched_accounts_max, searches_max / references.size());
@@ -42,8 +42,8 @@ Result<Payouts::Found> find_in_tag_index(Wallet::Impl& impl, const Uid& from,
                               "(SELECT 1 FROM transfer_tags WHERE transfer_tags.uid = accounts.uid) LIMIT ?",
                               read_uid, from.text(), accounts_max));
   for (const Uid& account : others) {
-    ZEF_TRY_ASSIGN(const auto& watched, impl.file->read_setting(setting::watched(account)));
-    for (std::size_t i = 0; !watched && i < references.size(); ++i) {  // a watched account may be a stranger's
+    ZEF_TRY_ASSIGN(const auto& view, wallet.account(account));
+    for (std::size_t i = 0; !view.watched && i < references.size(); ++i) {  // a watched account may be a stranger's
       ZEF_TRY_ASSIGN(auto& paid, find_tagged_payment(impl, account, references[i]));
       if (paid) found.emplace(i, ReferencedPayment{std::move(*paid), true});
     }
@@ -105,7 +105,7 @@ Result<KnownReferences> Payouts::known_references() {
 Task<Outcome<Payouts::Found>> Payouts::find_in_other_accounts(std::vector<std::string> references) {
   Found found;
   if (references.empty()) co_return found;
-  if (!wallet_.is_copy()) co_return or_storage(find_in_tag_index(impl_, from_, references));
+  if (!wallet_.is_copy()) co_return or_storage(find_in_tag_index(wallet_, impl_, from_, references));
   ZEF_CO_TRY_ASSIGN(auto& stored, or_storage(impl_.file->accounts()));
   std::erase_if(stored, [&](const StoredAccount& it) { return it.chain.account == from_ || !it.announced; });
   std::ranges::stable_partition(stored, [](const StoredAccount& it) { return it.chain.next > SequenceNumber(0); });

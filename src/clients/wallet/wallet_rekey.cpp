@@ -30,9 +30,13 @@ Failure loss_of(const AccountView& view) {
           std::nullopt};
 }
 
-// Counts the new credits. Those that cannot be fetched are left to the next sync.
-Task<void> fetch_new_credits(Wallet& wallet, Uid account, std::uint64_t& count) {
-  if (const auto synced = co_await wallet.sync_received(std::move(account))) count += synced->received;
+// Counts the new credits. If a retry may fetch more, the rekey stays unfinished.
+Task<void> fetch_new_credits(Wallet& wallet, Uid account, std::uint64_t& count, Coverage& coverage) {
+  const auto synced = co_await wallet.sync_received(std::move(account));
+  if (synced)
+    count += synced->received;
+  else if (synced.error().kind == FailureKind::unavailable || synced.error().kind == FailureKind::storage)
+    coverage = Coverage::partial;
 }
 
 class Rekey {
@@ -336,8 +340,9 @@ Task<Outcome<RekeyReport>> Wallet::finish_rekey(Duration time) {
   // Credits reveal former accounts and so their cheques (former_accounts.h). They come last, because they may be many.
   std::uint64_t credits = 0;
   ZEF_CO_TRY_ASSIGN(const auto& views, or_storage(accounts()));
-  co_await in_parallel(impl_->executor, report.finished() ? views.size() : 0, moves_at_once,
-                       [&](std::size_t i) { return fetch_new_credits(*this, views[i].uid, credits); });
+  co_await in_parallel(impl_->executor, report.finished() ? views.size() : 0, moves_at_once, [&](std::size_t i) {
+    return fetch_new_credits(*this, views[i].uid, credits, report.discovery.coverage);
+  });
   if (credits > 0) ZEF_CO_TRY(co_await cheques.cancel_retired(report));
   if (report.finished()) ZEF_CO_TRY(or_storage(impl_->file->put_setting(setting::rekeying, std::nullopt)));
   co_return std::move(report);
