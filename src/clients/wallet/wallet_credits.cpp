@@ -75,6 +75,7 @@ Task<Outcome<void>> Wallet::Impl::sync_credits(Uid uid, SyncReport& report) {
   for (bool more = true; more;) {
     CreditsRead read = co_await reader.read(uid, positions, known);
     more = read.more;
+    report.credits_unread = read.answered < members.network().committee.quorum();
     report.received += read.found.size();
     if (stored) stored = co_await save_credits(executor, *file, uid, std::move(read.found));
     for (std::size_t i = 0; i < members.size() && stored; ++i) {

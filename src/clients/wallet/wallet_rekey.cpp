@@ -33,9 +33,9 @@ Failure loss_of(const AccountView& view) {
 // Counts the new credits. If a retry may fetch more, the rekey stays unfinished.
 Task<void> fetch_new_credits(Wallet& wallet, Uid account, std::uint64_t& count, Coverage& coverage) {
   const auto synced = co_await wallet.sync_received(std::move(account));
-  if (synced)
-    count += synced->received;
-  else if (synced.error().kind == FailureKind::unavailable || synced.error().kind == FailureKind::storage)
+  if (synced) count += synced->received;
+  if (synced ? synced->credits_unread
+             : synced.error().kind == FailureKind::unavailable || synced.error().kind == FailureKind::storage)
     coverage = Coverage::partial;
 }
 
