@@ -110,6 +110,11 @@ Task<Result<void>> check_last_publication(store::ObjectStore& own, store::Server
   co_return Result<void>{};
 }
 
+bool reports_damage(const health::Observation& seen) {
+  const auto reports = [](const health::WorkerSeen& it) { return it.fault(ledger::peer::cause::damage) != nullptr; };
+  return seen.single ? reports(seen.single->worker) : std::ranges::any_of(seen.workers, reports);
+}
+
 }  // namespace
 
 void Doctor::examine(std::optional<Result<daemon::KeyFlags::Secret>> secret) {
@@ -289,10 +294,13 @@ void Doctor::check_objects() {
   if (!done && !store::is_store_outage(done.error())) found.insert(done.error().message);
   if (!done && done.error().kind == ErrorKind::io)
     report_.add(health::diagnose_store_error(done.error(), Cause::store_refuses_object));
-  if (found.empty())
+  if (found.empty()) {
+    // A worker would report an object that has been restored until its next scrub.
+    if (view_ && reports_damage(view_->seen)) (void)request_scrub();
     return (void)report_.add(
         health::passed(Check::store, done ? "the shard map, checkpoints, WAL and books are intact"
                                           : "no damage found, but not all objects were verified: raise --timeout-s"));
+  }
   const bool asked = request_scrub();
   const ledger::StoreFormat format =
       run_within(loop(), step_time_max, ledger::read_format(access_->store->store())).value_or(ledger::default_format);
