@@ -8,6 +8,7 @@
 #include "daemon/single_note.h"
 #include "daemon/worker_tuning.h"
 #include "ledger/external_key.h"
+#include "store/advice.h"
 
 namespace zef::daemon {
 namespace {
@@ -253,6 +254,11 @@ std::vector<ledger::peer::WorkerFault> SingleValidator::faults() const {
     all.insert(all.begin(), {cause::store, std::move(missing)});
   else if (lost())
     all.insert(all.begin(), {cause::backing_off, public_cause()});
+  // A worker that is waking or falling asleep tests nothing, but may be waiting for the anchor.
+  const store::ServerStore* anchor = parts_.process.store->companion();
+  if (const std::string outage = anchor != nullptr ? anchor->known_outage() : "";
+      !outage.empty() && std::ranges::count(all, cause::store, &ledger::peer::WorkerFault::cause) == 0)
+    all.push_back({cause::store, fmt::format("{}: {}", store::advice::of_anchor, outage)});
   return all;
 }
 

@@ -8,6 +8,7 @@
 #include "crypto/batch_signer.h"
 #include "crypto/verify.h"
 #include "protocol/signing.h"
+#include "store/advice.h"
 #include "worker/state/lost_votes_record.h"
 
 namespace zef::worker {
@@ -53,7 +54,7 @@ Task<> HealthWatch::ping() {
 
 void HealthWatch::wrote() {
   wrote_ = parts_.executor.now();
-  store_failure_.clear();
+  if (!store_failure_.starts_with(store::advice::of_anchor)) store_failure_.clear();  // the WAL is not in the anchor
 }
 
 Task<Result<void>> HealthWatch::test_signature() {

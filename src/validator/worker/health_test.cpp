@@ -100,6 +100,21 @@ struct HealthTest : ::testing::Test {
   Chain alice{net, 0};
 };
 
+TEST_F(HealthTest, a_wal_write_does_not_clear_a_fault_of_the_anchor) {
+  std::string outage;
+  options.store_error = [&outage]() -> Task<std::string> { co_return outage; };
+  ASSERT_TRUE(start());
+  outage = "the anchor: the store accepts no writes";
+  EXPECT_THAT(causes(ask_health(0).faults), ElementsAre("store"));
+  const ledger::Slot slots = worker->slots_confirmed();
+  send_order(seconds(5));
+  ASSERT_GT(worker->slots_confirmed(), slots);
+  EXPECT_THAT(causes(worker->faults()), ElementsAre("store"));
+  outage.clear();
+  EXPECT_THAT(ask_health(UINT64_MAX).faults, IsEmpty());
+  worker.reset();  // it refers to `outage`
+}
+
 TEST_F(HealthTest, signs_only_when_asked_and_not_after_recent_work) {
   ASSERT_TRUE(start());
   executor.advance(seconds(600));
