@@ -54,7 +54,8 @@ Task<> HealthWatch::ping() {
 
 void HealthWatch::wrote() {
   wrote_ = parts_.executor.now();
-  if (!store_failure_.starts_with(store::advice::of_anchor)) store_failure_.clear();  // the WAL is not in the anchor
+  if (!store_failure_.starts_with(store::advice::of_anchor)) return store_failure_.clear();
+  if (!testing_store_) scope_.spawn(run_store_test());  // a WAL write says nothing about the anchor
 }
 
 Task<Result<void>> HealthWatch::test_signature() {

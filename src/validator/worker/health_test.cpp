@@ -100,7 +100,7 @@ struct HealthTest : ::testing::Test {
   Chain alice{net, 0};
 };
 
-TEST_F(HealthTest, a_wal_write_does_not_clear_a_fault_of_the_anchor) {
+TEST_F(HealthTest, a_wal_write_clears_a_fault_of_the_anchor_only_if_that_works_again) {
   std::string outage;
   options.store_error = [&outage]() -> Task<std::string> { co_return outage; };
   ASSERT_TRUE(start());
@@ -111,7 +111,9 @@ TEST_F(HealthTest, a_wal_write_does_not_clear_a_fault_of_the_anchor) {
   ASSERT_GT(worker->slots_confirmed(), slots);
   EXPECT_THAT(causes(worker->faults()), ElementsAre("store"));
   outage.clear();
-  EXPECT_THAT(ask_health(UINT64_MAX).faults, IsEmpty());
+  alice = Chain(net, 2);
+  send_order(seconds(5));
+  EXPECT_THAT(worker->faults(), IsEmpty());
   worker.reset();  // it refers to `outage`
 }
 
