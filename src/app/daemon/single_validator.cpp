@@ -256,8 +256,9 @@ std::vector<ledger::peer::WorkerFault> SingleValidator::faults() const {
     all.insert(all.begin(), {cause::backing_off, public_cause()});
   // A worker that is waking or falling asleep tests nothing, but may be waiting for the anchor.
   const store::ServerStore* anchor = parts_.process.store->companion();
-  if (const std::string outage = anchor != nullptr ? anchor->known_outage() : "";
-      !outage.empty() && std::ranges::count(all, cause::store, &ledger::peer::WorkerFault::cause) == 0)
+  const bool store_fails = !parts_.process.store->known_outage().empty() ||
+                           std::ranges::count(all, cause::store, &ledger::peer::WorkerFault::cause) > 0;
+  if (const std::string outage = anchor != nullptr ? anchor->known_outage() : ""; !outage.empty() && !store_fails)
     all.push_back({cause::store, fmt::format("{}: {}", store::advice::of_anchor, outage)});
   return all;
 }

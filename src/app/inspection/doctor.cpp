@@ -295,11 +295,12 @@ void Doctor::check_objects() {
   if (!done && done.error().kind == ErrorKind::io)
     report_.add(health::diagnose_store_error(done.error(), Cause::store_refuses_object));
   if (found.empty()) {
+    std::string line = done ? "the shard map, checkpoints, WAL and books are intact"
+                            : "no damage found, but not all objects were verified: raise --timeout-s";
     // A worker would report an object that has been restored until its next scrub.
-    if (view_ && reports_damage(view_->seen)) (void)request_scrub();
-    return (void)report_.add(
-        health::passed(Check::store, done ? "the shard map, checkpoints, WAL and books are intact"
-                                          : "no damage found, but not all objects were verified: raise --timeout-s"));
+    if (view_ && reports_damage(view_->seen) && request_scrub())
+      line += ". The workers are rechecking the damage that they report: run 'zef doctor' again";
+    return (void)report_.add(health::passed(Check::store, std::move(line)));
   }
   const bool asked = request_scrub();
   const ledger::StoreFormat format =

@@ -53,9 +53,12 @@ Task<> HealthWatch::ping() {
 }
 
 void HealthWatch::wrote() {
-  wrote_ = parts_.executor.now();
+  const MonotonicTime now = parts_.executor.now();
+  const std::optional<MonotonicTime> previous = std::exchange(wrote_, now);
   if (!store_failure_.starts_with(store::advice::of_anchor)) return store_failure_.clear();
-  if (!testing_store_) scope_.spawn(run_store_test());  // a WAL write says nothing about the anchor
+  // A WAL write says nothing about the anchor, so the first one in each second repeats the test.
+  const bool is_first = !previous || *previous < std::chrono::floor<std::chrono::seconds>(now);
+  if (is_first && !testing_store_) scope_.spawn(run_store_test());
 }
 
 Task<Result<void>> HealthWatch::test_signature() {

@@ -111,6 +111,7 @@ TEST_F(HealthTest, a_wal_write_clears_a_fault_of_the_anchor_only_if_that_works_a
   ASSERT_GT(worker->slots_confirmed(), slots);
   EXPECT_THAT(causes(worker->faults()), ElementsAre("store"));
   outage.clear();
+  executor.advance(seconds(1));
   alice = Chain(net, 2);
   send_order(seconds(5));
   EXPECT_THAT(worker->faults(), IsEmpty());
