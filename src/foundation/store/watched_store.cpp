@@ -29,11 +29,18 @@ bool store_is_well(const StoreError& error) {
 }  // namespace
 
 struct WatchedStore::Opened {
-  explicit Opened(Side& s) : side(s) { ++side.open; }
+  Opened(Side& s, const Executor& e) : side(s), executor(e) { ++side.open; }
   Opened(const Opened&) = delete;
   Opened& operator=(const Opened&) = delete;
-  ~Opened() { --side.open; }
+  ~Opened() {
+    --side.open;
+    // The loser of a hedged read is dropped when the winner succeeds. Nothing waits for the store then.
+    const bool just_succeeded = side.since && side.since == side.succeeded && executor.now() - *side.since < timeout;
+    if (!completed && side.open == 0 && side.failures == 0 && just_succeeded) side.since.reset();
+  }
   Side& side;
+  const Executor& executor;
+  bool completed = false;
 };
 
 WatchedStore::WatchedStore(StoreRef inner, Executor& executor, Rng& rng)
@@ -44,8 +51,9 @@ Task<StoreResult<T>> WatchedStore::note(Side& side, std::size_t bytes, Task<Stor
   if (!side.since) side.since = executor_.now();
   side.allowance = std::max<Duration>(side.allowance, std::chrono::microseconds(bytes));  // 1 MB/s
   if (!std::exchange(watching_, true)) scope_.spawn(watch());
-  std::optional<Opened> opened(std::in_place, side);
+  std::optional<Opened> opened(std::in_place, side, executor_);
   StoreResult<T> outcome = co_await std::move(call);
+  opened->completed = true;
   opened.reset();
   if (outcome || store_is_well(outcome.error())) {
     succeeded(side);

@@ -70,6 +70,19 @@ class Watched : public ::testing::Test {
   TaskScope scope_;
 };
 
+TEST_F(Watched, the_dropped_loser_of_a_hedged_read_is_no_outage) {
+  store_.silent = true;
+  read();
+  executor_.advance(100ms);
+  store_.silent = false;
+  executor_.run_until(read_one());
+  scope_.clear();
+  for (int i = 0; i < 100; ++i) {
+    executor_.advance(100ms);
+    ASSERT_EQ(watched_.outage(), "");
+  }
+}
+
 TEST_F(Watched, a_store_that_takes_no_writes_is_told_once_a_minute_and_when_it_is_over) {
   store_.writes_fail = StoreError{StoreErrorKind::throttled, "503 SlowDown"};
   write();
