@@ -22,25 +22,26 @@ class FormerAccounts : public PayerAndNewcomer {
     ASSERT_TRUE(net.run(who->transfer(account, to(b, 100'000))) && net.run(who->close(account, true)));
     ASSERT_GT(balance(b), 0);
   }
+  Uid write_cheque_from_former_account() {
+    const Uid former = receive_account();
+    Cheques cheques(alice.wallet());
+    Uid cheque = net.run(cheques.write(former, Amount(300'000))).value().link.cheque;
+    close_into_b(alice, former);
+    return cheque;
+  }
 
   Person carol{net, directory / "carol", 6, 1};
   Person backup{alice, directory / "backup"};
 };
 
 TEST_F(FormerAccounts, lose_their_cheques_in_a_rekey) {
-  const Uid former = receive_account();
-  Cheques cheques(alice.wallet());
-  const Uid cheque = net.run(cheques.write(former, Amount(300'000))).value().link.cheque;
-  close_into_b(alice, former);
+  const Uid cheque = write_cheque_from_former_account();
   ASSERT_TRUE(backup->begin_rekey(crypto::RecoveryPhrase::generate()));
   EXPECT_EQ(net.run(backup->finish_rekey(std::chrono::seconds(60))).value().cancelled_cheques, std::vector{cheque});
 }
 
 TEST_F(FormerAccounts, keep_a_rekey_unfinished_until_a_quorum_lists_the_credits) {
-  const Uid former = receive_account();
-  Cheques cheques(alice.wallet());
-  const Uid cheque = net.run(cheques.write(former, Amount(300'000))).value().link.cheque;
-  close_into_b(alice, former);
+  const Uid cheque = write_cheque_from_former_account();
   ASSERT_TRUE(backup->begin_rekey(crypto::RecoveryPhrase::generate()));
   for (std::size_t i = 0; i < 4; ++i)
     net[i].intercept([](const Query& query) -> std::optional<Answer> {
