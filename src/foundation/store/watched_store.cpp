@@ -36,7 +36,9 @@ struct WatchedStore::Opened {
     --side.open;
     // The loser of a hedged read is dropped when the winner succeeds. Nothing waits for the store then.
     const bool just_succeeded = side.since && side.since == side.succeeded && executor.now() - *side.since < timeout;
-    if (!completed && side.open == 0 && side.failures == 0 && just_succeeded) side.since.reset();
+    if (completed || side.open > 0 || side.failures > 0 || !just_succeeded) return;
+    side.since.reset();
+    side.allowance = {};
   }
   Side& side;
   const Executor& executor;

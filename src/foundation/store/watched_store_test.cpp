@@ -83,6 +83,19 @@ TEST_F(Watched, the_dropped_loser_of_a_hedged_read_is_no_outage) {
   }
 }
 
+TEST_F(Watched, a_dropped_large_write_does_not_delay_the_report_of_a_later_outage) {
+  store_.silent = true;
+  scope_.spawn(write_one(20'000'000));
+  executor_.advance(100ms);
+  store_.silent = false;
+  executor_.run_until(write_one());
+  scope_.clear();
+  store_.silent = true;
+  write();
+  executor_.advance(4s);
+  EXPECT_NE(watched_.outage(), "");
+}
+
 TEST_F(Watched, a_store_that_takes_no_writes_is_told_once_a_minute_and_when_it_is_over) {
   store_.writes_fail = StoreError{StoreErrorKind::throttled, "503 SlowDown"};
   write();
