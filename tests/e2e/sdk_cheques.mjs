@@ -115,6 +115,8 @@ test("a cheque that cannot be refunded becomes the writer's account", async () =
     const { cheque, link } = await write(amount);
     await cheques.cancel({ link, owner, refund, save });
     assert.equal((await client.account(cheque)).owner, owner);
+    const status = await cheques.status(cheque);
+    assert.deepEqual([status.state, status.owner], ["claimed", owner]);
   }
 });
 
@@ -129,8 +131,10 @@ test("exactly one of a claim and a cancellation wins, and the loser is told whic
       elsewhere.claim({ link, owner: recipient, save: together }),
       cheques.cancel({ link, owner, save: together }),
     ]);
-    const { state } = await cheques.status(cheque);
-    const [winner, loser] = state === "claimed" ? outcomes : outcomes.reverse();
+    // A cancellation keeps the cheque if it sees another race's write in flight. That also reads as "claimed".
+    const { state, owner: holder } = await cheques.status(cheque);
+    assert.ok(state === "claimed" ? [recipient, owner].includes(holder) : state === "cancelled", state);
+    const [winner, loser] = holder === recipient ? outcomes : outcomes.reverse();
     assert.deepEqual([winner.status, loser.reason?.message], ["fulfilled", `cheque ${cheque} was already ${state}`]);
     assert.ok(loser.reason instanceof NotPossible);
     assert.equal(await operationsOf(cheque), 1n);
