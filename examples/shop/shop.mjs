@@ -8,16 +8,19 @@
 //
 // Each paid order is shipped once, which here means one line in shipped.txt. Any process can be killed at any time, and
 // the wallet can be restored from an older backup. To use a `zef wallet serve` of your own, set WALLET (its URL), TOKEN,
-// ACCOUNT and GENESIS (the file).
+// ACCOUNT and GENESIS (the file). A copy of this directory elsewhere needs the SDK: npm install path/to/zef/sdk/js
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
-import { fsyncSync, openSync, readFileSync, writeSync } from "node:fs";
+import { existsSync, fsyncSync, openSync, readFileSync, writeSync } from "node:fs";
 import { createServer } from "node:http";
 import { json } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 
-import { formatAmount, Network } from "../../sdk/js/src/index.js";
 import { serveLocalWallet } from "./local_wallet.mjs";
+
+const checkoutSdk = new URL("../../sdk/js/src/index.js", import.meta.url);
+/** @type {typeof import("../../sdk/js/src/index.js")} */
+const { formatAmount, Network } = await import(existsSync(checkoutSdk) ? checkoutSdk.href : "zefchain");
 
 /** @typedef {{ status: number, headers: Record<string, string>, body?: string }} Reply */
 

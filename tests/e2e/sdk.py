@@ -4,6 +4,7 @@ import os
 import shutil
 import subprocess
 import unittest
+import urllib.request
 
 from epochs import Newcomer
 from support import Network, Server, done, remove, temporary_folder, zef
@@ -53,6 +54,22 @@ class Sdk(SdkTest):
         program = "import { Key } from 'zefchain'; console.log((await Key.fromSeed(new Uint8Array(32).fill(2))).publicKey)"
         said = self.call("node", "--input-type=module", "-e", program, cwd=self.folder)
         self.assertEqual(said.strip(), "8139770ea87d175f56a35466c34c7ecccb8d8a91b4ee37a25df60f5b8fc9b394")
+
+    def test_a_copy_of_the_example_shop_bills_with_the_package(self):
+        self.install()
+        copy = shutil.copytree(os.path.join(os.environ["ZEF_SOURCE"], "examples", "shop"), os.path.join(self.folder, "my", "shop"))
+        net = Network(self.folder, "--accounts", "4", "--workers", "1", "--gateway", "--live", "--currency", "DEMO:6")
+        self.addCleanup(net.kill)
+        with subprocess.Popen(["node", "shop.mjs", net.dir], cwd=copy, stdout=subprocess.PIPE, text=True,
+                              env={**os.environ, "PORT": "0"}) as shop:
+            try:
+                ready = shop.stdout.readline()
+                self.assertIn(" is open at ", ready)
+                order = urllib.request.Request(ready.split()[-1] + "orders/17", b'{"amount": "12.50 DEMO"}', method="PUT")
+                with urllib.request.urlopen(order, timeout=60) as response:
+                    self.assertEqual(json.load(response)["amount"], "12500000")
+            finally:
+                shop.terminate()
 
     def test_strict_typescript_pays_with_the_package(self):
         self.install()
