@@ -6,6 +6,7 @@
 
 #include "ledger/anchor.h"
 #include "ledger/objects.h"
+#include "ledger/rollback.h"
 
 namespace zef::ledger {
 namespace {
@@ -26,11 +27,6 @@ Task<Result<WorkerHead>> read_reaching_head(store::ObjectStore& store, const Foo
   if (const auto* sealed = std::get_if<Sealed>(&head.state); sealed != nullptr && sealed->at < footprint.slots)
     co_return rolled_back(key, fmt::format("ends the WAL after {} of {} confirmed slots", sealed->at, footprint.slots));
   co_return std::move(head);
-}
-
-Task<Result<bool>> holds_segment(store::ObjectStore& store, std::string key) {
-  ZEF_CO_TRY_ASSIGN(const auto& got, co_await get_object(store, std::move(key), store::Range{0, slot_header_size}));
-  co_return got && !is_seal(got->bytes).value_or(false);  // the replay reports damage
 }
 
 // A sealer notices a hole further back by itself.

@@ -20,9 +20,8 @@ Task<Result<Slot>> count_slots(store::ObjectStore& store, const WorkerHead& head
 }
 
 Task<Result<bool>> is_missing(store::ObjectStore& store, WorkerId worker, Slot slot) {
-  ZEF_CO_TRY_ASSIGN(const auto& got, co_await allowing_damage(
-                                         get_object(store, slot_key(worker, slot), store::Range{0, slot_header_size})));
-  co_return got && !*got;
+  ZEF_CO_TRY_ASSIGN(const auto& held, co_await allowing_damage(holds_segment(store, slot_key(worker, slot))));
+  co_return held && !*held;
 }
 
 Task<Result<std::optional<Slot>>> find_lost_slot(store::ObjectStore& store, const WorkerHead& head) {
@@ -90,7 +89,7 @@ Result<void> compare_with_anchor(const MapSurvey& survey, const Owners& owners, 
         if (slot != lost.end() && needs_slot(survey, range, slot->second) && !mutant("start_without_last_slot"))
           return stale_object(
               slot_key(range.worker, slot->second),
-              "missing, although the store confirmed it (if nothing else is lost, restore this object)");
+              "missing or overwritten, although the store confirmed it (if nothing else is lost, restore this object)");
       }
     }
   }
@@ -102,6 +101,11 @@ Result<void> refuse_stale(const Error& why) {
 }
 
 }  // namespace
+
+Task<Result<bool>> holds_segment(store::ObjectStore& store, std::string key) {
+  ZEF_CO_TRY_ASSIGN(const auto& got, co_await get_object(store, std::move(key), store::Range{0, slot_header_size}));
+  co_return got && !is_seal(got->bytes).value_or(false);  // the replay reports damage
+}
 
 Task<Result<void>> check_not_rolled_back(Executor& executor, store::ObjectStore& store) {
   if (mutant("start_on_old_copy")) co_return Result<void>{};

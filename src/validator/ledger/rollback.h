@@ -8,6 +8,10 @@
 
 namespace zef::ledger {
 
+// Whether a confirmed slot is still there. A SEAL in its place means that a sealer found it missing.
+// Errors: those of the store.
+Task<Result<bool>> holds_segment(store::ObjectStore& store, std::string key);
+
 // Refuses a store with any stale object (A7). It may be an old copy, and serving even its current shards would outdate
 // the right store. Errors: refused, and those of the store.
 Task<Result<void>> check_not_rolled_back(Executor& executor, store::ObjectStore& store);

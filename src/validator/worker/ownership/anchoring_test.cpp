@@ -145,6 +145,23 @@ TEST_F(Anchor, a_copy_that_lacks_one_slot_of_one_worker_is_refused) {
   EXPECT_FALSE(run(ledger::check_not_rolled_back(executor, joined))) << "and has finished the failover";
 }
 
+// A sealer that read the watermark before it rose takes the lost slot for the end of the WAL.
+TEST_F(Anchor, a_copy_with_a_seal_in_place_of_a_lost_slot_is_refused) {
+  validator.options().checkpoints.every = Duration::zero();
+  validator.start_all();
+  const ledger::WorkerId worker = entry().owner, heir = validator.find(other)->id();
+  ASSERT_TRUE(votes(5));
+  pass(6);
+  const ledger::Slot last = validator.find(home)->slots_confirmed() - 1;
+  crash_all();
+  put(ledger::slot_key(worker, last), ledger::encode_seal({worker, ledger::WorkerId{}, last}));
+  EXPECT_FALSE(run(ledger::check_not_rolled_back(executor, joined)));
+  fail_over(worker, heir);
+  const auto checked = run(ledger::check_not_rolled_back(executor, joined));
+  ASSERT_FALSE(checked);
+  EXPECT_THAT(checked.error().message, ::testing::HasSubstr(ledger::slot_key(worker, last)));
+}
+
 TEST_F(Anchor, the_checkpoint_of_a_reverted_worker_is_not_served) {
   validator.start(home);
   ASSERT_TRUE(votes(5));
