@@ -12,8 +12,8 @@ namespace zef::ledger {
 // Errors: those of the store.
 Task<Result<bool>> holds_segment(store::ObjectStore& store, std::string key);
 
-// Refuses a store with any stale object (A7). It may be an old copy, and serving even its current shards would outdate
-// the right store. Errors: refused, and those of the store.
+// Refuses a stale map or a WAL without its last slot (A7). The store may be an old copy, and serving even its current
+// shards would outdate the right store. Errors: refused, and those of the store.
 Task<Result<void>> check_not_rolled_back(Executor& executor, store::ObjectStore& store);
 
 // Compares the WALs of closed ranges with their watermarks (A2). A worker that was reverted with its memory writes
