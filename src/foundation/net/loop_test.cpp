@@ -4,6 +4,7 @@
 #include <signal.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <string>
 #include <thread>
 #include <vector>
@@ -98,16 +99,24 @@ TEST(Loop, posts_of_other_threads_wake_it_and_all_arrive) {
 
 TEST(Loop, timers_fire_in_the_order_of_their_deadlines_and_not_early) {
   Loop loop;
-  std::string order;
-  const auto start = loop.now();
-  loop.after(20ms, [&] { order += 'c'; });
-  loop.after(10ms, [&] { order += 'b'; });
-  loop.after(0ms, [&] { order += 'a'; });
-  loop.after(-5ms, [&] { order += 'a'; });
-  loop.after(Duration::max(), [&] { order += 'x'; });
-  ASSERT_TRUE(turn_until(loop, [&] { return order.size() == 4; }));
-  EXPECT_EQ(order, "aabc");
-  EXPECT_GE(loop.now() - start, 20ms);
+  // The process can be preempted between two calls, so each deadline is known only to lie in an interval.
+  struct Deadline {
+    MonotonicTime earliest, latest;
+  };
+  std::vector<Deadline> deadlines;
+  std::vector<Deadline> fired;
+  for (const Duration delay : {20ms, 10ms, 0ms, -5ms}) {
+    const Duration wait = std::max(delay, Duration::zero());
+    const MonotonicTime earliest = loop.now() + wait;
+    loop.after(delay, [&, index = deadlines.size()] {
+      EXPECT_GE(loop.now(), deadlines[index].earliest);
+      fired.push_back(deadlines[index]);
+    });
+    deadlines.push_back({earliest, loop.now() + wait});
+  }
+  loop.after(Duration::max(), [] { ADD_FAILURE() << "the longest delay overflowed"; });
+  ASSERT_TRUE(turn_until(loop, [&] { return fired.size() == deadlines.size(); }));
+  for (std::size_t i = 1; i < fired.size(); ++i) EXPECT_LE(fired[i - 1].earliest, fired[i].latest) << i;
 }
 
 TEST(Loop, a_cancelled_timer_is_destroyed_without_being_called) {
