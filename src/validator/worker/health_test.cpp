@@ -60,6 +60,7 @@ struct HealthTest : ::testing::Test {
     return executor.run_until(worker->start());
   }
   Result<void> start() { return start(*transport); }
+  Task<std::string> test_store() const { co_return outage; }
   static std::vector<std::string> causes(const std::vector<WorkerFault>& faults) {
     std::vector<std::string> all;
     for (const WorkerFault& fault : faults) all.push_back(fault.cause);
@@ -95,14 +96,14 @@ struct HealthTest : ::testing::Test {
   net::testing::MemoryNetwork elsewhere{executor};
   std::unique_ptr<net::Transport> foreign = elsewhere.transport();
   MoodyKey key{net.validator_key(0)};
+  std::string outage;
   WorkerOptions options;
   std::unique_ptr<Worker> worker;
   Chain alice{net, 0};
 };
 
 TEST_F(HealthTest, a_wal_write_clears_a_fault_of_the_anchor_only_if_that_works_again) {
-  std::string outage;
-  options.store_error = [&outage]() -> Task<std::string> { co_return outage; };
+  options.store_error = [this] { return test_store(); };
   ASSERT_TRUE(start());
   outage = "the anchor: the store accepts no writes";
   EXPECT_THAT(causes(ask_health(0).faults), ElementsAre("store"));
@@ -115,7 +116,6 @@ TEST_F(HealthTest, a_wal_write_clears_a_fault_of_the_anchor_only_if_that_works_a
   alice = Chain(net, 2);
   send_order(seconds(5));
   EXPECT_THAT(worker->faults(), IsEmpty());
-  worker.reset();  // it refers to `outage`
 }
 
 TEST_F(HealthTest, signs_only_when_asked_and_not_after_recent_work) {
