@@ -11,6 +11,7 @@
 #include "client/gathering.h"
 #include "client/history_upload.h"
 #include "client/pace.h"
+#include "client/quorum_impl.h"
 
 namespace zef::client {
 namespace {

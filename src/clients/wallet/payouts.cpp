@@ -108,10 +108,13 @@ Task<Outcome<Payouts::Found>> Payouts::find_in_other_accounts(std::vector<std::s
   if (!wallet_.is_copy()) co_return or_storage(find_in_tag_index(wallet_, impl_, from_, references));
   ZEF_CO_TRY_ASSIGN(auto& stored, or_storage(impl_.file->accounts()));
   std::erase_if(stored, [&](const StoredAccount& it) { return it.chain.account == from_ || !it.announced; });
-  std::ranges::stable_partition(stored, [](const StoredAccount& it) { return it.chain.next > SequenceNumber(0); });
   ZEF_CO_TRY_ASSIGN(const auto& former, or_storage(former_accounts(*impl_.file)));
   std::vector<Uid> others;
-  for (const StoredAccount& one : stored) others.push_back(one.chain.account);
+  // Used accounts come first. In libstdc++ 12, std::stable_partition triggers a deprecation warning.
+  for (const bool used : {true, false}) {
+    for (const StoredAccount& one : stored)
+      if ((one.chain.next > SequenceNumber(0)) == used) others.push_back(one.chain.account);
+  }
   others.insert(others.end(), former.begin(), former.end());
   const std::size_t count = std::min(others.size(), searched_accounts_max);
   const std::size_t at_once = references.size() <= batch_payouts_max ? count : 1;  // each search keeps every tag

@@ -1,4 +1,5 @@
 // Names that people give in the wallet's file: to accounts of others, and to payments that are to happen once.
+#include "client/groups.h"
 #include "client/tags.h"
 #include "codec/json.h"
 #include "wallet/sql.h"

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/log.h"
+#include "base/text.h"
 #include "crypto/sha256.h"
 #include "http/client.h"
 #include "store/errors.h"
