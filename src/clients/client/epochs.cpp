@@ -15,6 +15,11 @@ namespace zef::client {
 
 namespace {
 
+// The transport resumes only connections that it has had. A client that starts while a balancer restarts has none, so it
+// repeats its first query.
+constexpr Duration first_contact_time_max = std::chrono::seconds(1);
+constexpr Duration first_contact_delay = std::chrono::milliseconds(250);
+
 // The request for which a member keeps the account in its epoch: a lock, or one that an earlier release voted for
 // without keeping the owner's signature.
 const Request* pending_in(const Refusal& refusal) {
@@ -118,20 +123,27 @@ Task<void> QuorumDriver::Impl::learn_at_first() {
 Task<void> QuorumDriver::Impl::learn_epochs() { (void)co_await learn_epochs(options.straggler_time); }
 
 Task<bool> QuorumDriver::Impl::learn_epochs(Duration timeout) {
+  Impl* first = this;
+  while (first->previous != nullptr) first = first->previous;
+  // A caller that waits for a whole query also waits for its retries, for a cold start, and for the first contact.
+  const bool is_patient = timeout >= options.query_time_max;
+  if (is_patient && !first->first_contact_deadline)
+    first->first_contact_deadline = executor.now() + first_contact_time_max;
   for (;;) {
     Impl& last = newest();
-    // A caller that waits for a whole query also waits for its retries, and for a cold start.
-    if (timeout >= options.query_time_max) timeout = std::max(timeout, last.quorum_read_time_max());
+    if (is_patient) timeout = std::max(timeout, last.quorum_read_time_max());
     const auto query = std::make_shared<Broadcast>(executor);
     last.broadcast(*query, Whom::all,
                    [&](auto& validator) { return ask_epochs(last, validator, query->retries(timeout)); });
     co_await query->wait_for_weight(last.network.committee.quorum(), executor.now() + timeout);
     query->abandon();
-    Impl* first = this;
-    while (first->previous != nullptr) first = first->previous;
     first->follow();
     if (&newest() == &last) {
-      if (query->weight() < last.network.committee.quorum()) co_return false;
+      if (query->weight() < last.network.committee.quorum()) {
+        if (!is_patient || executor.now() >= first->first_contact_deadline) co_return false;
+        co_await sleep_for(executor, first_contact_delay);
+        continue;
+      }
       last.has_confirmed_epochs = true;
       if (!last.first_refresh) last.first_refresh = std::make_shared<Event>(executor);
       last.first_refresh->set();

@@ -244,8 +244,10 @@ struct QuorumDriver::Impl {
   std::shared_ptr<Event> first_refresh;  // set when the first query for epochs has ended
   bool has_confirmed_epochs = false;     // a quorum has responded to some query for epochs
   std::map<Uid, std::weak_ptr<StandingsQuery>> standings;
-  std::size_t standings_live = 0;   // when expired ones were last removed
-  std::function<void()> on_epochs;  // set only in the first epoch's Impl
+  std::size_t standings_live = 0;  // when expired ones were last removed
+  // Set only in the first epoch's Impl.
+  std::function<void()> on_epochs;
+  std::optional<MonotonicTime> first_contact_deadline;  // until then, a query for epochs without a quorum is repeated
   std::unique_ptr<QuorumDriver> pinned;
   std::unique_ptr<Impl> following;  // of the epoch after; its tasks use this one
 

@@ -60,5 +60,46 @@ TEST_F(QueryRetries, stop_once_a_read_has_its_quorum) {
   EXPECT_EQ(refusals.size(), before);
 }
 
+struct FirstContact : QueryRetries {
+  // One validator more than the committee tolerates refuses connections.
+  void lose_quorum_for(Duration time) {
+    for (std::size_t i = 0; i < 2; ++i) net.set_away(i, true);
+    net.executor.after(time, [this] { net.set_away(0, false); });
+  }
+};
+
+TEST_F(FirstContact, a_payment_outlasts_a_restart) {
+  lose_quorum_for(std::chrono::milliseconds(900));
+  const auto wallet = net.account(*driver, 0);
+  wallet->share();
+  EXPECT_TRUE(net.run(wallet->transfer(to(Uid::genesis(1), 5))));
+}
+
+TEST_F(FirstContact, a_read_outlasts_a_restart) {
+  lose_quorum_for(std::chrono::milliseconds(900));
+  EXPECT_TRUE(net.run(driver->query_account(Uid::genesis(0))));
+}
+
+TEST_F(FirstContact, a_query_for_epochs_outlasts_a_restart) {
+  lose_quorum_for(std::chrono::milliseconds(900));
+  EXPECT_TRUE(net.run(driver->learn_epochs(driver->options().query_time_max)));
+}
+
+TEST_F(FirstContact, a_read_fails_soon_if_the_quorum_stays_down) {
+  lose_quorum_for(std::chrono::hours(1));
+  const MonotonicTime began = net.executor.now();
+  const auto summary = net.run(driver->query_account(Uid::genesis(0)));
+  ASSERT_FALSE(summary);
+  EXPECT_EQ(summary.error().kind, FailureKind::unavailable);
+  EXPECT_LT(net.executor.now() - began, std::chrono::seconds(2));
+}
+
+TEST_F(FirstContact, does_not_wait_for_a_minority) {
+  net.set_away(0, true);
+  const MonotonicTime began = net.executor.now();
+  EXPECT_TRUE(net.run(driver->query_account(Uid::genesis(0))));
+  EXPECT_LT(net.executor.now() - began, driver->options().agreed_time);
+}
+
 }  // namespace
 }  // namespace zef::client::testing
