@@ -84,6 +84,15 @@ TEST_F(Following, a_hung_validator_delays_one_account_and_not_each_of_many) {
   EXPECT_FALSE(arrivals.complete());
 }
 
+TEST_F(Following, the_first_read_outlasts_a_restart) {
+  for (std::size_t i = 0; i < 2; ++i) net.set_away(i, true);
+  net.executor.after(std::chrono::milliseconds(900), [this] { net.set_away(0, false); });
+  Arrivals arrivals(*quorum, {shop});
+  EXPECT_EQ(told(arrivals), Amounts{});
+  pay(0, 5);
+  EXPECT_EQ(told(arrivals), Amounts{5});
+}
+
 struct ManyFollowed : ::testing::Test {
   static constexpr std::size_t count = 200;
   ManyFollowed() {

@@ -125,13 +125,13 @@ Task<void> QuorumDriver::Impl::learn_epochs() { (void)co_await learn_epochs(opti
 Task<bool> QuorumDriver::Impl::learn_epochs(Duration timeout) {
   Impl* first = this;
   while (first->previous != nullptr) first = first->previous;
-  // A caller that waits for a whole query also waits for its retries, for a cold start, and for the first contact.
-  const bool is_patient = timeout >= options.query_time_max;
-  if (is_patient && !first->first_contact_deadline)
+  const bool may_repeat = timeout > first_contact_time_max;
+  if (may_repeat && !first->first_contact_deadline)
     first->first_contact_deadline = executor.now() + first_contact_time_max;
   for (;;) {
     Impl& last = newest();
-    if (is_patient) timeout = std::max(timeout, last.quorum_read_time_max());
+    // A caller that waits for a whole query also waits for its retries, and for a cold start.
+    if (timeout >= options.query_time_max) timeout = std::max(timeout, last.quorum_read_time_max());
     const auto query = std::make_shared<Broadcast>(executor);
     last.broadcast(*query, Whom::all,
                    [&](auto& validator) { return ask_epochs(last, validator, query->retries(timeout)); });
@@ -140,7 +140,7 @@ Task<bool> QuorumDriver::Impl::learn_epochs(Duration timeout) {
     first->follow();
     if (&newest() == &last) {
       if (query->weight() < last.network.committee.quorum()) {
-        if (!is_patient || executor.now() >= first->first_contact_deadline) co_return false;
+        if (!may_repeat || executor.now() >= first->first_contact_deadline) co_return false;
         co_await sleep_for(executor, first_contact_delay);
         continue;
       }
