@@ -1,7 +1,7 @@
 cmake_minimum_required(VERSION 3.25)
 
 # The version of the program, the packages, the chart and the SDK. After changing it, run scripts/version.
-project(zef VERSION 0.5.0 LANGUAGES CXX C)
+project(zef VERSION 0.6.0 LANGUAGES CXX C)
 
 list(APPEND CMAKE_MODULE_PATH "${CMAKE_CURRENT_SOURCE_DIR}/cmake")
 include(GNUInstallDirs)

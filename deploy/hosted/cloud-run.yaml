@@ -26,7 +26,7 @@ spec:
       containerConcurrency: 1000
       timeoutSeconds: 300
       containers:
-        - image: REGION-docker.pkg.dev/PROJECT/zef/zef:0.5.0
+        - image: REGION-docker.pkg.dev/PROJECT/zef/zef:0.6.0
           command: [with-files]
           args:
             - /var/lib/zef/genesis.json=GENESIS

@@ -16,4 +16,4 @@ resources:
 images:
   - name: zef
     newName: registry.example.org/zef
-    newTag: "0.5.0"
+    newTag: "0.6.0"
