@@ -51,7 +51,7 @@ zef_layer(validator)
 
 # The worker's write-ahead log, fencing, takeover and failover, checkpoints, the shard map.
 # The cold files are coroutines that wait for the store, a few times per takeover or pass.
-zef_module(ledger COLD "/(anchor|ballot_store|copies|epochs|external_[a-z]+|failover|fencing|footprint|formats|garbage[a-z_]*|objects|ownership|public_urls|rollback|roster|seat|store_id|takeover|upgrade|voting)\\.cpp$"
+zef_module(ledger COLD "/(anchor|ballot_store|copies|epochs|external_[a-z]+|failover|fencing|footprint|formats|garbage[a-z_]*|objects|ownership|public_urls|rollback|roster|seat|store_id|takeover|voting)\\.cpp$"
   USES base codec crypto protocol shard store LIBRARIES zstd::libzstd_shared Boost::headers isal TEST_USES net)
 
 # Idle accounts in the store: blocks, their cache, scans, compaction and repair.
@@ -59,6 +59,12 @@ zef_module(tables USES base codec crypto protocol shard store ledger)
 
 # Account history in sorted, self-verifying files, for workers, auditors and new validators.
 zef_module(books USES base codec crypto protocol shard store ledger)
+
+# Converts the stores of earlier releases. Only this module reads their checkpoints and archives.
+zef_module(upgrade OPTIMIZE none USES base codec crypto protocol shard store ledger books)
+if(ZEF_TESTS)  # its tests read the stored networks
+  target_compile_definitions(zef_upgrade_test_objects PRIVATE "ZEF_STORED_NETWORKS=\"${PROJECT_SOURCE_DIR}/tests/compat\"")
+endif()
 
 # A validator's key outside its workers: in a separate process, an HSM or a cloud KMS. The PKCS#11 header defines many macros.
 zef_module(signer OPTIMIZE none APART "/hsm_" USES base files codec crypto protocol net http store ledger books
@@ -134,7 +140,7 @@ zef_module(terminal OPTIMIZE none USES base files codec crypto protocol net conf
 zef_module(wallet_app OPTIMIZE none USES base files codec crypto protocol net client wallet terminal)
 
 # Start-up of server processes: event loop, signals, store, keys, TLS, metrics, log shipping.
-zef_module(daemon OPTIMIZE none USES base files codec crypto protocol net http rest store costs ledger books logs signer worker balancer
+zef_module(daemon OPTIMIZE none USES base files codec crypto protocol net http rest store costs ledger books upgrade logs signer worker balancer
   gateway controller client health metrics terminal)
 zef_version(zef_daemon)
 
@@ -143,7 +149,7 @@ zef_module(inspection OPTIMIZE none USES base files codec net http store protoco
   client costs logs health metrics config terminal daemon)
 
 # Networks on this machine: their directories, genesis files and processes.
-zef_module(localnet OPTIMIZE none USES base files codec crypto protocol net store ledger worker controller client wallet
+zef_module(localnet OPTIMIZE none USES base files codec crypto protocol net store ledger upgrade worker controller client wallet
   terminal daemon)
 
 # An operator's tasks: creating a validator, joining, voting on epochs, catching up, and replacing a lost store.
@@ -191,7 +197,7 @@ zef_program(zef_model_search NAME zef_model MODULE model)
 # simulated signatures (sim/signatures.cpp) in place of libsodium's. The list of mutants is compiled apart, so that
 # changing a pinned seed takes seconds.
 zef_module(sim APART "/(signatures|mutants|unit_mutants)\\.cpp$"
-  USES base codec crypto protocol shard net store ledger tables books audit worker balancer controller client
+  USES base codec crypto protocol shard net store ledger tables books upgrade audit worker balancer controller client
   LIBRARIES CLI11::CLI11 nlohmann_json::nlohmann_json)
 target_link_options(zef_sim INTERFACE
   "LINKER:--wrap=zef_verify_path,--wrap=crypto_sign_detached,--wrap=crypto_sign_verify_detached"

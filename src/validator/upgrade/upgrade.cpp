@@ -1,0 +1,222 @@
+// Why the upgrade loses nothing. It deletes no object, and it changes no state and no WAL position: a shard's new chain
+// has the bytes of the old one, with books in place of the index. It acts as a worker that has taken over all shards,
+// so the rules of takeover protect it from earlier workers, from later ones, and from their garbage collection. One
+// compare-and-set of a map group replaces its chains, after their books were read back and compared with their states.
+#include "upgrade/upgrade.h"
+
+#include "base/log.h"
+#include "base/mutant.h"
+#include "books/book.h"
+#include "ledger/anchor.h"
+#include "ledger/copies.h"
+#include "ledger/fencing.h"
+#include "ledger/formats.h"
+#include "ledger/objects.h"
+#include "ledger/public_urls.h"
+#include "ledger/roster.h"
+#include "ledger/seat.h"
+#include "upgrade/conversion.h"
+#include "upgrade/history_check.h"
+
+namespace zef::upgrade {
+namespace {
+
+using namespace ledger;
+using protocol::ShardId;
+
+constexpr std::size_t groups_at_a_time = 4;  // each keeps its checkpoints in memory
+// That of a single worker, so that the next worker of this name takes over whatever is assigned to no other.
+constexpr const char* worker_name = "w0";
+
+struct Upgrade {
+  Executor& executor;
+  store::ObjectStore& store;
+  Rng& rng;
+  UpgradeOptions options;
+  StoreIdentity identity;
+  WorkerIdentity self{
+      .id = random_id<WorkerId>(rng), .name = worker_name, .client_address = {}, .internal_address = {}};
+  std::uint32_t next_number = 0;  // of its books and checkpoints
+  std::vector<Evidence> evidence{};
+};
+
+std::unexpected<Error> interrupted_by_worker() {
+  return fail(ErrorKind::fenced,
+              "a worker has started during the upgrade: stop all processes of the validator, and whatever restarts "
+              "them, then run 'zef store upgrade' again. Nothing is lost");
+}
+
+// ---- the shard map
+
+Task<Result<Versioned<ShardGroup>>> read_any_group(store::ObjectStore& store, std::size_t number) {
+  const std::string key = group_key(number);
+  ZEF_CO_TRY_ASSIGN(auto& got, co_await get_object(store, key));
+  if (!got || !is_outdated_group(got->bytes)) co_return co_await read_group(store, number);
+  ZEF_CO_TRY_ASSIGN(auto& group, decode_object<ShardGroup>(key, got->bytes));
+  ZEF_CO_TRY(check_group(number, group, got->bytes));
+  co_return Versioned<ShardGroup>{std::move(group), std::move(got->tag)};
+}
+
+// An outdated group may also be a stale one, in a store that was upgraded long ago.
+Task<Result<void>> check_map(Upgrade& run) {
+  ZEF_CO_TRY_ASSIGN(const auto& owners, co_await read_owners(run.store));  // A1: first, or it may lead the map
+  for (std::size_t number = 0; number < group_count; ++number) {
+    ZEF_CO_TRY_ASSIGN(const auto& group, co_await read_any_group(run.store, number));
+    for (std::size_t i = 0; i < group_size && !mutant("upgrade_accepts_stale_map"); ++i)
+      ZEF_CO_TRY(check_follows(owners.value, shard_in(number, i), group.value.entries[i]));
+  }
+  co_return Result<void>{};
+}
+
+Task<Result<void>> upgrade_group(Upgrade& run, std::size_t number) {
+  for (;;) {
+    ZEF_CO_TRY_ASSIGN(auto& got, co_await read_any_group(run.store, number));
+    if (std::exchange(got.value.version, map_version) == map_version) co_return Result<void>{};
+    ZEF_CO_TRY(co_await replace_group(run.store, run.rng, got.value, std::move(got.tag)));
+  }
+}
+
+// ---- fencing
+
+Task<Result<WorkerHead>> seal(Upgrade& run, WorkerId worker) {
+  ZEF_CO_TRY(co_await seal_worker({&run.executor, run.store, run.rng, run.self.id}, worker));
+  ZEF_CO_TRY_ASSIGN(auto& head, co_await read_head(run.store, worker));
+  co_return std::move(head.value);
+}
+
+// Takes over all shards. Also seals the workers without shards, which could otherwise receive some later. Returns the
+// heads of all other workers, but for damaged ones: the takeover has failed if the map needed one of those.
+Task<Result<std::vector<WorkerHead>>> take_over(Upgrade& run) {
+  ZEF_CO_TRY_ASSIGN(const auto& workers, co_await list_workers(run.store));
+  ZEF_CO_TRY_ASSIGN(const auto& owners, co_await read_owners(run.store));
+  const auto owned = co_await begin_worker(run.executor, run.store, run.rng, run.self, {.all_shards = true});
+  if (owned ? owned->size() < protocol::shard_count : owned.error().kind == ErrorKind::fenced)
+    co_return interrupted_by_worker();
+  ZEF_CO_TRY(owned);
+  ZEF_CO_TRY_ASSIGN(const auto& stale, co_await anchor_owners(run.executor, run.store, run.rng, owners, *owned));
+  if (!stale.empty()) co_return std::unexpected(stale.begin()->second);
+  const auto seal_one = [&](std::size_t i) { return allowing_damage(seal(run, workers[i])); };
+  ZEF_CO_TRY_ASSIGN(auto& heads,
+                    co_await gather<Result<WorkerHead>>(run.executor, workers.size(), requests_in_flight, seal_one));
+  std::vector<WorkerHead> sealed;
+  for (auto& head : heads)
+    if (head && std::holds_alternative<Sealed>(head->state)) sealed.push_back(std::move(*head));
+  co_return sealed;
+}
+
+// Completes an upgrade that was killed after its last conversion. Only the heads of upgrades have no address.
+Task<Result<void>> seal_killed_upgrades(Upgrade& run) {
+  ZEF_CO_TRY_ASSIGN(const auto& survey, co_await allowing_damage(survey_map(run.executor, run.store)));
+  for (const WorkerHead& head : survey ? survey->owners : std::vector<WorkerHead>())
+    if (head.name == worker_name && head.client_address.empty() && !std::holds_alternative<Sealed>(head.state))
+      ZEF_CO_TRY(co_await seal(run, head.worker));
+  co_return Result<void>{};
+}
+
+// ---- checkpoints
+
+Task<Result<void>> write_book(Upgrade& run, std::size_t group, std::vector<books::AccountSegment> segments,
+                              BookList& written) {
+  books::BookWriter writer(
+      {run.identity.network, run.identity.validator, static_cast<std::uint32_t>(group), converted_tier});
+  for (const books::AccountSegment& segment : segments) writer.add(segment);
+  books::WrittenBook book = std::move(writer).finish();
+  written.push_back({run.self.id, run.next_number++, converted_tier, book.bytes.size(), book.index_bytes, book.hash});
+  return put_book(run.executor, run.store, group, written.back(), store::content(std::move(book.bytes)));
+}
+
+// Puts the converted books first in each list. They replace those of a conversion that release 0.5.0 left unfinished.
+Task<Result<void>> convert_indexes(Upgrade& run, std::size_t group, OldChains& chains) {
+  BookList converted;
+  const auto write = [&](auto segments) { return write_book(run, group, std::move(segments), converted); };
+  ZEF_CO_TRY(co_await convert_history(run.executor, run.store, chains, run.evidence, run.options.book_bytes, write));
+  for (auto& [shard, chain] : chains) {
+    std::erase_if(chain.books, is_converted);
+    chain.books.insert(chain.books.begin(), converted.begin(), converted.end());
+  }
+  co_return Result<void>{};
+}
+
+// One object holds the full states of all shards, the next their first increments, and so on.
+Task<Result<std::vector<CheckpointName>>> write_chains(Upgrade& run, std::size_t group, const OldChains& chains) {
+  BookLists lists;
+  for (const auto& [shard, chain] : chains) lists[shard] = chain.books;
+  for (std::vector<CheckpointName> names;;) {
+    std::vector<CheckpointPart> parts;
+    for (const auto& [shard, chain] : chains)
+      if (names.size() < chain.parts.size()) parts.push_back(chain.parts[names.size()]);
+    if (parts.empty()) co_return names;
+    names.push_back({run.self.id, run.next_number++});
+    const store::Content bytes = store::content(encode_checkpoint(group, names.back(), parts, lists));
+    ZEF_CO_TRY(co_await put_checkpoint(run.executor, run.store, group, names.back(), bytes));
+  }
+}
+
+Task<Result<Versioned<ShardGroup>>> read_own_group(Upgrade& run, std::size_t group) {
+  ZEF_CO_TRY_ASSIGN(auto& got, co_await read_group(run.store, group));
+  if (!std::ranges::all_of(got.value.entries, [&](const ShardEntry& entry) { return entry.owner == run.self.id; }))
+    co_return interrupted_by_worker();
+  co_return std::move(got);
+}
+
+Task<Result<void>> publish_chains(Upgrade& run, std::size_t group, const OldChains& chains,
+                                  std::vector<CheckpointName> names) {
+  for (;;) {
+    ZEF_CO_TRY_ASSIGN(auto& got, co_await read_own_group(run, group));
+    ShardGroup next = got.value;
+    for (const auto& [shard, chain] : chains) {
+      auto& checkpoint = next.entries[shard.value() % group_size].checkpoint;
+      ZEF_CO_TRY(checkpoint ? Result<void>{} : stale_object(group_key(group), "has lost a checkpoint"));
+      checkpoint->objects.assign(names.begin(), names.begin() + std::ssize(chain.parts));
+    }
+    if (next == got.value) co_return Result<void>{};
+    ZEF_CO_TRY(co_await replace_group(run.store, run.rng, next, std::move(got.tag)));
+  }
+}
+
+Task<Result<void>> upgrade_checkpoints(Upgrade& run, std::size_t group) {
+  ZEF_CO_TRY_ASSIGN(auto& got, co_await read_own_group(run, group));
+  ZEF_CO_TRY_ASSIGN(auto& chains, co_await read_outdated_chains(run.executor, run.store, std::move(got.value)));
+  if (chains.empty()) co_return Result<void>{};
+  ZEF_CO_TRY(co_await convert_indexes(run, group, chains));
+  if (!mutant("upgrade_skips_history_check")) ZEF_CO_TRY(co_await check_history(run.store, group, chains));
+  ZEF_CO_TRY_ASSIGN(auto& names, co_await write_chains(run, group, chains));
+  ZEF_CO_TRY(co_await publish_chains(run, group, chains, std::move(names)));
+  log::info("store", "converted the history of shard group {} of {}", group + 1, group_count);
+  co_return Result<void>{};
+}
+
+Task<Result<void>> upgrade_as_worker(Upgrade& run) {
+  ZEF_CO_TRY_ASSIGN(auto& sealed, co_await take_over(run));
+  ZEF_CO_TRY_ASSIGN(const FormatSurvey found, co_await survey_format(run.executor, run.store));
+  if (found != FormatSurvey::outdated) co_return Result<void>{};
+  ZEF_CO_TRY_SET(run.evidence, co_await find_evidence(run.executor, run.store, std::move(sealed)));
+  co_return co_await run_until_error(run.executor, group_count, groups_at_a_time,
+                                     [&](std::size_t group) { return upgrade_checkpoints(run, group); });
+}
+
+}  // namespace
+
+Task<Result<bool>> upgrade_store(Executor& executor, store::ObjectStore& store, Rng& rng, UpgradeOptions options) {
+  ZEF_CO_TRY_ASSIGN(const auto& identity, co_await read_identity(store));
+  ZEF_CO_TRY(co_await check_not_newer(executor, store));
+  ZEF_CO_TRY_ASSIGN(const FormatSurvey found, co_await survey_format(executor, store));
+  Upgrade run{executor, store, rng, options, identity};
+  if (found != FormatSurvey::outdated) {
+    ZEF_CO_TRY(co_await seal_killed_upgrades(run));
+  } else {
+    ZEF_CO_TRY(co_await check_map(run));
+    ZEF_CO_TRY(co_await prepare_format(store, rng));
+    for (const char* key : {newcomer_key, public_urls_key}) ZEF_CO_TRY(co_await ensure_copy(store, key));
+    ZEF_CO_TRY(co_await run_until_error(executor, group_count, group_count,
+                                        [&](std::size_t group) { return upgrade_group(run, group); }));
+    const auto upgraded = co_await upgrade_as_worker(run);
+    const auto sealed = co_await seal_self(store, rng, run.self);
+    ZEF_CO_TRY(upgraded);
+    ZEF_CO_TRY(sealed);
+  }
+  ZEF_CO_TRY(co_await check_and_mark_format(executor, store));
+  co_return found == FormatSurvey::outdated;
+}
+
+}  // namespace zef::upgrade
