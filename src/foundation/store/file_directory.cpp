@@ -12,6 +12,7 @@
 #include "crypto/sha256.h"
 #include "store/errors.h"
 #include "store/file_listing.h"
+#include "store/file_markers.h"
 #include "store/file_owner.h"
 #include "store/file_stage.h"
 #include "store/file_waiting.h"
@@ -67,22 +68,9 @@ Result<void> FileDirectory::prepare() {
     if (errno == ENOENT && not_made != 0) errno = not_made;
     return problem("open", "");
   }
-  const auto layout = choose_layout(root_);
-  if (!layout) {
-    errno = layout.error();
-    return problem("create", "~tmp");
-  }
-  layout_ = *layout;
-  if (const char* marker = outdated_marker(root_, layout_))
-    return fail(
-        ErrorKind::refused,
-        fmt::format("{0}/{1} is a directory, although this store keeps objects in {2}: an earlier version, which "
-                    "does not see them, has opened the store. Stop every process of that version, remove "
-                    "{0}/{1}, then start again",
-                    path_, marker, layout_ == DirectoryLayout::flat ? "groups" : "packs"));
-  // The choice is on disk before anything that depends on it.
+  ZEF_TRY(claim_markers(root_, path_));
+  // The markers are on disk before anything that depends on them.
   if (options_.fsync && ::fsync(root_.get()) != 0) return problem("sync", "");
-  const char* temp_directory = temp_directory_of(layout_);
   for (const char* own : {temp_directory, lock_directory})
     if (!create_entry(root_, own, S_IFDIR | 0700) && errno != EEXIST) return problem("create", own);
   temps_ = open_directory_to_write(root_, temp_directory);
@@ -111,7 +99,7 @@ void FileDirectory::remove_old_temps() {
     // If the clock jumped and the file is in use after all, its writer's link() finds it gone and starts again.
     if (now.tv_sec - info.st_mtim.tv_sec <= options_.temp_age_max.count()) continue;
     if (::unlinkat(temps_.get(), name.c_str(), 0) == 0)
-      log::debug("store", "removed the unfinished file {}/{}/{}", path_, temp_directory_of(layout_), name);
+      log::debug("store", "removed the unfinished file {}/{}/{}", path_, temp_directory, name);
   }
 }
 
@@ -122,7 +110,7 @@ StoreError FileDirectory::failed(int error, std::string_view doing, std::string_
 StoreResult<FileDirectory::Temp> FileDirectory::write_temp(ByteView bytes, unsigned extra_mode) {
   std::string name = unique_file_name();
   files::Descriptor file = create_temp_file(temps_, name, O_RDWR | O_NOATIME, 0600 | extra_mode);
-  const std::string shown = fmt::format("{}/{}", temp_directory_of(layout_), name);
+  const std::string shown = fmt::format("{}/{}", temp_directory, name);
   if (!file.valid()) return std::unexpected(failed(errno, "create", shown));
   Temp temp(this, std::move(name), std::move(file));
   if (!write_all(temp.file, bytes)) return std::unexpected(failed(errno, "write", shown));
@@ -131,7 +119,7 @@ StoreResult<FileDirectory::Temp> FileDirectory::write_temp(ByteView bytes, unsig
 }
 
 StoreResult<std::optional<FileDirectory::Found>> FileDirectory::find(const std::string& key) {
-  for (std::string& location : locations_of(layout_, key)) {
+  for (std::string& location : locations_of(key)) {
     files::Descriptor file(::openat(root_.get(), location.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
     if (!file.valid() && (errno == ENOENT || errno == ENOTDIR)) continue;
     if (!file.valid()) return std::unexpected(failed(errno, "open", location));
@@ -162,7 +150,7 @@ StoreResult<Bytes> FileDirectory::read_range(const files::Descriptor& file, cons
 }
 
 StoreResult<bool> FileDirectory::is_taken(const std::string& key) const {
-  for (const std::string& location : locations_of(layout_, key)) {
+  for (const std::string& location : locations_of(key)) {
     struct stat info{};
     if (::fstatat(root_.get(), location.c_str(), &info, 0) == 0) return true;
     if (errno != ENOENT && errno != ENOTDIR) return std::unexpected(failed(errno, "look for", location));
@@ -213,7 +201,7 @@ StoreResult<PutIfAbsent> FileDirectory::put_if_absent(const std::string& key, By
   if (taken || packed) return settle_taken(key);
 
   ZEF_TRY_ASSIGN(auto& temp, write_temp(bytes, pending_bit()));
-  const std::string location = locations_of(layout_, key).front();
+  const std::string location = locations_of(key).front();
   ZEF_TRY_ASSIGN(const auto& directory, link_temp(temp, location, key));
   if (!directory) return settle_taken(key);
   ZEF_TRY(settle(temp.file, *directory, location));

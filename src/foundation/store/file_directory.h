@@ -2,7 +2,7 @@
 //
 // An object is a plain file, so that any tool can read it, unless append() put it into a pack
 // (file_directory_packs.cpp). file_layout.h specifies its path. A key cannot also be the directory of another key.
-// Names that no key can have are ours: ~tmp, ~new or ~work for files being written, ~lock for locks, groups and packs.
+// Names that no key can have are ours: ~work for files being written, ~lock for stages, two markers, groups and packs.
 //
 // Several processes may use one directory at the same time (one machine; not NFS). Why that is safe:
 //   - a file is complete and on disk before it gets its name, and is never written again; readers see whole objects;
@@ -49,7 +49,6 @@ class FileStage;
 struct DirectoryOptions {
   bool fsync = true;                                       // false: tests and throw-away networks
   std::chrono::seconds temp_age_max{3600};                 // older unfinished files are removed by open()
-  std::chrono::milliseconds lock_wait_max{10'000};         // then `unavailable`: an earlier release holds the lock file
   std::chrono::milliseconds rival_wait{200};               // then a process that is in the way counts as frozen
   std::uint64_t object_size_max = store::object_size_max;  // a larger file in the directory is `corrupt`
 };
@@ -72,7 +71,6 @@ class FileDirectory {
   };
   // ObjectStore::append for each object, in order. Consecutive keys share one write and one sync.
   std::vector<StoreResult<PutIfAbsent>> append(std::span<const Append> objects);
-  [[nodiscard]] DirectoryLayout layout() const { return layout_; }
 
  private:
   // A complete file without a name of its own yet, removed when its owner goes (the object keeps its other name).
@@ -171,7 +169,6 @@ class FileDirectory {
 
   const std::string path_;
   const DirectoryOptions options_;
-  DirectoryLayout layout_ = DirectoryLayout::flat;
   files::Descriptor root_;
   files::Descriptor temps_;
   files::Descriptor locks_;

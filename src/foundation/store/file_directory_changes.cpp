@@ -18,8 +18,7 @@
 namespace zef::store {
 
 StoreResult<FileStage> FileDirectory::acquire_stage(const std::string& key, int tries) const {
-  return FileStage::acquire(locks_, path_ + "/" + lock_directory, key,
-                            {wait_at_try(options_.rival_wait, tries), options_.lock_wait_max});
+  return FileStage::acquire(locks_, path_ + "/" + lock_directory, key, wait_at_try(options_.rival_wait, tries));
 }
 
 StoreResult<bool> FileDirectory::retry_if_gone(int error, std::string_view doing, std::string_view name) const {
@@ -62,7 +61,7 @@ StoreResult<PutIfMatch> FileDirectory::put_if_match(const std::string& key, Byte
 }
 
 StoreResult<std::optional<std::string>> FileDirectory::location_of_file(const std::string& key) const {
-  for (std::string& location : locations_of(layout_, key)) {
+  for (std::string& location : locations_of(key)) {
     struct stat info{};
     const bool exists = ::fstatat(root_.get(), location.c_str(), &info, AT_SYMLINK_NOFOLLOW) == 0;
     if (exists && !S_ISDIR(info.st_mode)) return std::move(location);
@@ -81,7 +80,7 @@ StoreResult<bool> FileDirectory::delete_file(FileStage& stage, const std::string
 }
 
 StoreResult<bool> FileDirectory::try_delete(const std::string& key, int tries, std::optional<PackNonce>& mark_synced) {
-  const auto location = pack_location_of(layout_, key);
+  const auto location = pack_location_of(key);
   std::optional<PackReader> pack;
   bool has_file = false;
   {

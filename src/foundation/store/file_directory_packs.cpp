@@ -45,7 +45,7 @@ constexpr std::chrono::milliseconds commit_pause_max(64);
 // Whether the group certainly has no directory.
 bool has_no_group(const files::Descriptor& root, const std::string& key) {
   struct stat info{};
-  const std::string group = directory_of(locations_of(DirectoryLayout::packed, key).front());
+  const std::string group = directory_of(locations_of(key).front());
   return ::fstatat(root.get(), group.c_str(), &info, 0) != 0 && errno == ENOENT;
 }
 
@@ -80,7 +80,7 @@ std::vector<StoreResult<PutIfAbsent>> FileDirectory::append(std::span<const Appe
 }
 
 std::size_t FileDirectory::count_for_one_pack(std::span<const Append> objects) const {
-  const auto first = pack_location_of(layout_, objects.front().key);
+  const auto first = pack_location_of(objects.front().key);
   if (!first) return 0;
   std::uint32_t count = 0;
   for (const auto& [key, bytes] :
@@ -95,7 +95,7 @@ std::size_t FileDirectory::count_for_one_pack(std::span<const Append> objects) c
 
 std::optional<std::vector<crypto::Hash>> FileDirectory::append_to_pack(std::span<const Append> run) {
   const std::string& key = run.front().key;
-  const PackLocation location = *pack_location_of(layout_, key);
+  const PackLocation location = *pack_location_of(key);
   auto found = pack_writers_.find(location.path);
   if (found == pack_writers_.end()) {
     auto started = has_no_group(root_, key) ? start_pack(location) : std::nullopt;
@@ -138,14 +138,14 @@ StoreResult<std::optional<PackReader>> FileDirectory::open_pack(const std::strin
 }
 
 StoreResult<bool> FileDirectory::is_packed(const std::string& key) {
-  const auto location = pack_location_of(layout_, key);
+  const auto location = pack_location_of(key);
   if (!location) return false;
   ZEF_TRY_ASSIGN(auto& pack, open_pack(location->path, O_RDONLY));
   return pack ? pack->holds(location->index) : false;
 }
 
 StoreResult<std::optional<Object>> FileDirectory::get_packed(const std::string& key) {
-  const auto location = pack_location_of(layout_, key);
+  const auto location = pack_location_of(key);
   if (!location) return std::nullopt;
   for (std::chrono::milliseconds pause(1);; pause *= 2) {
     ZEF_TRY_ASSIGN(auto& pack, open_pack(location->path, O_RDONLY));
@@ -165,8 +165,8 @@ StoreResult<std::optional<Object>> FileDirectory::get_packed(const std::string& 
 }
 
 StoreResult<bool> FileDirectory::try_unpack(const std::string& key, ByteView bytes, int tries) {
-  const PackLocation record = *pack_location_of(layout_, key);
-  const std::string location = locations_of(layout_, key).front();
+  const PackLocation record = *pack_location_of(key);
+  const std::string location = locations_of(key).front();
   ZEF_TRY_ASSIGN(const auto& temp, write_temp(bytes, pending_bit()));
   ZEF_TRY_ASSIGN(const auto& directory, open_for_names(directory_of(location)));
   {

@@ -1,15 +1,9 @@
 #include "store/file_layout.h"
 
-#include <fcntl.h>
 #include <fmt/core.h>
-#include <sys/stat.h>
 
 #include <algorithm>
-#include <cerrno>
 #include <charconv>
-
-#include "base/result.h"
-#include "store/file_owner.h"
 
 namespace zef::store {
 namespace {
@@ -23,44 +17,13 @@ bool is_hex(std::string_view text) {
   return std::ranges::all_of(text, [](char c) { return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f'); });
 }
 
-// Whether the marker is a file, which it becomes if it does not exist. Else an errno.
-std::expected<bool, int> claim_marker(const files::Descriptor& root, const char* marker) {
-  constexpr int tries_max = 10;  // each but the first because another process made or removed the marker in between
-  for (int tries = 0; tries < tries_max; ++tries) {
-    struct stat info{};
-    if (::fstatat(root.get(), marker, &info, 0) == 0) return !S_ISDIR(info.st_mode);
-    if (errno != ENOENT) return std::unexpected(errno);
-    if (create_entry(root, marker, 0400)) return true;
-    if (errno != EEXIST) return std::unexpected(errno);
-  }
-  return std::unexpected(EEXIST);
-}
-
 }  // namespace
 
 bool is_numbered(std::string_view name) { return name.size() == digits_of_number && is_hex(name); }
 
-std::expected<DirectoryLayout, int> choose_layout(const files::Descriptor& root) {
-  for (const DirectoryLayout layout : {DirectoryLayout::flat, DirectoryLayout::grouped}) {
-    ZEF_TRY_ASSIGN(const bool is_file, claim_marker(root, temp_directory_of(layout)));
-    if (!is_file) return layout;
-  }
-  return DirectoryLayout::packed;
-}
-
-const char* outdated_marker(const files::Descriptor& root, DirectoryLayout layout) {
-  if (layout == DirectoryLayout::packed) return nullptr;
-  const DirectoryLayout next = layout == DirectoryLayout::flat ? DirectoryLayout::grouped : DirectoryLayout::packed;
-  return ::faccessat(root.get(), temp_directory_of(next), F_OK, 0) == 0 ? temp_directory_of(layout) : nullptr;
-}
-
-const char* temp_directory_of(DirectoryLayout layout) {
-  return layout == DirectoryLayout::flat ? layout_marker : layout == DirectoryLayout::grouped ? "~new" : "~work";
-}
-
-std::optional<PackLocation> pack_location_of(DirectoryLayout layout, const std::string& key) {
+std::optional<PackLocation> pack_location_of(const std::string& key) {
   const std::string name = name_in_directory(key);
-  if (layout != DirectoryLayout::packed || !is_numbered(name)) return std::nullopt;
+  if (!is_numbered(name)) return std::nullopt;
   PackLocation location{key.substr(0, key.size() - name.size()) + "~" + name.substr(0, digits_of_pack), 0};
   location.path += pack_suffix;
   std::from_chars(name.data() + digits_of_pack, name.data() + name.size(), location.index, 16);
@@ -79,9 +42,9 @@ bool is_pack(std::string_view name) {
 
 std::string group_of_pack(std::string_view name) { return std::string(name.substr(0, 1 + digits_of_group)); }
 
-std::vector<std::string> locations_of(DirectoryLayout layout, const std::string& key) {
+std::vector<std::string> locations_of(const std::string& key) {
   const std::string name = name_in_directory(key);
-  if (layout == DirectoryLayout::flat || !is_numbered(name)) return {key};
+  if (!is_numbered(name)) return {key};
   std::string grouped = key;
   grouped.insert(key.size() - name.size(), "~" + name.substr(0, digits_of_group) + "/");
   return {std::move(grouped), key};

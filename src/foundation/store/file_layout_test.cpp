@@ -1,4 +1,4 @@
-// Where objects lie, that directories of earlier versions go on, and that no key ever has two objects.
+// Where objects lie, that directories of earlier releases are upgraded, and that no key ever has two objects.
 
 #include "store/file_layout.h"
 
@@ -14,6 +14,7 @@
 
 #include "base/testing/seeded_rng.h"
 #include "base/testing/temp_directory.h"
+#include "store/file_markers.h"
 #include "store/testing/directory_user.h"
 
 namespace zef::store {
@@ -37,8 +38,7 @@ void write_flat(const std::string& store, const std::string& key, std::string_vi
   fs::permissions(path, fs::perms::owner_read);
 }
 
-// The step of docs/operate/upgrading.md by which a flat store gets groups.
-void convert(const std::string& store) { fs::remove_all(store + "/~tmp"); }
+void convert(const std::string& store) { ASSERT_TRUE(upgrade_directory("file://" + store)); }
 
 std::string text_of(User& user, const std::string& key) {
   const auto got = user.get(key).value();
@@ -51,13 +51,11 @@ std::size_t entries(const std::string& directory) {
 
 TEST(FileLayout, numbered_keys_have_groups) {
   using Locations = std::vector<std::string>;
-  EXPECT_EQ(locations_of(DirectoryLayout::grouped, "log/00000000000f4240"),
+  EXPECT_EQ(locations_of("log/00000000000f4240"),
             (Locations{"log/~00000000000f4/00000000000f4240", "log/00000000000f4240"}));
-  EXPECT_EQ(locations_of(DirectoryLayout::grouped, "00000000000f4240"),
-            (Locations{"~00000000000f4/00000000000f4240", "00000000000f4240"}));
-  EXPECT_EQ(locations_of(DirectoryLayout::flat, "log/00000000000f4240"), Locations{"log/00000000000f4240"});
+  EXPECT_EQ(locations_of("00000000000f4240"), (Locations{"~00000000000f4/00000000000f4240", "00000000000f4240"}));
   for (const char* key : {"log/00000000000F4240", "log/00000000000f424", "log/00000000000f42400", "head", "a/b"})
-    EXPECT_EQ(locations_of(DirectoryLayout::grouped, key), Locations{key});
+    EXPECT_EQ(locations_of(key), Locations{key});
 }
 
 TEST(FileLayout, a_group_holds_4096_slots_and_goes_with_its_last) {
@@ -76,22 +74,24 @@ TEST(FileLayout, a_group_holds_4096_slots_and_goes_with_its_last) {
   EXPECT_EQ(text_of(user, slot(0)), "again");
 }
 
-TEST(FileLayout, a_folder_of_an_earlier_version_goes_on_as_it_was) {
-  const TempDirectory directory;
-  const std::string path = directory / "bucket";
-  for (std::uint64_t i = 0; i < 5; ++i) write_flat(path, slot(i), fmt::format("old {}", i));
-  User user(path);
-  EXPECT_TRUE(std::holds_alternative<Exists>(user.create(slot(4), "new").value()));
-  EXPECT_TRUE(std::holds_alternative<Created>(user.create(slot(5), "new").value()));
-  EXPECT_TRUE(fs::exists(path + "/" + slot(5)));  // where processes of the earlier version look for it
-  EXPECT_EQ(user.list(""), (std::vector<std::string>{slot(0), slot(1), slot(2), slot(3), slot(4), slot(5)}));
-  const Tag tag = user.get(slot(2)).value()->tag;
-  EXPECT_TRUE(std::holds_alternative<Updated>(user.replace(slot(2), "changed", tag).value()));
-  EXPECT_TRUE(user.del(slot(0)));
-  write_flat(path, slot(6), "by the earlier version");
-  EXPECT_TRUE(std::holds_alternative<Exists>(user.create(slot(6), "new").value()));
-  EXPECT_EQ(text_of(user, slot(6)), "by the earlier version");
-  EXPECT_EQ(user.list("", slot(0), 2), (std::vector<std::string>{slot(1), slot(2)}));
+TEST(FileLayout, a_directory_of_an_earlier_release_is_refused_unchanged_until_it_is_upgraded) {
+  for (const std::string marker : {"~tmp", "~new"}) {
+    const TempDirectory directory;
+    const std::string path = directory / "bucket";
+    fs::create_directories(fs::path(path) / marker);
+    std::ofstream(fs::path(path) / marker / "unfinished") << "x";
+    std::ofstream(path + "/network") << "kept";
+    const files::Descriptor earlier(::open((fs::path(path) / marker).c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    const Error refusal = FileDirectory::open(path, {}).error();
+    EXPECT_EQ(refusal.kind, ErrorKind::refused);
+    EXPECT_TRUE(refusal.message.contains("zef store upgrade"));
+    EXPECT_EQ(entries(path), 2U);
+
+    convert(path);
+    EXPECT_EQ(::openat(earlier.get(), "next", O_WRONLY | O_CREAT | O_CLOEXEC, 0600), -1) << "its processes are fenced";
+    User user(path);
+    EXPECT_EQ(text_of(user, "network"), "kept");
+  }
 }
 
 TEST(FileLayout, an_earlier_version_cannot_open_a_folder_with_groups) {
@@ -103,21 +103,6 @@ TEST(FileLayout, an_earlier_version_cannot_open_a_folder_with_groups) {
   EXPECT_EQ(errno, EEXIST);
   EXPECT_EQ(::open((path + "/~tmp").c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC), -1);
   EXPECT_EQ(errno, ENOTDIR);
-}
-
-TEST(FileLayout, groups_that_an_earlier_version_does_not_see_are_told) {
-  const TempDirectory directory;
-  const std::string path = directory / "bucket";
-  ASSERT_TRUE(User(path).create(slot(0), "x").has_value());
-  fs::remove(path + "/~tmp");
-  fs::create_directory(path + "/~tmp");  // so does an earlier version, once somebody has removed the file
-  testing::ManualExecutor executor;
-  const auto opened = make_file_store(executor, path);
-  ASSERT_FALSE(opened.has_value());
-  EXPECT_EQ(opened.error().kind, ErrorKind::refused);
-  fs::remove(path + "/~tmp");
-  User user(path);
-  EXPECT_EQ(text_of(user, slot(0)), "x");
 }
 
 TEST(FileLayout, a_converted_folder_keeps_its_objects_where_they_are) {
@@ -143,21 +128,6 @@ TEST(FileLayout, a_converted_folder_keeps_its_objects_where_they_are) {
   EXPECT_EQ(user.list("").size(), 6U);
 }
 
-TEST(FileLayout, who_still_has_a_converted_folder_open_as_flat_writes_nothing) {
-  const TempDirectory directory;
-  const std::string path = directory / "bucket";
-  write_flat(path, slot(0), "old");
-  User flat(path);
-  const Tag tag = flat.get(slot(0)).value()->tag;
-  convert(path);
-  User grouped(path);
-  EXPECT_EQ(flat.create(slot(1), "x").error().kind, StoreErrorKind::unavailable);
-  EXPECT_EQ(flat.replace(slot(0), "x", tag).error().kind, StoreErrorKind::unavailable);
-  EXPECT_EQ(grouped.list(""), std::vector<std::string>{slot(0)});
-  EXPECT_EQ(text_of(grouped, slot(0)), "old");
-  EXPECT_TRUE(std::holds_alternative<Created>(grouped.create(slot(1), "y").value()));
-}
-
 // Random names of which many are numbers, or nearly; some lie flat. Every page is that of a sorted set.
 TEST(FileLayoutProperty, pages_are_those_of_a_sorted_set) {
   for (std::uint64_t seed = 0; seed < 20; ++seed) {
@@ -180,7 +150,7 @@ TEST(FileLayoutProperty, pages_are_those_of_a_sorted_set) {
       keys.insert(key);
       fs::permissions(path + "/" + key, fs::perms::owner_all);
     }
-    if (seed % 4 != 0) convert(path);
+    convert(path);
     FileOptions options;
     options.fsync = false;
     User user(path, options);
@@ -241,16 +211,14 @@ TEST(FileLayoutRaces, a_numbered_key_is_a_lock_among_processes) {
   EXPECT_EQ(entries(path + "/workers/w/log"), 0U);
 }
 
-TEST(FileLayoutRaces, a_new_folder_gets_one_layout) {
+TEST(FileLayoutRaces, either_an_earlier_release_or_this_one_gets_a_new_directory) {
   for (int round = 0; round < 30; ++round) {
     const TempDirectory directory;
     const std::string path = directory / "bucket";
     fs::create_directories(path);
     const pid_t earlier = start_process([&] { return ::mkdir((path + "/~tmp").c_str(), 0700) == 0 ? 1 : 0; });
-    User user(path);
-    const bool flat = end_of(earlier) == 1;
-    ASSERT_TRUE(user.create(slot(1), "x").has_value());
-    EXPECT_EQ(fs::exists(path + "/" + slot(1)), flat);
+    const bool opened = FileDirectory::open(path, {}).has_value();
+    EXPECT_NE(opened, end_of(earlier) == 1);
   }
 }
 

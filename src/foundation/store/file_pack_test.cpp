@@ -383,22 +383,6 @@ TEST_F(FilePack, continues_with_files_when_it_cannot_grow) {
             0);
 }
 
-TEST_F(FilePack, is_never_written_where_an_earlier_version_can_run) {
-  std::filesystem::create_directories(path + "/~new");
-  std::ofstream(path + "/~tmp").close();
-  append_texts(2);
-  EXPECT_TRUE(std::filesystem::exists(path + "/log/~0000000000000/0000000000000001"));
-  EXPECT_FALSE(std::filesystem::exists(pack));
-
-  Client missed(path);
-  std::filesystem::remove_all(path + "/~new");  // the conversion of docs/operate/upgrading.md
-  Client converted(path);
-  EXPECT_FALSE(missed.append(key(2), "x").has_value());
-  ASSERT_TRUE(append_text(converted, 2) && append_text(converted, 4096));
-  EXPECT_TRUE(std::filesystem::exists(path + "/log/~00000000000010.pack"));
-  EXPECT_EQ(converted.list(""), (std::vector{key(0), key(1), key(2), key(4096)}));
-}
-
 TEST_F(FilePack, keeps_earlier_versions_out_and_reports_one_that_was_let_in) {
   append_texts(1);
   EXPECT_EQ(::open((path + "/~new").c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC), -1);  // their first step

@@ -25,38 +25,21 @@ namespace zef::store {
 namespace {
 
 // All releases must agree on these.
-constexpr unsigned lock_file_count = 64;
 constexpr unsigned stage_count = 16;
 constexpr std::string_view deletion_prefix = "delete-";  // then the index, a dash and a unique name
 
 std::string stage_name(unsigned hash) { return fmt::format("stage-{}", hash % stage_count); }
 
 // Returns 0 or an errno: EWOULDBLOCK after the wait, ENOENT if the file was removed during it.
-int flock_within(const files::Descriptor& file, int mode, std::chrono::milliseconds wait) {
+int flock_within(const files::Descriptor& file, std::chrono::milliseconds wait) {
   int error = 0;
   (void)poll_for(wait, [&] {
-    error = ::flock(file.get(), mode | LOCK_NB) == 0 ? 0 : errno;
+    error = ::flock(file.get(), LOCK_EX | LOCK_NB) == 0 ? 0 : errno;
     struct stat info{};
     if (error == EWOULDBLOCK && ::fstat(file.get(), &info) == 0 && info.st_nlink == 0) error = ENOENT;
     return error != EWOULDBLOCK;
   });
   return error;
-}
-
-StoreResult<files::Descriptor> exclude_earlier_releases(const files::Descriptor& locks, const std::string& path,
-                                                        unsigned hash, std::chrono::milliseconds wait) {
-  const std::string name = std::to_string(hash % lock_file_count);
-  const auto open_lock = [&] {
-    return files::Descriptor(::openat(locks.get(), name.c_str(), O_RDWR | O_NOFOLLOW | O_CLOEXEC));
-  };
-  files::Descriptor file = open_lock();
-  if (!file.valid() && errno == ENOENT && (create_entry(locks, name, 0600) || errno == EEXIST)) file = open_lock();
-  const int mode = mutant("file_lock_exclusive") ? LOCK_EX : LOCK_SH;
-  const int error = file.valid() ? flock_within(file, mode, wait) : errno;
-  if (error == 0) return file;
-  if (error != EWOULDBLOCK) return std::unexpected(error_of_errno(error, "lock", path + "/" + name));
-  return store_fail(StoreErrorKind::unavailable,
-                    fmt::format("another process has held the lock file {}/{} for too long", path, name));
 }
 
 StoreResult<std::monostate> finish_deletion(const files::Descriptor& stage, const std::string& name,
@@ -104,14 +87,13 @@ void FileStage::create_all(const files::Descriptor& locks) {
 }
 
 StoreResult<FileStage> FileStage::acquire(const files::Descriptor& locks, const std::string& path,
-                                          const std::string& key, Waits waits) {
+                                          const std::string& key, std::chrono::milliseconds wait) {
   const unsigned hash = crypto::sha256(as_bytes(key)).view()[0];
-  ZEF_TRY_ASSIGN(auto& lock_file, exclude_earlier_releases(locks, path, hash, waits.earlier_release));
   const std::string name = stage_name(hash);
   const std::string shown = fmt::format("{}/{}", path, name);
   for (int tries = 0; tries < 2 * file_tries_max; ++tries) {  // a revocation takes two
     files::Descriptor directory = open_directory_to_write(locks, name);
-    const int error = directory.valid() ? flock_within(directory, LOCK_EX, waits.rival) : errno;
+    const int error = directory.valid() ? flock_within(directory, wait) : errno;
     // An earlier release that ran as root may have made the directory.
     if (error == ENOENT || (error == EACCES && ::unlinkat(locks.get(), name.c_str(), AT_REMOVEDIR) == 0)) {
       if (!create_entry(locks, name, S_IFDIR | 0700) && errno != EEXIST)
@@ -120,7 +102,7 @@ StoreResult<FileStage> FileStage::acquire(const files::Descriptor& locks, const 
     }
     if (error != 0 && error != EWOULDBLOCK) return std::unexpected(error_of_errno(error, "lock", shown));
     ZEF_TRY(empty_stage(directory, shown));
-    if (error == 0 || mutant("file_stage_not_revoked")) return FileStage(std::move(lock_file), std::move(directory));
+    if (error == 0 || mutant("file_stage_not_revoked")) return FileStage(std::move(directory));
     // The name may have a newer directory by now. Revoking that one only costs its holder a try.
     if (::unlinkat(locks.get(), name.c_str(), AT_REMOVEDIR) != 0 && errno != ENOENT && errno != ENOTEMPTY)
       return std::unexpected(error_of_errno(errno, "remove the directory", shown));

@@ -13,8 +13,6 @@
 // A deletion mark in a pack is a plain write, which cannot be fenced. The holder first links the pack into the stage,
 // and any process writes the mark before it removes such a link. A late write then changes nothing.
 //
-// Earlier releases lock one of the 64 files ~lock/<n> exclusively. The holder of a stage has a shared lock on that file.
-//
 // Thread rule: a FileStage belongs to one thread. Its holder should not sync, or a slow disk would cause revocations.
 #pragma once
 
@@ -32,16 +30,11 @@ namespace zef::store {
 
 class FileStage {
  public:
-  struct Waits {
-    std::chrono::milliseconds rival;            // then the stage is revoked
-    std::chrono::milliseconds earlier_release;  // then `unavailable`
-  };
-
   // Makes the directories in advance, if it can, so that deletions work on a full disk.
   static void create_all(const files::Descriptor& locks);
-  // `locks` is the directory ~lock, and `path` names it in errors.
+  // `locks` is the directory ~lock, and `path` names it in errors. A rival's stage is revoked after `wait`.
   static StoreResult<FileStage> acquire(const files::Descriptor& locks, const std::string& path, const std::string& key,
-                                        Waits waits);
+                                        std::chrono::milliseconds wait);
   FileStage(FileStage&&) noexcept = default;
   ~FileStage();
 
@@ -55,10 +48,8 @@ class FileStage {
   [[nodiscard]] bool announce_deletion(const files::Descriptor& root, const std::string& pack, std::uint32_t index);
 
  private:
-  FileStage(files::Descriptor lock_file, files::Descriptor directory)
-      : lock_file_(std::move(lock_file)), directory_(std::move(directory)) {}
+  explicit FileStage(files::Descriptor directory) : directory_(std::move(directory)) {}
 
-  files::Descriptor lock_file_;
   files::Descriptor directory_;
   std::string staged_;  // the name of the holder's file in the directory, or empty
 };

@@ -210,19 +210,5 @@ TEST_F(FileFreezes, a_stage_of_another_user_is_replaced) {
   EXPECT_TRUE(directory->del(FileScene::key).has_value());
 }
 
-TEST_F(FileFreezes, an_earlier_release_stays_locked_out) {
-  const auto directory = scene.set_up(KeyState::file);
-  const std::string lock =
-      fmt::format("{}/~lock/{}", scene.path(), crypto::sha256(as_bytes(FileScene::key)).view()[0] % 64);
-  int refused = 0;
-  const FileCallHook hook([&](const FileCall& call) {
-    const files::Descriptor file(::open(lock.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
-    refused += call.name == "renameat" && ::flock(file.get(), LOCK_EX | LOCK_NB) != 0;
-    return 0;
-  });
-  for (const auto verb : {replace, del}) EXPECT_EQ(FileScene::run(*directory, {verb, "new"}).value(), "yes");
-  EXPECT_EQ(refused, 3);
-}
-
 }  // namespace
 }  // namespace zef::store::testing

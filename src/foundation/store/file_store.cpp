@@ -41,16 +41,12 @@ class LateDirectory {
                             path_, advice::lost_store));
   }
 
-  // False once the directory is open and has a layout without packs. Never blocks.
-  [[nodiscard]] bool may_pack() const { return may_pack_; }
-
  private:
   // After it has succeeded, the members no longer change.
   [[nodiscard]] Result<void> open_once() {
     const std::lock_guard lock(mutex_);
     if (directory_) return {};
     ZEF_TRY_SET(directory_, FileDirectory::open(path_, options_));
-    may_pack_ = directory_->layout() == DirectoryLayout::packed;
     opened_ = files::Descriptor(::open(path_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
     return {};
   }
@@ -73,7 +69,6 @@ class LateDirectory {
   std::mutex mutex_;
   std::unique_ptr<FileDirectory> directory_;
   files::Descriptor opened_;  // the same directory
-  std::atomic<bool> may_pack_ = true;
 };
 
 std::unexpected<StoreError> cannot_open(const Error& error) {
@@ -100,7 +95,6 @@ class FileStore final : public ObjectStore {
         [bytes = std::move(bytes)](auto& directory, auto& name) { return directory.put_if_absent(name, *bytes); });
   }
   Task<StoreResult<PutIfAbsent>> append(std::string key, Content bytes) override {
-    if (!directory_->may_pack()) co_return co_await put_if_absent(std::move(key), std::move(bytes));
     co_return co_await from_callback<StoreResult<PutIfAbsent>>(
         [&](auto done) { queue_append({std::move(key), std::move(bytes)}, std::move(done)); });
   }

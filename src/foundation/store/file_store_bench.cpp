@@ -89,7 +89,7 @@ void get(benchmark::State& state) {
 }
 BENCHMARK(get)->Arg(4096)->Arg(1 << 20)->UseRealTime()->Unit(benchmark::kMicrosecond);
 
-// ---- A log of a million slots, in a directory of an earlier version (argument 0) and in one of this version (1).
+// ---- A log of a million slots.
 
 constexpr std::uint64_t slots_in_log = 1'000'000;
 
@@ -102,8 +102,7 @@ struct LargeLog {
   std::uint64_t begin = 0;
   std::uint64_t end = slots_in_log;
 
-  explicit LargeLog(bool grouped) {
-    if (!grouped) std::filesystem::create_directories(directory / "bucket/~tmp");
+  LargeLog() {
     FileOptions hasty;
     hasty.fsync = false;
     store = std::move(*make_file_store(executor, directory / "bucket", hasty));
@@ -118,11 +117,9 @@ struct LargeLog {
     store = std::move(*make_file_store(executor, directory / "bucket", {}));
   }
   // Made when the first benchmark asks for it, and removed at the end of the process.
-  static LargeLog& of(const benchmark::State& state) {
-    static std::array<std::unique_ptr<LargeLog>, 2> logs;
-    auto& log = logs.at(static_cast<std::size_t>(state.range(0)));
-    if (!log) log = std::make_unique<LargeLog>(state.range(0) != 0);
-    return *log;
+  static LargeLog& shared() {
+    static LargeLog log;
+    return log;
   }
   std::vector<std::string> list(const std::string& after, std::size_t limit) {
     return executor.run_until(store->list("workers/w/log/", after, limit)).value();
@@ -130,17 +127,17 @@ struct LargeLog {
 };
 
 void large_log_put(benchmark::State& state) {
-  LargeLog& log = LargeLog::of(state);
+  LargeLog& log = LargeLog::shared();
   const Content bytes = content(Bytes(4096, 7));
   for (auto _ : state) {
     const auto outcome = log.executor.run_until(log.store->put_if_absent(slot_key(log.end++), bytes));
     ZEF_CHECK(outcome && std::holds_alternative<Created>(*outcome));
   }
 }
-BENCHMARK(large_log_put)->Arg(0)->Arg(1)->Iterations(200)->UseRealTime()->Unit(benchmark::kMicrosecond);
+BENCHMARK(large_log_put)->Iterations(200)->UseRealTime()->Unit(benchmark::kMicrosecond);
 
 void large_log_list_1000(benchmark::State& state) {
-  LargeLog& log = LargeLog::of(state);
+  LargeLog& log = LargeLog::shared();
   std::uint64_t after = log.begin + 500'000;
   for (auto _ : state) {
     const auto page = log.list(slot_key(after), 1000);
@@ -148,16 +145,16 @@ void large_log_list_1000(benchmark::State& state) {
     after += 1000;
   }
 }
-BENCHMARK(large_log_list_1000)->Arg(0)->Arg(1)->Iterations(5)->UseRealTime()->Unit(benchmark::kMillisecond);
+BENCHMARK(large_log_list_1000)->Iterations(5)->UseRealTime()->Unit(benchmark::kMillisecond);
 
 void large_log_delete_1000(benchmark::State& state) {
-  LargeLog& log = LargeLog::of(state);
+  LargeLog& log = LargeLog::shared();
   for (auto _ : state) {
     for (std::uint64_t i = 0; i < 1000; ++i, ++log.begin)
       ZEF_CHECK(log.executor.run_until(log.store->del(slot_key(log.begin))).has_value());
   }
 }
-BENCHMARK(large_log_delete_1000)->Arg(0)->Arg(1)->Iterations(1)->UseRealTime()->Unit(benchmark::kMillisecond);
+BENCHMARK(large_log_delete_1000)->Iterations(1)->UseRealTime()->Unit(benchmark::kMillisecond);
 
 }  // namespace
 }  // namespace zef::store

@@ -432,23 +432,6 @@ TEST(FileStoreErrors, a_key_cannot_be_the_folder_of_another) {
   EXPECT_EQ(user.list("").size(), 1U);
 }
 
-TEST(FileStoreErrors, a_lock_held_for_too_long_is_unavailable) {
-  const TempDirectory directory;
-  FileOptions options;
-  options.lock_wait_max = std::chrono::milliseconds(5);
-  User user(directory / "bucket", options);
-  const Tag tag = std::get<Created>(user.create("key", "x").value()).tag;
-  std::vector<files::Descriptor> held;
-  for (int i = 0; i < 64; ++i) {
-    held.emplace_back(
-        ::open((directory / fmt::format("bucket/~lock/{}", i)).c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
-    ASSERT_EQ(::flock(held.back().get(), LOCK_EX), 0);
-  }
-  EXPECT_EQ(user.replace("key", "y", tag).error().kind, StoreErrorKind::unavailable);
-  held.clear();
-  EXPECT_TRUE(std::holds_alternative<Updated>(user.replace("key", "y", tag).value()));
-}
-
 Task<void> keep_creating(ObjectStore& store, int& done, StoreErrorKind& last) {
   const auto outcome = co_await store.put_if_absent("key", content(to_bytes("x")));
   ++done;

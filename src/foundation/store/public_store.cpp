@@ -16,6 +16,7 @@
 #include "http/client.h"
 #include "store/errors.h"
 #include "store/file_layout.h"
+#include "store/file_markers.h"
 #include "store/forwarding_store.h"
 #include "store/http_errors.h"
 #include "store/http_store.h"
@@ -47,7 +48,7 @@ class ReadOnlyStore : public ObjectStore {
 
 // Its own path first, as buckets have it.
 std::vector<std::string> locations(const std::string& key) {
-  auto all = locations_of(DirectoryLayout::grouped, key);
+  auto all = locations_of(key);
   std::ranges::reverse(all);
   return all;
 }
@@ -247,6 +248,7 @@ Result<std::unique_ptr<ObjectStore>> open_public_store(Executor& executor, Rng& 
 Result<std::unique_ptr<ObjectStore>> open_mirror_store(Executor& executor, Rng& rng, std::string url,
                                                        std::string_view part) {
   if (!url.contains("://")) url = "file://" + std::filesystem::absolute(url).string();
+  ZEF_TRY(upgrade_directory(part_of_store(url, part)));
   ZEF_TRY_ASSIGN(auto& opened, open_store(executor, part_of_store(url, part)));
   std::unique_ptr<ObjectStore> target = std::make_unique<RetryingStore>(std::move(opened), executor, rng);
   if (is_remote_store(url)) target = std::make_unique<MirrorBucket>(std::move(target));

@@ -92,7 +92,7 @@ TEST_F(PublicStoreTest, finds_both_layouts_whatever_the_host_returns_for_missing
   const std::string grouped = "heads/0000000000000001", flat = "heads/0000000000000002";
   for (const int status : {403, 302, 200, 206}) {
     FakeServer server([&](const FakeRequest& request) -> FakeReply {
-      if (request.path().ends_with(locations_of(DirectoryLayout::grouped, grouped).front())) return {.body = "one"};
+      if (request.path().ends_with(locations_of(grouped).front())) return {.body = "one"};
       if (request.path().ends_with(flat)) return {.body = "two"};
       return {.status = status, .body = "\n<!-- app --><!DOCTYPE html><title>Not found</title>"};
     });

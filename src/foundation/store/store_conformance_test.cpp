@@ -66,12 +66,6 @@ struct Ground {
   }
 };
 
-// The directory of an earlier version: it made ~tmp as a directory.
-std::unique_ptr<ObjectStore> flat_file(Ground& ground) {
-  std::filesystem::create_directories(ground.directory / "bucket/~tmp");
-  return ground.file();
-}
-
 struct Kind {
   std::string name;
   std::function<std::unique_ptr<ObjectStore>(Ground&)> make;
@@ -85,7 +79,6 @@ std::vector<Kind> kinds() {
          return make_memory_store(g.executor(), std::make_shared<MemoryState>(), MemoryOptions{.immediate = true});
        }},
       {"file", [](Ground& g) { return g.file(); }},
-      {"file_of_an_earlier_version", flat_file},
       {"file_without_fsync", [](Ground& g) { return g.file(false); }},
       {"metered_file", [](Ground& g) { return std::make_unique<MeteredStore>(g.file(), g.executor()); }},
       {"prefixed_file", [](Ground& g) { return std::make_unique<PrefixedStore>(g.file(), "part/of.it-"); }},

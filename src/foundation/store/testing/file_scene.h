@@ -68,7 +68,7 @@ class FileScene {
   [[nodiscard]] const std::string& path() const { return path_; }
   // Like a process of its own, since a flock belongs to a descriptor. It never waits for a rival.
   [[nodiscard]] std::unique_ptr<FileDirectory> open(bool fsync = true) const {
-    return FileDirectory::open(path_, {.fsync = fsync, .lock_wait_max = {}, .rival_wait = {}}).value();
+    return FileDirectory::open(path_, {.fsync = fsync, .rival_wait = {}}).value();
   }
   void clear() const { std::filesystem::remove_all(path_ + "/log"); }
   static std::string value_in(KeyState state) { return state < KeyState::file ? "" : "old"; }
@@ -81,7 +81,7 @@ class FileScene {
     auto writer = open();
     if (has_neighbour(state)) run(*writer, {KeyOperation::append, "kept"}, neighbour).value();
     if (value_in(state).empty()) return writer;
-    const std::string file = path_ + "/" + locations_of(DirectoryLayout::packed, key).front();
+    const std::string file = path_ + "/" + locations_of(key).front();
     run(*writer, {has_neighbour(state) ? KeyOperation::append : KeyOperation::create,
                   state == KeyState::hides_record ? "loser" : "old"})
         .value();
@@ -90,8 +90,7 @@ class FileScene {
     if (state == KeyState::pending) std::filesystem::permissions(file, std::filesystem::perms{01600});
     if (state >= KeyState::undecided) {
       constexpr std::streamoff end_marker = 16'384;
-      std::fstream(path_ + "/" + pack_location_of(DirectoryLayout::packed, key)->path).seekp(end_marker)
-          << std::string(80, '\0');
+      std::fstream(path_ + "/" + pack_location_of(key)->path).seekp(end_marker) << std::string(80, '\0');
     }
     if (state == KeyState::hides_record) {
       std::filesystem::create_directory(directory_of(file));
