@@ -71,12 +71,8 @@ void Journal::note(RecordNumber number, const shard::Record& record, SequenceNum
     // The shard has counted them already.
     for (auto* history : first_ones)
       history->second.received_from = shard.received_count(history->first) - history->second.received.size();
-  } else if (const auto* conflict = std::get_if<shard::ConflictSeen>(&record)) {
-    entry_of(conflict->proof.account, shard).second.evidence.push_back({number, codec::encode(record)});
-  } else if (const auto* old = std::get_if<shard::OldConflictSeen>(&record)) {
-    entry_of(old->proof.account, shard).second.evidence.push_back({number, codec::encode(record)});
-  } else if (const auto* second = std::get_if<shard::InstanceConflictSeen>(&record)) {
-    entry_of(second->instance, shard).second.evidence.push_back({number, codec::encode(record)});
+  } else if (const Uid* subject = shard::subject_of_evidence(record)) {
+    entry_of(*subject, shard).second.evidence.push_back({number, codec::encode(record)});
   }
 }
 

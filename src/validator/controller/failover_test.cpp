@@ -8,7 +8,6 @@
 #include "ledger/objects.h"
 #include "ledger/pool.h"
 #include "ledger/roster.h"
-#include "ledger/upgrade.h"
 #include "store/faulty_store.h"
 #include "store/metered_store.h"
 #include "worker/testing/test_validator.h"
@@ -66,10 +65,6 @@ class Site {
     EXPECT_TRUE(executor.run_until(ledger::join_roster(executor, *store_, rng, validator.start(name).id())));
     names.push_back(name);
     return name;
-  }
-  void upgrade() {
-    ASSERT_TRUE(executor.run_until(ledger::upgrade_store(executor, *store_, rng)));
-    executor.advance(2min);
   }
   void kill(std::string name) {
     validator.crash(name);
@@ -172,20 +167,14 @@ TEST(Failover, takes_under_a_second_also_when_the_new_owners_fail) {
   }
 }
 
-TEST(Failover, with_an_anchor_takes_two_more_round_trips_and_two_for_the_second_new_owner) {
+TEST(Failover, takes_few_round_trips) {
   for (const int new_owners : {1, 2}) {
-    std::vector<Duration> took;
-    for (const bool anchored : {false, true}) {
-      Site site(new_owners + 1);
-      if (anchored)
-        site.upgrade();
-      else
-        site.executor.advance(2min);
-      site.kill("w0");
-      took.push_back(site.time_until_served());
-      RecordProperty(fmt::format("round_trips_{}_{}", new_owners, anchored), static_cast<int>(took.back() / 30ms));
-    }
-    EXPECT_LE(took[1] - took[0], 2 * new_owners * 30ms);
+    Site site(new_owners + 1);
+    site.executor.advance(2min);
+    site.kill("w0");
+    const auto round_trips = static_cast<int>(site.time_until_served() / 30ms);
+    RecordProperty(fmt::format("round_trips_{}", new_owners), round_trips);
+    EXPECT_LE(round_trips, new_owners == 1 ? 22 : 24);
   }
 }
 
@@ -193,7 +182,8 @@ TEST(Failover, blocked_shards_are_not_planned_to_move_but_leave_a_dead_owner) {
   Site site(3);
   const std::string group = ledger::group_key(0);
   const Bytes old = site.validator.bucket()->get(group, std::nullopt).value()->bytes;
-  site.upgrade();
+  site.validator.start("w0");
+  site.executor.advance(2min);
   site.validator.bucket()->damage(group, old);
   site.validator.start("w0");
   site.executor.advance(1min);

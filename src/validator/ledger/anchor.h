@@ -74,6 +74,10 @@ struct Anchored {
 
 // Errors: refused (the store is enrolled, and this is not its external anchor), and those of the store.
 Task<Result<Anchored<Owners>>> read_owners(store::ObjectStore& store);
+// Whether an error is that refusal.
+[[nodiscard]] inline bool lacks_anchor(const Error& error) {
+  return error.kind == ErrorKind::refused && error.object == owners_key;
+}
 Task<Result<Anchored<Owners>>> read_owners_or_marker(store::ObjectStore& store);
 Task<Result<Anchored<Watermark>>> read_watermark(store::ObjectStore& store, WorkerId worker);
 // Compare-and-set under a new nonce. False: the object has changed.
@@ -90,7 +94,7 @@ Task<Result<ComparedWal>> compare_wal(store::ObjectStore& store, WorkerId worker
 // Checks that the entry descends from the anchored owner, as it could otherwise lack that owner's votes (A2). `owners`
 // must not be a marker. Errors: corrupt.
 [[nodiscard]] Result<void> check_follows(const Owners& owners, protocol::ShardId shard, const ShardEntry& entry);
-// Records the entry's owner, unless it is recorded already or the entry predates format 5. Returns whether it did.
+// Records the entry's owner, unless it is recorded already or the entry has none. Returns whether it did.
 bool raise_owner(Owners& owners, protocol::ShardId shard, const ShardEntry& entry);
 
 // Anchors the owners of these entries, so that a later rollback of the map cannot hide what they serve (A4). Returns

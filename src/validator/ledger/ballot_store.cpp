@@ -50,7 +50,7 @@ Task<Result<void>> advance_ballot(store::ObjectStore& store, std::string key, Ba
 }
 
 // False: another vote was stored meanwhile.
-Task<Result<bool>> try_cast_vote(store::ObjectStore& store, const CastVote& vote, bool anchored) {
+Task<Result<bool>> try_cast_vote(store::ObjectStore& store, const CastVote& vote) {
   ZEF_CO_TRY_ASSIGN(const auto& copy, co_await read_ballot_at(store, anchored_ballot_key));
   ZEF_CO_TRY_ASSIGN(const auto& own, co_await read_ballot_at(store, ballot_key()));
   ZEF_CO_TRY(check_one_intact(own, copy));
@@ -59,11 +59,10 @@ Task<Result<bool>> try_cast_vote(store::ObjectStore& store, const CastVote& vote
   const auto next_copy = vote(copy.intact ? copy.value : own.value);
   if (!next_own || !next_copy) co_return fail(ErrorKind::refused, (next_own ? next_copy : next_own).error());
   if (!own.intact || *next_own != own.value) {
-    const auto written = co_await write_object(
-        store, ballot_key(), anchored ? encode_checksummed(*next_own) : encode_object(*next_own), own.tag);
+    const auto written = co_await write_object(store, ballot_key(), encode_checksummed(*next_own), own.tag);
     if (!written || !*written) co_return written;
   }
-  if (!anchored || (copy.intact && *next_copy == copy.value) || mutant("ballot_not_anchored")) co_return true;
+  if ((copy.intact && *next_copy == copy.value) || mutant("ballot_not_anchored")) co_return true;
   co_return co_await write_object(store, anchored_ballot_key, encode_checksummed(*next_copy), copy.tag);
 }
 
@@ -90,11 +89,9 @@ Task<Result<BallotComparison>> compare_ballots(store::ObjectStore& store) {
 }
 
 Task<Result<void>> cast_vote(store::ObjectStore& store, CastVote vote) {
-  ZEF_CO_TRY_ASSIGN(const auto& owners, co_await read_owners(store));
-  ZEF_CO_TRY_ASSIGN(const StoreFormat format, co_await read_format(store));
+  ZEF_CO_TRY(co_await read_owners(store));  // refuses an enrolled store without its external anchor
   for (;;) {
-    ZEF_CO_TRY_ASSIGN(const bool cast,
-                      co_await try_cast_vote(store, vote, owners.tag || format >= StoreFormat::anchored));
+    ZEF_CO_TRY_ASSIGN(const bool cast, co_await try_cast_vote(store, vote));
     if (cast) co_return Result<void>{};
   }
 }

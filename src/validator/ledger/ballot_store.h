@@ -1,4 +1,4 @@
-// The validator's votes on the next epoch. From format 5 on, the store and the anchor each hold a ballot with a
+// The validator's votes on the next epoch. The store and the anchor each hold a ballot with a
 // checksum, and both must allow a vote, so that a rollback of one cannot make the key vote twice (A9). A damaged or
 // stale ballot is repaired from the other.
 //
@@ -23,7 +23,7 @@ struct BallotComparison {
   std::string damage;      // "<key>: <fault>" if one ballot is damaged or missing, or the store's is stale
   bool copy_lags = false;  // no fault: a vote is in progress or was interrupted
 };
-// For format 5. Errors: corrupt (neither ballot is intact), and those of the store.
+// Errors: corrupt (neither ballot is intact), and those of the store.
 Task<Result<BallotComparison>> compare_ballots(store::ObjectStore& store);
 
 // Changes the ballot by compare-and-set, before the vote may be signed. Errors: refused (`vote` has refused).

@@ -25,17 +25,12 @@ struct LogPosition {
 };
 
 // One shard's part of an object. It is split into sections, because packing one blocks the event loop.
-//
-// A *piece* is a section of history that is stored as a separate object. History is immutable, so later full
-// checkpoints refer to the same pieces instead of rewriting them.
 struct CheckpointPart {
   protocol::ShardId shard;
   std::uint64_t epoch = 0;
   LogPosition at;
-  bool whole = false;                  // otherwise an increment to the previous object
-  std::vector<PackedSection> state;    // one byte string, split at arbitrary offsets
-  std::vector<PackedSection> history;  // each section decodes on its own
-  std::vector<Section> pieces;         // already stored, and older than `history`; only if `whole`
+  bool whole = false;                // otherwise an increment to the previous object
+  std::vector<PackedSection> state;  // one byte string, split at arbitrary offsets
 };
 
 // An object books/<group>/<worker>-<number>, which holds history of the group's accounts (books/book.h).
@@ -50,14 +45,18 @@ struct BookName {
   static constexpr auto fields = codec::fields<&BookName::worker, &BookName::number, &BookName::tier, &BookName::bytes,
                                                &BookName::index_bytes, &BookName::hash>;
 };
+// Books that the upgrade has converted from a history index have this tier or a higher one. They come first in a list,
+// and are compacted only with each other.
+inline constexpr std::uint32_t converted_tier = 1000;
+[[nodiscard]] inline bool is_converted(const BookName& book) { return book.tier >= converted_tier; }
+
 // The books with the history of a shard's accounts, oldest first. They may overlap.
 using BookList = std::vector<BookName>;
 using BookLists = std::map<protocol::ShardId, BookList>;
 
 // `books` must cover every shard whose map entry will refer to the object, including shards without a part in it.
 [[nodiscard]] Bytes encode_checkpoint(std::size_t group, const CheckpointName& name,
-                                      const std::vector<CheckpointPart>& parts,
-                                      const std::optional<BookLists>& books = std::nullopt);
+                                      const std::vector<CheckpointPart>& parts, const BookLists& books = {});
 
 // A decoded object whose header matches its name. Sections are verified when they are unpacked.
 class Checkpoint {
@@ -67,13 +66,10 @@ class Checkpoint {
   struct Part {
     bool whole = false;
     Bytes state;
-    std::vector<Bytes> history;
-    std::vector<Section> pieces;
     std::size_t object_bytes = 0;  // of the states of all shards in the object, unpacked
   };
-  // Errors: corrupt (the shard is absent, or its part is damaged).
+  // Errors: corrupt (the shard is absent, or its part is damaged or needs the upgrade).
   [[nodiscard]] Result<Part> part(protocol::ShardId shard) const;
-  // Empty if the object was written without books.
   [[nodiscard]] const BookLists& books() const { return books_; }
   [[nodiscard]] bool holds(protocol::ShardId shard) const;
 
@@ -82,12 +78,9 @@ class Checkpoint {
     protocol::ShardId shard;
     bool whole = false;
     std::vector<Section> state;
-    std::vector<Section> history;
-    std::vector<Section> pieces;  // the sections that hold the list of pieces
+    bool has_history_index = false;
     std::size_t begin = 0;
   };
-  // Unpacks and concatenates the sections that start at offset `at`, and advances it.
-  [[nodiscard]] Result<Bytes> unpack_joined(std::span<const Section> sections, std::size_t& at) const;
   std::string key_;
   Bytes bytes_;
   std::vector<Position> positions_;
@@ -97,9 +90,6 @@ class Checkpoint {
 // Writes the object, and retries transient errors with the same bytes.
 Task<Result<void>> put_checkpoint(Executor& executor, store::ObjectStore& store, std::size_t group, CheckpointName name,
                                   store::Content bytes);
-
-// Writes a piece under its hash, so that repeating the write after a crash leaves no garbage.
-Task<Result<void>> put_piece(Executor& executor, store::ObjectStore& store, std::size_t group, PackedSection piece);
 
 // Writes a book of this worker, with retries.
 Task<Result<void>> put_book(Executor& executor, store::ObjectStore& store, std::size_t group, BookName name,
@@ -118,18 +108,16 @@ Task<Result<std::vector<protocol::ShardId>>> publish_checkpoint(Executor& execut
                                                                 WorkerId self, std::size_t group,
                                                                 std::vector<NewCheckpoint> publications);
 
-// Reads these shards' checkpoints, if any. Delivers each shard's pieces, yielding after each one, then its parts
-// in chain order. Errors: corrupt (names the missing or damaged object), and those of `load`. With `blocked`, damage
+// Reads these shards' checkpoints, if any. Delivers each shard's parts in chain order. Errors: corrupt (names the missing or damaged object), and those of `load`. With `blocked`, damage
 // only adds shards there.
 using LoadPart = std::function<Result<void>(protocol::ShardId shard, Checkpoint::Part part)>;
-using LoadPiece = std::function<Result<void>(protocol::ShardId shard, const Section& piece, Bytes history)>;
 // Called for each shard whose newest checkpoint lists books.
 using LoadBooks = std::function<void(protocol::ShardId shard, BookList books)>;
 Task<Result<void>> load_checkpoints(Executor& executor, store::ObjectStore& store,
-                                    const std::vector<OwnedShard>& shards, LoadPart load, LoadPiece load_piece,
-                                    LoadBooks load_books = {}, BlockedShards* blocked = nullptr);
+                                    const std::vector<OwnedShard>& shards, LoadPart load, LoadBooks load_books = {},
+                                    BlockedShards* blocked = nullptr);
 
-// Reads the lists of books in a checkpoint. Empty if it was written without books.
+// Reads the lists of books in a checkpoint.
 Task<Result<BookLists>> read_book_lists(store::ObjectStore& store, std::size_t group, CheckpointName name);
 
 // The total size of all listed books. It reads the newest checkpoint of every shard, so use it only for measurements.

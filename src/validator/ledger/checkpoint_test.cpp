@@ -7,6 +7,7 @@
 #include "base/testing/manual_executor.h"
 #include "base/testing/seeded_rng.h"
 #include "crypto/sha256.h"
+#include "ledger/checkpoint_header.h"
 #include "ledger/objects.h"
 #include "ledger/testing/worker_activation.h"
 #include "ledger/testing/worker_id.h"
@@ -20,8 +21,8 @@ using testing::WorkerActivation;
 
 Bytes example(std::size_t group = 1) {
   return encode_checkpoint(group, {testing::worker_id(7), 3},
-                           {{ShardId(64), 2, {5, 1}, true, {pack(Bytes(1000, 'a'))}, {pack(to_bytes("history"))}, {}},
-                            {ShardId(70), 4, {5, 9}, false, {pack(to_bytes("changes"))}, {pack(Bytes{})}, {}}});
+                           {{ShardId(64), 2, {5, 1}, true, {pack(Bytes(1000, 'a'))}},
+                            {ShardId(70), 4, {5, 9}, false, {pack(to_bytes("changes"))}}});
 }
 
 TEST(CheckpointObject, holds_the_parts_of_its_shards) {
@@ -32,38 +33,28 @@ TEST(CheckpointObject, holds_the_parts_of_its_shards) {
   const auto whole = decoded->part(ShardId(64)).value();
   EXPECT_TRUE(whole.whole);
   EXPECT_EQ(whole.state, Bytes(1000, 'a'));
-  EXPECT_EQ(whole.history, std::vector<Bytes>{to_bytes("history")});
   const auto changes = decoded->part(ShardId(70)).value();
   EXPECT_FALSE(changes.whole);
   EXPECT_EQ(as_text(changes.state), "changes");
   EXPECT_EQ(decoded->part(ShardId(65)).error().kind, ErrorKind::corrupt);
 }
 
-// More than one section, and pieces: what a busy shard has.
+// More than one section: what a busy shard has.
 Bytes large_example() {
   return encode_checkpoint(1, {testing::worker_id(7), 3},
-                           {{ShardId(64),
-                             2,
-                             {5, 1},
-                             true,
-                             {pack(Bytes(300, 'a')), pack(Bytes(20, 'b'))},
-                             {pack(to_bytes("one")), pack(to_bytes("two"))},
-                             {pack(to_bytes("piece")).section}},
-                            {ShardId(70), 4, {5, 9}, false, {pack(to_bytes("changes"))}, {}, {}}});
+                           {{ShardId(64), 2, {5, 1}, true, {pack(Bytes(300, 'a')), pack(Bytes(20, 'b'))}},
+                            {ShardId(70), 4, {5, 9}, false, {pack(to_bytes("changes"))}}});
 }
 
-TEST(CheckpointObject, holds_many_sections_and_names_pieces) {
+TEST(CheckpointObject, holds_many_sections) {
   const auto decoded = Checkpoint::decode(1, {testing::worker_id(7), 3}, large_example());
   ASSERT_TRUE(decoded.has_value());
   const auto whole = decoded->part(ShardId(64)).value();
   Bytes state(300, 'a');
   state.resize(320, 'b');
   EXPECT_EQ(whole.state, state);
-  EXPECT_EQ(whole.history, (std::vector<Bytes>{to_bytes("one"), to_bytes("two")}));
-  EXPECT_EQ(whole.pieces, std::vector<Section>{pack(to_bytes("piece")).section});
   const auto changes = decoded->part(ShardId(70)).value();
   EXPECT_EQ(as_text(changes.state), "changes");
-  EXPECT_TRUE(changes.history.empty() && changes.pieces.empty());
 }
 
 TEST(CheckpointObject, is_refused_under_another_name) {
@@ -95,7 +86,6 @@ TEST(CheckpointObject, every_flipped_bit_and_every_cut_is_found) {
   expect_every_fault_found(large_example());
 }
 
-// Stores hold checkpoints of both versions.
 BookLists some_books() {
   const BookName one{
       .worker = testing::worker_id(7), .number = 1, .tier = 0, .bytes = 900, .index_bytes = 200, .hash = {}};
@@ -105,13 +95,8 @@ BookLists some_books() {
 }
 
 TEST(CheckpointObject, lists_books_also_of_shards_that_it_holds_nothing_of) {
-  const CheckpointPart part{.shard = ShardId(64),
-                            .epoch = 2,
-                            .at = {},
-                            .whole = true,
-                            .state = {pack(to_bytes("state"))},
-                            .history = {},
-                            .pieces = {}};
+  const CheckpointPart part{
+      .shard = ShardId(64), .epoch = 2, .at = {}, .whole = true, .state = {pack(to_bytes("state"))}};
   const Bytes bytes = encode_checkpoint(1, {testing::worker_id(7), 3}, {part}, some_books());
   const auto decoded = Checkpoint::decode(1, {testing::worker_id(7), 3}, bytes);
   ASSERT_TRUE(decoded) << decoded.error().message;
@@ -121,9 +106,22 @@ TEST(CheckpointObject, lists_books_also_of_shards_that_it_holds_nothing_of) {
   EXPECT_EQ(crypto::sha256(bytes).hex().substr(0, 16), "7fe646b68bb6b307");  // keeps its format
 }
 
-TEST(CheckpointObject, keeps_its_formats) {
-  EXPECT_EQ(crypto::sha256(example()).hex().substr(0, 16), "bf3fc40c6743fc15");
-  EXPECT_EQ(crypto::sha256(large_example()).hex().substr(0, 16), "81d6f4f3c0be49a8");
+// An object of shard 64, with this section after its state.
+Result<Checkpoint::Part> part_with_history(Bytes history, std::uint16_t version = checkpoint_version) {
+  const PackedSection state = pack(to_bytes("state")), index = pack(std::move(history));
+  const CheckpointHeader header{version, 1, {}, {{ShardId(64), 2, {}, true, {state.section}, {index.section}}}};
+  Bytes bytes = packed_begin(checkpoint_magic, codec::encode(header));
+  append(bytes, state.bytes);
+  append(bytes, index.bytes);
+  ZEF_TRY_ASSIGN(const auto& decoded, Checkpoint::decode(1, {}, bytes));
+  return decoded.part(ShardId(64));
+}
+
+TEST(CheckpointObject, with_history_outside_books_names_the_upgrade) {
+  const Bytes empty_index{1, 0, 0, 0, 0};
+  EXPECT_EQ(as_text(part_with_history(empty_index).value().state), "state");
+  for (const auto& refused : {part_with_history(Bytes(60, 1)), part_with_history(empty_index, 2)})
+    EXPECT_THAT(refused.error().message, ::testing::HasSubstr("zef store upgrade"));
 }
 
 // One worker that owns everything, and its map.
@@ -157,9 +155,10 @@ TEST_F(PublishTest, names_the_checkpoint_and_cuts_the_lineage_at_once) {
   live();
   const auto second = live();
   ASSERT_EQ(entry(0).lineage.size(), 2U);
+  const std::uint64_t range = entry(0).range_id();
   EXPECT_EQ(publish(second->id, {ShardId(0), 2, {1, 4}, {{second->id, 0}}}).size(), 1U);
   EXPECT_EQ(entry(0).checkpoint, (ShardCheckpoint{2, 1, 4, {{second->id, 0}}}));
-  EXPECT_EQ(entry(0).lineage, (std::vector<LineageEntry>{{second->id, 2, 1, std::nullopt}}));
+  EXPECT_EQ(entry(0).lineage, (std::vector<LineageEntry>{{second->id, 2, 1, std::nullopt, range}}));
   EXPECT_EQ(entry(100).lineage.size(), 2U) << "other entries stay";
 }
 
@@ -186,7 +185,7 @@ TEST_F(PublishTest, a_shard_that_never_changed_needs_no_object) {
   const auto second = live();
   EXPECT_EQ(publish(second->id, {ShardId(5), 2, {2, 1}, {}}).size(), 1U);
   EXPECT_FALSE(entry(5).checkpoint.has_value());
-  EXPECT_EQ(entry(5).lineage, (std::vector<LineageEntry>{{second->id, 2, 2, std::nullopt}}));
+  EXPECT_EQ(entry(5).lineage, (std::vector<LineageEntry>{{second->id, 2, 2, std::nullopt, entry(5).range_id()}}));
 }
 
 TEST_F(PublishTest, replay_begins_at_the_checkpoint) {
@@ -223,55 +222,6 @@ TEST_F(PublishTest, a_missing_or_damaged_checkpoint_is_corruption_that_names_it)
   }
   state->damage(key, kept);
   EXPECT_EQ(live()->recovered, first->confirmed);
-}
-
-// A shard whose checkpoint names three pieces.
-class PiecesTest : public PublishTest {
- protected:
-  PiecesTest() {
-    const auto life = live();
-    std::vector<Section> names;
-    for (const char* text : {"one", "two", "three"}) {
-      names.push_back(pack(to_bytes(text)).section);
-      ZEF_CHECK(executor.run_until(put_piece(executor, *store, 0, pack(to_bytes(text)))).has_value());
-    }
-    const CheckpointName name{life->id, 9};
-    auto bytes = store::content(encode_checkpoint(
-        0, name, {{ShardId(3), 1, {1, 0}, true, {pack(to_bytes("state"))}, {pack(to_bytes("rest"))}, names}}));
-    ZEF_CHECK(executor.run_until(put_checkpoint(executor, *store, 0, name, std::move(bytes))).has_value());
-    ZEF_CHECK(publish(life->id, {ShardId(3), 1, {1, 0}, {name}}).size() == 1);
-  }
-  Result<void> load() {
-    said.clear();
-    const auto part = [this](ShardId, const Checkpoint::Part& it) -> Result<void> {
-      said.emplace_back(as_text(it.state));
-      for (const Bytes& history : it.history) said.emplace_back(as_text(history));
-      return {};
-    };
-    const auto piece = [this](ShardId, const Section& name, const Bytes& history) -> Result<void> {
-      EXPECT_EQ(name, pack(history).section);
-      said.emplace_back(as_text(history));
-      return {};
-    };
-    return executor.run_until(load_checkpoints(executor, *store, {{ShardId(3), entry(3)}}, part, piece));
-  }
-  std::vector<std::string> said;
-};
-
-TEST_F(PiecesTest, are_loaded_in_their_order_before_the_rest) {
-  ASSERT_TRUE(load().has_value());
-  EXPECT_EQ(said, (std::vector<std::string>{"one", "two", "three", "state", "rest"}));
-}
-
-TEST_F(PiecesTest, one_that_is_missing_or_damaged_is_named) {
-  const std::string key = piece_key(0, pack(to_bytes("two")).section.hash);
-  ASSERT_TRUE(executor.run_until(store->del(key)).has_value());
-  EXPECT_THAT(load().error().message, ::testing::HasSubstr(key + ": missing"));
-  ASSERT_TRUE(executor.run_until(store->put_if_absent(key, store::content(to_bytes("tow")))).has_value());
-  const auto loaded = load();
-  ASSERT_FALSE(loaded.has_value());
-  EXPECT_EQ(loaded.error().kind, ErrorKind::corrupt);
-  EXPECT_THAT(loaded.error().message, ::testing::HasSubstr(key + ": SHA-256 mismatch"));
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-// Small objects of store format 5: the BCS of a value, then the CRC-32C of those bytes. Pure.
+// Small objects: the BCS of a value, then the CRC-32C of those bytes. Pure.
 #pragma once
 
 #include <optional>

@@ -156,7 +156,7 @@ Task<Result<std::optional<Slot>>> close_log(Sealer sealer, const LogState& log, 
   if (!mutant("seal_ignores_watermark")) known = std::max(known, anchored.slots);
   ZEF_CO_TRY_ASSIGN(const Slot slot, co_await find_seal(sealer, victim, std::max(log.head.trim, known)));
   ZEF_CHECK(slot >= anchored.slots);  // A2: the SEAL cuts off no anchored slot
-  if (!log.watermark.tag && log.head.version != anchored_head_version) co_return slot;
+  if (!log.watermark.tag && log.head.version != head_version) co_return slot;
   if (anchored.closed) co_return slot;  // it is final: what a zombie wrote after losing its SEAL is never anchored
   ZEF_CO_TRY_ASSIGN(const bool closed, co_await patiently(sealer.executor, [&] {
                       return write_object(sealer.store, watermark_key(victim),
@@ -202,7 +202,6 @@ Task<Result<void>> check_active(store::ObjectStore& store, WorkerId self) {
   const auto head = decode_head(self, got->bytes);
   if (head && !std::holds_alternative<Active>(head->state))
     co_return fail(ErrorKind::fenced, "another process has sealed this worker's WAL");
-  if (head && head->version != anchored_head_version) co_return Result<void>{};
   ZEF_CO_TRY_ASSIGN(const auto& watermark, co_await read_watermark(store, self));
   if (watermark.value.closed && !mutant("closed_watermark_ignored"))
     co_return fail(ErrorKind::fenced, "another process has closed this worker's watermark");

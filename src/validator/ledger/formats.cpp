@@ -1,57 +1,118 @@
 #include "ledger/formats.h"
 
-#include <fmt/core.h>
+#include <algorithm>
 
-#include "base/check.h"
+#include "base/mutant.h"
 #include "ledger/anchor.h"
+#include "ledger/ballot_store.h"
+#include "ledger/checkpoint_header.h"
 #include "ledger/checksummed.h"
 #include "ledger/objects.h"
 
 namespace zef::ledger {
 namespace {
 
-Result<StoreFormat> decode_format(ByteView bytes) {
-  const auto checksummed = decode_checksummed<std::uint32_t>(bytes);
-  ZEF_TRY_ASSIGN(const auto& version, checksummed ? *checksummed : decode_object<std::uint32_t>(format_key(), bytes));
-  if (version < static_cast<std::uint32_t>(StoreFormat::books) || version > static_cast<std::uint32_t>(newest_format))
-    return fail(ErrorKind::refused, fmt::format("this store has format {}, but this program reads only up to format "
-                                                "{}: use the validator's release or a later one",
-                                                version, static_cast<std::uint32_t>(newest_format)));
-  return static_cast<StoreFormat>(version);
+// Whether the bytes name today's format. Formats 2 to 4 have no checksum.
+Result<bool> names_this_format(ByteView bytes) {
+  const std::uint32_t format =
+      decode_checksummed<std::uint32_t>(bytes).value_or(codec::decode<std::uint32_t>(bytes).value_or(0));
+  if (format <= store_format) return format == store_format;
+  return fail(ErrorKind::refused, fmt::format("this store has format {}, but this program reads only up to format {}: "
+                                              "use the validator's release or a later one",
+                                              format, store_format));
+}
+
+Task<Result<bool>> holds_this_format(store::ObjectStore& store, std::string key) {
+  ZEF_CO_TRY_ASSIGN(const auto& got, co_await allowing_damage(get_object(store, std::move(key))));
+  co_return got && *got ? names_this_format((*got)->bytes) : false;
+}
+
+Task<Result<bool>> is_marked(Executor& executor, store::ObjectStore& store) {
+  ZEF_CO_TRY_ASSIGN(const auto& read, co_await both(&executor, holds_this_format(store, format_key()),
+                                                    holds_this_format(store, upgraded_key)));
+  co_return read.second;
+}
+
+// Other shards' parts do not count, because an object outlives the parts that later checkpoints have replaced.
+Task<Result<bool>> has_outdated_part(store::ObjectStore& store, const ShardGroup& group, CheckpointName name) {
+  ZEF_CO_TRY_ASSIGN(const auto& bytes, co_await read_checkpoint_header(store, group.group, name));
+  if (is_outdated_header(bytes)) co_return true;
+  ZEF_CO_TRY_ASSIGN(const auto& header, decode_checkpoint_header(group.group, name, bytes));
+  co_return std::ranges::any_of(header.parts, [&](const PartHeader& part) {
+    const auto& checkpoint = group.entries[part.shard.value() % group_size].checkpoint;
+    return part.has_history_index() && checkpoint && std::ranges::count(checkpoint->objects, name) > 0;
+  });
+}
+
+FormatSurvey combine(std::span<const Result<bool>> outdated) {
+  if (std::ranges::any_of(outdated, [](const auto& it) { return it.value_or(false); })) return FormatSurvey::outdated;
+  return std::ranges::all_of(outdated, [](const auto& it) { return it.has_value(); }) ? FormatSurvey::current
+                                                                                      : FormatSurvey::damaged;
+}
+
+Task<Result<bool>> is_group_outdated(Executor& executor, store::ObjectStore& store, std::size_t number) {
+  ZEF_CO_TRY_ASSIGN(const auto& got, co_await get_object(store, group_key(number)));
+  if (!got) co_return corrupt_object(group_key(number), "missing");
+  if (is_outdated_group(got->bytes)) co_return true;
+  ZEF_CO_TRY_ASSIGN(const auto& group, decode_group(number, got->bytes));
+  if (mutant("format_check_skips_checkpoints")) co_return false;
+  const std::vector<CheckpointName> names = checkpoints_of(group);
+  const auto check = [&](std::size_t i) { return allowing_damage(has_outdated_part(store, group, names[i])); };
+  ZEF_CO_TRY_ASSIGN(const auto& objects, co_await gather<Result<bool>>(executor, names.size(), 4, check));
+  const FormatSurvey found = combine(objects);
+  if (found == FormatSurvey::damaged) co_return corrupt_object(group_key(number), "a checkpoint cannot be read");
+  co_return found == FormatSurvey::outdated;
+}
+
+// Returns whether `upgraded` is due.
+Task<Result<bool>> check_unless_marked(Executor& executor, store::ObjectStore& store) {
+  ZEF_CO_TRY_ASSIGN(const bool marked, co_await is_marked(executor, store));
+  if (marked) co_return false;
+  ZEF_CO_TRY_ASSIGN(const FormatSurvey found, co_await survey_format(executor, store));
+  if (found != FormatSurvey::outdated) co_return found == FormatSurvey::current;
+  Error error{ErrorKind::refused,
+              "this store has the format of an earlier release: stop all processes of the validator, run 'zef store "
+              "upgrade', then start them again. Nothing was changed"};
+  error.object = upgraded_key;
+  co_return std::unexpected(std::move(error));
 }
 
 }  // namespace
 
-Task<Result<StoreFormat>> read_format(store::ObjectStore& store) {
-  ZEF_CO_TRY_ASSIGN(auto& got, co_await get_object(store, format_key()));
-  Result<StoreFormat> format = got ? decode_format(got->bytes) : StoreFormat::places;
-  if (format ? *format >= default_format : !is_damage(format.error())) co_return format;
+Task<Result<void>> check_not_newer(Executor& executor, store::ObjectStore& store) {
+  ZEF_CO_TRY(co_await is_marked(executor, store));
+  co_return Result<void>{};
+}
+
+Task<Result<FormatSurvey>> survey_format(Executor& executor, store::ObjectStore& store) {
+  const auto check = [&](std::size_t group) { return allowing_damage(is_group_outdated(executor, store, group)); };
+  ZEF_CO_TRY_ASSIGN(const auto& groups, co_await gather<Result<bool>>(executor, group_count, group_count, check));
+  co_return combine(groups);
+}
+
+Task<Result<void>> check_format(Executor& executor, store::ObjectStore& store) {
+  ZEF_CO_TRY(co_await check_unless_marked(executor, store));
+  co_return Result<void>{};
+}
+
+Task<Result<void>> check_and_mark_format(Executor& executor, store::ObjectStore& store) {
+  ZEF_CO_TRY_ASSIGN(const bool due, co_await check_unless_marked(executor, store));
+  co_return due ? co_await mark_upgraded(store) : Result<void>{};
+}
+
+Task<Result<void>> write_format(store::ObjectStore& store) {
+  return put_unless(store, format_key(), encode_checksummed(store_format), names_this_format);
+}
+
+Task<Result<void>> mark_upgraded(store::ObjectStore& store) {
+  return put_unless(store, upgraded_key, encode_checksummed(store_format), names_this_format);
+}
+
+Task<Result<void>> prepare_format(store::ObjectStore& store, Rng& rng) {
   ZEF_CO_TRY_ASSIGN(const auto& owners, co_await read_owners_or_marker(store));
-  co_return owners.intact ? StoreFormat::anchored : format;
-}
-
-Task<Result<void>> raise_format(store::ObjectStore& store, StoreFormat to) {
-  ZEF_CHECK(to >= StoreFormat::books);  // decode_format refuses format 1, which has no object
-  const bool anchored = to >= StoreFormat::anchored;
-  const auto number = static_cast<std::uint32_t>(to);
-  return put_unless(store, format_key(), anchored ? encode_checksummed(number) : encode_object(number),
-                    [to, anchored](ByteView present) -> Result<bool> {
-                      const auto now = decode_format(present);
-                      if (!now && anchored && is_damage(now.error())) return false;
-                      ZEF_TRY(now);
-                      return *now >= to;
-                    });
-}
-
-Task<Result<StoreFormat>> declare_format(store::ObjectStore& store, WorkerId self) {
-  ZEF_CO_TRY_ASSIGN(const StoreFormat format, co_await read_format(store));
-  const WorkerFormat mine{.began = static_cast<std::uint32_t>(format)};
-  ZEF_CO_TRY(co_await create_object(store, worker_format_key(self), encode_object(mine)));
-  co_return format;
-}
-
-Task<Result<std::optional<WorkerFormat>>> read_worker_format(store::ObjectStore& store, WorkerId worker) {
-  return read_object<WorkerFormat>(store, worker_format_key(worker));
+  if (!owners.tag) ZEF_CO_TRY(co_await write_owners(store, rng, owners));
+  ZEF_CO_TRY(co_await copy_ballot(store, store));
+  co_return co_await write_format(store);
 }
 
 }  // namespace zef::ledger

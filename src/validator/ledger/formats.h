@@ -1,8 +1,8 @@
-// Store formats. During a rolling upgrade, workers write a format only once all of them can read it
-// (docs/reference/compatibility.md).
+// The store's format. Servers know only today's, and `zef store upgrade` converts the stores of earlier releases
+// (docs/internals/store-upgrade.md).
 //
-// A worker declares the formats that it reads before it owns a shard. When all owners have supported a format for a
-// grace period, the store's format is raised permanently.
+// The object `format` keeps earlier releases out, but it does not show that the conversion is complete. The object
+// `upgraded` does. Without it, the map and the headers of its checkpoints decide.
 //
 // Thread rule: that of the store.
 #pragma once
@@ -10,39 +10,39 @@
 #include "base/executor.h"
 #include "base/result.h"
 #include "base/task.h"
-#include "ledger/ids.h"
 #include "store/object_store.h"
 
 namespace zef::ledger {
 
-// The format of a whole store.
-enum class StoreFormat : std::uint32_t {
-  places = 1,         // checkpoints locate account history by positions in WALs and archives
-  books = 2,          // checkpoints name books (books/book.h); no archives
-  epochs = 3,         // accounts may be in different epochs, and votes carry their owners' signatures
-  revised_rules = 4,  // shards log shard::RulesRevised, and the records and effects that depend on it
-  anchored = 5,       // the store has an anchor (ledger/anchor.h); only upgrade_store raises a store to it
+inline constexpr std::uint32_t store_format = 5;
+inline constexpr const char* upgraded_key = "upgraded";
+
+// Errors: refused (a later release has written the store), and those of the store.
+Task<Result<void>> check_not_newer(Executor& executor, store::ObjectStore& store);
+
+// What the shard map and its checkpoints show of the format.
+enum class FormatSurvey {
+  current,
+  outdated,
+  damaged,  // nothing is outdated, but an object could not be read
 };
-inline constexpr StoreFormat newest_format = StoreFormat::anchored;
-// The highest format to which workers raise a store themselves. set_up_store() gives a new store the newest.
-inline constexpr StoreFormat default_format = StoreFormat::revised_rules;
+Task<Result<FormatSurvey>> survey_format(Executor& executor, store::ObjectStore& store);
 
-// A worker's declaration.
-struct WorkerFormat {
-  std::uint32_t reads = static_cast<std::uint32_t>(newest_format);  // up to this format
-  std::uint32_t began = 0;  // the store's format at its start; no checkpoint of its WAL uses an older one
-  friend bool operator==(const WorkerFormat&, const WorkerFormat&) = default;
-  static constexpr auto fields = codec::fields<&WorkerFormat::reads, &WorkerFormat::began>;
-};
+// Call before a process first writes to the store. Damage passes, because it blocks only the shards that it affects.
+// Errors: refused (the store is outdated, or a later release has written it), and those of the store.
+Task<Result<void>> check_format(Executor& executor, store::ObjectStore& store);
+// The same, but it also creates `upgraded` if the survey has shown the store to be current.
+Task<Result<void>> check_and_mark_format(Executor& executor, store::ObjectStore& store);
+// Whether an error of these two asks for an upgrade.
+[[nodiscard]] inline bool needs_upgrade(const Error& error) {
+  return error.kind == ErrorKind::refused && error.object == upgraded_key;
+}
 
-// An anchor implies format 5 where `format` is damaged, lost or below the default.
-Task<Result<StoreFormat>> read_format(store::ObjectStore& store);
-// Raises the format to at least `to`. Format 5 also replaces a damaged object. Idempotent.
-Task<Result<void>> raise_format(store::ObjectStore& store, StoreFormat to = default_format);
+// Each writes its object, if that is missing, damaged or lower. Errors: as for check_not_newer().
+Task<Result<void>> write_format(store::ObjectStore& store);
+Task<Result<void>> mark_upgraded(store::ObjectStore& store);
 
-// Writes this worker's declaration, and returns the store's current format.
-Task<Result<StoreFormat>> declare_format(store::ObjectStore& store, WorkerId self);
-// Empty if the worker's release predates declarations.
-Task<Result<std::optional<WorkerFormat>>> read_worker_format(store::ObjectStore& store, WorkerId worker);
+// Creates what a store needs before its map has today's version: the anchor, both ballots and `format`. Idempotent.
+Task<Result<void>> prepare_format(store::ObjectStore& store, Rng& rng);
 
 }  // namespace zef::ledger

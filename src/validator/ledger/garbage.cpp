@@ -30,7 +30,6 @@
 #include "ledger/anchor.h"
 #include "ledger/checkpoint.h"
 #include "ledger/fencing.h"
-#include "ledger/formats.h"
 #include "ledger/roster.h"
 
 namespace zef::ledger {
@@ -154,7 +153,6 @@ Task<Result<void>> GarbageCollector::collect(Slot confirmed) {
   ZEF_CO_TRY_ASSIGN(const auto& sealed, co_await sealed_logs());  // first, so that the map has all their ranges
   ZEF_CO_TRY(co_await read_view());
   all_logs_ = !unreliable_[0] && groups_.front().value.entries.front().owner == parts_.self;
-  ZEF_CO_TRY(co_await read_formats());
 
   const auto own = needed_from_.find(parts_.self);
   if (own != needed_from_.end()) {
@@ -237,7 +235,7 @@ Task<Result<void>> GarbageCollector::trim(WorkerId worker, Slot garbage_end, std
   if (unreliable_.any()) co_return Result<void>{};  // the right version of that group may need any slot
   const Slot ripe = std::min(old_enough(worker, garbage_end), garbage_end);
   const bool whole_log = sealed_at && ripe == *sealed_at;
-  const Slot end = whole_log ? ripe : ripe - ripe % archive_slots;
+  const Slot end = whole_log ? ripe : ripe - ripe % trim_block_slots;
   ZEF_CHECK(!sealed_at || end <= *sealed_at);                             // G2: the SEAL stays, to fence a zombie
   ZEF_COSTLY_CHECK(end == 0 || !needs_slot_below(groups_, worker, end));  // no lineage needs a deleted slot
   ZEF_CO_TRY_ASSIGN(auto& head, co_await read_head(parts_.store, worker));
@@ -245,18 +243,10 @@ Task<Result<void>> GarbageCollector::trim(WorkerId worker, Slot garbage_end, std
     co_return fail(ErrorKind::fenced, "this worker was sealed by another process");
   const Slot begin = head.value.trim;
   if (end > begin) {
-    ZEF_CO_TRY_ASSIGN(const auto& archived, co_await needs_archives(worker));
-    for (std::uint64_t block = begin / archive_slots; archived && block <= (end - 1) / archive_slots; ++block) {
-      if (mutant("delete_without_archive")) break;
-      const Slot block_end = block < end / archive_slots ? (block + 1) * archive_slots : end;
-      ZEF_CO_TRY(co_await archive_slots_of(parts_.executor, parts_.store, worker, block, block_end, parts_.keep));
-      ++metrics_.archives;
-    }
     head.value.trim = end;
-    for (std::size_t group = 0; group < group_count; ++group) {
+    head.value.version = head_version;
+    for (std::size_t group = 0; group < group_count; ++group)
       head.value.trim_revisions[group] = groups_[group].value.revision;
-      if (groups_[group].value.version == anchored_map_version) head.value.version = anchored_head_version;
-    }
     ZEF_CO_TRY_ASSIGN(const bool raised, co_await replace_head(parts_.store, parts_.rng, std::move(head)));
     if (!raised) co_return Result<void>{};  // the head has changed; the next pass retries
   }
@@ -288,41 +278,6 @@ Task<Result<void>> GarbageCollector::delete_slots(WorkerId worker, Slot end, boo
   }
 }
 
-// Whether a checkpoint may refer to records in this WAL. It cannot if the store had books when the worker started.
-Task<Result<bool>> GarbageCollector::needs_archives(WorkerId worker) {
-  ZEF_CO_TRY_ASSIGN(const auto& format, co_await read_worker_format(parts_.store, worker));
-  co_return !format || format->began < static_cast<std::uint32_t>(StoreFormat::books);
-}
-
-Task<Result<void>> GarbageCollector::read_formats() {
-  if (format_raised_) co_return Result<void>{};
-  ZEF_CO_TRY_ASSIGN(const auto& format, co_await read_format(parts_.store));
-  has_books_ = format >= StoreFormat::books;
-  format_raised_ = format >= default_format;
-  if (format_raised_) co_return Result<void>{};
-  // G3: an earlier release may have run between two activations, and may run again.
-  if (noted_ && mutant("short_life_raises_format")) co_return co_await raise_format(parts_.store);
-  if (noted_ || unreliable_.any()) co_return Result<void>{};
-  std::uint32_t all_read = static_cast<std::uint32_t>(default_format);
-  std::set<WorkerId> owners;
-  for (const auto& group : groups_)
-    for (const ShardEntry& entry : group.value.entries) owners.insert(entry.owner);
-  for (const WorkerId& owner : owners) {
-    ZEF_CO_TRY_ASSIGN(const auto& its, co_await read_worker_format(parts_.store, owner));
-    all_read = std::min(all_read, its ? its->reads : static_cast<std::uint32_t>(StoreFormat::places));
-  }
-  if (all_read <= static_cast<std::uint32_t>(format)) {
-    all_read_it_since_.reset();
-    co_return Result<void>{};
-  }
-  if (!all_read_it_since_) all_read_it_since_ = parts_.executor.now();
-  if (*all_read_it_since_ + grace_ > parts_.executor.now()) co_return Result<void>{};
-  // The grace period may have passed in a pause, during which an earlier release replaced this worker (Z3).
-  ZEF_CO_TRY(co_await check_active(parts_.store, parts_.self));
-  log::info("ledger", "all workers support store format {}: upgrading the store", all_read);
-  co_return co_await raise_format(parts_.store, static_cast<StoreFormat>(all_read));
-}
-
 struct GarbageCollector::Named {
   std::set<CheckpointName> objects;
   std::map<WorkerId, std::uint32_t> newest;  // the number of each worker's newest checkpoint in the map
@@ -342,18 +297,16 @@ Task<Result<void>> GarbageCollector::delete_checkpoints(const ShardGroup& group,
   }
   for (const CheckpointName& name : checkpoints.objects)
     checkpoints.newest[name.worker] = std::max(checkpoints.newest[name.worker], name.number);
-  if (has_books_) {
-    Named books{{}, checkpoints.newest, checkpoints.owners};
-    for (const CheckpointName& name : last) {
-      ZEF_CO_TRY_ASSIGN(const auto& lists, co_await read_book_lists(parts_.store, group.group, name));
-      for (const auto& [shard, list] : lists)
-        for (const BookName& book : list)
-          if (books.objects.insert({book.worker, book.number}).second) swept.book_bytes += book.bytes;
-    }
-    if (mutant("delete_listed_books")) books.objects.clear();
-    const std::string prefix = directory_of(book_key(group.group, WorkerId{}, 0));
-    ZEF_CO_TRY(co_await delete_unnamed(prefix, books, metrics_.books, swept.clean));
+  Named books{{}, checkpoints.newest, checkpoints.owners};
+  for (const CheckpointName& name : last) {
+    ZEF_CO_TRY_ASSIGN(const auto& lists, co_await read_book_lists(parts_.store, group.group, name));
+    for (const auto& [shard, list] : lists)
+      for (const BookName& book : list)
+        if (books.objects.insert({book.worker, book.number}).second) swept.book_bytes += book.bytes;
   }
+  if (mutant("delete_listed_books")) books.objects.clear();
+  ZEF_CO_TRY(
+      co_await delete_unnamed(directory_of(book_key(group.group, WorkerId{}, 0)), books, metrics_.books, swept.clean));
   const std::string prefix = directory_of(checkpoint_key(group.group, WorkerId{}, 0));
   co_return co_await delete_unnamed(prefix, checkpoints, metrics_.checkpoints, swept.clean);
 }

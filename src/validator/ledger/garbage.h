@@ -1,6 +1,5 @@
 // Garbage collection (docs/internals/checkpoints.md). Deletes WAL slots that no lineage covers, checkpoints that the
-// map does not refer to, and books and tables that no current checkpoint lists. History that is in no book is archived
-// first. Also raises the store's format once all workers support the next one (ledger/formats.h).
+// map does not refer to, and books and tables that no current checkpoint lists.
 //
 // Slots are deleted in whole blocks of 64. A sealed WAL also loses its final partial block, and the slots beyond its
 // SEAL, which can never be confirmed.
@@ -19,7 +18,6 @@
 #include <set>
 
 #include "ledger/garbage_notes.h"
-#include "ledger/legacy/archive.h"
 #include "ledger/objects.h"
 #include "ledger/shard_map.h"
 
@@ -36,12 +34,10 @@ class GarbageCollector {
     store::ObjectStore& store;
     Rng& rng;
     WorkerId self;
-    KeepRecord keep;
     // Lists the tables that have permanently become garbage; each need be listed only once. Optional.
     std::function<Task<Result<std::vector<std::string>>>()> find_replaced_tables{};
   };
   struct Metrics {
-    std::uint64_t archives = 0;                                       // made
     std::uint64_t slots = 0, checkpoints = 0, books = 0, tables = 0;  // deleted objects
     std::uint64_t book_bytes = 0;  // current size of the books in the groups that this worker collects
   };
@@ -52,7 +48,7 @@ class GarbageCollector {
   // (this worker's head is no longer Active).
   Task<Result<void>> collect(Slot confirmed);
 
-  // One pass for a short-lived worker that owns all shards, with the sightings in the store (rules G1 to G3 in
+  // One pass for a short-lived worker that owns all shards, with the sightings in the store (rules G1 and G2 in
   // docs/internals/single-process.md). It is skipped if any such worker ran a pass less than `since_last` ago. Also
   // deletes the objects of interrupted store probes. Returns whether a pass ran.
   Task<Result<bool>> collect_with_notes(Slot confirmed, Duration since_last);
@@ -68,8 +64,6 @@ class GarbageCollector {
   Task<Result<std::vector<SealedLog>>> sealed_logs();
   Task<Result<void>> trim(WorkerId worker, Slot garbage_end, std::optional<Slot> sealed_at);
   Task<Result<void>> delete_slots(WorkerId worker, Slot end, bool sealed);
-  Task<Result<bool>> needs_archives(WorkerId worker);
-  Task<Result<void>> read_formats();
   struct Named;   // of a group: checkpoints or books
   struct Swept {  // a group, when its checkpoints and books were last listed
     store::Tag tag;
@@ -97,9 +91,6 @@ class GarbageCollector {
   std::set<WorkerId> finished_;             // sealed WALs of which only the SEAL is left
   std::optional<GarbageCandidates> noted_;  // replaces the two maps above during a pass with notes
   bool logs_left_ = false;                  // that pass did not reach all sealed WALs
-  bool has_books_ = false;
-  bool format_raised_ = false;
-  std::optional<MonotonicTime> all_read_it_since_;
   Metrics metrics_;
 };
 

@@ -6,8 +6,6 @@
 
 #include "base/testing/manual_executor.h"
 #include "base/testing/seeded_rng.h"
-#include "crypto/sha256.h"
-#include "ledger/legacy/segment_cache.h"
 #include "ledger/objects.h"
 #include "ledger/testing/crashing_store.h"
 #include "ledger/testing/worker_activation.h"
@@ -59,19 +57,7 @@ class GarbageWorld {
       ZEF_CHECK(executor.run_until(publish_checkpoint(executor, *store, rng, self, group, cut)).has_value());
     }
   }
-  GarbageCollector collector(const WorkerId& self, Duration grace) {
-    return {{executor, *store, rng, self, [](ByteView) { return true; }}, grace};
-  }
-  // Whether every record that was confirmed to it is still found by its place.
-  ::testing::AssertionResult past_of(const WorkerActivation& life) {
-    SegmentCache cache(*store, 1U << 20);
-    for (const auto& [position, record] : life.locations) {
-      const auto body = executor.run_until(cache.record_body(position));
-      if (!body) return ::testing::AssertionFailure() << body.error().message;
-      if (as_text(*body) != record) return ::testing::AssertionFailure() << "another record at slot " << position.slot;
-    }
-    return ::testing::AssertionSuccess();
-  }
+  GarbageCollector collector(const WorkerId& self, Duration grace) { return {{executor, *store, rng, self}, grace}; }
 
   zef::testing::ManualExecutor executor;
   zef::testing::SeededRng rng;
@@ -81,32 +67,13 @@ class GarbageWorld {
 
 const WorkerActivation::Plan steady{.shards = {0, 1}, .rounds = 200, .checkpoint_every = 10, .collect = true};
 
-TEST(Archive, holds_what_is_kept_at_its_place) {
-  const Archive archive{130, {{128, 0, protocol::ShardId(1), 2, to_bytes("a")}, {129, 7, protocol::ShardId(3), 2, {}}}};
-  const Bytes bytes = encode_archive(testing::worker_id(1), 2, archive);
-  const auto decoded = decode_archive(testing::worker_id(1), 2, bytes);
-  ASSERT_TRUE(decoded.has_value());
-  EXPECT_EQ(decoded->end, 130U);
-  EXPECT_EQ(decoded->records, archive.records);
-  EXPECT_EQ(crypto::sha256(bytes).hex().substr(0, 16), "c8f19b4be6aff057");  // keeps its format
-  EXPECT_FALSE(decode_archive(testing::worker_id(2), 2, bytes).has_value());
-  EXPECT_FALSE(decode_archive(testing::worker_id(1), 1, bytes).has_value());
-  for (std::size_t bit = 0; bit < bytes.size() * 8; ++bit) {
-    Bytes damaged = bytes;
-    damaged[bit / 8] ^= static_cast<std::uint8_t>(1U << (bit % 8));
-    EXPECT_FALSE(decode_archive(testing::worker_id(1), 2, damaged).has_value()) << "bit " << bit;
-  }
-}
-
 TEST(Garbage, a_live_log_is_trimmed_behind_its_checkpoints) {
   GarbageWorld world;
   const auto life = world.live(steady);
   ASSERT_TRUE(life->ended->has_value()) << life->ended->error().message;
   EXPECT_EQ(world.head(life->id).trim, 128U);
   EXPECT_LT(world.slots_of(life->id), 80U);
-  EXPECT_EQ(world.count("archive/"), 2U);
   EXPECT_LE(world.count("checkpoints/"), 8U);  // the chains that the map names, and what is too new to judge
-  EXPECT_TRUE(world.past_of(*life));
   const auto next = world.live({.shards = {0, 1}, .rounds = 0});
   EXPECT_EQ(next->recovered, life->confirmed);
 }
@@ -138,7 +105,6 @@ TEST(Garbage, nothing_goes_before_the_grace_period_is_over) {
   ASSERT_TRUE(world.executor.run_until(collector.collect(life->log()->slots_confirmed())).has_value());
   EXPECT_LT(world.slots_of(life->id), slots);
   EXPECT_LT(world.count("checkpoints/"), checkpoints);
-  EXPECT_TRUE(world.past_of(*life));
 }
 
 TEST(Garbage, a_log_without_checkpoints_stays) {
@@ -170,7 +136,6 @@ TEST(Garbage, of_a_sealed_log_the_seal_and_the_head_stay) {
   pass();
   EXPECT_EQ(world.slots_of(first->id), 1U);
   EXPECT_EQ(world.head(first->id).trim, 10U);
-  EXPECT_TRUE(world.past_of(*first));
   const auto third = world.live({.shards = {0, 1}, .rounds = 0});
   EXPECT_EQ(third->recovered, acknowledged(*second));
 }
@@ -197,7 +162,7 @@ TEST(Garbage, a_log_is_listed_once_however_much_goes) {
     ASSERT_TRUE(world.state->put_if_absent(key, store::content({})).has_value());
   }
   CountingLists counting(*world.store);
-  GarbageCollector collector({world.executor, counting, world.rng, life->id, [](ByteView) { return true; }},
+  GarbageCollector collector({world.executor, counting, world.rng, life->id},
                              Duration::zero());
   ASSERT_TRUE(world.executor.run_until(collector.collect(life->log()->slots_confirmed())).has_value());
   EXPECT_EQ(collector.metrics().slots, 9000U + world.head(life->id).trim);
@@ -209,7 +174,7 @@ TEST(Garbage, of_a_validator_at_rest_is_looked_for_once) {
   GarbageWorld world;
   const auto life = world.live(steady);
   store::MeteredStore metered(store::make_memory_store(world.executor, world.state), world.executor);
-  GarbageCollector collector({world.executor, metered, world.rng, life->id, [](ByteView) { return true; }}, minutes(1));
+  GarbageCollector collector({world.executor, metered, world.rng, life->id}, minutes(1));
   const auto lists_of_a_pass = [&] {
     const std::uint64_t before = metered.metrics().list.requests;
     EXPECT_TRUE(world.executor.run_until(collector.collect(life->log()->slots_confirmed())).has_value());
@@ -256,7 +221,7 @@ TEST(Garbage, killed_at_any_request_loses_nothing) {
     life->start();
     world.executor.run_while_not([&] { return life->ended.has_value(); });
     ASSERT_TRUE(life->ended->has_value());
-    ASSERT_EQ(life->collected.archives, 1U);
+    ASSERT_GE(life->collected.slots, 64U);
     requests = counting.requests();
   }
   for (std::uint64_t at = 0; at<requests; at += at> requests * 2 / 3 ? 1 : 7) {
@@ -269,13 +234,11 @@ TEST(Garbage, killed_at_any_request_loses_nothing) {
     const auto next = world.live({.shards = {0}, .rounds = 30, .checkpoint_every = 10, .collect = true});
     ASSERT_TRUE(next->ended->has_value()) << "at " << at << ": " << next->ended->error().message;
     EXPECT_TRUE(is_prefix(acknowledged(*life), next->recovered)) << "at " << at;
-    EXPECT_TRUE(world.past_of(*life)) << "at " << at;
-    EXPECT_TRUE(world.past_of(*next)) << "at " << at;
   }
 }
 
 TEST(Garbage, a_chain_of_killed_workers_loses_nothing_on_a_faulty_store) {
-  std::uint64_t archives = 0;
+  std::uint64_t deleted = 0;
   for (std::uint64_t seed = 0; seed < 12; ++seed) {
     GarbageWorld world(seed);
     zef::testing::SeededRng faults(seed + 1);
@@ -301,12 +264,11 @@ TEST(Garbage, a_chain_of_killed_workers_loses_nothing_on_a_faulty_store) {
     ASSERT_TRUE(last->ended->has_value()) << "seed " << seed << ": " << last->ended->error().message;
     for (const auto& life : lives) {
       EXPECT_TRUE(is_prefix(acknowledged(*life), last->recovered)) << "seed " << seed;
-      EXPECT_TRUE(world.past_of(*life)) << "seed " << seed;
-      archives += life->collected.archives;
+      deleted += life->collected.slots;
     }
     for (auto& life : lives) life->kill();
   }
-  EXPECT_GT(archives, 4U);
+  EXPECT_GT(deleted, 4 * trim_block_slots);
 }
 
 }  // namespace

@@ -3,7 +3,6 @@
 
 #include "base/testing/manual_executor.h"
 #include "base/testing/seeded_rng.h"
-#include "ledger/legacy/segment_cache.h"
 #include "ledger/objects.h"
 #include "ledger/testing/worker_activation.h"
 #include "store/memory_store.h"
@@ -26,15 +25,6 @@ class HighSlotsTest : public ::testing::Test {
     EXPECT_TRUE(life->ended->has_value()) << life->ended->error().message;
     return life;
   }
-  // Whether every record that was confirmed to it is found by its place.
-  void expect_past(const WorkerActivation& life) {
-    SegmentCache cache(*store, 1U << 20);
-    for (const auto& [position, record] : life.locations) {
-      const auto body = executor.run_until(cache.record_body(position));
-      ASSERT_TRUE(body.has_value()) << body.error().message;
-      EXPECT_EQ(as_text(*body), record) << "slot " << position.slot;
-    }
-  }
 
   zef::testing::ManualExecutor executor;
   zef::testing::SeededRng rng{1};
@@ -47,19 +37,17 @@ TEST_F(HighSlotsTest, a_log_goes_on_beyond_and_is_taken_over) {
   ASSERT_EQ(first->locations.size(), 18U);
   EXPECT_EQ(first->locations.front().first, (ReadPosition{first->id, border - 3, 0}));
   EXPECT_EQ(first->locations.back().first, (ReadPosition{first->id, border + 2, 2}));
-  expect_past(*first);
   const auto second = live({});
   EXPECT_EQ(second->recovered, first->confirmed);
   EXPECT_EQ(second->replayed, 18U);
   EXPECT_EQ(std::get<Sealed>(executor.run_until(read_head(*store, first->id))->value.state).at, border + 3);
 }
 
-TEST_F(HighSlotsTest, checkpoints_and_archives_stand_on_both_sides) {
+TEST_F(HighSlotsTest, checkpoints_and_trims_work_on_both_sides) {
   const auto first =
       live({.rounds = 200, .checkpoint_every = 10, .collect = true, .options = {.first_slot = border - 64}});
-  EXPECT_GT(first->collected.archives, 1U);
-  EXPECT_FALSE(state->get(slot_key(first->id, border), std::nullopt).value().has_value()) << "it is in an archive";
-  expect_past(*first);
+  EXPECT_GT(first->collected.slots, trim_block_slots);
+  EXPECT_FALSE(state->get(slot_key(first->id, border), std::nullopt).value().has_value());
   const auto second = live({});
   EXPECT_LT(second->replayed, 60U);
   EXPECT_EQ(second->recovered, first->confirmed);

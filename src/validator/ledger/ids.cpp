@@ -18,21 +18,11 @@ std::string checkpoint_key(std::size_t group, const WorkerId& worker, std::uint3
   return fmt::format("checkpoints/{:02}/{}-{:08x}", group, worker.hex(), number);
 }
 
-std::string piece_key(std::size_t group, const crypto::Hash& hash) {
-  return fmt::format("history/{:02}/{}", group, hash.hex());
-}
-
-std::string archive_key(const WorkerId& worker, std::uint64_t block) {
-  return fmt::format("archive/{}/{:016x}", worker.hex(), block);
-}
-
 std::string book_key(std::size_t group, const WorkerId& worker, std::uint32_t number) {
   return fmt::format("books/{:02}/{}-{:08x}", group, worker.hex(), number);
 }
 
 std::string format_key() { return "format"; }
-
-std::string worker_format_key(const WorkerId& worker) { return "formats/" + worker.hex(); }
 
 std::string epoch_key(protocol::Epoch epoch) { return fmt::format("epochs/{:016x}", epoch.value()); }
 

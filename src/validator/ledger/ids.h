@@ -19,8 +19,8 @@ inline constexpr Slot slot_max = ~Slot{0};
 // from k + slots_in_flight_max on exists, the store has lost an object.
 inline constexpr std::size_t slots_in_flight_max = 8;
 
-// WALs are trimmed in blocks of this many slots. A legacy archive holds one block, or the rest of a sealed WAL.
-inline constexpr Slot archive_slots = 64;
+// WALs are trimmed in blocks of this many slots.
+inline constexpr Slot trim_block_slots = 64;
 
 inline constexpr std::size_t group_count = 16;  // objects of the shard map, 64 shards each
 inline constexpr std::size_t group_size = protocol::shard_count / group_count;
@@ -35,11 +35,8 @@ inline constexpr std::size_t group_size = protocol::shard_count / group_count;
 [[nodiscard]] std::string slot_key(const WorkerId& worker, Slot slot);  // workers/<hex id>/log/<16 hex digits>
 [[nodiscard]] std::string group_key(std::size_t group);                 // shards/<2 digits>
 [[nodiscard]] std::string checkpoint_key(std::size_t group, const WorkerId& worker, std::uint32_t number);
-[[nodiscard]] std::string piece_key(std::size_t group, const crypto::Hash& hash);  // history/<2 digits>/<64 hex digits>
-[[nodiscard]] std::string archive_key(const WorkerId& worker, std::uint64_t block);  // archive/<hex id>/<16 hex digits>
 [[nodiscard]] std::string book_key(std::size_t group, const WorkerId& worker, std::uint32_t number);
-[[nodiscard]] std::string format_key();                               // format: what all workers may write
-[[nodiscard]] std::string worker_format_key(const WorkerId& worker);  // formats/<hex id>: what this one reads
+[[nodiscard]] std::string format_key();  // format: see ledger/formats.h
 // The key without its last component, such as the common prefix of a WAL's slots.
 [[nodiscard]] std::string directory_of(std::string_view key);
 [[nodiscard]] std::string epoch_key(protocol::Epoch epoch);  // epochs/<16 hex digits>: the decision that began it

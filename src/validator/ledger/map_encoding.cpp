@@ -1,8 +1,8 @@
 // The stored form of map groups and worker heads (docs/reference/storage-formats.md).
 //
 // The checksum is part of the nonce, so every store format has it: five marker bytes, seven random bytes, and the
-// CRC-32C of the object with these last four bytes zeroed. Earlier releases ignore it and write nonces without the
-// marker, which only the versions before format 5 accept.
+// CRC-32C of the object with these last four bytes zeroed. Only the versions before store format 5 may
+// have a nonce without the marker.
 #include <algorithm>
 
 #include "base/check.h"
@@ -38,9 +38,9 @@ Result<void> check_version(std::string_view key, std::string_view what, ByteView
   codec::Reader reader(bytes);
   const auto version = reader.fixed<std::uint32_t>();
   if (reader.error() || (version >= oldest && version <= newest)) return {};
-  return fail(ErrorKind::corrupt, fmt::format("{}: unsupported {} version {} (this program reads versions {} to {}). "
+  return fail(ErrorKind::corrupt, fmt::format("{}: unsupported {} version {} (this program reads up to version {}). "
                                               "Use the release that wrote it; never restore it from a copy",
-                                              key, what, version, oldest, newest));
+                                              key, what, version, newest));
 }
 
 Result<void> check_fully_read(std::string_view key, const codec::Reader& reader) {
@@ -49,9 +49,8 @@ Result<void> check_fully_read(std::string_view key, const codec::Reader& reader)
   return {};
 }
 
-// Visits the numbers that format 5 appends to a group, in their stored order.
+// Visits the numbers that follow a group's other fields, in their stored order.
 void visit_extension(auto& group, auto visit) {
-  if (group.version != anchored_map_version) return;
   visit(group.revision);
   for (auto& entry : group.entries) {
     for (auto& range : entry.lineage) {
@@ -105,41 +104,55 @@ Bytes encode_group(const ShardGroup& group) {
   return with_checksum_in_nonce(std::move(bytes), group_nonce_at);
 }
 
+bool is_outdated_group(ByteView bytes) {
+  const auto group = codec::decode<ShardGroup>(bytes);
+  return group && group->version == outdated_map_version;
+}
+
 Result<ShardGroup> decode_group(std::size_t group, ByteView bytes) {
   const std::string key = group_key(group);
-  ZEF_TRY(check_version(key, "shard map", bytes, map_version, anchored_map_version));
+  if (codec::Reader(bytes).fixed<std::uint32_t>() == outdated_map_version && is_outdated_group(bytes))
+    return fail(ErrorKind::corrupt, key +
+                                        ": an earlier release wrote this part of the shard map: stop all processes of "
+                                        "the validator, and run 'zef store upgrade'");
+  ZEF_TRY(check_version(key, "shard map", bytes, map_version, map_version));
   codec::Reader reader(bytes);
   auto decoded = codec::read<ShardGroup>(reader);
   visit_extension(decoded, [&](std::uint64_t& number) { number = reader.fixed<std::uint64_t>(); });
   ZEF_TRY(check_fully_read(key, reader));
+  ZEF_TRY(check_group(group, decoded, bytes));
+  return decoded;
+}
+
+Result<void> check_group(std::size_t group, const ShardGroup& decoded, ByteView bytes) {
+  const std::string key = group_key(group);
   if (decoded.group != group || decoded.entries.size() != group_size)
     return corrupt_object(key, "wrong group number or size for this part of the shard map");
   for (std::size_t i = 0; i < group_size; ++i)
     if (const auto fault = entry_fault(decoded.entries[i]); !fault.empty())
       return corrupt_object(key, fmt::format("entry of shard {}: {}", group * group_size + i, fault));
-  ZEF_TRY(check_nonce(key, bytes, group_nonce_at, decoded.version == anchored_map_version));
-  return decoded;
+  return check_nonce(key, bytes, group_nonce_at, decoded.version == map_version);
 }
 
 Bytes encode_head(const WorkerHead& head) {
   Bytes bytes = codec::encode(head);
   const std::size_t nonce_at = bytes.size() - nonce_size;
-  if (head.version == anchored_head_version)
+  if (head.version == head_version)
     for (const std::uint64_t revision : head.trim_revisions) codec::encode_into(bytes, revision);
   return with_checksum_in_nonce(std::move(bytes), nonce_at);
 }
 
 Result<WorkerHead> decode_head(const WorkerId& worker, ByteView bytes) {
   const std::string key = head_key(worker);
-  ZEF_TRY(check_version(key, "worker head", bytes, head_version, anchored_head_version));
+  ZEF_TRY(check_version(key, "worker head", bytes, unanchored_head_version, head_version));
   codec::Reader reader(bytes);
   auto head = codec::read<WorkerHead>(reader);
   const std::size_t nonce_end = bytes.size() - reader.rest().size();
-  if (head.version == anchored_head_version)
+  if (head.version == head_version)
     for (std::uint64_t& revision : head.trim_revisions) revision = reader.fixed<std::uint64_t>();
   ZEF_TRY(check_fully_read(key, reader));
   if (head.worker != worker) return corrupt_object(key, "contains the head of a different worker");
-  ZEF_TRY(check_nonce(key, bytes, nonce_end - nonce_size, head.version == anchored_head_version));
+  ZEF_TRY(check_nonce(key, bytes, nonce_end - nonce_size, head.version == head_version));
   return head;
 }
 

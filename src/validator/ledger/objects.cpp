@@ -100,16 +100,14 @@ Task<Result<Bytes>> get_book(store::ObjectStore& store, std::string key, std::op
 Task<Result<bool>> replace_group(store::ObjectStore& store, Rng& rng, ShardGroup& next, std::optional<store::Tag> tag) {
   ZEF_CHECK(next.group < group_count);
   ZEF_CHECK(next.entries.size() == group_size);
-  ZEF_CHECK(next.version == anchored_map_version || next.revision == 0);  // A3: only that version stores revisions
+  ZEF_CHECK(next.version == map_version);
   next.nonce = random_id<decltype(next.nonce)>(rng);
-  if (next.version == anchored_map_version) {
-    ++next.revision;
-    for (ShardEntry& entry : next.entries) {
-      for (LineageEntry& range : entry.lineage) {
-        if (range.id != 0) continue;
-        range.id = rng.next_u64() | 1U;
-        range.revision = next.revision;
-      }
+  ++next.revision;
+  for (ShardEntry& entry : next.entries) {
+    for (LineageEntry& range : entry.lineage) {
+      if (range.id != 0) continue;
+      range.id = rng.next_u64() | 1U;
+      range.revision = next.revision;
     }
   }
   return write_object(store, group_key(next.group), store::content(encode_group(next)), std::move(tag));
@@ -117,16 +115,13 @@ Task<Result<bool>> replace_group(store::ObjectStore& store, Rng& rng, ShardGroup
 
 Task<Result<bool>> replace_head(store::ObjectStore& store, Rng& rng, Versioned<WorkerHead> head) {
   // A3: only the anchored version stores the revisions that justify `trim`.
-  ZEF_CHECK(head.value.version == anchored_head_version ||
-            head.value.trim_revisions == decltype(WorkerHead::trim_revisions){});
+  ZEF_CHECK(head.value.version == head_version || head.value.trim_revisions == decltype(WorkerHead::trim_revisions){});
   ZEF_COSTLY_CHECK(decode_head(head.value.worker, encode_head(head.value)).has_value());  // the worker stays sealable
   head.value.nonce = random_id<decltype(head.value.nonce)>(rng);
   return write_object(store, head_key(head.value.worker), store::content(encode_head(head.value)), std::move(head.tag));
 }
 
-WorkerHead substitute_head(const WorkerId& worker) {
-  return {.version = anchored_head_version, .worker = worker, .state = Sealing{}};
-}
+WorkerHead substitute_head(const WorkerId& worker) { return {.worker = worker, .state = Sealing{}}; }
 
 Task<Result<std::optional<Versioned<ShardGroup>>>> read_group_unless(store::ObjectStore& store, std::size_t group,
                                                                      store::Tag known) {

@@ -95,6 +95,10 @@ struct Versioned {
 // Decodes a map group and checks its invariants: 64 entries, ascending epochs, the owner's open lineage entry last.
 // read_group fails with not_found if the group is missing.
 [[nodiscard]] Result<ShardGroup> decode_group(std::size_t group, ByteView bytes);
+// That check alone, for a group of any version that was decoded from `bytes`.
+[[nodiscard]] Result<void> check_group(std::size_t group, const ShardGroup& decoded, ByteView bytes);
+// Whether the bytes are a group that only the upgrade reads.
+[[nodiscard]] bool is_outdated_group(ByteView bytes);
 Task<Result<Versioned<ShardGroup>>> read_group(store::ObjectStore& store, std::size_t group);
 // Empty if the object still has the tag `known`, which saves pollers the cost of decoding. An empty tag never matches.
 Task<Result<std::optional<Versioned<ShardGroup>>>> read_group_unless(store::ObjectStore& store, std::size_t group,

@@ -86,7 +86,7 @@ void give_entry(ShardEntry& entry, const WorkerId& next_owner, Slot closed_at, S
     ZEF_CHECK(open.worker == entry.owner);
     ZEF_CHECK(!open.to);
     open.to = std::max(open.from, closed_at);
-    if (open.empty() && (open.id == 0 || mutant("empty_range_dropped"))) entry.lineage.pop_back();
+    if (open.empty() && mutant("empty_range_dropped")) entry.lineage.pop_back();
   }
   entry.owner = next_owner;
   ++entry.epoch;

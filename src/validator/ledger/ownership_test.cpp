@@ -65,9 +65,9 @@ TEST_F(Ownership, a_change_closes_the_lineage_and_appends_the_next) {
   EXPECT_TRUE(changed->lost.empty());
   EXPECT_EQ(entry(0).owner, receiver->id);
   EXPECT_EQ(entry(0).epoch, 2U);
-  EXPECT_EQ(entry(0).lineage,
+  EXPECT_EQ(testing::ranges_of(entry(0)),
             (std::vector<LineageEntry>{{giver->id, 1, 0, Slot{3}}, {receiver->id, 2, 2, std::nullopt}}));
-  EXPECT_EQ(entry(100).lineage,
+  EXPECT_EQ(testing::ranges_of(entry(100)),
             (std::vector<LineageEntry>{{giver->id, 1, 0, Slot{3}}, {giver->id, 2, 3, std::nullopt}}));
 }
 
@@ -123,7 +123,7 @@ TEST_F(Ownership, a_failover_gives_everything_to_the_named_workers_and_loses_not
   EXPECT_EQ(failed_over->size(), 512U);
   EXPECT_EQ(entry(0).owner, other->id);
   EXPECT_EQ(entry(1).owner, third->id);
-  EXPECT_EQ(entry(100).lineage.front(), (LineageEntry{victim->id, 1, 0, Slot{3}}));
+  EXPECT_EQ(testing::ranges_of(entry(100)).front(), (LineageEntry{victim->id, 1, 0, Slot{3}}));
   std::vector<std::string> read;
   const auto count = executor.run_until(
       replay_lineage(executor, *store, *failed_over, [&](protocol::ShardId shard, const ReadPosition&, ByteView body) {

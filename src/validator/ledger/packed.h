@@ -1,4 +1,4 @@
-// The container format of checkpoints, archives and books: a header, and sections that can be verified and unpacked
+// The container format of checkpoints and books: a header, and sections that can be verified and unpacked
 // individually.
 //
 //   object = magic (8 bytes), length of the header u32, header (BCS), SHA-256 of all before it, sections; nothing more.

@@ -1,7 +1,6 @@
 #include "ledger/public_urls.h"
 
 #include "ledger/copies.h"
-#include "ledger/formats.h"
 
 namespace zef::ledger {
 
@@ -15,9 +14,7 @@ Task<Result<PublicUrls>> read_public_urls(store::ObjectStore& store) {
 }
 
 Task<Result<void>> write_public_urls(store::ObjectStore& store, PublicUrls urls) {
-  ZEF_CO_TRY_ASSIGN(const StoreFormat format, co_await read_format(store));
-  // An earlier release would change the object and not its copy.
-  if (format >= StoreFormat::anchored) ZEF_CO_TRY(co_await write_copy(store, public_urls_key, codec::encode(urls)));
+  ZEF_CO_TRY(co_await write_copy(store, public_urls_key, codec::encode(urls)));
   co_return co_await put_unless(store, public_urls_key, encode_object(urls), [](ByteView) { return false; });
 }
 

@@ -1,16 +1,14 @@
-// Replay of lineages that earlier workers left, sound and damaged, and single records for serving history.
+// Replay of lineages that earlier workers left, sound and damaged.
 #include <gtest/gtest.h>
 
 #include "base/testing/manual_executor.h"
 #include "base/testing/seeded_rng.h"
-#include "ledger/legacy/segment_cache.h"
 #include "ledger/segment.h"
 #include "ledger/takeover.h"
 #include "ledger/testing/worker_activation.h"
 #include "ledger/testing/worker_id.h"
 #include "shard/records.h"
 #include "store/faulty_store.h"
-#include "store/forwarding_store.h"
 #include "store/memory_store.h"
 
 namespace zef::ledger {
@@ -237,93 +235,6 @@ TEST_F(ReplayTest, a_record_that_cannot_follow_stops_it_and_names_the_place) {
   EXPECT_EQ(count.error().kind, ErrorKind::corrupt);
   EXPECT_EQ(count.error().message, slot_key(a_, 0) + ", record 1: cannot follow");
   EXPECT_EQ(history_.at(1).size(), 2U);
-}
-
-// --- SegmentCache
-
-class CountingStore final : public store::ForwardingStore {
- public:
-  using ForwardingStore::ForwardingStore;
-  Task<store::StoreResult<std::optional<store::Object>>> get(std::string key,
-                                                             std::optional<store::Range> range) override {
-    ++gets;
-    return ForwardingStore::get(std::move(key), range);
-  }
-  int gets = 0;
-};
-
-class SegmentCacheTest : public ReplayTest {
- protected:
-  SegmentCacheTest() {
-    write_log(a_, {{{1, 1, "x"}, {1, 1, "y"}}, {{1, 1, std::string(1000, 'z')}}, {{1, 1, std::string(1000, 'u')}}});
-  }
-  Result<Bytes> body(SegmentCache& cache, std::uint32_t slot, std::uint32_t index) {
-    return executor_.run_until(cache.record_body({a_, slot, index}));
-  }
-  static Task<void> keep(Task<Result<Bytes>> task, std::vector<Result<Bytes>>& out) {
-    out.push_back(co_await std::move(task));
-  }
-  CountingStore counting_{*store_};
-};
-
-TEST_F(SegmentCacheTest, reads_a_segment_once) {
-  SegmentCache cache(counting_, 1U << 20);
-  EXPECT_EQ(body(cache, 0, 0), to_bytes("x"));
-  EXPECT_EQ(body(cache, 0, 1), to_bytes("y"));
-  EXPECT_EQ(counting_.gets, 1);
-}
-
-TEST_F(SegmentCacheTest, requests_at_one_time_share_one_read) {
-  SegmentCache cache(counting_, 1U << 20);
-  std::vector<Result<Bytes>> out;
-  TaskScope scope;
-  TaskScope dropped;
-  dropped.spawn(keep(cache.record_body({a_, 0, 0}), out));  // begins the read, and goes away
-  scope.spawn(keep(cache.record_body({a_, 0, 0}), out));
-  scope.spawn(keep(cache.record_body({a_, 0, 1}), out));
-  dropped.clear();
-  executor_.run_until_idle();
-  ASSERT_EQ(out.size(), 2U);
-  EXPECT_EQ(out[0], to_bytes("x"));
-  EXPECT_EQ(out[1], to_bytes("y"));
-  EXPECT_EQ(counting_.gets, 1);
-}
-
-TEST_F(SegmentCacheTest, forgets_the_least_recently_used) {
-  SegmentCache cache(counting_, 2400);  // two of the three
-  (void)body(cache, 1, 0);
-  (void)body(cache, 2, 0);
-  (void)body(cache, 1, 0);
-  EXPECT_EQ(counting_.gets, 2);
-  (void)body(cache, 0, 0);  // slot 2 goes
-  (void)body(cache, 1, 0);
-  EXPECT_EQ(counting_.gets, 3);
-  (void)body(cache, 2, 0);
-  EXPECT_EQ(counting_.gets, 4);
-}
-
-TEST_F(SegmentCacheTest, a_segment_beyond_its_limit_is_served_all_the_same) {
-  SegmentCache cache(counting_, 1);
-  EXPECT_EQ(body(cache, 1, 0), Bytes(1000, 'z'));
-}
-
-TEST_F(SegmentCacheTest, says_what_is_not_there) {
-  SegmentCache cache(counting_, 1U << 20);
-  EXPECT_EQ(body(cache, 0, 2).error().kind, ErrorKind::not_found);
-  EXPECT_EQ(body(cache, 3, 0).error().kind, ErrorKind::not_found);  // the SEAL
-  EXPECT_EQ(body(cache, 4, 0).error().kind, ErrorKind::not_found);
-  state_->damage(slot_key(a_, 2), to_bytes("noise"));
-  EXPECT_EQ(body(cache, 2, 0).error().kind, ErrorKind::corrupt);
-}
-
-TEST_F(SegmentCacheTest, can_be_destroyed_while_reads_are_under_way) {
-  auto cache = std::make_unique<SegmentCache>(counting_, 1U << 20);
-  std::vector<Result<Bytes>> out;
-  TaskScope scope;
-  scope.spawn(keep(cache->record_body({a_, 0, 0}), out));
-  cache.reset();
-  executor_.run_until_idle();
-  EXPECT_TRUE(out.empty());
 }
 
 }  // namespace

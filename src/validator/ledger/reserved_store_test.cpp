@@ -20,7 +20,7 @@ struct ReservedStore : ::testing::Test {
     return executor.run_until(reserve_store(*store, rng, net.validator_key(validator).public_key()));
   }
   Result<StoreId> bind() {
-    return executor.run_until(set_up_store(executor, *store, rng, {net.id(), protocol::ValidatorIndex(0)}, {"w0"}));
+    return executor.run_until(set_up_store(*store, rng, {net.id(), protocol::ValidatorIndex(0)}, {"w0"}));
   }
   Task<bool> lose(std::string key) { co_return (co_await store->del(std::move(key))).has_value(); }
 };

@@ -24,8 +24,7 @@ struct StoreKey : ::testing::Test {
     ASSERT_TRUE(executor.run_until(mark_newcomer_store(*store, protocol::Epoch(1))));
   }
   void initialise() {
-    ASSERT_TRUE(
-        executor.run_until(set_up_store(executor, *store, rng, {net.id(), protocol::ValidatorIndex(0)}, {"w0"})));
+    ASSERT_TRUE(executor.run_until(set_up_store(*store, rng, {net.id(), protocol::ValidatorIndex(0)}, {"w0"})));
     ASSERT_TRUE(executor.run_until(write_epochs(*store, net.network())));
   }
   bool would_bind(const protocol::PublicKey& key) {
@@ -91,7 +90,7 @@ TEST_F(StoreKey, a_newcomers_store_of_an_earlier_release_takes_the_key_that_it_h
 TEST_F(StoreKey, a_wrong_key_cannot_lock_a_founder_out_of_the_store_of_an_earlier_release) {
   bucket = std::make_shared<store::MemoryState>();
   store = store::make_memory_store(executor, bucket);
-  ASSERT_TRUE(executor.run_until(set_up_store(executor, *store, rng, {net.id(), protocol::ValidatorIndex(1)}, {"w0"})));
+  ASSERT_TRUE(executor.run_until(set_up_store(*store, rng, {net.id(), protocol::ValidatorIndex(1)}, {"w0"})));
   use();
   EXPECT_FALSE(would_bind(next));
   EXPECT_TRUE(would_bind(net.validator_key(1).public_key()));

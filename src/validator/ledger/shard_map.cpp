@@ -8,6 +8,7 @@
 
 #include "base/check.h"
 #include "base/log.h"
+#include "ledger/formats.h"
 #include "ledger/identity_damage.h"
 #include "ledger/objects.h"
 #include "ledger/reserved_store.h"
@@ -35,6 +36,7 @@ constexpr std::uint64_t spread = 0x9E3779B97F4A7C15;  // the golden ratio, which
 ShardGroup first_group(std::size_t group, const std::vector<std::string>& names, Rng& rng) {
   ShardGroup out;
   out.group = static_cast<std::uint32_t>(group);
+  out.revision = 1;  // a trimmed head's revision 0 means that it has none
   out.nonce = random_id<decltype(out.nonce)>(rng);
   for (std::size_t i = 0; i < group_size; ++i)
     out.entries.push_back({.assigned_to = names[shard_in(group, i).value() * names.size() / protocol::shard_count]});
@@ -42,6 +44,13 @@ ShardGroup first_group(std::size_t group, const std::vector<std::string>& names,
 }
 
 }  // namespace
+
+std::vector<CheckpointName> checkpoints_of(const ShardGroup& group) {
+  std::set<CheckpointName> distinct;
+  for (const ShardEntry& entry : group.entries)
+    if (entry.checkpoint) distinct.insert(entry.checkpoint->objects.begin(), entry.checkpoint->objects.end());
+  return {distinct.begin(), distinct.end()};
+}
 
 Task<Result<void>> check_identity(store::ObjectStore& store, const StoreIdentity& identity) {
   const StoreIdentity expected = identity;
@@ -72,21 +81,21 @@ Task<Result<void>> check_initialised(store::ObjectStore& store) {
 
 // The identity is written first, so that only a process of the same validator can complete the initialisation.
 Task<Result<void>> initialise_store(store::ObjectStore& store, Rng& rng, const StoreIdentity& identity,
-                                    std::vector<std::string> worker_names, StoreFormat format) {
+                                    std::vector<std::string> worker_names) {
   const StoreIdentity expected = identity;
   if (worker_names.empty() || worker_names.size() > protocol::shard_count)
     co_return fail(ErrorKind::invalid_input,
                    fmt::format("cannot have {} workers: the number must be 1 to 1024", worker_names.size()));
-  ZEF_CO_TRY_ASSIGN(const bool made, co_await create_object(store, network_key(), encode_object(expected)));
+  ZEF_CO_TRY(co_await create_object(store, network_key(), encode_object(expected)));
   // The stored identity decides, whichever process has created it.
   ZEF_CO_TRY(co_await check_identity(store, expected));
-  if (format > StoreFormat::places && made) ZEF_CO_TRY(co_await raise_format(store, format));
+  ZEF_CO_TRY(co_await prepare_format(store, rng));
   for (std::size_t group = 0; group < group_count; ++group) {
     const store::Content bytes = store::content(encode_group(first_group(group, worker_names, rng)));
     ZEF_CO_TRY_ASSIGN(const bool created, co_await create_object(store, group_key(group), bytes));
     if (!created) ZEF_CO_TRY(co_await read_group(store, group));
   }
-  co_return Result<void>{};
+  co_return co_await mark_upgraded(store);
 }
 
 std::vector<WorkerId> MapReader::owners_with(const std::vector<Versioned<ShardGroup>>& changed) const {

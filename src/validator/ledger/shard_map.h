@@ -9,9 +9,9 @@
 #include <utility>
 #include <vector>
 
+#include "base/executor.h"
 #include "base/result.h"
 #include "base/task.h"
-#include "ledger/formats.h"
 #include "ledger/ids.h"
 #include "store/object_store.h"
 
@@ -23,12 +23,12 @@ struct LineageEntry {
   std::uint64_t epoch = 0;
   Slot from = 0;
   std::optional<Slot> to;
-  // From format 5 on; stored after the group's other fields, and set by replace_group.
+  // Stored after the group's other fields, and set by replace_group.
   std::uint64_t id = 0;        // random; a checkpoint keeps it
   std::uint64_t revision = 0;  // of the group, when the range was created; 0 once a checkpoint has cut it
   // `from` of a range whose owner has blocked the shard, and logs nothing under it.
   static constexpr Slot unused = slot_max;
-  // Format 5 keeps an empty range, because the anchor may name it.
+  // An empty range is kept, because the anchor may name it.
   [[nodiscard]] bool empty() const { return to == from; }
   friend bool operator==(const LineageEntry&, const LineageEntry&) = default;
   static constexpr auto fields =
@@ -63,28 +63,31 @@ struct ShardEntry {
   FixedBytes<struct EntryNonceTag, 16> nonce;  // of the last change; resolves an ambiguous compare-and-set
   std::vector<LineageEntry> lineage;           // ascending epochs; the owner's open entry is last
   std::optional<ShardCheckpoint> checkpoint;   // the lineage follows it; none: the lineage starts at the genesis
-  // The id of the owner's range. It is 0 without an owner, and before format 5.
+  // The id of the owner's range. It is 0 without an owner.
   [[nodiscard]] std::uint64_t range_id() const { return owner == WorkerId{} ? 0 : lineage.back().id; }
   friend bool operator==(const ShardEntry&, const ShardEntry&) = default;
   static constexpr auto fields = codec::fields<&ShardEntry::owner, &ShardEntry::assigned_to, &ShardEntry::epoch,
                                                &ShardEntry::nonce, &ShardEntry::lineage, &ShardEntry::checkpoint>;
 };
 
-inline constexpr std::uint32_t map_version = 2;
-inline constexpr std::uint32_t anchored_map_version = 3;
-inline constexpr std::uint32_t head_version = 1;
-inline constexpr std::uint32_t anchored_head_version = 2;
+inline constexpr std::uint32_t map_version = 3;
+inline constexpr std::uint32_t outdated_map_version = 2;  // only the upgrade reads it
+inline constexpr std::uint32_t head_version = 2;
+inline constexpr std::uint32_t unanchored_head_version = 1;  // of a worker that ran before the store had an anchor
 
 struct ShardGroup {
   std::uint32_t version = map_version;
   std::uint32_t group = 0;
   FixedBytes<struct GroupNonceTag, 16> nonce;  // of the last write: equal bytes are the same write
   std::vector<ShardEntry> entries;             // 64
-  std::uint64_t revision = 0;                  // from format 5 on: grows with every write
+  std::uint64_t revision = 0;                  // grows with every write
   friend bool operator==(const ShardGroup&, const ShardGroup&) = default;
   static constexpr auto fields =
       codec::fields<&ShardGroup::version, &ShardGroup::group, &ShardGroup::nonce, &ShardGroup::entries>;
 };
+
+// The distinct checkpoint objects that a group's entries refer to, ascending.
+[[nodiscard]] std::vector<CheckpointName> checkpoints_of(const ShardGroup& group);
 
 // A worker's *head* holds its addresses and whether its WAL accepts records. It changes only by compare-and-set.
 struct Active {
@@ -109,8 +112,7 @@ struct WorkerHead {
   std::variant<Active, Sealing, Sealed> state;
   Slot trim = 0;  // slots below are deleted
   FixedBytes<struct HeadNonceTag, 16> nonce;
-  std::array<std::uint64_t, group_count>
-      trim_revisions{};  // from format 5 on: of the groups from which `trim` was derived
+  std::array<std::uint64_t, group_count> trim_revisions{};  // of the groups from which `trim` was derived
   friend bool operator==(const WorkerHead&, const WorkerHead&) = default;
   static constexpr auto fields =
       codec::fields<&WorkerHead::version, &WorkerHead::worker, &WorkerHead::name, &WorkerHead::client_address,
@@ -168,10 +170,10 @@ struct StoreIdentity {
   static constexpr auto fields = codec::fields<&StoreIdentity::network, &StoreIdentity::validator>;
 };
 
-// Creates the identity and the map, with a contiguous range of shards per name, or checks the existing ones.
-// Idempotent, and safe to call concurrently. Stores of earlier releases have the format StoreFormat::places.
+// Creates the identity, the anchor and the map, with a contiguous range of shards per name, or checks the existing ones.
+// Idempotent, and safe to call concurrently.
 Task<Result<void>> initialise_store(store::ObjectStore& store, Rng& rng, const StoreIdentity& identity,
-                                    std::vector<std::string> worker_names, StoreFormat format = default_format);
+                                    std::vector<std::string> worker_names);
 // Errors: refused (the store has another identity, or none).
 Task<Result<void>> check_identity(store::ObjectStore& store, const StoreIdentity& identity);
 [[nodiscard]] Result<void> check_same_identity(const StoreIdentity& found, const StoreIdentity& expected);

@@ -130,7 +130,7 @@ TEST_F(ShardMapTest, a_missing_group_is_not_found) {
 
 TEST_F(ShardMapTest, entries_that_no_change_could_have_made_are_corruption) {
   ASSERT_TRUE(initialise(map_identity(1)).has_value());
-  const ShardGroup good = codec::decode<ShardGroup>(object(group_key(0))->bytes).value();
+  const ShardGroup good = decode_group(0, object(group_key(0))->bytes).value();
   WorkerId a;
   a.bytes.fill(0xa);
   WorkerId b;
@@ -153,11 +153,11 @@ TEST_F(ShardMapTest, entries_that_no_change_could_have_made_are_corruption) {
   EXPECT_NE(fault(entry(a, 2, {{b, 2, 0, Slot{4}}, {a, 2, 0, std::nullopt}})), "");
   EXPECT_NE(fault(entry(a, 2, {{b, 1, 4, Slot{4}}, {a, 2, 0, std::nullopt}})), "");
   ShardGroup other = good;
-  other.version = anchored_map_version + 1;
+  other.version = map_version + 1;
   const auto newer = decode_group(0, codec::encode(other));
   ASSERT_FALSE(newer.has_value());
-  EXPECT_NE(newer.error().message.find(fmt::format("version {}", anchored_map_version + 1)), std::string::npos);
-  EXPECT_FALSE(decode_group(1, codec::encode(good)).has_value());
+  EXPECT_NE(newer.error().message.find(fmt::format("version {}", map_version + 1)), std::string::npos);
+  EXPECT_FALSE(decode_group(1, encode_group(good)).has_value());
 }
 
 }  // namespace

@@ -8,7 +8,6 @@
 #include "ledger/objects.h"
 #include "ledger/reserved_store.h"
 #include "ledger/seat.h"
-#include "ledger/upgrade.h"
 
 namespace zef::ledger {
 namespace {
@@ -66,7 +65,7 @@ Task<Result<bool>> has_had_workers(store::ObjectStore& store) {
   co_return !keys.empty();
 }
 
-// Earlier releases write the last group of the map last.
+// Nothing that a server needs is written after the last group of the map.
 Task<Result<bool>> is_initialised(store::ObjectStore& store) {
   ZEF_CO_TRY_ASSIGN(const bool begun, co_await has_object(store, network_key()));
   if (!begun) {
@@ -86,7 +85,7 @@ Task<Result<StoreId>> assign_store_id(store::ObjectStore& store, Rng& rng) {
   co_return co_await create_store_id(store, rng);
 }
 
-Task<Result<StoreId>> set_up_store(Executor& executor, store::ObjectStore& store, Rng& rng, StoreIdentity identity,
+Task<Result<StoreId>> set_up_store(store::ObjectStore& store, Rng& rng, StoreIdentity identity,
                                    std::vector<std::string> worker_names) {
   ZEF_CO_TRY_ASSIGN(const auto& reserved, co_await read_reservation(store));
   auto used = co_await has_object(store, store_id_key);
@@ -99,7 +98,6 @@ Task<Result<StoreId>> set_up_store(Executor& executor, store::ObjectStore& store
     ZEF_CO_TRY(co_await check_identity(store, identity));
   } else {
     ZEF_CO_TRY(co_await initialise_store(store, rng, identity, std::move(worker_names)));
-    ZEF_CO_TRY(co_await upgrade_store(executor, store, rng));
   }
   if (reserved) {
     auto deleted = co_await store.del(reservation_key);

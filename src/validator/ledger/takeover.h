@@ -41,7 +41,6 @@ struct TakeoverPlan {
   std::function<Task<Result<void>>(WorkerHead)> may_seal{};
   // Called with the shards that were taken, concurrently with the last read of the worker's own head.
   std::function<Task<Result<void>>(const std::vector<OwnedShard>&)> check_taken{};
-  bool anchored = false;  // the store has format 5
   // Receives the worker's shards that damage keeps it from taking. Null: any damage is an error.
   BlockedShards* blocked = nullptr;
 };

@@ -88,7 +88,7 @@ TEST(BeginWorker, takes_the_shards_of_its_name_from_nobody) {
     if (shard < shards_of_w0) {
       EXPECT_EQ(entry.owner, life->id);
       EXPECT_EQ(entry.epoch, 1U);
-      EXPECT_EQ(entry.lineage, (std::vector<LineageEntry>{{life->id, 1, 0, std::nullopt}}));
+      EXPECT_EQ(testing::ranges_of(entry), (std::vector<LineageEntry>{{life->id, 1, 0, std::nullopt}}));
       EXPECT_EQ(life->owned[shard].entry, entry);
     } else {
       EXPECT_EQ(entry.owner, WorkerId{});
@@ -110,7 +110,7 @@ TEST(BeginWorker, finds_all_that_its_predecessors_confirmed) {
   EXPECT_EQ(third->replayed, 12U);  // 2 lives, 3 rounds, 2 of the shards are w0's
   const ShardEntry entry = third->owned[100].entry;
   EXPECT_EQ(entry.epoch, 3U);
-  EXPECT_EQ(entry.lineage,
+  EXPECT_EQ(testing::ranges_of(entry),
             (std::vector<LineageEntry>{
                 {first->id, 1, 0, Slot{3}}, {second->id, 2, 0, Slot{3}}, {third->id, 3, 0, std::nullopt}}));
   EXPECT_EQ(std::get<Sealed>(world.head(first->id).state).at, 3U);
@@ -126,11 +126,11 @@ TEST(BeginWorker, leaves_other_names_alone) {
   EXPECT_EQ(world.live({.name = "w1"})->recovered, other->confirmed);
 }
 
-TEST(BeginWorker, drops_the_lineage_of_a_predecessor_that_wrote_nothing) {
+TEST(BeginWorker, keeps_the_empty_range_of_a_predecessor_that_wrote_nothing) {
   World world;
   const auto first = world.live({.rounds = 0});
   const auto second = world.live();
-  EXPECT_EQ(second->owned[0].entry.lineage, (std::vector<LineageEntry>{{second->id, 2, 0, std::nullopt}}));
+  EXPECT_EQ(testing::ranges_of(second->owned[0].entry), (std::vector<LineageEntry>{{first->id, 1, 0, Slot{0}}, {second->id, 2, 0, std::nullopt}}));
   EXPECT_EQ(std::get<Sealed>(world.head(first->id).state).at, 0U);
 }
 

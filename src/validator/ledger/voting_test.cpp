@@ -8,7 +8,6 @@
 #include "ledger/checksummed.h"
 #include "ledger/external_anchor.h"
 #include "ledger/objects.h"
-#include "ledger/upgrade.h"
 #include "protocol/testing/fixture.h"
 #include "store/memory_store.h"
 
@@ -42,7 +41,6 @@ TEST_F(EpochVoting, signs_what_the_ballot_allows) {
 }
 
 TEST_F(EpochVoting, the_anchor_remembers_a_ballot_that_the_store_loses) {
-  ASSERT_TRUE(executor.run_until(upgrade_store(executor, *store, rng)));
   const protocol::NewEpoch next = net.next_epoch({0}).what.next;
   ASSERT_TRUE(approve(next).has_value());
   for (const store::Content& bytes : {store::Content(), encode_object(protocol::Ballot()), store::content(Bytes(3))}) {
@@ -54,7 +52,6 @@ TEST_F(EpochVoting, the_anchor_remembers_a_ballot_that_the_store_loses) {
 }
 
 TEST_F(EpochVoting, an_enrolment_keeps_the_ballot_of_the_internal_anchor) {
-  ASSERT_TRUE(executor.run_until(upgrade_store(executor, *store, rng)));
   EXPECT_FALSE(executor.run_until(read_object<protocol::Ballot>(*store, ballot_key())))
       << "as earlier releases read it";
   const protocol::NewEpoch next = net.next_epoch({0}).what.next;
@@ -73,6 +70,8 @@ TEST_F(EpochVoting, a_repair_keeps_the_later_round_of_one_ballot_and_the_lock_of
   const protocol::Approval lock{.what = {protocol::Round(1), next}, .votes = net.next_epoch({0}).votes};
   const protocol::Ballot locked{next.number, protocol::Round(1), std::nullopt, lock};
   const protocol::Ballot later{next.number, protocol::Round(2), next, std::nullopt};
+  for (const std::string& key : {ballot_key(), std::string(anchored_ballot_key)})
+    ASSERT_TRUE(executor.run_until(store->del(key)));
   ASSERT_TRUE(executor.run_until(store->put_if_absent(ballot_key(), encode_checksummed(later))));
   ASSERT_TRUE(executor.run_until(store->put_if_absent(anchored_ballot_key, encode_checksummed(locked))));
   EXPECT_EQ(executor.run_until(compare_ballots(*store)).value().damage, "epochs/vote: older than anchor/ballot");

@@ -128,8 +128,7 @@ void Wal::send_front() {
   pending_.pop_front();
   ZEF_CHECK(front.count > 0);  // position_of needs distinct first records
   SegmentHeader header{worker_, next_slot_, next_frozen_, front.count, previous_};
-  if (records_unconfirmed_ && !mutant("segment_without_confirmed_count"))
-    header.unconfirmed = static_cast<std::uint8_t>(flights_.size() + 1);
+  if (!mutant("segment_without_confirmed_count")) header.unconfirmed = static_cast<std::uint8_t>(flights_.size() + 1);
   store::Content bytes = store::content(encode_segment(header, front.payload));
   ZEF_COSTLY_CHECK(decode_slot(*bytes).has_value());  // a successor can replay it
   previous_ = segment_hash(*bytes);

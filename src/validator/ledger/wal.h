@@ -59,9 +59,6 @@ class Wal {
   // resumes after the outage.
   void on_outage(std::move_only_function<void(const Error& why)> callback) { on_outage_ = std::move(callback); }
 
-  // From now on, segments have the header of store format 5.
-  void record_unconfirmed_slots() { records_unconfirmed_ = true; }
-
   // Buffers a record and returns its number. Records from one event loop iteration are sent together.
   RecordNumber append(const LogRecord& record) { return append(record.shard, record.shard_epoch, record.body); }
   RecordNumber append(protocol::ShardId shard, std::uint64_t shard_epoch, ByteView body);
@@ -165,7 +162,6 @@ class Wal {
   RecordNumber appended_ = 0;
   RecordNumber confirmed_ = 0;
   std::size_t backlog_ = 0;
-  bool records_unconfirmed_ = false;
   bool fenced_ = false;
   Error fenced_by_;
   Metrics metrics_;

@@ -7,11 +7,7 @@
 namespace zef::ledger {
 
 WatermarkWriter::WatermarkWriter(Parts parts, Options options)
-    : parts_(std::move(parts)), options_(options), due_(parts_.executor) {}
-
-void WatermarkWriter::start() {
-  if (std::exchange(started_, true)) return;
-  releasable_ = parts_.log.confirmed();
+    : parts_(std::move(parts)), options_(options), due_(parts_.executor) {
   scope_.spawn(run());
 }
 
@@ -30,7 +26,6 @@ bool WatermarkWriter::is_due() const {
 
 RecordNumber WatermarkWriter::releasable() {
   const RecordNumber confirmed = parts_.log.confirmed();
-  if (!started_) return confirmed;
   const bool waits = options_.wait && !mutant("anchor_wait_ignored");
   if (confirmed > releasable_ && !waits && (lease_age() < options_.lease || mutant("lease_never_ends")))
     releasable_ = confirmed;

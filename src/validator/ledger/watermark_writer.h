@@ -28,17 +28,13 @@ class WatermarkWriter {
   };
   WatermarkWriter(Parts parts, Options options);
 
-  // Until this is called the store has no anchor, and all confirmed records are releasable.
-  void start();
-  [[nodiscard]] bool started() const { return started_; }
-
   // Output that depends on the records below this number may leave. Also starts the request that is due, so call it
   // whenever the WAL has grown.
   [[nodiscard]] RecordNumber releasable();
   // Waits until releasable() reaches `records`. Returns false if the deadline comes first.
   Task<bool> await_releasable(RecordNumber records, MonotonicTime deadline);
   // The slots that a sealer is sure to know of, even if the head is lost.
-  [[nodiscard]] Slot slots() const { return started_ ? slots_ : parts_.log.slots_confirmed(); }
+  [[nodiscard]] Slot slots() const { return slots_; }
   // Explains why the watermark cannot be updated. Empty unless an update is overdue.
   [[nodiscard]] std::string error() const;
 
@@ -51,7 +47,6 @@ class WatermarkWriter {
 
   Parts parts_;
   Options options_;
-  bool started_ = false;
   Slot slots_ = 0;                 // anchored
   Slot slots_written_ = 0;         // the most that were ever anchored
   std::optional<Watermark> sent_;  // until it is known to be stored

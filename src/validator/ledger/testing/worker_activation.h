@@ -66,16 +66,14 @@ class WorkerActivation {
     if (!begun) co_return std::unexpected(std::move(begun.error()));
     owned = std::move(*begun);
     began = true;
-    const auto loaded =
-        co_await load_checkpoints(executor_, store_, owned,
-                                  [this](protocol::ShardId shard, const Checkpoint::Part& part) -> Result<void> {
-                                    const auto records = codec::decode<std::vector<std::string>>(part.state);
-                                    if (!records) return fail(ErrorKind::corrupt, "a state that does not decode");
-                                    auto& all = recovered[shard.value()];
-                                    all.insert(all.end(), records->begin(), records->end());
-                                    return {};
-                                  },
-                                  {});
+    const auto loaded = co_await load_checkpoints(
+        executor_, store_, owned, [this](protocol::ShardId shard, const Checkpoint::Part& part) -> Result<void> {
+          const auto records = codec::decode<std::vector<std::string>>(part.state);
+          if (!records) return fail(ErrorKind::corrupt, "a state that does not decode");
+          auto& all = recovered[shard.value()];
+          all.insert(all.end(), records->begin(), records->end());
+          return {};
+        });
     if (!loaded) co_return loaded;
     for (const OwnedShard& shard : owned)
       if (shard.entry.checkpoint) chains_[shard.shard.value()] = {shard.entry.checkpoint->objects, 0};
@@ -90,8 +88,7 @@ class WorkerActivation {
     if (plan_.options.first_slot > 0)
       if (auto raised = co_await raise_trim(); !raised) co_return raised;
     log_.emplace(executor_, store_, id, plan_.options);
-    collector_.emplace(GarbageCollector::Parts{executor_, store_, rng_, id, [](ByteView) { return true; }},
-                       Duration::zero());
+    collector_.emplace(GarbageCollector::Parts{executor_, store_, rng_, id}, Duration::zero());
     log_->on_confirmed([this](RecordNumber up_to) {
       confirmed_after_fence |= fenced > 0;
       for (; told_ < up_to; ++told_) {
@@ -149,9 +146,8 @@ class WorkerActivation {
       const std::vector<std::string> part(all.begin() + static_cast<std::ptrdiff_t>(chain.saved), all.end());
       const std::size_t group = group_of(found->shard);
       const CheckpointName name{id, next_checkpoint_++};
-      const auto bytes = store::content(encode_checkpoint(
-          group, name,
-          {{found->shard, found->entry.epoch, at, whole, {pack(codec::encode(part))}, {pack(Bytes{})}, {}}}));
+      const auto bytes = store::content(
+          encode_checkpoint(group, name, {{found->shard, found->entry.epoch, at, whole, {pack(codec::encode(part))}}}));
       if (auto put = co_await put_checkpoint(executor_, store_, group, name, bytes); !put) co_return put;
       chain.objects.push_back(name);
       chain.saved = all.size();
@@ -204,6 +200,13 @@ class WorkerActivation {
   std::optional<Wal> log_;
   TaskScope scope_;
 };
+
+// The lineage without its random ids and its revisions.
+[[nodiscard]] inline std::vector<LineageEntry> ranges_of(const ShardEntry& entry) {
+  std::vector<LineageEntry> ranges = entry.lineage;
+  for (LineageEntry& range : ranges) range.id = range.revision = 0;
+  return ranges;
+}
 
 // Whether the second begins with the first, in every shard.
 [[nodiscard]] inline bool is_prefix(const ShardHistory& first, const ShardHistory& second) {
