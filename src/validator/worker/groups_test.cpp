@@ -1,4 +1,4 @@
-// Shared accounts at a whole validator (docs/reference/protocol.md, S2 to S5): restarts, shard moves, fees and store formats.
+// Shared accounts at a whole validator (docs/reference/protocol.md, S2 to S4): restarts, shard moves and fees.
 #include <gtest/gtest.h>
 
 #include "protocol/testing/test_group.h"
@@ -58,32 +58,13 @@ TEST_F(WorkerGroups, a_shared_reward_account_collects_its_fees) {
   expect_supply();
 }
 
-TEST_F(WorkerGroups, a_probe_tells_whether_the_store_supports_groups) {
-  validator.use_format(ledger::StoreFormat::places);
+TEST_F(WorkerGroups, the_probe_of_release_0_5_gets_the_answer_that_it_expects) {
   start_and_share();
   const Query probe = SubmitOrder{group_probe(treasury.account())};
   const Query order = SubmitOrder{board.order(treasury.peek(Skip{}))};
-  EXPECT_TRUE(std::holds_alternative<NotSupportedYet>(refusal_of(validator.ask(probe))));
-  EXPECT_TRUE(std::holds_alternative<NotSupportedYet>(refusal_of(validator.ask(order))));
-
-  const auto bucket = store::make_memory_store(validator.executor(), validator.bucket());
-  ASSERT_TRUE(validator.executor().run_until(ledger::raise_format(*bucket)));
-  validator.start_all();
   EXPECT_EQ(refusal_of(validator.ask(probe)), Refusal(InvalidOwner{}));
   EXPECT_EQ(validator.account(treasury.account())->pending, std::nullopt);
   EXPECT_TRUE(std::holds_alternative<Voted>(validator.ask(order)));
-}
-
-TEST(WorkerGroupSupport, begins_without_a_restart_once_the_workers_raise_the_store) {
-  const protocol::testing::TestNetwork net;
-  testing::TestValidator validator{net, {"w0"}};
-  validator.use_format(ledger::StoreFormat::places);
-  validator.options().garbage_grace = std::chrono::seconds(10);
-  validator.start_all();
-  const auto probe = [&] { return std::get<Refused>(validator.ask(SubmitOrder{group_probe(net.uid(0))})).why; };
-  EXPECT_TRUE(std::holds_alternative<NotSupportedYet>(probe()));
-  validator.executor().advance(std::chrono::minutes(2));
-  EXPECT_EQ(probe(), Refusal(InvalidOwner{}));
 }
 
 }  // namespace

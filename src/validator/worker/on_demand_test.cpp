@@ -6,7 +6,6 @@
 
 #include "audit/testing/local_audit.h"
 #include "ledger/objects.h"
-#include "ledger/upgrade.h"
 #include "store/faulty_store.h"
 #include "store/metered_store.h"
 #include "worker/testing/test_validator.h"
@@ -85,12 +84,12 @@ struct OnDemandTest : ::testing::Test {
 };
 
 TEST_F(OnDemandTest, seals_its_wal_in_time_when_the_final_checkpoint_takes_too_long) {
-  delay = milliseconds(450);  // the seal takes six round trips
+  delay = milliseconds(450);
   const auto instance = launch();
   execute(*instance);
   const MonotonicTime began = executor.now();
   ASSERT_TRUE(executor.run_until(instance->life.stop()));
-  EXPECT_LT(executor.now() - began, seconds(8));
+  EXPECT_LE(executor.now() - began, seconds(5) + 7 * delay) << "the seal takes seven round trips";
   EXPECT_TRUE(std::holds_alternative<ledger::Sealed>(validator.map().workers.at(0).state));
 
   delay = round_trip;
@@ -106,7 +105,7 @@ TEST_F(OnDemandTest, a_stop_also_cuts_short_a_rest_that_has_begun) {
   while (instance->life.state() != OnDemand::State::falling_asleep) executor.advance(milliseconds(10));
   const MonotonicTime began = executor.now();
   ASSERT_TRUE(executor.run_until(instance->life.stop()));
-  EXPECT_LT(executor.now() - began, seconds(8));
+  EXPECT_LE(executor.now() - began, seconds(5) + 7 * delay) << "the seal takes seven round trips";
 }
 
 TEST_F(OnDemandTest, takes_nothing_before_the_first_query_and_then_all_shards_of_any_name) {
@@ -141,10 +140,7 @@ TEST_F(OnDemandTest, rests_with_nothing_left_to_replay_and_asks_the_store_nothin
 }
 
 struct DamageAtRest : OnDemandTest {
-  void SetUp() override {
-    options.worker.garbage_grace = Duration::zero();
-    ASSERT_TRUE(executor.run_until(ledger::upgrade_store(executor, *plain, rng)));
-  }
+  void SetUp() override { options.worker.garbage_grace = Duration::zero(); }
   Bytes get(const std::string& key) { return validator.bucket()->get(key, {}).value().value().bytes; }
 
   std::unique_ptr<store::ObjectStore> plain = store::make_memory_store(executor, validator.bucket());
@@ -211,7 +207,7 @@ struct Rollback : OnDemandTest {
 
 TEST_F(Rollback, during_a_rest_blocks_wakes_until_the_right_store_is_back) {
   const auto instance = launch();
-  const Backup unused = backup(), old_group = backup("shards/07");
+  const Backup unused = backup(), old_group = backup("shards/07"), old_anchor = backup("anchor/");
   execute(*instance);
   const Backup before_vote = backup();
   ASSERT_TRUE(votes(*instance, 10));
@@ -219,6 +215,7 @@ TEST_F(Rollback, during_a_rest_blocks_wakes_until_the_right_store_is_back) {
   const Backup right = backup();
 
   restore(old_group, "shards/07");
+  restore(old_anchor, "anchor/");  // which would otherwise block only that group
   expect_blocked(*instance, "shards/07 lacks");
   restore({});
   expect_blocked(*instance, "emptied or rolled back");
@@ -259,7 +256,7 @@ TEST_F(Rollback, of_the_map_to_before_a_collected_vote_blocks_wakes) {
   options.worker.garbage_grace = options.worker.checkpoints.every = seconds(1);
   const auto instance = launch();
   execute(*instance);
-  const Backup old_map = backup("shards/");
+  const Backup old_map = backup("shards/"), old_anchor = backup("anchor/");
   ASSERT_TRUE(votes(*instance, 10));
   for (int i = 0; i < 1000 && validator.map().workers.at(0).trim == 0; ++i) {
     execute(*instance);
@@ -267,6 +264,7 @@ TEST_F(Rollback, of_the_map_to_before_a_collected_vote_blocks_wakes) {
   }
   executor.advance(seconds(30));
   restore(old_map, "shards/");
+  restore(old_anchor, "anchor/");
   for (int wake = 0; wake < 2; ++wake) {
     const auto visit = executor.run_until(instance->life.enter());
     ASSERT_FALSE(visit);
@@ -317,27 +315,19 @@ TEST_F(OnDemandTest, a_cold_start_votes_within_20_round_trips_and_a_whole_life_w
   EXPECT_FALSE(executor.run_until(instance->life.enter()));
 }
 
-TEST_F(OnDemandTest, an_anchor_adds_one_round_trip_to_a_cold_start_and_no_request_at_rest) {
-  const auto store = store::make_memory_store(executor, validator.bucket());
-  zef::testing::SeededRng random(1);
-  std::vector<Duration> took;
-  for (const bool anchored : {false, true}) {
-    if (anchored) ASSERT_TRUE(executor.run_until(ledger::upgrade_store(executor, *store, random)));
-    short_life();
-    const MonotonicTime began = executor.now();
-    const auto instance = launch();
-    ASSERT_TRUE(ask(*instance, SubmitOrder{net.order(alice.peek(pay(net.uid(5), 10)), alice.key())}));
-    took.push_back(executor.now() - began);
-    RecordProperty(anchored ? "round_trips_anchored" : "round_trips", static_cast<int>(took.back() / round_trip));
-    executor.run_while_not([&] { return instance->life.state() == OnDemand::State::resting; });
-    const auto requests = [&] {
-      return instance->store.metrics().put.requests + instance->store.metrics().get.requests;
-    };
-    const std::uint64_t before = requests();
-    executor.advance(std::chrono::hours(3));
-    EXPECT_EQ(requests(), before);
-  }
-  EXPECT_LE(took[1] - took[0], round_trip);
+TEST_F(OnDemandTest, a_cold_start_takes_few_round_trips_and_a_rest_no_request) {
+  short_life();
+  const MonotonicTime began = executor.now();
+  const auto instance = launch();
+  ASSERT_TRUE(ask(*instance, SubmitOrder{net.order(alice.peek(pay(net.uid(5), 10)), alice.key())}));
+  const auto round_trips = static_cast<int>((executor.now() - began) / round_trip);
+  RecordProperty("round_trips", round_trips);
+  EXPECT_LE(round_trips, 14);
+  executor.run_while_not([&] { return instance->life.state() == OnDemand::State::resting; });
+  const auto requests = [&] { return instance->store.metrics().put.requests + instance->store.metrics().get.requests; };
+  const std::uint64_t before = requests();
+  executor.advance(std::chrono::hours(3));
+  EXPECT_EQ(requests(), before);
 }
 
 TEST_F(OnDemandTest, an_instance_with_another_validators_key_fails_at_its_start_and_seals_nobody) {
@@ -448,19 +438,6 @@ TEST_F(OnDemandTest, short_lives_delete_their_garbage_whatever_the_notes_and_the
   EXPECT_GT(early.size(), 4U);
   EXPECT_EQ(kept, 4) << "a head and a SEAL of each of the first two lives";
   EXPECT_THAT(keys("probe"), ::testing::IsEmpty());
-}
-
-TEST_F(OnDemandTest, only_the_operator_raises_the_format) {
-  validator.use_format(ledger::StoreFormat::places);
-  for (int day = 0; day < 2; ++day) {
-    executor.jump_wall(hours(25));
-    short_life();
-  }
-  const auto store = store::make_memory_store(executor, validator.bucket());
-  EXPECT_EQ(executor.run_until(ledger::read_format(*store)).value(), ledger::StoreFormat::places);
-  options.worker.raise_format = true;
-  short_life();
-  EXPECT_EQ(executor.run_until(ledger::read_format(*store)).value(), ledger::newest_format);
 }
 
 TEST_F(OnDemandTest, lives_shorter_than_the_period_of_publication_publish) {

@@ -49,7 +49,8 @@ class Past {
         id_(random_worker(rng)),
         votes_(net.proof({}).certificate.votes),
         log_(loop, store, id_, {}),
-        checkpointer_({loop, store, rng, id_, shards_, log_, [this] { return note(), true; }}, {}) {
+        books_({loop, store, id_, network_.id, shards_}, {}),
+        checkpointer_({loop, store, rng, id_, shards_, log_, [] { return true; }, books_}, {}) {
     auto owned = run(loop, ledger::begin_worker(loop, store, rng, {id_, "w0", "a:1", "a:2"}));
     ZEF_CHECK(owned.has_value());
     const auto indexes = shard::genesis_by_shard(genesis);
@@ -80,10 +81,7 @@ class Past {
     take(from, shard::EffectsAcknowledged{shard_of(to), index + 1});
     if (log_.backlog_bytes() > 8U << 20) drain();
   }
-  void drain() {
-    ZEF_CHECK(run(loop_, log_.drain()).has_value());
-    note();
-  }
+  void drain() { ZEF_CHECK(run(loop_, log_.drain()).has_value()); }
   Checkpointer::Metrics save() {
     drain();
     ZEF_CHECK(run(loop_, checkpointer_.save_all()).has_value());
@@ -94,17 +92,10 @@ class Past {
   void take(const Uid& account, shard::Record record) {
     const ShardId id = shard_of(account);
     ServedShard& owned = *shards_.find(id);
+    const SequenceNumber next = owned.shard.next(account);
     ZEF_CHECK(owned.shard.replay(record).has_value());
-    log_.append({.shard = id, .shard_epoch = owned.epoch, .body = codec::encode(record)});
-    notes_.emplace_back(id, std::move(record));
-  }
-  void note() {
-    for (; !notes_.empty() && noted_ < log_.confirmed(); ++noted_) {
-      const auto position = log_.position_of(noted_);
-      const auto& [shard, record] = notes_.front();
-      shards_.find(shard)->history.note({id_, position.slot, position.index}, record);
-      notes_.pop_front();
-    }
+    const auto number = log_.append({.shard = id, .shard_epoch = owned.epoch, .body = codec::encode(record)});
+    owned.journal.note(number, record, next, owned.shard);
   }
 
   net::Loop& loop_;
@@ -114,9 +105,8 @@ class Past {
   ShardTable shards_;
   std::vector<Uid> accounts_;
   std::map<std::pair<ShardId, ShardId>, std::uint64_t> sent_;
-  std::deque<std::pair<ShardId, shard::Record>> notes_;
-  ledger::RecordNumber noted_ = 0;
   ledger::Wal log_;
+  Bookkeeper books_;
   Checkpointer checkpointer_;
 };
 

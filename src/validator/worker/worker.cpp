@@ -40,7 +40,6 @@ Worker::Worker(World world, const Genesis& genesis, const crypto::Signer& key, W
       options_(std::move(options)),
       network_(genesis),
       caches_(make_caches(network_.committee, options_.validator_roots, options_.client_roots, options_.busy_keys)),
-      segments_(world_.store, options_.segment_cache_bytes),
       directory_(world_.executor, world_.store, options_.directory),
       books_({.executor = world_.executor,
               .store = world_.store,
@@ -60,11 +59,7 @@ Worker::Worker(World world, const Genesis& genesis, const crypto::Signer& key, W
                   lost_votes_object(network_, key_.public_key())),
       health_(health_parts()),
       epochs_(world_.executor, world_.store, network_, options_.history.page_bytes,
-              [this] {
-                caches_.keys = make_key_tables(network_.newest().committee, options_.busy_keys);
-                // The next committee needs the owners' signatures with pending votes.
-                shards_.for_each([](ShardId /*id*/, ServedShard& owned) { owned.shard.keep_signatures(); });
-              }),
+              [this] { caches_.keys = make_key_tables(network_.newest().committee, options_.busy_keys); }),
       requests_(make_request_server()) {}
 
 Worker::~Worker() { world_.executor.cancel(fee_timer_); }
@@ -96,7 +91,6 @@ RequestServer Worker::make_request_server() {
            .shards = shards_,
            .stages = stages_,
            .directory = directory_,
-           .segments = segments_,
            .tables = tables_,
            .books = books_,
            .lost_votes = lost_votes_,
@@ -105,8 +99,7 @@ RequestServer Worker::make_request_server() {
            .stopped = stopped_},
           {.on_command = std::bind_front(&Worker::on_command, this),
            .on_confirmed = [this] { health_.wrote(); },
-           .is_full = [this](const shard::Shard& shard) { return cooler_->is_full(shard); },
-           .find_leaving = [this](ShardId shard) { return moves_->leaving(shard); }},
+           .is_full = [this](const shard::Shard& shard) { return cooler_->is_full(shard); }},
           {.server = options_.server,
            .pacing = options_.pacing,
            .delivery = options_.delivery,
@@ -130,7 +123,6 @@ Takeover Worker::make_takeover() {
            .key = key_.public_key(),
            .self = self_,
            .blocked = shards_.blocked(),
-           .books = books_,
            .lost_votes = lost_votes_,
            .successor = {.executor = world_.executor,
                          .client_transport = world_.client_transport,
@@ -139,8 +131,6 @@ Takeover Worker::make_takeover() {
                          .wait = options_.predecessor_wait},
            .on_taken = on_taken},
           {.single = options_.single,
-           .raise_format = options_.raise_format,
-           .needs_anchor = options_.watermark.wait,
            .store_id = options_.store_id,
            .predecessor = options_.predecessor,
            .check_anchor = options_.check_anchor}};
@@ -184,6 +174,7 @@ Task<Result<void>> Worker::start() {
   world_.rng.fill(self_.id.bytes);
   if (mutant("reused_worker_id")) self_.id.bytes.fill(static_cast<std::uint8_t>(options_.name.back()));
   ZEF_CO_TRY_ASSIGN(auto& owned, co_await takeover.run(*seat));
+  books_.set_validator(index);
   open_log(index);
   make_moves();
   ZEF_CO_TRY(co_await moves_->adopt(owned));
@@ -208,17 +199,16 @@ void Worker::open_log(ValidatorIndex index) {
     log::warning("worker", "{} was lost or stale, and is being written again", ledger::watermark_key(self_.id));
     if (scrubber_) scrubber_->scrub_soon();
   };
-  anchoring_ =
-      std::make_unique<Anchoring>(Anchoring::Parts{.executor = world_.executor,
-                                                   .store = world_.store,
-                                                   .self = self_.id,
-                                                   .log = *log_,
-                                                   .on_progress = [this] { requests_.release(); },
-                                                   .on_fenced = stopper(),
-                                                   .on_lost = on_lost},
-                                  world_.rng, options_.watermark, books_.format() >= ledger::StoreFormat::anchored);
+  anchoring_ = std::make_unique<Anchoring>(Anchoring::Parts{.executor = world_.executor,
+                                                            .store = world_.store,
+                                                            .self = self_.id,
+                                                            .log = *log_,
+                                                            .on_progress = [this] { requests_.release(); },
+                                                            .on_fenced = stopper(),
+                                                            .on_lost = on_lost},
+                                           world_.rng, options_.watermark);
   const auto check_group = [this](std::size_t group) {
-    if (scrubber_ && anchoring_->watermark().started()) scrubber_->check_group_soon(group);
+    if (scrubber_) scrubber_->check_group_soon(group);
   };
   const auto note_confirmed = [this] {
     requests_.release();
@@ -231,7 +221,7 @@ void Worker::open_log(ValidatorIndex index) {
                                                                      .shards = shards_,
                                                                      .log = *log_,
                                                                      .note_confirmed = note_confirmed,
-                                                                     .books = &books_,
+                                                                     .books = books_,
                                                                      .on_unexpected_map = check_group,
                                                                      .watermark = &anchoring_->watermark()},
                                                  options_.checkpoints);
@@ -239,7 +229,6 @@ void Worker::open_log(ValidatorIndex index) {
                                                    .rng = world_.rng,
                                                    .reader = tables_,
                                                    .shards = shards_,
-                                                   .books = books_,
                                                    .log = std::bind_front(&RequestServer::commit, &requests_)},
                                      options_.tables);
   requests_.open(index, *log_, anchoring_->watermark());
@@ -258,7 +247,6 @@ void Worker::make_moves() {
                    .shards = shards_,
                    .log = *log_,
                    .checkpoints = *checkpointer_,
-                   .books = books_,
                    .epochs = epochs_,
                    .anchoring = *anchoring_,
                    .queries = [this] { return ticks().queries; }},
@@ -296,7 +284,6 @@ void Worker::make_publication_and_scrubber() {
                       .log = *log_,
                       .directory = directory_,
                       .checkpoints = *checkpointer_,
-                      .watermark = anchoring_->watermark(),
                       .tables = tables_,
                       .books = books_,
                       .claim = std::bind_front(&Anchoring::read_and_claim, anchoring_.get()),
@@ -323,20 +310,12 @@ void Worker::start_background_work(ValidatorIndex index) {
   lost_votes_.start();
   health_.start();
   publication_->start(index);
-  converter_ = std::make_unique<Converter>(Converter::Parts{.executor = world_.executor,
-                                                            .segments = segments_,
-                                                            .shards = shards_,
-                                                            .books = books_,
-                                                            .checkpoints = *checkpointer_},
-                                           options_.conversion);
-  if (options_.checkpoints.every > Duration::zero()) converter_->start();
   if (options_.garbage_grace > Duration::zero()) {
     garbage_ = std::make_unique<ledger::GarbageCollector>(
         ledger::GarbageCollector::Parts{.executor = world_.executor,
                                         .store = world_.store,
                                         .rng = world_.rng,
                                         .self = self_.id,
-                                        .keep = &History::keeps,
                                         .find_replaced_tables = std::bind_front(&Cooler::find_garbage, cooler_.get())},
         options_.garbage_grace);
     scope_.spawn(options_.single ? run_maintenance() : collect_garbage());
@@ -347,7 +326,6 @@ Task<> Worker::collect_garbage() {
   for (;;) {
     co_await sleep_for(world_.executor, garbage_period(options_.garbage_grace));
     if (stopped_ || !serving_) co_return;
-    (void)co_await books_.refresh_format();  // the next pass retries
     if (const auto done = co_await garbage_->collect(anchoring_->watermark().slots()); !done)
       log::warning("worker", "garbage collection stopped early: {}", done.error().message);
   }
@@ -397,18 +375,12 @@ void Worker::schedule_fee_totals() {
   });
 }
 
-// Stops a worker that the directory shows as replaced or sealed. Its WAL may never notice: a sealed worker gets no
-// queries, so it may not write again.
+// Stops a worker that the directory shows as sealed. Its WAL may never notice: a sealed worker gets no queries, so it
+// may not write again. If the map names another owner, the scrubber distinguishes a takeover from a stale map.
 void Worker::check_ownership() {
-  bool lost = false;
-  shards_.for_each([&](ShardId id, const ServedShard& shard) {
-    const ledger::ShardEntry* entry = directory_.entry_of(id);
-    // With an anchor, the scrubber distinguishes a takeover from a stale map.
-    lost |= shard.adopted.range_id() == 0 && entry && entry->epoch > shard.epoch && entry->owner != self_.id;
-  });
   for (const ledger::WorkerHead& head : directory_.snapshot().workers)
-    lost |= head.worker == self_.id && !std::holds_alternative<ledger::Active>(head.state);
-  if (lost) stop_at_once({ErrorKind::fenced, "another worker has taken over shards of this worker"});
+    if (head.worker == self_.id && !std::holds_alternative<ledger::Active>(head.state))
+      stop_at_once({ErrorKind::fenced, "another worker has taken over shards of this worker"});
 }
 
 void Worker::stop_at_once(Error why) {
@@ -469,7 +441,6 @@ Task<Result<void>> Worker::save_and_publish(Duration publication_time_max) {
 // Saves all groups, so that the successor has nothing to replay.
 Task<> Worker::save_for_successor() {
   if (stopped_ || options_.checkpoints.every == Duration::zero()) co_return;
-  if (converter_) converter_->stop();
   checkpointer_->stop();
   if (const auto saved = co_await checkpointer_->save_all(); !saved)
     log::warning("worker", "the final checkpoint failed, so the next worker will replay the WAL: {}",

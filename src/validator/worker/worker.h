@@ -25,7 +25,6 @@
 #include "worker/state/stages.h"
 #include "worker/upkeep/checkpointer.h"
 #include "worker/upkeep/cooler.h"
-#include "worker/upkeep/legacy/converter.h"
 #include "worker/upkeep/scrubber.h"
 
 namespace zef::worker {
@@ -68,7 +67,6 @@ struct WorkerOptions {
   // This is the validator's only worker, and may run for just minutes (worker/on_demand.h). It takes all shards, and
   // persists the garbage collector's observations in the store.
   bool single = false;
-  bool raise_format = false;  // single worker: the operator asserts that no earlier release can start (G3)
   // Single worker: what the store must still contain, according to this process.
   std::optional<ledger::StoreId> store_id;
   std::optional<ledger::Footprint> predecessor;
@@ -85,8 +83,6 @@ struct WorkerOptions {
   HistoryOptions history;
   Bookkeeper::Options books;
   Publication::Options publication;
-  Converter::Options conversion;
-  std::size_t segment_cache_bytes = 64U << 20;
   std::size_t validator_roots = 1U << 16;  // verified batch roots remembered
   std::size_t client_roots = 1U << 14;
   std::size_t busy_keys = 1U << 10;  // clients whose keys have tables, 9 KiB each
@@ -186,7 +182,6 @@ class Worker {
   [[nodiscard]] StageClock& stages() { return stages_; }
   [[nodiscard]] std::uint64_t replayed_records() const { return moves_ ? moves_->replayed() : 0; }
   [[nodiscard]] std::uint64_t kms_signatures() const { return health_.billed(); }
-  [[nodiscard]] std::uint64_t converted_shards() const { return converter_ ? converter_->converted() : 0; }
 
  private:
   // worker_commands.cpp
@@ -227,7 +222,6 @@ class Worker {
   StageClock stages_{options_.clocks};
   StagedExecutor log_executor_{world_.executor, stages_, Stage::log};
   ShardTable shards_;
-  ledger::SegmentCache segments_;
   ledger::Directory directory_;
   Bookkeeper books_;
   LostVotes lost_votes_;
@@ -249,7 +243,6 @@ class Worker {
   std::unique_ptr<Moves> moves_;
   std::unique_ptr<Publication> publication_;
   std::unique_ptr<Scrubber> scrubber_;
-  std::unique_ptr<Converter> converter_;
   std::uint64_t reports_ = 0;
   std::uint64_t replayed_at_start_ = 0;
   TimerId fee_timer_ = TimerId::none;

@@ -1,4 +1,4 @@
-// A worker that is frozen, replaced and woken must leave nothing in the stores that harms its validator (Z1 to Z3).
+// A worker that is frozen, replaced and woken must leave nothing in the stores that harms its validator (Z1 and Z2).
 #include <gtest/gtest.h>
 
 #include "audit/testing/local_audit.h"
@@ -118,21 +118,6 @@ TEST_F(ZombieTest, does_not_publish_old_books_over_its_successors) {
   EXPECT_EQ(heads(), before);
   ASSERT_TRUE(auditor.advance());
   EXPECT_EQ(auditor.faults(), "");
-}
-
-TEST_F(ZombieTest, does_not_raise_the_format_by_what_it_saw_before_its_pause) {
-  validator.use_format(ledger::StoreFormat::places);
-  validator.options().garbage_grace = seconds(8);
-  start_zombie();
-  validator.executor().advance(seconds(5));  // the grace period has begun
-  frozen = [](const std::string& key) { return key.starts_with("formats/"); };
-  validator.executor().advance(seconds(3));
-  validator.options().garbage_grace = {};  // as a successor of an earlier release: it raises nothing
-  replace_zombie();
-  validator.executor().advance(seconds(10));
-  frozen = {};
-  validator.executor().advance(seconds(1));
-  EXPECT_FALSE(validator.bucket()->get(ledger::format_key(), std::nullopt).value());
 }
 
 TEST_F(ZombieTest, a_worker_whose_head_is_gone_stops) {

@@ -5,18 +5,9 @@
 #include "base/mutant.h"
 #include "ledger/objects.h"
 #include "ledger/ownership.h"
-#include "ledger/upgrade.h"
 
 namespace zef::worker {
 namespace {
-
-// Whether the lineages differ only in what the upgrade to format 5 adds.
-bool is_upgrade_of(const ledger::ShardEntry& upgraded, const ledger::ShardEntry& entry) {
-  return upgraded.range_id() != 0 && std::ranges::equal(upgraded.lineage, entry.lineage, {}, [](auto range) {
-           range.id = range.revision = 0;
-           return range;
-         });
-}
 
 bool has_closed_unused_range(const ledger::OwnedShard& one) {
   return std::ranges::count(one.entry.lineage, ledger::LineageEntry::unused, &ledger::LineageEntry::to) > 0;
@@ -24,26 +15,19 @@ bool has_closed_unused_range(const ledger::OwnedShard& one) {
 
 }  // namespace
 
-Anchoring::Anchoring(Parts parts, Rng& rng, ledger::WatermarkWriter::Options options, bool anchored)
-    : parts_(std::move(parts)), rng_(rng), watermark_(parts_, options) {
-  if (anchored) start();
-}
-
-void Anchoring::start() {
-  parts_.log.record_unconfirmed_slots();
-  watermark_.start();
-}
+Anchoring::Anchoring(Parts parts, Rng& rng, ledger::WatermarkWriter::Options options)
+    : parts_(std::move(parts)), rng_(rng), watermark_(parts_, options) {}
 
 Task<Result<ledger::Anchored<ledger::Owners>>> Anchoring::read() {
   return ledger::patiently(&parts_.executor, [this] { return ledger::read_owners(parts_.store); });
 }
 
-// Rewrites `owners` unchanged. An upgrade that has read an older map then fails its compare-and-set, and cannot anchor a
+// Rewrites `owners` unchanged. An enrolment that has read an older map then fails its compare-and-set, and cannot anchor a
 // range that this worker is about to drop.
-Task<Result<ledger::Anchored<ledger::Owners>>> Anchoring::read_and_fence_upgrades() {
+Task<Result<ledger::Anchored<ledger::Owners>>> Anchoring::read_and_fence_enrolment() {
   for (ledger::RetryBudget retries(&parts_.executor);;) {
     ZEF_CO_TRY_ASSIGN(auto& owners, co_await read());
-    if (owners.value.enrolment) co_return std::move(owners);  // an upgrade leaves an external anchor alone
+    if (owners.value.enrolment) co_return std::move(owners);  // the enrolment is complete
     const auto written = co_await ledger::write_owners(parts_.store, rng_, owners);
     if (written && *written) co_return std::move(owners);
     if (!written) ZEF_CO_TRY(co_await retries.retry(written.error()));
@@ -52,29 +36,8 @@ Task<Result<ledger::Anchored<ledger::Owners>>> Anchoring::read_and_fence_upgrade
 
 Task<Result<ledger::BlockedShards>> Anchoring::claim(ledger::Anchored<ledger::Owners> owners,
                                                      std::span<const ledger::OwnedShard> shards) {
-  for (const auto& [shard, entry] : shards) {
-    claimed_[shard.value()] = std::max(claimed_[shard.value()], entry.epoch);
-  }
-  if (!watermark_.started() && std::ranges::any_of(shards, [](const auto& one) { return one.entry.range_id() != 0; })) {
-    ZEF_CO_TRY(co_await ledger::patiently(&parts_.executor,
-                                          [this] { return ledger::upgrade_head(parts_.store, rng_, parts_.self); }));
-    start();
-  }
-  ZEF_CO_TRY_ASSIGN(auto& blocked, co_await ledger::anchor_owners(parts_.executor, parts_.store, rng_, owners, shards));
-  // An upgrade may have given these ranges ids, and anchored them, since the entries were read.
-  std::vector<protocol::ShardId> suspects;
-  for (const auto& [shard, entry] : shards)
-    if (entry.range_id() == 0 && blocked.contains(shard)) suspects.push_back(shard);
-  if (suspects.empty() || mutant("upgrade_alarms_adoption")) co_return std::move(blocked);
-  ZEF_CO_TRY_ASSIGN(auto& upgraded,
-                    co_await ledger::read_entries(parts_.executor, parts_.store, std::move(suspects), &blocked));
-  std::erase_if(upgraded, [&](const ledger::OwnedShard& one) {
-    return !is_upgrade_of(one.entry, std::ranges::find(shards, one.shard, &ledger::OwnedShard::shard)->entry);
-  });
-  for (const ledger::OwnedShard& one : upgraded) blocked.erase(one.shard);
-  ZEF_CO_TRY_ASSIGN(auto& still, co_await claim(std::move(owners), upgraded));
-  blocked.merge(still);
-  co_return std::move(blocked);
+  for (const auto& [shard, entry] : shards) claimed_[shard.value()] = std::max(claimed_[shard.value()], entry.epoch);
+  co_return co_await ledger::anchor_owners(parts_.executor, parts_.store, rng_, std::move(owners), shards);
 }
 
 Task<Result<ledger::BlockedShards>> Anchoring::read_and_claim(std::span<const ledger::OwnedShard> shards) {
@@ -88,9 +51,9 @@ Task<Result<void>> Anchoring::give_up(std::vector<ledger::OwnedShard> shards) {
   };
   std::erase_if(shards, is_settled);
   if (shards.empty() || mutant("blocked_lineage_grows")) co_return Result<void>{};
-  const bool drops_ranges = std::ranges::any_of(shards, has_closed_unused_range) && !mutant("upgrade_not_fenced");
-  // An upgrade or an enrolment anchors unused ranges too.
-  ZEF_CO_TRY_ASSIGN(const auto& owners, co_await (drops_ranges ? read_and_fence_upgrades() : read()));
+  const bool drops_ranges = std::ranges::any_of(shards, has_closed_unused_range) && !mutant("enrolment_not_fenced");
+  // An enrolment anchors unused ranges too.
+  ZEF_CO_TRY_ASSIGN(const auto& owners, co_await (drops_ranges ? read_and_fence_enrolment() : read()));
   std::erase_if(shards, is_settled);
   for (const auto& [shard, entry] : shards) given_up_[shard.value()] = std::max(given_up_[shard.value()], entry.epoch);
   co_return co_await ledger::mark_unused(parts_.executor, parts_.store, rng_, owners.value, std::move(shards));

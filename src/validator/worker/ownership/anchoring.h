@@ -1,5 +1,5 @@
-// A worker's use of the anchor: it claims shards there before it serves them, so that a stale map is detected (A4). From
-// its first claim in a store of format 5, it keeps a watermark, so that lost WAL slots are detected (A5).
+// A worker's use of the anchor: it claims shards there before it serves them, so that a stale map is detected (A4). It
+// also keeps a watermark, so that lost WAL slots are detected (A5).
 //
 // Thread rule: one executor.
 #pragma once
@@ -12,8 +12,7 @@ class Anchoring {
  public:
   // All must outlive it.
   using Parts = ledger::WatermarkWriter::Parts;
-  // `anchored`: the worker's head has the version of format 5 already.
-  Anchoring(Parts parts, Rng& rng, ledger::WatermarkWriter::Options options, bool anchored);
+  Anchoring(Parts parts, Rng& rng, ledger::WatermarkWriter::Options options);
 
   Task<Result<ledger::Anchored<ledger::Owners>>> read();
   // Returns the shards that must not be served. `owners` may be of any age.
@@ -33,8 +32,7 @@ class Anchoring {
   [[nodiscard]] ledger::WatermarkWriter& watermark() { return watermark_; }
 
  private:
-  void start();
-  Task<Result<ledger::Anchored<ledger::Owners>>> read_and_fence_upgrades();
+  Task<Result<ledger::Anchored<ledger::Owners>>> read_and_fence_enrolment();
 
   Parts parts_;
   Rng& rng_;

@@ -47,14 +47,8 @@ Moves::Moves(Parts parts, Handlers handlers, MoveOptions options)
       genesis_accounts_(shard::genesis_by_shard(parts_.genesis)),
       wanted_(parts_.executor) {}
 
-ServedShard* Moves::leaving(ShardId shard) {
-  const auto found = leaving_.find(shard);
-  return found == leaving_.end() ? nullptr : &found->second;
-}
-
 Task<Result<Moves::Arriving>> Moves::load(const std::vector<ledger::OwnedShard>& shards,
                                           ledger::BlockedShards* blocked) {
-  ZEF_CO_TRY(co_await parts_.books.refresh_format());
   ZEF_CO_TRY(co_await parts_.epochs.refresh());
   Arriving arriving;
   for (const auto& [id, entry] : shards) {
@@ -72,20 +66,12 @@ Task<Result<Moves::Arriving>> Moves::load(const std::vector<ledger::OwnedShard>&
     bytes += part.state.size();
     ZEF_TRY(arrival.owned.shard.load(part.state));
     arrival.owned.saved_tables = shard::names_of(arrival.owned.shard.tables());
-    for (const Bytes& history : part.history) {
-      bytes += history.size();
-      ZEF_TRY(arrival.owned.history.load(history));
-    }
     return {};
-  };
-  const auto load_piece = [&arriving](ShardId id, const ledger::Section& piece, const Bytes& history) {
-    return arriving.at(id).owned.history.load(history, piece);
   };
   const auto load_books = [&arriving](ShardId id, ledger::BookList books) {
     arriving.at(id).owned.books = std::move(books);
   };
-  ZEF_CO_TRY(co_await ledger::load_checkpoints(parts_.executor, parts_.store, shards, load_part, load_piece, load_books,
-                                               blocked));
+  ZEF_CO_TRY(co_await ledger::load_checkpoints(parts_.executor, parts_.store, shards, load_part, load_books, blocked));
   co_return arriving;
 }
 
@@ -101,10 +87,7 @@ Result<void> Moves::replay(Arriving& arriving, ShardId id, const ledger::ReadPos
   const SequenceNumber next = executed != nullptr ? owned.shard.next(executed->proof->account) : SequenceNumber();
   ZEF_TRY(owned.shard.replay(*record));
   arrival.handed_off = shard::is_hand_over(*record);
-  if (parts_.books.writes_books())
-    owned.journal.note(0, *record, next, owned.shard);  // durable: below every number of our own log
-  else
-    owned.history.note(position, *record);
+  owned.journal.note(0, *record, next, owned.shard);  // durable: below every number of our own log
   return {};
 }
 
@@ -122,10 +105,8 @@ void Moves::begin(const ledger::OwnedShard& one, ServedShard owned) {
   ZEF_CHECK(known_[shard.value()] < epoch || mutant("resume_without_epoch"));
   ZEF_CHECK(!leaving_.contains(shard));          // an unresolved hand-over may still bring its own copy back
   ZEF_CHECK(parts_.anchoring.has_claimed(one));  // A4: no path may skip the claim in the anchor
-  ZEF_CHECK(one.entry.range_id() == 0 || parts_.anchoring.watermark().started());  // A5: its output must be anchored
   known_[shard.value()] = epoch;
-  if (parts_.books.writes_books()) owned.shard.forget_old_requests();
-  parts_.books.allow_records(owned.shard);
+  owned.shard.forget_old_requests();
   const shard::Record adopted = shard::Adopted{epoch};
   const auto applied = owned.shard.replay(adopted);
   ZEF_CHECK(applied);  // every state accepts this record
@@ -188,8 +169,7 @@ Task<Result<void>> Moves::adopt(std::vector<ledger::OwnedShard> owned) {
                     co_await ledger::both(&parts_.executor, parts_.anchoring.read(), load_and_replay(owned, blocked)));
   auto& [owners, arriving] = read;
   for (const auto& [shard, entry] : owned)  // a stale entry is the better explanation of a missing object
-    if (auto follows = ledger::check_follows(owners.value, shard, entry);
-        !follows && (blocked.contains(shard) || entry.range_id() != 0))
+    if (auto follows = ledger::check_follows(owners.value, shard, entry); !follows)
       blocked.insert_or_assign(shard, std::move(follows.error()));
   const auto is_blocked = [&](const ledger::OwnedShard& one) { return blocked.contains(one.shard); };
   std::vector<ledger::OwnedShard> unusable;

@@ -55,7 +55,6 @@ class Moves {
     ShardTable& shards;
     ledger::Wal& log;
     Checkpointer& checkpoints;
-    BookAccess& books;
     EpochKeeper& epochs;
     Anchoring& anchoring;
     std::function<std::uint64_t()> queries;  // handled by this worker so far
@@ -87,8 +86,6 @@ class Moves {
   // Sets whether a controller is emptying this worker, which then accepts no shards.
   void retire(bool away) { retiring_ = away; }
 
-  // A shard that was handed over and may come back; nullptr for all others.
-  [[nodiscard]] ServedShard* leaving(protocol::ShardId shard);
   [[nodiscard]] std::size_t leaving_count() const { return leaving_.size(); }
   [[nodiscard]] bool draining() const { return draining_ || retiring_; }
   [[nodiscard]] bool retiring() const { return retiring_; }

@@ -7,9 +7,9 @@
 #include "base/parallel.h"
 #include "ledger/anchor.h"
 #include "ledger/fencing.h"
+#include "ledger/formats.h"
 #include "ledger/objects.h"
 #include "ledger/parallel.h"
-#include "ledger/upgrade.h"
 
 namespace zef::worker {
 
@@ -75,31 +75,14 @@ Task<Result<std::vector<ledger::OwnedShard>>> Takeover::run(ledger::FoundSeat se
     plan.may_seal = [this, index](ledger::WorkerHead running) {
       return check_succession(parts_.successor, {parts_.network, index}, parts_.self, std::move(running));
     };
+  ZEF_CO_TRY(co_await ledger::check_and_mark_format(parts_.executor, parts_.store));
   if (seat.needs_binding) ZEF_CO_TRY(co_await ledger::bind_store(parts_.store, parts_.key));
-  ZEF_CO_TRY(co_await parts_.books.declare_format(index));
-  plan.anchored = parts_.books.format() >= ledger::StoreFormat::anchored;
-  if (options_.needs_anchor && !plan.anchored) {
-    ZEF_CO_TRY_ASSIGN(const auto& owners, co_await ledger::read_owners(parts_.store));  // `format` may be stale
-    if (!owners.intact)
-      co_return fail(ErrorKind::refused,
-                     "--anchor-wait needs an anchor: run 'zef store anchor' or 'zef store upgrade' first");
-  }
   ZEF_CO_TRY_ASSIGN(auto& owned, co_await ledger::begin_worker(parts_.executor, parts_.store, parts_.rng, parts_.self,
                                                                std::move(plan)));
   if (!parts_.blocked.empty())
     log::error("worker", "{} shards cannot be taken over: {}", parts_.blocked.size(),
                parts_.blocked.begin()->second.message);
   parts_.on_taken(owned);
-  const bool outdated = std::ranges::any_of(owned, [](const auto& one) { return one.entry.range_id() == 0; });
-  const auto finish_upgrade = [this] { return ledger::finish_upgrade(parts_.executor, parts_.store, parts_.rng); };
-  if (outdated && parts_.books.format() >= ledger::StoreFormat::anchored && !mutant("upgrade_stays_unfinished"))
-    ZEF_CO_TRY(co_await ledger::allowing_damage(ledger::patiently(&parts_.executor, finish_upgrade)));
-  else if (outdated && options_.single && options_.raise_format && parts_.blocked.empty())
-    ZEF_CO_TRY(co_await ledger::upgrade_store(parts_.executor, parts_.store, parts_.rng));
-  else if (options_.single && parts_.books.format() < ledger::default_format)
-    log::warning("worker",
-                 "the store has the format of an earlier release, which lacks newer features: start once with "
-                 "--raise-format when no earlier release can start on this store any more");
   co_return std::move(owned);
 }
 

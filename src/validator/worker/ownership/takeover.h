@@ -11,9 +11,9 @@
 #include "ledger/footprint.h"
 #include "ledger/seat.h"
 #include "ledger/store_id.h"
+#include "ledger/takeover.h"
 #include "worker/ownership/succession.h"
 #include "worker/state/lost_votes.h"
-#include "worker/upkeep/bookkeeper.h"
 
 namespace zef::worker {
 
@@ -28,7 +28,6 @@ class Takeover {
     const protocol::PublicKey& key;
     const ledger::WorkerIdentity& self;  // must be complete before run()
     ledger::BlockedShards& blocked;      // receives the shards that damage keeps this worker from taking
-    Bookkeeper& books;
     LostVotes& lost_votes;
     Successor successor;  // with a `wait` of zero, a running predecessor is sealed without a check
     std::function<void(std::span<const ledger::OwnedShard>)> on_taken;  // the map names this worker
@@ -36,8 +35,6 @@ class Takeover {
   // WorkerOptions describes these.
   struct Options {
     bool single = false;
-    bool raise_format = false;
-    bool needs_anchor = false;  // output is to wait for the watermark
     std::optional<ledger::StoreId> store_id;
     std::optional<ledger::Footprint> predecessor;
     std::function<Task<Result<void>>()> check_anchor;

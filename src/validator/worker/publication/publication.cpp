@@ -115,8 +115,10 @@ Task<Result<bool>> Publication::open_stores() {
 
 Task<Result<void>> Publication::publish(Occasion occasion) {
   ZEF_CO_TRY_ASSIGN(const auto& wanted, co_await open_stores());
-  if (!wanted) parts_.books.set_public(std::nullopt);
-  if (!wanted || !parts_.books.writes_books()) co_return Result<void>{};
+  if (!wanted) {
+    parts_.books.set_public(std::nullopt);
+    co_return Result<void>{};
+  }
   const bool flushing = occasion == Occasion::flush;
   for (int i = 0; i < rounds_in_a_row_max; ++i) {
     Round round{.occasion = occasion};
@@ -130,14 +132,8 @@ Task<Result<void>> Publication::publish(Occasion occasion) {
 }
 
 Task<Result<void>> Publication::publish_round(Round& round) {
-  bool converting = false;
-  parts_.shards.for_each([&](ShardId id, const ServedShard& owned) {
-    round.epochs[id] = owned.epoch;
-    converting |= !owned.history.empty();
-  });
+  parts_.shards.for_each([&](ShardId id, const ServedShard& owned) { round.epochs[id] = owned.epoch; });
   ZEF_CO_TRY_SET(round.seen, co_await publisher_->newest());
-  // The first head waits for the conversion: auditors would find credits from unpublished shards overdue.
-  if (converting && round.seen == 0) co_return Result<void>{};
   // Z2. If the head is still Active now, every successor will see this public head or a later one, and its book sets
   // will win over ours (books::put_book_set), however long this worker pauses from here on.
   if (!mutant("zombie_publishes")) ZEF_CO_TRY(co_await ledger::check_active(parts_.store, parts_.self));
@@ -177,11 +173,10 @@ Task<Result<void>> Publication::read_catalogs(Round& round) {
   co_return Result<void>{};
 }
 
-// Null unless the shard has been here since the round began, and none of its history awaits conversion into books.
+// Null unless the shard has been here since the round began.
 const ServedShard* Publication::publishable(const Round& round, ShardId shard) const {
   const auto here = round.epochs.find(shard);
-  const ServedShard* owned = here != round.epochs.end() ? parts_.shards.find(shard, here->second) : nullptr;
-  return owned != nullptr && owned->history.empty() ? owned : nullptr;
+  return here != round.epochs.end() ? parts_.shards.find(shard, here->second) : nullptr;
 }
 
 // Whether the catalogs lack history or a table, or the period of tables has passed. Saves nothing.

@@ -2,7 +2,6 @@
 #include <gtest/gtest.h>
 
 #include "crypto/sha256.h"
-#include "ledger/upgrade.h"
 #include "store/forwarding_store.h"
 #include "worker/testing/test_validator.h"
 
@@ -78,8 +77,6 @@ struct PublicationAcrossActivations : ::testing::Test {
   void let_accounts_cool() {
     options.tables = {.cool_after = 2s, .rows_min = 1, .cache_bytes = 0};
     options.checkpoints.every = 2s;
-    zef::testing::SeededRng rng{5};
-    ASSERT_TRUE(executor.run_until(ledger::upgrade_store(executor, *plain, rng)));
   }
 
   using Counters = std::array<std::uint64_t, 2>;  // requests and credits
@@ -185,20 +182,6 @@ TEST_F(PublicationAcrossActivations, a_start_publishes_what_a_killed_worker_exec
     executor.advance(1s);
     EXPECT_TRUE(all_is_public());
   }
-}
-
-TEST_F(PublicationAcrossActivations, short_lives_convert_legacy_history_before_the_first_head) {
-  validator.use_format(ledger::StoreFormat::places);
-  start(fast);
-  all_pay();
-  rest();
-  validator.use_format(ledger::StoreFormat::books);
-  for (std::size_t life = 0; life <= ledger::group_count && heads() == 0; ++life) {
-    start(fast);
-    executor.advance(options.conversion.pause * 3 / 2);
-    rest();
-  }
-  EXPECT_TRUE(all_is_public());
 }
 
 TEST_F(PublicationAcrossActivations, short_lives_work_off_a_backlog) {

@@ -35,8 +35,7 @@ Task<> EquivocationChecker::compare_with_history(Waiting waiting) {
     const ServedShard* owned = parts_.shards.find(shard_of(account));
     if (owned == nullptr) co_return;
     const SequenceNumber from = (*items)[i].request->sequence_number;
-    const PageReader reader{*owned, parts_.segments, parts_.books.library(), parts_.network.id, work_,
-                            0,      waiting.end,     waiting.executed};
+    const PageReader reader{*owned, parts_.books.library(), parts_.network.id, work_, 0, waiting.end, waiting.executed};
     const Answer answer = co_await reader.read(QueryExecuted{account, from, 1});
     const auto* page = std::get_if<ExecutedPage>(&answer);
     if (page == nullptr || page->proofs.empty()) co_return;  // best effort

@@ -20,7 +20,6 @@ class EquivocationChecker {
 
   struct Parts {
     Executor& executor;
-    ledger::SegmentCache& segments;
     BookAccess& books;
     const protocol::Network& network;
     ShardTable& shards;

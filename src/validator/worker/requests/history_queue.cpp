@@ -62,8 +62,8 @@ Task<> HistoryQueue::serve(WaitingQuery request, std::uint64_t number) {
   } else if (parts_.executor.now() - request.asked < options_.wait_max) {  // otherwise the client is about to time out
     const HistoryRead& read = request.read;
     const ledger::RecordNumber end = std::holds_alternative<QueryHistories>(read.query) ? parts_.durable() : read.end;
-    const PageReader reader{*owned, parts_.segments, parts_.books.library(), parts_.network, work_, number,
-                            end,    read.count,      options_.page_bytes};
+    const PageReader reader{*owned,     parts_.books.library(), parts_.network, work_, number, end,
+                            read.count, options_.page_bytes};
     answer = co_await std::visit([&](const auto& query) { return reader.read(query); }, request.read.query);
     if (!co_await wait_for_space(caller.connection)) answer = Refused{Overloaded{history_retry_after_ms}};
   }

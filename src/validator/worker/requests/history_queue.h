@@ -28,7 +28,6 @@ class HistoryQueue {
   // All must outlive the queue.
   struct Parts {
     Executor& executor;
-    ledger::SegmentCache& segments;
     BookAccess& books;
     const protocol::NetworkId& network;
     const ShardTable& shards;

@@ -38,9 +38,6 @@ Task<Answer> PageReader::read(QueryExecuted query) const {
   std::vector<Proof> newest = owned.journal.executed(query.account, query.from, limit, end, bytes_max);
   const SequenceNumber newest_from = newest.empty() ? SequenceNumber(count) : first_of(newest.front());
   const ledger::BookList books = owned.books;
-  RecordReader records(segments, work, query_number);
-  auto proofs = co_await records.read(owned.history, query);
-  if (!proofs) co_return not_now(proofs.error());
   SequenceNumber next = query.from;
   PageBudget budget(bytes_max);
   std::size_t worked = 0;  // bytes that `work` has yet to count
@@ -53,7 +50,6 @@ Task<Answer> PageReader::read(QueryExecuted query) const {
     next = end_of(proof);
     page.proofs.push_back(std::move(proof));
   };
-  for (Proof& proof : *proofs) add(std::move(proof));
   for (std::size_t reads = 0; next < newest_from && has_space() && reads < page_books_max; ++reads) {
     if (!page.proofs.empty() && work.now() >= deadline) break;
     const auto segment = co_await library.find(group, books, {query.account, true, next.value()});
@@ -82,7 +78,6 @@ Task<Answer> PageReader::read(QueryHistories query) const {
   if (std::ranges::any_of(query.accounts, is_foreign) ||
       std::ranges::adjacent_find(query.accounts, std::greater_equal(), &HistoryCursor::account) != query.accounts.end())
     co_return Refused{Malformed{"the accounts must ascend and belong to the shard"}};
-  if (!owned.history.empty()) co_return Refused{NotSupportedYet{"pages of history that is not in books yet"}};
   // The journal and the list of books are copied together, as a checkpoint moves requests from one to the other.
   std::vector<books::RequestRun> in_books;  // of the accounts whose next request is not in the journal
   std::vector<std::vector<Proof>> newest;
@@ -118,10 +113,6 @@ Task<Answer> PageReader::read(QueryReceived query) const {
   const books::Journal::Received newest = owned.journal.received(query.account, query.from, limit, end);
   const std::uint64_t newest_from = newest.credits.empty() ? count : newest.from;
   const ledger::BookList books = owned.books;
-  RecordReader records(segments, work, query_number);
-  auto logged = co_await records.read(owned.history, query);
-  if (!logged) co_return not_now(logged.error());
-  page.credits = std::move(*logged);
   const auto next = [&] { return query.from + page.credits.size(); };
   const auto add = [&](const std::vector<ReceivedCredit>& credits, std::uint64_t from) {
     for (std::uint64_t i = next() - from; i < credits.size() && page.credits.size() < limit; ++i)

@@ -1,9 +1,8 @@
-// Reads pages of an account's history. Its sources, from oldest to newest, are WAL records in the legacy index, books,
-// and the shard's journal.
+// Reads pages of an account's history. The older part is in books, and the newest in the shard's journal.
 #pragma once
 
 #include "books/library.h"
-#include "worker/requests/legacy/record_reader.h"
+#include "protocol/messages.h"
 #include "worker/state/page_work.h"
 #include "worker/state/shard_table.h"
 
@@ -13,7 +12,6 @@ namespace zef::worker {
 // shard may move. The other references must outlive the read.
 struct PageReader {
   const ServedShard& owned;
-  ledger::SegmentCache& segments;
   books::Library& library;
   const protocol::NetworkId& network;
   PageWork& work;

@@ -77,11 +77,5 @@ TEST_F(HistoryReaderTest, a_page_ends_at_its_size_in_the_journal_in_books_and_in
   EXPECT_EQ(page(net.uid(0), 0).more_from, SequenceNumber(256)) << "a page holds at least one proof";
 }
 
-TEST_F(HistoryReaderTest, a_page_ends_at_its_size_in_a_legacy_store) {
-  validator.use_format(ledger::StoreFormat::places);
-  execute_long_history();
-  expect_two_pages();
-}
-
 }  // namespace
 }  // namespace zef::worker

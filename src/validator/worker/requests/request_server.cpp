@@ -73,9 +73,7 @@ void RequestServer::sum_totals(Caller caller, ByteView call) {
 }
 
 Task<> RequestServer::learn_epochs(Caller caller, ShowEpochs shown) {
-  Answer answer = Refused{NotSupportedYet{"epoch changes (an earlier release may still serve its store)"}};
-  const auto refreshed = co_await parts_.books.refresh_format();
-  if (refreshed && parts_.books.writes_epochs()) answer = co_await parts_.epochs.take(std::move(shown));
+  const Answer answer = co_await parts_.epochs.take(std::move(shown));
   if (!parts_.stopped) respond(caller, codec::encode(answer));
 }
 
@@ -129,8 +127,6 @@ void RequestServer::release() {
   if (parts_.stopped) return;
   const Stage before = parts_.stages.enter(Stage::send);
   slow_if_before_ = log::enabled(log::Level::debug) ? MonotonicTime::max() : parts_.executor.now() - slow_from;
-  for (; !notes_.empty() && notes_.front().number < log_->confirmed(); notes_.pop_front())
-    index_history(notes_.front());
   const ledger::RecordNumber releasable = watermark_->releasable();
   releases_.release(releasable, [this](Release item) { leave(item); });
   parts_.stages.enter(before);
@@ -163,14 +159,6 @@ void RequestServer::respond_when_durable(Caller caller, const Answer& answer) {
   if (!releases_.has_space_for(body.size())) body = encoded_refusal(Overloaded{retry_after_ms});
   releases_.push(log_->appended(), ClientAnswer{caller, std::move(body)});
   release();
-}
-
-void RequestServer::index_history(const HistoryNote& note) {
-  ServedShard* owned = parts_.shards.find(note.shard);
-  if (owned == nullptr) owned = handlers_.find_leaving(note.shard);
-  if (owned == nullptr) return;  // the new owner replays the WAL
-  const auto position = log_->position_of(note.number);
-  owned->history.note({.worker = parts_.self, .slot = position.slot, .index = position.index}, note.record);
 }
 
 // Logs a response, its latency and the newest durable slot. Refusals name no account, so the balancer logs them.
@@ -233,10 +221,8 @@ void RequestServer::open(ValidatorIndex validator, ledger::Wal& log, ledger::Wat
                                              .shards = parts_.shards,
                                              .log = log,
                                              .releases = releases_,
-                                             .notes = notes_,
                                              .delivery = delivery_,
                                              .stages = parts_.stages,
-                                             .books = parts_.books,
                                              .lost_votes = parts_.lost_votes,
                                              .epochs = parts_.epochs,
                                              .cold = cold_,
@@ -273,7 +259,6 @@ EquivocationChecker::Parts RequestServer::equivocation_parts() {
     schedule_tick();
   };
   return {.executor = parts_.executor,
-          .segments = parts_.segments,
           .books = parts_.books,
           .network = parts_.network,
           .shards = parts_.shards,
@@ -290,7 +275,6 @@ HistoryQueue::Parts RequestServer::history_parts() {
     schedule_tick();
   };
   return {.executor = parts_.executor,
-          .segments = parts_.segments,
           .books = parts_.books,
           .network = parts_.network.id,
           .shards = parts_.shards,

@@ -38,7 +38,6 @@ class RequestServer {
     ShardTable& shards;
     StageClock& stages;
     ledger::Directory& directory;
-    ledger::SegmentCache& segments;
     tables::TableReader& tables;
     BookAccess& books;
     LostVotes& lost_votes;
@@ -52,8 +51,6 @@ class RequestServer {
     std::function<void(Caller, PeerRequest)> on_command;
     std::function<void()> on_confirmed;                // the WAL has confirmed a slot
     std::function<bool(const shard::Shard&)> is_full;  // see Tick::Parts
-    // Returns a shard that has left the shard table and may come back, or nullptr.
-    std::function<ServedShard*(protocol::ShardId)> find_leaving;
   };
   // WorkerOptions describes these.
   struct Options {
@@ -109,7 +106,6 @@ class RequestServer {
   void on_delivery_result(DeliveryResult result);
   void run_tick();
   void leave(Release& item);
-  void index_history(const HistoryNote& note);
   void log_response(const ClientAnswer& answer);
   void respond(Caller caller, ByteView body);
   void respond_when_durable(Caller caller, const protocol::Answer& answer);
@@ -122,7 +118,6 @@ class RequestServer {
   StagedExecutor delivery_executor_{parts_.executor, parts_.stages, Stage::send};
   Pacer pacer_;
   ReleaseQueue releases_;
-  HistoryNotes notes_;
   EffectDelivery delivery_;
   EquivocationChecker equivocation_{equivocation_parts()};
   HistoryQueue history_{history_parts(), options_.history};

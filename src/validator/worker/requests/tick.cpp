@@ -214,8 +214,7 @@ bool Tick::has_seat(Epoch epoch) const {
 std::optional<Refusal> Tick::seat_problem(const Query& query, const shard::Shard& shard) const {
   std::optional<Epoch> epoch;
   if (const auto* submit = std::get_if<SubmitOrder>(&query)) {
-    if (!shard.is_open(submit->order.request.account)) return std::nullopt;       // the shard refuses it
-    if (submit->order.approved && !shard.supports_groups()) return std::nullopt;  // S5 comes first, for probes
+    if (!shard.is_open(submit->order.request.account)) return std::nullopt;  // the shard refuses it
     epoch = shard.votes_in(submit->order.request.account);
   }
   if (const auto* ask = std::get_if<AskStanding>(&query)) epoch = ask->epoch;
@@ -465,10 +464,7 @@ void Tick::log_records(ShardId id, ServedShard& owned, std::vector<shard::Record
     const auto number = parts_.log.append(id, owned.epoch, record_);
     if (const auto* received = std::get_if<shard::EffectsReceived>(&record); received && parts_.waiters.size() > 0)
       parts_.waiters.notify(received->effects, [this](Caller caller, const Answer& page) { answer(caller, page); });
-    if (parts_.books.writes_books())
-      owned.journal.note(number, record, executed_from, owned.shard);
-    else if (std::holds_alternative<shard::Executed>(record) || std::holds_alternative<shard::EffectsReceived>(record))
-      parts_.notes.push_back({id, number, std::move(record)});
+    owned.journal.note(number, record, executed_from, owned.shard);
   }
   parts_.stages.enter(before);
 }

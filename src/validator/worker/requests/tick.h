@@ -25,7 +25,6 @@
 #include "worker/requests/delivery.h"
 #include "worker/requests/listings.h"
 #include "worker/requests/signing.h"
-#include "worker/state/book_access.h"
 #include "worker/state/epoch_keeper.h"
 #include "worker/state/lost_votes.h"
 #include "worker/state/release.h"
@@ -46,10 +45,8 @@ class Tick {
     ShardTable& shards;
     ledger::Wal& log;
     ReleaseQueue& releases;
-    HistoryNotes& notes;
     EffectDelivery& delivery;
     StageClock& stages;
-    const BookAccess& books;
     LostVotes& lost_votes;
     EpochKeeper& epochs;
     ColdReads& cold;

@@ -14,15 +14,6 @@ void BookAccess::suspect(const protocol::Hash& book) {
   if (suspects_.insert(book).second && parts_.on_suspect) parts_.on_suspect();
 }
 
-Task<Result<void>> BookAccess::refresh_format() {
-  if (format_ >= ledger::default_format) co_return Result<void>{};  // the map shows an upgrade to format 5
-  ZEF_CO_TRY_ASSIGN(const auto& format, co_await ledger::read_format(parts_.store));
-  if (format <= format_) co_return Result<void>{};
-  format_ = format;
-  parts_.shards.for_each([this](ShardId /*id*/, ServedShard& owned) { allow_records(owned.shard); });
-  co_return Result<void>{};
-}
-
 Task<Result<void>> BookAccess::find_list(ShardId shard) {
   for (;;) {
     const ServedShard* owned = parts_.shards.find(shard);

@@ -66,15 +66,6 @@ struct EffectsOut {
 };
 using Release = std::variant<ClientAnswer, PeerAnswer, HistoryRead, EffectsOut>;
 
-// A record for the legacy history index, in stores without books. It is not output, so it waits only for the WAL and
-// never for the watermark: a checkpoint expects every confirmed record in the index.
-struct HistoryNote {
-  protocol::ShardId shard;
-  ledger::RecordNumber number = 0;
-  shard::Record record;
-};
-using HistoryNotes = std::deque<HistoryNote>;
-
 class ReleaseQueue {
  public:
   // Responses under one signature. They are released once they are both durable and signed. Later entries do not wait

@@ -8,7 +8,6 @@
 #include "books/journal.h"
 #include "ledger/checkpoint.h"
 #include "shard/shard.h"
-#include "worker/state/legacy/history.h"
 
 namespace zef::worker {
 
@@ -24,7 +23,6 @@ struct ExecutionTotals {
 struct ServedShard {
   shard::Shard shard;
   std::uint64_t epoch = 0;  // the shard epoch in the map, stored in every record
-  History history;          // legacy index of the records that are in no book
   std::uint64_t work = 0;   // messages handled
   books::Journal journal;   // history since the last checkpoint
   // The books in the newest checkpoint. If `listed_in` is set, the list must first be read from that checkpoint.

@@ -1,4 +1,4 @@
-// Two workers on a store of format 5 with an external anchor, and ways to damage that store.
+// Two workers on a store with an external anchor, and ways to damage that store.
 #pragma once
 
 #include <gmock/gmock.h>

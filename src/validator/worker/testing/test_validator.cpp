@@ -17,14 +17,6 @@ TestValidator::TestValidator(const protocol::testing::TestNetwork& network, std:
   ZEF_CHECK(made);
 }
 
-void TestValidator::use_format(ledger::StoreFormat format) {
-  auto store = store::make_memory_store(executor_, bucket_);
-  if (format == ledger::StoreFormat::books)
-    ZEF_CHECK(executor_.run_until(ledger::raise_format(*store)));
-  else
-    ZEF_CHECK(executor_.run_until(store->del(ledger::format_key())));
-}
-
 Result<void> TestValidator::try_start(const std::string& name) {
   crash(name);
   Running& running = workers_[name];

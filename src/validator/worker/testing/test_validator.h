@@ -44,8 +44,6 @@ class TestValidator {
   using WrapStore = std::function<std::unique_ptr<store::ObjectStore>(std::unique_ptr<store::ObjectStore>)>;
   void wrap_stores(WrapStore wrap) { wrap_ = std::move(wrap); }
   [[nodiscard]] ledger::MapSnapshot map();
-  // The bucket becomes one of an earlier release, before anything starts; or all workers have come to read books.
-  void use_format(ledger::StoreFormat format);
 
  private:
   struct Running {

@@ -51,13 +51,6 @@ void replace(BookList& books, std::span<const BookName> part, const std::optiona
 Bookkeeper::Bookkeeper(Parts parts, Options options)
     : BookAccess(std::move(parts), options.memory_bytes), options_(options) {}
 
-Task<Result<void>> Bookkeeper::declare_format(ValidatorIndex validator) {
-  ZEF_CHECK(parts_.shards.size() == 0);  // allow_records() is not applied to existing shards here
-  validator_ = validator;
-  ZEF_CO_TRY_SET(format_, co_await ledger::declare_format(parts_.store, parts_.self));
-  co_return Result<void>{};
-}
-
 Task<Result<std::optional<BookName>>> Bookkeeper::put(std::size_t group, books::WrittenBook book, std::uint32_t tier,
                                                       std::uint32_t number) {
   const BookName name{parts_.self, number, tier, book.bytes.size(), book.index_bytes, book.hash};
@@ -69,7 +62,7 @@ Task<Result<std::optional<BookName>>> Bookkeeper::put(std::size_t group, books::
 
 Task<Result<std::optional<BookName>>> Bookkeeper::write_journals(std::size_t group, const std::vector<Saved>& saved,
                                                                  BookLists& lists, std::uint32_t& next_number) {
-  books::BookWriter writer = writer_for(group, 0);
+  books::BookWriter writer({parts_.network, validator_, static_cast<std::uint32_t>(group), 0});
   std::size_t entries = 0;
   for (const Saved& one : saved) {
     ZEF_CHECK(ledger::group_of(one.shard) == group);  // readers search the books of the shard's group
@@ -90,34 +83,13 @@ Task<Result<std::optional<BookName>>> Bookkeeper::write_journals(std::size_t gro
   co_return co_await put(group, std::move(writer).finish(), 0, next_number++);
 }
 
-books::BookWriter Bookkeeper::writer_for(std::size_t group, std::uint32_t tier) const {
-  return books::BookWriter({parts_.network, validator_, static_cast<std::uint32_t>(group), tier});
-}
-
-Task<Result<std::optional<BookName>>> Bookkeeper::write_converted(std::size_t group,
-                                                                  std::vector<books::AccountSegment> segments,
-                                                                  std::uint32_t& next_number) {
-  std::ranges::sort(segments, {},
-                    [](const books::AccountSegment& it) { return std::pair(shard_of(it.account), it.account); });
-  books::BookWriter writer = writer_for(group, converted_tier);
-  for (std::size_t done = 0; const books::AccountSegment& segment : segments) {
-    writer.add(segment);
-    if (writer.bytes() < done + work_per_iteration) continue;
-    done = writer.bytes();
-    co_await next_iteration(parts_.executor);
-  }
-  if (writer.empty()) co_return std::nullopt;
-  ++metrics_.written;
-  co_return co_await put(group, std::move(writer).finish(), converted_tier, next_number++);
-}
-
 // `listed`: how many books their list has.
 bool Bookkeeper::may_compact(std::span<const BookName> run, std::size_t listed) const {
   const auto fits = [&](const BookName& book) {
     return book.tier == run.front().tier && !suspects_.contains(book.hash);
   };
   if (!std::ranges::all_of(run, fits)) return false;
-  return !public_ || listed > unpublished_max || is_converted(run.front()) ||
+  return !public_ || listed > unpublished_max || ledger::is_converted(run.front()) ||
          std::ranges::all_of(run, [this](const BookName& book) { return public_->contains(book.hash); });
 }
 
@@ -217,7 +189,6 @@ Task<Result<void>> Bookkeeper::compact(std::size_t group, Run run, BookLists& li
 }
 
 Task<Result<BookLists>> Bookkeeper::write(std::size_t group, std::vector<Saved> saved, std::uint32_t& next_number) {
-  ZEF_CHECK(writes_books());  // an earlier release may have to read this checkpoint
   ZEF_COSTLY_CHECK(std::ranges::is_sorted(saved, {}, &Saved::shard));  // a book is sorted by shard
   for (const Saved& one : saved) ZEF_CO_TRY(co_await find_list(one.shard));
   BookLists lists;

@@ -31,8 +31,8 @@ class Bookkeeper : public BookAccess {
   };
   Bookkeeper(Parts parts, Options options);
 
-  // Call at start-up, before this worker owns any shard.
-  Task<Result<void>> declare_format(protocol::ValidatorIndex validator);
+  // Call before the first book is written.
+  void set_validator(protocol::ValidatorIndex validator) { validator_ = validator; }
 
   // A shard in a checkpoint. All its records below `end` are durable.
   struct Saved {
@@ -46,14 +46,6 @@ class Bookkeeper : public BookAccess {
   // Updates the shard once the shard map refers to the checkpoint with these lists.
   static void published(ServedShard& owned, const Saved& saved, const ledger::BookLists& lists);
 
-  // Books converted from legacy history (worker/upkeep/legacy/converter.h) come first in a list, and are compacted only with
-  // each other. write_converted() takes segments in any order, and returns nullopt if there are none.
-  static constexpr std::uint32_t converted_tier = 1000;
-  [[nodiscard]] static bool is_converted(const ledger::BookName& book) { return book.tier >= converted_tier; }
-  Task<Result<std::optional<ledger::BookName>>> write_converted(std::size_t group,
-                                                                std::vector<books::AccountSegment> segments,
-                                                                std::uint32_t& next_number);
-
   // Sets the books that are already published. Others are then compacted only if a list grows too long, because `zef
   // validator catch-up` can skip a compacted book only if it has read the inputs.
   void set_public(std::optional<std::set<protocol::Hash>> books) { public_ = std::move(books); }
@@ -63,7 +55,6 @@ class Bookkeeper : public BookAccess {
  private:
   Task<Result<std::optional<ledger::BookName>>> write_journals(std::size_t group, const std::vector<Saved>& saved,
                                                                ledger::BookLists& lists, std::uint32_t& next_number);
-  [[nodiscard]] books::BookWriter writer_for(std::size_t group, std::uint32_t tier) const;
   Task<Result<std::optional<ledger::BookName>>> put(std::size_t group, books::WrittenBook book, std::uint32_t tier,
                                                     std::uint32_t number);
   // Adjacent books to compact into one, and the shards that list them.

@@ -86,11 +86,6 @@ struct BookkeeperTest : testing::TwoWorkers {
     return validator.bucket()->list(prefix, "", 100'000).value().size();
   }
 
-  bool writes_books() {
-    auto store = store::make_memory_store(validator.executor(), validator.bucket());
-    return validator.executor().run_until(ledger::read_format(*store)).value() >= ledger::StoreFormat::books;
-  }
-
   std::deque<Chain> chains;
   std::map<std::size_t, std::vector<Hash>> hashes;
   std::size_t paid = 0;
@@ -144,7 +139,6 @@ TEST(Bookkeeper, merges_books_that_are_too_long_together_for_some_of_their_shard
   const protocol::testing::TestNetwork net({.accounts = 256});
   zef::testing::ManualExecutor executor;
   const auto store = store::make_memory_store(executor);
-  ASSERT_TRUE(executor.run_until(ledger::raise_format(*store)));
   constexpr std::size_t group = 0;
   std::map<ShardId, std::uint64_t> owners;
   for (std::uint64_t i = 0; i < 256 && owners.size() < 3; ++i)
@@ -162,10 +156,10 @@ TEST(Bookkeeper, merges_books_that_are_too_long_together_for_some_of_their_shard
   const ledger::WorkerId self;
   std::uint32_t number = 0;
   std::uint64_t bytes = 0;
-  const auto write_old = [&](Bookkeeper& books) {
-    std::vector<books::AccountSegment> segments;
+  const auto write_old = [&] {
+    books::BookWriter writer({net.id(), {}, group, ledger::converted_tier});
     for (auto& [shard, chain] : chains) {
-      books::AccountSegment& segment = segments.emplace_back();
+      books::AccountSegment segment;
       segment.account = chain.account();
       segment.executed_from = chain.sequence_number();
       for (int i = 0; i < 24; ++i) {
@@ -174,17 +168,17 @@ TEST(Bookkeeper, merges_books_that_are_too_long_together_for_some_of_their_shard
           requests.push_back(chain.next(pay(net.uid(n * 31 % 64), 1 + n * 7919 % 100'003)));
         segment.executed.push_back(books::certified_of(net.chain_proof(requests), {}));
       }
+      writer.add(segment);
     }
-    const auto book = executor.run_until(books.write_converted(group, std::move(segments), number));
-    ASSERT_TRUE(book && *book);
-    bytes += (*book)->bytes;
-    for (const auto& [shard, account] : owners) shards.find(shard)->books.push_back(**book);
+    const books::WrittenBook book = std::move(writer).finish();
+    const ledger::BookName name{self, number++, ledger::converted_tier, book.bytes.size(), book.index_bytes, book.hash};
+    ASSERT_TRUE(executor.run_until(ledger::put_book(executor, *store, group, name, store::content(book.bytes))));
+    bytes += name.bytes;
+    for (const auto& [shard, account] : owners) shards.find(shard)->books.push_back(name);
   };
-  Bookkeeper writer({executor, *store, self, net.id(), shards}, {});
-  for (int i = 0; i < 2; ++i) write_old(writer);
+  for (int i = 0; i < 2; ++i) write_old();
 
   Bookkeeper books({executor, *store, self, net.id(), shards}, {.compact_from = 2, .merged_bytes_max = bytes * 2 / 3});
-  ASSERT_TRUE(executor.run_until(books.refresh_format()));
   Chain& newest = chains.begin()->second;
   shards.find(chains.begin()->first)
       ->journal.note(0, shard::Executed{net.proof(newest.next(pay(net.uid(1), 1)))}, {},
@@ -201,54 +195,6 @@ TEST(Bookkeeper, merges_books_that_are_too_long_together_for_some_of_their_shard
       EXPECT_TRUE(found && *found) << at;
     }
   }
-}
-
-TEST_F(BookkeeperTest, a_store_of_an_earlier_release_gets_books_once_every_worker_reads_them) {
-  validator.use_format(ledger::StoreFormat::places);
-  validator.start_all();
-  pay_for_a_while(120);
-  EXPECT_EQ(objects("books/"), 0U);
-  pay_for_a_while(200);  // for longer than the grace period
-  EXPECT_TRUE(writes_books());
-  pay_for_a_while(150);
-  EXPECT_GT(objects("books/"), 0U);
-  expect_whole_past();
-  validator.start_all();
-  pay_for_a_while(150);
-  expect_whole_past();
-}
-
-TEST_F(BookkeeperTest, what_earlier_releases_saved_comes_into_books_whoever_dies_meanwhile) {
-  validator.use_format(ledger::StoreFormat::places);
-  validator.options().conversion = {.pause = milliseconds(300), .book_bytes = 4000};
-  validator.options().garbage_grace = std::chrono::hours(1);
-  validator.start_all();
-  pay_for_a_while(400);
-  validator.use_format(ledger::StoreFormat::books);
-  std::uint64_t converted = 0;
-  for (int i = 0; i < 10; ++i) {
-    validator.start(i % 2 == 0 ? "w0" : "w1");
-    pay_for_a_while(11 + i * 5);
-    expect_whole_past();
-    converted += validator.find("w0")->converted_shards();
-  }
-  validator.executor().advance(seconds(60));
-  EXPECT_GT(converted, 2U);
-  for (const std::string& key : validator.bucket()->list("archive/", "", 10'000).value())
-    ASSERT_TRUE(validator.bucket()->del(key));
-  validator.start_all();
-  expect_whole_past();
-}
-
-TEST_F(BookkeeperTest, an_owner_of_an_earlier_release_keeps_the_format) {
-  validator.use_format(ledger::StoreFormat::places);
-  validator.start_all();
-  const std::string declared = ledger::worker_format_key(validator.find("w1")->id());
-  auto store = store::make_memory_store(validator.executor(), validator.bucket());
-  ASSERT_TRUE(validator.executor().run_until(store->del(declared)));  // as one that knows nothing of formats
-  pay_for_a_while(500);
-  EXPECT_FALSE(writes_books());
-  EXPECT_EQ(objects("books/"), 0U);
 }
 
 TEST_F(BookkeeperTest, old_requests_are_compared_with_books) {

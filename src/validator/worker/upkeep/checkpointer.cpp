@@ -24,7 +24,6 @@ constexpr std::size_t sections_max = 256;
 std::size_t unpacked_bytes(const ledger::CheckpointPart& part) {
   std::size_t bytes = 0;
   for (const ledger::PackedSection& packed : part.state) bytes += packed.section.unpacked;
-  for (const ledger::PackedSection& packed : part.history) bytes += packed.section.unpacked;
   return bytes;
 }
 
@@ -177,11 +176,9 @@ Checkpointer::Taken Checkpointer::take(protocol::ShardId id, ServedShard& owned,
   taken.whole = chain.broken || chain.objects.empty() || chain.objects.size() + 1 >= ledger::checkpoint_objects_max ||
                 chain.changes_bytes > chain.whole_bytes / 2 || owned.shard.needs_whole();
   chain.broken = true;  // until it is published
-  if (parts_.books != nullptr && parts_.books->writes_books()) owned.shard.forget_old_requests();
+  owned.shard.forget_old_requests();
   shard::Shard::Snapshot snapshot = taken.whole ? owned.shard.take_whole() : owned.shard.take_changes();
-  taken.accounts = std::move(snapshot.accounts);
-  ZEF_COSTLY_CHECK(std::ranges::is_sorted(taken.accounts));  // History::load() refuses any other order
-  ZEF_CHECK(!owned.shard.changed());                         // the next increment starts at this snapshot
+  ZEF_CHECK(!owned.shard.changed());  // the next increment starts at this snapshot
   taken.part = {.shard = id, .epoch = owned.epoch, .whole = taken.whole};
   state = std::move(snapshot.bytes);
   ++(taken.whole ? metrics_.whole_shards : metrics_.changed_shards);
@@ -207,41 +204,6 @@ Task<> Checkpointer::pack_state(std::vector<Taken>& all, Bytes state) {
   }
 }
 
-// Saves the history index up to the snapshot. In a full save, complete parts become pieces, which later saves reuse
-// even if this one fails.
-Task<Result<void>> Checkpointer::save_history(Taken& taken) {
-  ZEF_CHECK(taken.at);  // the index is cut at the position of the snapshot
-  History::Save save{.accounts = std::move(taken.accounts),
-                     .whole = taken.whole,
-                     .self = parts_.self,
-                     .end = *taken.at,
-                     .part_bytes = options_.piece_bytes};
-  for (;;) {
-    ServedShard* owned = find(taken);
-    if (owned == nullptr) co_return Result<void>{};
-    const MonotonicTime began = parts_.executor.now();
-    ledger::PackedSection packed = ledger::pack(owned->history.save_part(save));
-    count_stall(began);
-    if (save.ended() || !taken.whole) {
-      taken.part.history.push_back(std::move(packed));
-    } else {
-      const ledger::Section piece = packed.section;
-      ++metrics_.pieces;
-      metrics_.bytes += piece.length;
-      ZEF_CO_TRY(
-          co_await ledger::put_piece(parts_.executor, parts_.store, ledger::group_of(taken.shard), std::move(packed)));
-      owned = find(taken);
-      if (owned == nullptr) co_return Result<void>{};
-      owned->history.keep_as_piece(save, piece);
-    }
-    if (save.ended()) break;
-    co_await next_iteration(parts_.executor);
-  }
-  if (taken.whole) taken.part.pieces = find(taken)->history.pieces();
-  co_await next_iteration(parts_.executor);
-  co_return Result<void>{};
-}
-
 // The WAL position of record `end`. All earlier records must be confirmed.
 ledger::LogPosition Checkpointer::position_of(ledger::RecordNumber end) const {
   if (end == parts_.log.confirmed()) return {parts_.log.slots_confirmed(), 0};  // none of it is written yet
@@ -263,10 +225,9 @@ Task<Result<std::vector<Checkpointer::Taken>>> Checkpointer::take_group(std::siz
     count_stall(began);
     if (!all.back().nothing_new) co_await pack_state(all, std::move(state));
   }
-  ZEF_CO_TRY(co_await note_all());
+  ZEF_CO_TRY(co_await parts_.log.drain());
+  if (!parts_.note_confirmed()) co_return fail(ErrorKind::cancelled, "this worker has stopped");
   locate(all);
-  for (Taken& taken : all)
-    if (!taken.nothing_new) ZEF_CO_TRY(co_await save_history(taken));
   std::erase_if(all, [this](const Taken& taken) { return find(taken) == nullptr; });
   co_return all;
 }
@@ -286,12 +247,6 @@ struct Checkpointer::Saving {
   Checkpointer& checkpointer;
   std::size_t group;
 };
-
-Task<Result<void>> Checkpointer::note_all() {
-  ZEF_CO_TRY(co_await parts_.log.drain());
-  if (!parts_.note_confirmed()) co_return fail(ErrorKind::cancelled, "this worker has stopped");
-  co_return Result<void>{};
-}
 
 void Checkpointer::save_whole(protocol::ShardId shard) {
   chains_[shard].broken = true;
@@ -332,7 +287,7 @@ Task<Result<void>> Checkpointer::save(std::size_t group) {
   const ledger::RecordNumber records = parts_.log.confirmed();
 
   ZEF_CO_TRY_ASSIGN(const auto& books, co_await write_books(group, taken));
-  if (books) std::erase_if(taken, [&](const Taken& it) { return !books->contains(it.shard); });
+  std::erase_if(taken, [&](const Taken& it) { return !books.contains(it.shard); });
   std::vector<ledger::CheckpointPart> parts;
   for (Taken& it : taken) {
     if (it.nothing_new) continue;
@@ -347,8 +302,8 @@ Task<Result<void>> Checkpointer::save(std::size_t group) {
     parts.clear();
     if (bytes->size() > store::object_size_max / 2)
       log::error("worker",
-                 "the checkpoint of group {} has {} MiB, and cannot be saved beyond {} MiB: run 'zef store upgrade' so "
-                 "that idle accounts cool, or add workers (docs/operate/sizing.md)",
+                 "the checkpoint of group {} has {} MiB, and cannot be saved beyond {} MiB: let idle accounts "
+                 "cool, or add workers (docs/operate/sizing.md)",
                  group, bytes->size() >> 20, store::object_size_max >> 20);
     for (const Taken& it : taken) sizes_[group][*object] += it.unpacked_bytes;
     ++metrics_.objects;
@@ -373,19 +328,14 @@ Task<Result<void>> Checkpointer::await_anchor(ledger::RecordNumber records) {
   co_return fail(ErrorKind::unavailable, "the anchor has not confirmed this worker's watermark");
 }
 
-// Empty if the store's format has no books.
-Task<Result<std::optional<ledger::BookLists>>> Checkpointer::write_books(std::size_t group,
-                                                                         const std::vector<Taken>& taken) {
-  if (parts_.books == nullptr || !parts_.books->writes_books()) co_return std::nullopt;
+Task<Result<ledger::BookLists>> Checkpointer::write_books(std::size_t group, const std::vector<Taken>& taken) {
   std::vector<Bookkeeper::Saved> saved;
   for (const Taken& it : taken) saved.push_back({it.shard, it.end});
-  ZEF_CO_TRY_ASSIGN(auto& lists, co_await parts_.books->write(group, std::move(saved), next_number_));
-  co_return std::move(lists);
+  return parts_.books.write(group, std::move(saved), next_number_);
 }
 
 Task<Result<void>> Checkpointer::publish(std::size_t group, std::vector<Taken> taken,
-                                         std::optional<ledger::CheckpointName> object,
-                                         const std::optional<ledger::BookLists>& books) {
+                                         std::optional<ledger::CheckpointName> object, const ledger::BookLists& books) {
   std::vector<ledger::NewCheckpoint> publications;
   std::map<protocol::ShardId, Chain> next;
   std::vector<const Taken*> listed;  // of which the map will name the new object
@@ -406,7 +356,7 @@ Task<Result<void>> Checkpointer::publish(std::size_t group, std::vector<Taken> t
     std::vector<ledger::CheckpointName> objects = chain.objects;
     if (it.nothing_new && !objects.empty() && objects.size() < ledger::checkpoint_objects_max) {
       // Unchanged shards need the new list too, as their books may have been compacted.
-      if (object && books) chain.listing = *object;
+      if (object) chain.listing = *object;
       if (chain.listing) objects.push_back(*chain.listing);
     }
     if (object && !objects.empty() && objects.back() == *object) listed.push_back(&it);
@@ -422,9 +372,9 @@ Task<Result<void>> Checkpointer::publish(std::size_t group, std::vector<Taken> t
                                                         std::move(publications));
   if (parts_.on_unexpected_map && (done ? done->size() < taken.size() : ledger::is_damage(done.error())))
     parts_.on_unexpected_map(group);
-  if (!done && books && object) {
+  if (!done && object) {
     ZEF_CHECK(!in_doubt_[group]);  // save() has settled the previous one
-    InDoubt doubt{.object = *object, .books = *books};
+    InDoubt doubt{.object = *object, .books = books};
     for (const Taken* it : listed) doubt.shards.push_back({it->epoch, {it->shard, it->end}});
     in_doubt_[group] = std::move(doubt);
   }
@@ -435,7 +385,7 @@ Task<Result<void>> Checkpointer::publish(std::size_t group, std::vector<Taken> t
     ServedShard* owned = find(*it);
     if (owned == nullptr || std::ranges::find(*done, it->shard) == done->end()) continue;
     owned->saved_tables = it->tables;
-    if (books) Bookkeeper::published(*owned, {it->shard, it->end}, *books);
+    Bookkeeper::published(*owned, {it->shard, it->end}, books);
   }
   co_return Result<void>{};
 }

@@ -5,7 +5,7 @@
 // only retains more WAL, and counts as a save in oldest_save(). Explicit saves are never skipped.
 //
 // Each shard's snapshot is taken in one iteration of the event loop, so the stall is proportional to its changed
-// accounts, or to all of them for a full snapshot. Compression and the legacy history index run in slices. A snapshot
+// accounts, or to all of them for a full snapshot. Compression runs in slices. A snapshot
 // reflects exactly the records appended before it. It is stored once they are durable, then committed to the shard map.
 //
 // Thread rule: one executor.
@@ -30,12 +30,11 @@ class Checkpointer {
     Duration every = std::chrono::seconds(30);  // per group; zero also disables the final save
     std::uint64_t log_bytes = 256U << 20;       // WAL growth that triggers an early save
     std::uint64_t log_slots = 0;                // likewise in slots, which a takeover reads; zero: no limit
-    std::size_t piece_bytes = 512U << 10;       // legacy history compressed without yielding
     // WAL growth after which even an unchanged group is saved. Zero: never skip a save.
     std::uint64_t skipped_slots_max = 128;
   };
-  // All must outlive this. `note_confirmed` updates the history indexes to the newest durable record, or returns false
-  // if the worker has stopped.
+  // All must outlive this. `note_confirmed` releases the output of the durable records, or returns false if the
+  // worker has stopped.
   struct Parts {
     Executor& executor;
     store::ObjectStore& store;
@@ -44,14 +43,13 @@ class Checkpointer {
     ShardTable& shards;
     ledger::Wal& log;
     std::function<bool()> note_confirmed;
-    Bookkeeper* books = nullptr;                                 // nullptr: index history by WAL position
+    Bookkeeper& books;
     std::function<void(std::size_t group)> on_unexpected_map{};  // the group is damaged, or names another owner
     ledger::WatermarkWriter* watermark = nullptr;
   };
   struct Metrics {
     std::uint64_t objects = 0, whole_shards = 0, changed_shards = 0, bytes = 0, failures = 0;
-    std::uint64_t pieces = 0;  // legacy history objects; included in `bytes`
-    Duration stall_max{};      // longest stall of the event loop
+    Duration stall_max{};  // longest stall of the event loop
   };
 
   // A shard's checkpoint objects, as listed in the shard map.
@@ -78,8 +76,6 @@ class Checkpointer {
   // Saves this worker's shards in the group, after any save of that group that is in progress.
   Task<Result<void>> save(std::size_t group);
   Task<Result<void>> save_all();  // concurrently
-  // Waits until all records appended so far are durable and in the history indexes.
-  Task<Result<void>> note_all();
   // Blocks saves of the group while the result exists. The next save includes any changes to its book lists.
   Task<Result<std::shared_ptr<void>>> hold_saves(std::size_t group);
   // Forces a full snapshot in the shard's next save.
@@ -101,7 +97,6 @@ class Checkpointer {
     std::optional<ledger::LogPosition> at;  // the WAL position of `end`, once durable
     bool nothing_new = false;               // only the position advances
     bool whole = false;
-    std::vector<protocol::Uid> accounts;
     std::vector<shard::TableName> tables;
     ledger::CheckpointPart part;
     std::size_t unpacked_bytes = 0;  // of `part`, which is moved into the object
@@ -130,14 +125,13 @@ class Checkpointer {
   Taken take(protocol::ShardId id, ServedShard& owned, Bytes& state);
   void locate(std::vector<Taken>& all) const;
   Task<> pack_state(std::vector<Taken>& all, Bytes state);
-  Task<Result<void>> save_history(Taken& taken);
   ServedShard* find(const Taken& taken) { return parts_.shards.find(taken.shard, taken.epoch); }
   [[nodiscard]] ledger::LogPosition position_of(ledger::RecordNumber end) const;
   Task<Result<std::vector<Taken>>> take_group(std::size_t group);
   Task<Result<void>> await_anchor(ledger::RecordNumber records);
   Task<Result<void>> publish(std::size_t group, std::vector<Taken> taken, std::optional<ledger::CheckpointName> object,
-                             const std::optional<ledger::BookLists>& books);
-  Task<Result<std::optional<ledger::BookLists>>> write_books(std::size_t group, const std::vector<Taken>& taken);
+                             const ledger::BookLists& books);
+  Task<Result<ledger::BookLists>> write_books(std::size_t group, const std::vector<Taken>& taken);
   void count_stall(MonotonicTime began);
 
   Parts parts_;

@@ -7,7 +7,6 @@
 #include "base/testing/manual_executor.h"
 #include "base/testing/seeded_rng.h"
 #include "ledger/testing/crashing_store.h"
-#include "ledger/upgrade.h"
 #include "store/forwarding_store.h"
 #include "store/memory_store.h"
 #include "worker/testing/test_validator.h"
@@ -239,7 +238,6 @@ TEST_F(CheckpointerTest, an_idle_worker_writes_nothing) {
 }
 
 TEST_F(CheckpointerTest, old_slots_are_deleted_and_their_history_is_still_served) {
-  validator.use_format(ledger::StoreFormat::places);
   validator.options().garbage_grace = seconds(20);
   validator.options().checkpoints.every = seconds(4);
   for (int generation = 0; generation < 3; ++generation) {
@@ -255,39 +253,11 @@ TEST_F(CheckpointerTest, old_slots_are_deleted_and_their_history_is_still_served
   for (std::size_t i = 0; i < accounts; ++i) pasts.push_back(past(i));
   const auto objects = validator.bucket()->list("workers/", "", 100'000).value().size();
   validator.executor().advance(seconds(60));
-  EXPECT_GT(validator.find("w0")->metrics().garbage.archives, 0U);
+  EXPECT_GT(validator.find("w0")->metrics().garbage.slots, 0U);
   EXPECT_LT(validator.bucket()->list("workers/", "", 100'000).value().size(), objects / 2);
   validator.start_all();  // with nothing in its cache
   EXPECT_EQ(states(), before);
   for (std::size_t i = 0; i < accounts; ++i) EXPECT_EQ(past(i), pasts[i]);
-  expect_supply();
-}
-
-// As if each account were a busy merchant.
-TEST_F(CheckpointerTest, history_in_pieces_is_written_once_and_served_after_each_restart) {
-  validator.use_format(ledger::StoreFormat::places);
-  validator.options().checkpoints = {.every = seconds(4), .piece_bytes = 1};
-  for (int generation = 0; generation < 4; ++generation) {
-    validator.start_all();
-    for (std::size_t i = 0; i < 80; ++i) {
-      pay_next(i % accounts);
-      validator.executor().advance(std::chrono::milliseconds(100));
-    }
-  }
-  ASSERT_TRUE(validator.settle());
-  validator.executor().advance(seconds(9));
-  const auto pieces = validator.bucket()->list("history/", "", 10'000).value().size();
-  EXPECT_GT(pieces, 100U);
-  EXPECT_LE(pieces, 2U * 4 * 80) << "one for each payment and each credit";
-  const auto before = states();
-  std::vector<std::pair<std::vector<Proof>, std::vector<ReceivedCredit>>> pasts;
-  for (std::size_t i = 0; i < accounts; ++i) pasts.push_back(past(i));
-  validator.start_all();
-  EXPECT_EQ(states(), before);
-  for (std::size_t i = 0; i < accounts; ++i) {
-    EXPECT_EQ(past(i), pasts[i]);
-    EXPECT_EQ(pasts[i].second.size(), before[i]->received);
-  }
   expect_supply();
 }
 
@@ -297,59 +267,6 @@ struct OneWorkerTest : CheckpointerTest {
 };
 
 TEST_F(OneWorkerTest, killed_at_any_request_of_its_last_checkpoint_loses_nothing) { kill_at_any_request(); }
-
-TEST_F(OneWorkerTest, killed_between_two_pieces_of_history_loses_nothing) {
-  validator.use_format(ledger::StoreFormat::places);
-  validator.options().checkpoints.piece_bytes = 1;
-  kill_at_any_request();
-  EXPECT_GT(validator.bucket()->list("history/", "", 10'000).value().size(), 10U);
-}
-
-class SlowWatermarkStore final : public store::ForwardingStore {
- public:
-  SlowWatermarkStore(store::StoreRef inner, Executor& executor)
-      : ForwardingStore(std::move(inner)), executor_(executor) {}
-  Task<store::StoreResult<store::PutIfMatch>> put_if_match(std::string key, store::Content bytes,
-                                                           store::Tag tag) override {
-    if (key.contains("watermarks/")) co_await sleep_for(executor_, seconds(3));
-    co_return co_await inner_->put_if_match(std::move(key), std::move(bytes), std::move(tag));
-  }
-  Task<store::StoreResult<std::optional<store::Object>>> get(std::string key,
-                                                             std::optional<store::Range> range) override {
-    if (key.contains("watermarks/")) co_await sleep_for(executor_, seconds(3));
-    co_return co_await inner_->get(std::move(key), range);
-  }
-
- private:
-  Executor& executor_;
-};
-
-// After a live upgrade, the worker has a watermark, but still keeps history in the index of format 1.
-TEST_F(OneWorkerTest, a_checkpoint_indexes_history_that_waits_for_the_watermark) {
-  auto& executor = validator.executor();
-  validator.use_format(ledger::StoreFormat::places);
-  validator.options().checkpoints.every = seconds(1);
-  validator.options().garbage_grace = Duration::zero();  // the collector would notice the new format
-  validator.wrap_stores([&](std::unique_ptr<store::ObjectStore> inner) {
-    return std::make_unique<SlowWatermarkStore>(std::move(inner), executor);
-  });
-  Worker& worker = validator.start("w0");
-  zef::testing::SeededRng rng(1);
-  const auto store = store::make_memory_store(executor, validator.bucket());
-  ASSERT_TRUE(executor.run_until(ledger::upgrade_store(executor, *store, rng)));
-  for (std::size_t i = 0; i < accounts; i += 2) {
-    executor.advance(2 * validator.options().watermark.lease);  // the next output must wait for a new lease
-    pay_next(i);
-  }
-  ASSERT_TRUE(executor.run_until(worker.drain()));
-
-  validator.start("w0");
-  for (std::size_t i = 0; i < accounts; i += 2) {
-    const Answer received = validator.ask(QueryReceived{net.uid(i + 1), 0, 1});
-    ASSERT_TRUE(std::holds_alternative<ReceivedPage>(received)) << i;
-    EXPECT_EQ(std::get<ReceivedPage>(received).credits.size(), 1U);
-  }
-}
 
 void OneWorkerTest::kill_at_any_request() {
   CrashingStore* crashing = nullptr;
@@ -386,47 +303,38 @@ void OneWorkerTest::kill_at_any_request() {
   EXPECT_GT(at, 40U);
 }
 
-// Saving the past of a merchant takes thousands of turns, in which the log goes on: the next shard's state still
-// belongs to the place where it was taken.
+// Saving a group takes many turns, in which the log goes on: the first shard's state still belongs
+// to the place where it was taken.
 TEST(CheckpointerAlone, knows_its_places_after_more_slots_than_the_log_remembers) {
   zef::testing::ManualExecutor executor;
   zef::testing::SeededRng rng(1);
-  const auto store = store::make_memory_store(executor);
+  const auto store = store::make_memory_store(executor, std::make_shared<store::MemoryState>(), {.immediate = true});
   const TestNetwork net;
-  const Uid merchant = net.uid(0);
-  const std::size_t group = ledger::group_of(shard_of(merchant));
-  const ShardId last(static_cast<std::uint16_t>(group * 64 + 63));
-  ASSERT_NE(shard_of(merchant), last);
+  const ShardId first(0);
   ledger::WorkerId self;
   self.bytes.fill(1);
   ASSERT_TRUE(executor.run_until(ledger::initialise_store(*store, rng, {}, {"w0"})).has_value());
   ASSERT_TRUE(executor.run_until(ledger::begin_worker(executor, *store, rng, {self, "w0", "", ""})).has_value());
 
   ShardTable shards;
-  for (const ShardId id : {shard_of(merchant), last})
-    shards.add(id, {.shard = shard::Shard(id, net.network()), .epoch = 1, .history = {}, .work = 0});
-  ServedShard& owned = *shards.find(shard_of(merchant));
-  owned.shard.apply_genesis(net.genesis(), shard::genesis_by_shard(net.genesis())[shard_of(merchant).value()]);
-  const shard::Record credit = shard::EffectsReceived{
-      .source = {}, .first = 0, .effects = {Credit{net.uid(1), SequenceNumber(0), merchant, Amount(1)}}};
-  for (ledger::Slot slot = 0; slot < 3000; ++slot) owned.history.note({ledger::WorkerId{}, slot, 0}, credit);
-
-  ledger::Wal log(executor, *store, self, {.flush_delay = Duration::zero()});
-  log.append(last, 1, to_bytes("before"));
-  Checkpointer checkpointer({executor, *store, rng, self, shards, log, [] { return true; }}, {.piece_bytes = 1});
+  for (std::size_t i = 0; i < ledger::group_size; ++i)
+    shards.add(ledger::shard_in(0, i), {.shard = shard::Shard(ledger::shard_in(0, i), net.network()), .epoch = 1});
+  ledger::Wal log(executor, *store, self, {.flush_delay = Duration::zero(), .flush_bytes = 1, .segment_bytes_max = 1});
+  log.append(first, 1, to_bytes("before"));
+  Bookkeeper books({executor, *store, self, net.id(), shards}, {});
+  Checkpointer checkpointer({executor, *store, rng, self, shards, log, [] { return true; }, books}, {});
   TaskScope traffic;
   traffic.spawn([](Executor& its, ledger::Wal& to, ShardId shard) -> Task<> {
     for (;;) {
       co_await sleep_for(its, Duration::zero());
-      to.append(shard, 1, to_bytes("meanwhile"));
+      for (int i = 0; i < 40; ++i) to.append(shard, 1, to_bytes("meanwhile"));
     }
-  }(executor, log, last));
-  ASSERT_TRUE(executor.run_until(checkpointer.save(group)).has_value());
+  }(executor, log, first));
+  ASSERT_TRUE(executor.run_until(checkpointer.save(0)).has_value());
   EXPECT_GT(log.slots_confirmed(), 1100U);
-  EXPECT_GT(checkpointer.metrics().pieces, 2900U);
   const auto map = executor.run_until(ledger::read_map(executor, *store));
-  ASSERT_TRUE(map.has_value() && map->entries[last.value()].checkpoint);
-  EXPECT_LT(map->entries[last.value()].checkpoint->slot, 10U);
+  ASSERT_TRUE(map.has_value() && map->entries[first.value()].checkpoint);
+  EXPECT_LT(map->entries[first.value()].checkpoint->slot, 10U);
 }
 
 }  // namespace

@@ -30,16 +30,10 @@ void Cooler::start() {
   scope_.spawn(watch_memory());
 }
 
-// A range id shows that the store has format 5. Format 1 history is converted first, as that needs all accounts.
-bool Cooler::may_cool(const ServedShard& owned) const {
-  return owned.adopted.range_id() != 0 && parts_.books.writes_books() && owned.history.empty();
-}
-
 std::vector<ShardId> Cooler::candidates() const {
   std::vector<ShardId> found;
   parts_.shards.for_each([&](ShardId id, const ServedShard& owned) {
-    if (may_cool(owned) && owned.shard.working_weight() >= options_.rows_min &&
-        retry_at_[id.value()] <= parts_.executor.now())
+    if (owned.shard.working_weight() >= options_.rows_min && retry_at_[id.value()] <= parts_.executor.now())
       found.push_back(id);
   });
   return found;
@@ -51,7 +45,7 @@ Task<> Cooler::watch_memory() {
     co_await sleep_for(parts_.executor, memory_check_period);
     std::size_t bytes = 0, beside_tables = 0;
     parts_.shards.for_each([&](ShardId id, const ServedShard& owned) {
-      if (!may_cool(owned) || owned.shard.working_weight() < options_.rows_min) return;
+      if (owned.shard.working_weight() < options_.rows_min) return;
       if (retry_at_[id.value()] <= parts_.executor.now()) bytes += owned.shard.working_weight() * bytes_per_row;
       if (owned.shard.tables()) beside_tables += owned.shard.working_weight() * bytes_per_row;
     });
@@ -102,7 +96,7 @@ Task<> Cooler::begin_period() {
   std::size_t rows = 0;
   for (std::uint16_t i = 0; i < protocol::shard_count; ++i) {
     ServedShard* owned = parts_.shards.find(ShardId(i));
-    if (owned == nullptr || !may_cool(*owned)) continue;
+    if (owned == nullptr) continue;
     if (!owned->shard.tables() && owned->shard.working_weight() < options_.rows_min) continue;
     rows += owned->shard.working_count();
     auto records = owned->shard.begin_cooling_period(parts_.executor.now()).records;

@@ -5,7 +5,7 @@
 #pragma once
 
 #include "tables/compaction.h"
-#include "worker/state/book_access.h"
+#include "worker/state/shard_table.h"
 
 namespace zef::worker {
 
@@ -28,7 +28,6 @@ class Cooler {
     Rng& rng;
     tables::TableReader& reader;
     ShardTable& shards;
-    const BookAccess& books;
     std::function<void(ServedShard&, std::vector<shard::Record>)> log;
   };
   struct Metrics {
@@ -58,7 +57,6 @@ class Cooler {
   Task<> cool(protocol::ShardId id);
   Task<> wait_for_effects(std::uint64_t waiting_max);
   [[nodiscard]] bool is_garbage(const tables::TableId& table) const;
-  [[nodiscard]] bool may_cool(const ServedShard& owned) const;
   [[nodiscard]] std::vector<protocol::ShardId> candidates() const;
 
   Parts parts_;

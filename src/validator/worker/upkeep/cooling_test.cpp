@@ -2,7 +2,6 @@
 #include <gmock/gmock.h>
 
 #include "audit/testing/local_audit.h"
-#include "ledger/upgrade.h"
 #include "protocol/owned_pages.h"
 #include "protocol/testing/agreement.h"
 #include "worker/testing/two_workers.h"
@@ -71,7 +70,6 @@ struct Cooling : testing::TwoWorkers {
         [this](auto inner) { return std::make_unique<SlowBlocks>(std::move(inner), executor, reads); });
   }
   void start() {
-    ASSERT_TRUE(executor.run_until(ledger::upgrade_store(executor, *plain, rng)));
     validator.start_all();
     cool();
   }
@@ -118,15 +116,6 @@ struct Cooling : testing::TwoWorkers {
     }
   }
 };
-
-TEST_F(Cooling, nothing_cools_below_format_5) {
-  validator.start_all();
-  executor.advance(15s);
-  EXPECT_EQ(working_rows(), 16U);
-  ASSERT_TRUE(executor.run_until(ledger::upgrade_store(executor, *plain, rng)));
-  executor.advance(2min);
-  EXPECT_EQ(working_rows(), 0U);
-}
 
 TEST_F(Cooling, a_cold_query_takes_one_read_and_writes_nothing) {
   start();
@@ -202,7 +191,6 @@ TEST_F(Cooling, a_late_start_does_not_restart_a_cold_instance) {
 
 TEST_F(Cooling, a_used_account_that_a_credit_has_fetched_loads_from_an_incremental_checkpoint) {
   options.cool_after = 20s;
-  ASSERT_TRUE(executor.run_until(ledger::upgrade_store(executor, *plain, rng)));
   validator.start_all();
   execute(alice.proof(skip()));
   executor.advance(95s);

@@ -42,8 +42,7 @@ Task<Result<void>> scrub_copied(store::ObjectStore& store, std::set<std::string>
   co_return Result<void>{};
 }
 
-Task<Result<void>> scrub_ballots(store::ObjectStore& store, ledger::StoreFormat format, std::set<std::string>& found) {
-  if (format < ledger::StoreFormat::anchored) co_return note_finding(found, co_await ledger::read_ballot(store));
+Task<Result<void>> scrub_ballots(store::ObjectStore& store, std::set<std::string>& found) {
   const auto compared = co_await ledger::compare_ballots(store);
   if (compared && !compared->damage.empty())
     found.insert(compared->damage + "; the workers rewrite it from the other ballot");
@@ -86,7 +85,6 @@ Task<Result<ScrubReport>> scrub_shards(Executor& executor, store::ObjectStore& s
                                        std::vector<ledger::OwnedShard> shards,
                                        std::map<ledger::WorkerId, ledger::Slot> open_ends) {
   ScrubReport report;
-  const auto discard = [](const auto&...) { return Result<void>{}; };
   const auto list = [&](protocol::ShardId shard, const ledger::BookList& books) {
     for (const ledger::BookName& book : books) {
       const std::string key = ledger::book_key(ledger::group_of(shard), book.worker, book.number);
@@ -111,7 +109,7 @@ Task<Result<ScrubReport>> scrub_shards(Executor& executor, store::ObjectStore& s
     std::vector<ledger::OwnedShard> part;
     std::ranges::copy_if(shards, std::back_inserter(part),
                          [&](const auto& one) { return ledger::group_of(one.shard) == group; });
-    ZEF_CO_TRY(co_await ledger::load_checkpoints(executor, store, part, load, discard, list, &report.blocked));
+    ZEF_CO_TRY(co_await ledger::load_checkpoints(executor, store, part, load, list, &report.blocked));
   }
   ledger::WalComparison wals(executor, store, shards);
   ZEF_CO_TRY(co_await ledger::replay_lineage(executor, store, std::move(shards), replay,
@@ -139,11 +137,9 @@ Task<Result<void>> verify_book(Executor& executor, std::string key, Bytes bytes,
 
 Task<Result<void>> scrub_store(Executor& executor, store::ObjectStore& store, Rng& rng, std::set<std::string>& found) {
   using namespace ledger;
-  ZEF_CO_TRY_ASSIGN(const StoreFormat format, co_await read_format(store));
   ZEF_CO_TRY_ASSIGN(const auto& owners, co_await read_owners(store));  // A1: before the map
-  if (!owners.intact && format >= StoreFormat::anchored)
-    found.insert(fmt::format("{}: damaged or missing; the workers rebuild it", owners_key));
-  ZEF_CO_TRY(co_await scrub_ballots(store, format, found));
+  if (!owners.intact) found.insert(fmt::format("{}: damaged or missing; the workers rebuild it", owners_key));
+  ZEF_CO_TRY(co_await scrub_ballots(store, found));
   ZEF_CO_TRY(co_await scrub_copied(store, found));
   ZEF_CO_TRY_ASSIGN(const auto& survey, co_await survey_map(executor, store));
   for (const auto& [shard, why] : survey.unreadable) found.insert(why.message);

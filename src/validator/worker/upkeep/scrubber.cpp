@@ -6,10 +6,10 @@
 #include "ledger/copies.h"
 #include "ledger/epochs.h"
 #include "ledger/fencing.h"
+#include "ledger/formats.h"
 #include "ledger/objects.h"
 #include "ledger/ownership.h"
 #include "ledger/seat.h"
-#include "ledger/upgrade.h"
 #include "tables/scan.h"
 #include "tables/scrub.h"
 
@@ -19,10 +19,9 @@ using protocol::ShardId;
 
 namespace {
 
-// Whether `stored` is a version of the entry under which the shard was adopted. An upgrade adds the range's id.
+// Whether `stored` is a version of the entry under which the shard was adopted.
 bool is_same_ownership(const ledger::ShardEntry& adopted, const ledger::ShardEntry& stored) {
-  return stored.owner == adopted.owner && stored.epoch == adopted.epoch &&
-         (adopted.range_id() == 0 || stored.range_id() == adopted.range_id());
+  return stored.owner == adopted.owner && stored.epoch == adopted.epoch && stored.range_id() == adopted.range_id();
 }
 
 // A9. Errors: corrupt (neither ballot is intact), and those of the store.
@@ -103,7 +102,7 @@ Task<> Scrubber::run() {
   Backoff delays(std::chrono::seconds(1), std::chrono::minutes(1));
   if ((co_await schedule_.resume()).value_or(false)) scrub_soon();
   // Until its repair, a vote has only one record. The next full scrub repeats an attempt that fails.
-  if (parts_.watermark.started()) (void)co_await repair_ballot(parts_.store);
+  (void)co_await repair_ballot(parts_.store);
   for (bool last = false; !last;) {
     last = finishing_;
     wanted_.reset();
@@ -182,46 +181,31 @@ Task<Result<void>> Scrubber::pass(Groups groups, bool full) {
   for (std::size_t group = 0; group < ledger::group_count; ++group) {
     for (bool current = !groups.test(group); !current;) ZEF_CO_TRY_SET(current, co_await repair_group(group, own));
   }
-  // This anchors the shards after an upgrade, and rebuilds a lost internal anchor.
+  // This rebuilds a lost internal anchor.
   ZEF_CO_TRY_ASSIGN(const auto& refused, co_await parts_.claim(own));
   for (const ledger::OwnedShard& one : own)
     if (still_serves(one) && !refused.contains(one.shard)) parts_.shards.find(one.shard)->adopted = one.entry;
-  ZEF_CO_TRY(co_await ledger::allowing_damage(finish_upgrade()));
   if (!full) co_return Result<void>{};
-  if (parts_.watermark.started()) {
-    ZEF_CO_TRY(co_await ledger::raise_format(parts_.store, ledger::StoreFormat::anchored));
-    ZEF_CO_TRY_ASSIGN(const auto& ballots, co_await ledger::allowing_damage(repair_ballot(parts_.store)));
-    if (!ballots) unrepaired_ = ballots.error().message;
-  }
+  ZEF_CO_TRY(co_await ledger::write_format(parts_.store));
+  ZEF_CO_TRY_ASSIGN(const auto& ballots, co_await ledger::allowing_damage(repair_ballot(parts_.store)));
+  if (!ballots) unrepaired_ = ballots.error().message;
   ZEF_CO_TRY(co_await ledger::allowing_damage(repair_newcomer(parts_.store)));
   if (!mutant("lost_epoch_stays")) ZEF_CO_TRY(co_await ledger::write_epochs(parts_.store, parts_.network));
   co_return co_await repair_objects(std::move(own));
-}
-
-// The directory then shows the new entries, and the next pass anchors them.
-Task<Result<void>> Scrubber::finish_upgrade() {
-  bool outdated = false;
-  parts_.shards.for_each([&](ShardId /*id*/, const ServedShard& owned) { outdated |= owned.adopted.range_id() == 0; });
-  if (!outdated || mutant("upgrade_stays_unfinished")) co_return Result<void>{};
-  ZEF_CO_TRY_ASSIGN(const auto format, co_await ledger::read_format(parts_.store));
-  if (format < ledger::StoreFormat::anchored) co_return Result<void>{};
-  ZEF_CO_TRY(co_await ledger::finish_upgrade(parts_.executor, parts_.store, parts_.rng));
-  parts_.directory.refresh_soon();
-  co_return Result<void>{};
 }
 
 bool Scrubber::still_serves(const ledger::OwnedShard& one) const {
   return parts_.shards.find(one.shard, one.entry.epoch) != nullptr;
 }
 
-// The copy may be stale, which only the anchor of format 5 can detect.
+// The copy may be stale, which the anchor detects. A group that was never read has no owners.
 std::optional<ledger::ShardGroup> Scrubber::last_good_copy(std::size_t group) const {
   if (!parts_.directory.known() || mutant("damaged_group_stays")) return std::nullopt;
   ledger::ShardGroup copy{.group = static_cast<std::uint32_t>(group)};
   for (std::size_t i = 0; i < ledger::group_size; ++i)
     copy.entries.push_back(*parts_.directory.entry_of(ledger::shard_in(group, i)));
-  const auto anchored = [](const ledger::ShardEntry& entry) { return entry.range_id() != 0; };
-  return std::ranges::any_of(copy.entries, anchored) ? std::optional(std::move(copy)) : std::nullopt;
+  const auto has_owner = [](const ledger::ShardEntry& entry) { return entry.range_id() != 0; };
+  return std::ranges::any_of(copy.entries, has_owner) ? std::optional(std::move(copy)) : std::nullopt;
 }
 
 // Returns true, and adds this worker's entries to `own`, if there was nothing to repair or no way to do it. Otherwise
@@ -243,8 +227,8 @@ Task<Result<bool>> Scrubber::repair_group(std::size_t group, std::vector<ledger:
     return next->entries[id.value() % ledger::group_size];
   };
   const auto is_stale = [&](const ledger::OwnedShard& one) {
-    return still_serves(one) && one.entry.range_id() != 0 &&
-           (!stored || !is_same_ownership(one.entry, entry_of(one.shard))) && !mutant("stale_entry_stays");
+    return still_serves(one) && (!stored || !is_same_ownership(one.entry, entry_of(one.shard))) &&
+           !mutant("stale_entry_stays");
   };
   if (stored && std::ranges::none_of(served, is_stale)) {
     for (const ledger::OwnedShard& one : served)
@@ -265,7 +249,6 @@ Task<Result<bool>> Scrubber::repair_group(std::size_t group, std::vector<ledger:
   const auto clock =
       static_cast<std::uint64_t>(parts_.executor.wall_now().time_since_epoch() / std::chrono::microseconds(1));
   next->revision = std::max(next->revision, clock);
-  next->version = ledger::anchored_map_version;
   for (const ShardId shard : rewritten)
     parts_.checkpoints.save_whole(shard);  // even if the write's outcome stays unknown
   ZEF_CO_TRY_ASSIGN(const bool written, co_await ledger::replace_group(parts_.store, parts_.rng, *next,

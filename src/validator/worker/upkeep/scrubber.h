@@ -28,7 +28,6 @@ class Scrubber {
     const ledger::Wal& log;
     ledger::Directory& directory;
     Checkpointer& checkpoints;
-    const ledger::WatermarkWriter& watermark;
     tables::TableReader& tables;
     BookAccess& books;
     // Claims these shards in the anchor (A4), and returns those that it refuses. The entries outlive the task.
@@ -68,7 +67,6 @@ class Scrubber {
   Task<Result<void>> repair_objects(std::vector<ledger::OwnedShard> own);
   Task<Result<void>> scrub_books(const ScrubReport& report, bool all);
   Task<bool> repair_book(std::string key, ledger::BookName book);
-  Task<Result<void>> finish_upgrade();
   Task<Result<void>> scrub_tables(bool full, bool all = false);
   [[nodiscard]] std::optional<ledger::ShardGroup> last_good_copy(std::size_t group) const;
   [[nodiscard]] bool still_serves(const ledger::OwnedShard& one) const;

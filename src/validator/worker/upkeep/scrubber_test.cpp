@@ -7,7 +7,6 @@
 #include "ledger/objects.h"
 #include "ledger/ownership.h"
 #include "ledger/seat.h"
-#include "ledger/upgrade.h"
 #include "worker/testing/anchored_workers.h"
 
 namespace zef::worker {
@@ -112,7 +111,6 @@ TEST_F(Repair, of_a_lost_seal) {
 TEST_F(Repair, of_a_lost_format) {
   const Bytes format = get(ledger::format_key());
   lose(ledger::format_key());
-  EXPECT_EQ(run(ledger::read_format(joined)).value(), ledger::StoreFormat::anchored);
   pass(61);
   EXPECT_EQ(get(ledger::format_key()), format);
 }
@@ -218,25 +216,24 @@ TEST_F(Repair, the_collector_keeps_what_the_right_version_of_a_stale_group_needs
   expect_whole_after_a_crash();
 }
 
-// Holds conditional writes until `released` is set.
+// Holds the creation of the anchor's `owners` until `released` is set.
 struct HoldingStore final : store::ForwardingStore {
   HoldingStore(Executor& executor, store::ObjectStore& inner) : ForwardingStore(inner), released(executor) {}
-  Task<store::StoreResult<store::PutIfMatch>> put_if_match(std::string key, store::Content bytes,
-                                                           store::Tag tag) override {
-    holds = true;
-    co_await released.wait();
-    co_return co_await ForwardingStore::put_if_match(std::move(key), std::move(bytes), std::move(tag));
+  Task<store::StoreResult<store::PutIfAbsent>> put_if_absent(std::string key, store::Content bytes) override {
+    holds = key == ledger::owners_key;
+    if (holds) co_await released.wait();
+    co_return co_await ForwardingStore::put_if_absent(std::move(key), std::move(bytes));
   }
   Event released;
   bool holds = false;
 };
 
 struct InternalAnchor : Repair {
-  void SetUp() override { ASSERT_TRUE(run(ledger::upgrade_store(executor, *plain, rng))); }
+  void SetUp() override {}
 };
 
 // With all its shards blocked, the worker claims nothing, which would also change `owners`.
-TEST_F(InternalAnchor, a_slow_upgrade_does_not_anchor_a_range_that_was_dropped_meanwhile) {
+TEST_F(InternalAnchor, a_slow_enrolment_does_not_anchor_a_range_that_was_dropped_meanwhile) {
   validator.options().checkpoints.every = Duration::zero();
   validator.start(home);
   ASSERT_TRUE(votes(5));
@@ -247,69 +244,33 @@ TEST_F(InternalAnchor, a_slow_upgrade_does_not_anchor_a_range_that_was_dropped_m
   validator.crash(home);
   lose(key);
   ASSERT_FALSE(validator.try_start(home));
-  HoldingStore slow(executor, *plain);
-  std::optional<Result<void>> upgraded;
+  // The enrolment has copied the map's owners, and waits to mark the store. Its last worker is sealed.
+  ASSERT_TRUE(run(ledger::seal_worker({&executor, *plain, rng, {}}, entry().owner)));
+  HoldingStore slow(executor, anchor);
+  std::optional<Result<void>> enrolled;
   TaskScope scope;
-  scope.spawn(ledger::await_into(ledger::finish_upgrade(executor, slow, rng), upgraded));
+  scope.spawn(ledger::await_into(ledger::enrol({executor, *plain, slow, "s3://store"}, rng), enrolled));
   executor.run_while_not([&] { return slow.holds; });
   ASSERT_FALSE(validator.try_start(home));
   slow.released.set();
-  executor.run_while_not([&] { return upgraded.has_value(); });
-  ASSERT_TRUE(upgraded.value());
+  executor.run_while_not([&] { return enrolled.has_value(); });
+  ASSERT_FALSE(enrolled.value());
+  EXPECT_THAT(enrolled->error().message, ::testing::HasSubstr("repeat this command"));
   put(key, intact);
   validator.start(home);
   expect_vote_remembered();
 }
 
-struct StoreUpgrade : testing::TwoWorkers {};
-
-TEST_F(StoreUpgrade, a_group_from_before_it_stays_blocked_through_restarts_and_another_upgrade) {
-  auto& executor = validator.executor();
-  zef::testing::SeededRng rng(1);
-  const auto store = store::make_memory_store(executor, validator.bucket());
-  const std::string key = ledger::group_key(0);
-  const Bytes old = validator.bucket()->get(key, std::nullopt).value()->bytes;
-  ASSERT_TRUE(executor.run_until(validator.start("w0").drain()));
-  validator.crash("w0");
-  ASSERT_TRUE(executor.run_until(ledger::upgrade_store(executor, *store, rng)));
-  validator.bucket()->damage(key, old);
-  for (int i = 0; i < 3; ++i)  // starts that write no slot
-    ASSERT_TRUE(executor.run_until(
-        ledger::begin_worker(executor, *store, rng, {ledger::random_id<ledger::WorkerId>(rng), "w0"})));
-  EXPECT_EQ(validator.start("w0").blocked().size(), ledger::group_size);
-  ASSERT_TRUE(executor.run_until(ledger::upgrade_store(executor, *store, rng)));
-  EXPECT_EQ(validator.start("w0").blocked().size(), ledger::group_size);
-}
-
-TEST_F(StoreUpgrade, workers_finish_one_that_was_interrupted) {
-  auto& executor = validator.executor();
-  zef::testing::SeededRng rng(1);
-  const auto store = store::make_memory_store(executor, validator.bucket());
-  const auto unfinished = [&] { return executor.run_until(ledger::is_upgrade_unfinished(executor, *store)).value(); };
-  validator.options().scrub_period = std::chrono::minutes(1);
-  validator.start_all();
-  ASSERT_TRUE(executor.run_until(ledger::write_owners(*store, rng, {})));
-  ASSERT_TRUE(executor.run_until(ledger::raise_format(*store, ledger::StoreFormat::anchored)));
-  EXPECT_TRUE(unfinished());
-  executor.advance(std::chrono::seconds(65));
-  EXPECT_FALSE(unfinished());
-  EXPECT_GT(executor.run_until(ledger::read_watermark(*store, validator.find("w0")->id()))->value.slots, 0U);
-}
-
-TEST_F(StoreUpgrade, running_workers_anchor_their_shards_and_rebuild_a_lost_anchor) {
-  auto& executor = validator.executor();
-  zef::testing::SeededRng rng(1);
-  const auto store = store::make_memory_store(executor, validator.bucket());
+TEST_F(InternalAnchor, is_rebuilt_by_running_workers) {
   const auto anchored = [&] {
-    const auto owners = executor.run_until(ledger::read_owners(*store));
+    const auto owners = executor.run_until(ledger::read_owners(*plain));
     return std::ranges::count(owners->value.shards, 1U, &ledger::AnchoredOwner::epoch);
   };
   validator.options().scrub_period = std::chrono::minutes(1);
   validator.start_all();
-  ASSERT_TRUE(executor.run_until(ledger::upgrade_store(executor, *store, rng)));
   executor.advance(std::chrono::seconds(5));
   EXPECT_EQ(anchored(), 1024);
-  EXPECT_GT(executor.run_until(ledger::read_watermark(*store, validator.find("w0")->id()))->value.slots, 0U);
+  EXPECT_GT(executor.run_until(ledger::read_watermark(*plain, validator.find("w0")->id()))->value.slots, 0U);
   ASSERT_TRUE(validator.bucket()->del(ledger::owners_key));
   executor.advance(std::chrono::minutes(1));
   EXPECT_EQ(anchored(), 1024);
