@@ -192,21 +192,20 @@ TEST_F(ShardLateWindows, a_child_that_the_old_committee_may_have_opened_has_one)
 }
 
 TEST_F(ShardLateWindows, a_log_of_format_3_replays_under_its_own_rules_and_then_changes_over) {
-  FourValidators old{.revised = false};
+  FourValidators old;
   old.order(0, opening(0));
   old.net.begin_epoch();
   net.begin_epoch();
   old.enter(1, {1, 2, 3});
   old.execute(1, certified(opening(1), 1));
-  EXPECT_TRUE(has_window(old, 1, opening(1)));
   old.enter(2, {0, 2, 3});
-  old.show(2, {lie(0, {opening(0)}), lie(1, {}), lie(2, {}), lie(3, {})});
-  for (const auto& log : old.logs)
-    for (const Record& record : log) EXPECT_LE(record.index(), Record(Entered{}).index());
+  for (const std::size_t at : {1, 2}) {  // format 3 has the same records, but for this one
+    ASSERT_EQ(std::erase_if(old.logs[at], [](const Record& it) { return std::holds_alternative<RulesRevised>(it); }),
+              1U);
+    old.shards[at] = old.make_copy(at);
+  }
+  EXPECT_TRUE(has_window(old, 1, opening(1)));
 
-  old.revised = true;  // took() replays the whole log with it, and compares
-  old.shards[2].allow_revised_rules();
-  EXPECT_EQ(old.make_copy(1).digest(), old.shards[1].digest());
   const ShardOutput narrowed = old.show(2, {lie(0, {opening(0)}), lie(1, {}), lie(2, {}), lie(3, {})});
   ASSERT_EQ(narrowed.records.size(), 2U);
   EXPECT_TRUE(std::holds_alternative<RulesRevised>(narrowed.records[0]));

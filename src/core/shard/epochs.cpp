@@ -140,9 +140,6 @@ ShardOutput Shard::leave(const Uid& uid, Epoch epoch, const Commit* aborted) {
 ShardOutput Shard::enter(const VerifiedStandings& standings) {
   const Uid& uid = standings.account();
   const Epoch next(standings.left().value() + 1);
-  // S5: such a bound could not be stored, and entering without it could undo a certified request.
-  const bool unsupported = !state_->supports_groups() && standings.name_group_orders();
-  if (unsupported && !mutant("group_standings_ignored")) return {.answer = groups_not_supported()};
   AccountRecord* account = state_->find(uid);
   if (account != nullptr && account->closed) return {.answer = state_->account_state(*account)};
   if (account == nullptr || !account->owner) return {.answer = Refusal(InactiveAccount{uid})};
@@ -157,8 +154,6 @@ ShardOutput Shard::enter(const VerifiedStandings& standings) {
   // E5: E7 executes a bound request without comparing its `previous` again.
   for (const RequestOrder& order : bound) ZEF_CHECK(order.request.previous == account->head);
   if (mutant("bound_ignored")) bound.clear();
-  if (mutant("group_standings_ignored") && unsupported)
-    std::erase_if(bound, [](const RequestOrder& order) { return order.approved.has_value(); });
   ShardOutput outcome;
   state_->revise_rules(outcome);
   Entered record{.account = uid, .epoch = next, .bound = {}};
@@ -178,7 +173,8 @@ ShardOutput Shard::State::narrow(AccountRecord& account, const VerifiedStandings
     if (standings.highest() > account.next) return {.answer = Refusal(MissingOperations{account.next})};
     const auto narrower =
         intersect_bounds(account.bound(), standings.bound(*network, account.next, account.head, *account.owner));
-    if (narrower.size() < account.bound().size() && revise_rules(outcome)) {
+    if (narrower.size() < account.bound().size()) {
+      revise_rules(outcome);
       Narrowed record{.account = uid, .bound = {}};
       record.bound.assign(narrower.begin(), narrower.end());
       apply_narrowing(record, account);
@@ -231,15 +227,10 @@ std::vector<Uid> Shard::bound_in(Epoch epoch, const std::optional<Uid>& after, s
                  [&](const AccountRecord& account) { return account.is_bound_in(epoch); });
 }
 
-void Shard::keep_signatures() { state_->keeps_signatures = true; }
-void Shard::allow_revised_rules() { state_->may_revise = true; }
-
-bool Shard::State::revise_rules(ShardOutput& outcome) {
-  if (may_revise && !revised) {
-    apply_revision();
-    outcome.records.emplace_back(RulesRevised{});
-  }
-  return revised;
+void Shard::State::revise_rules(ShardOutput& outcome) {
+  if (revised) return;
+  apply_revision();
+  outcome.records.emplace_back(RulesRevised{});
 }
 
 void Shard::State::apply_revision() {

@@ -1,4 +1,4 @@
-// Shared accounts in a shard (docs/reference/protocol.md, S2 to S5). The fixture replays the WAL and loads a snapshot after
+// Shared accounts in a shard (docs/reference/protocol.md, S2 to S4). The fixture replays the WAL and loads a snapshot after
 // every step, and compares digests.
 #include <gtest/gtest.h>
 
@@ -11,7 +11,7 @@
 namespace zef::shard::testing {
 namespace {
 
-// Account 0 belongs to a group of 2 of 3 at all four validators. Validator 3 is still at store format 3.
+// Account 0 belongs to a group of 2 of 3 at all four validators.
 struct ShardGroups : ::testing::Test, FourValidators {
   const TestGroup board{net, 2, 3};
   const Proof sharing = alice.proof(change_owner(board.owner));
@@ -19,9 +19,6 @@ struct ShardGroups : ::testing::Test, FourValidators {
   const Request second = request(pay(net.uid(1), 2), 0);
 
   ShardGroups() {
-    revised = false;
-    shards[3] = make_shard();
-    revised = true;
     for (std::size_t at = 0; at < 4; ++at) execute(at, sharing);
   }
   ShardOutput submit(std::size_t at, const RequestOrder& order) {
@@ -130,19 +127,6 @@ TEST_F(ShardGroups, a_lock_is_shown_with_its_approvals_and_its_start) {
   EXPECT_EQ(pending(shards[0]), locking);
   net.begin_epoch();
   EXPECT_TRUE(refused(shards[0].leave(alice.account(), Epoch(0)), AccountLocked{locking}));
-}
-
-TEST_F(ShardGroups, below_store_format_4_group_orders_are_refused_and_their_certificates_executed) {
-  const Refusal unsupported = groups_not_supported();
-  EXPECT_TRUE(refused(submit(3, board.order(first)), unsupported));
-  EXPECT_EQ(std::get<Refusal>(shards[3].look_up(group_probe(Uid({7, 7}))).value()), unsupported);
-  submit(0, board.order(first));
-  net.begin_epoch();
-  EXPECT_TRUE(refused(enter(3, {0, 1, 2}), unsupported));
-  EXPECT_EQ(shards[3].votes_in(alice.account()), Epoch(0));
-  EXPECT_TRUE(std::holds_alternative<AccountState>(enter(3, {1, 2, 3}).answer)) << "a quorum without the group order";
-  EXPECT_TRUE(executed(execute(3, certified(first, 1))));
-  for (const Record& record : logs[3]) EXPECT_LE(record.index(), Record(Entered{}).index());
 }
 
 TEST_F(ShardGroups, snapshots_have_version_5_only_while_they_hold_approvals) {

@@ -21,8 +21,7 @@ std::variant<VoteToSign, Vote> repeated_vote(const AccountRecord& account) {
 
 RuleResult<AccountRecord*> Shard::State::check_order(const RequestOrder& order) {
   const Request& request = order.request;
-  if (order.approved && !supports_groups()) return refuse(groups_not_supported());  // S5: it could not be logged
-  if (auto ok = check_shape(request); !ok) return refuse(std::move(ok.error()));    // R1: size limits
+  if (auto ok = check_shape(request); !ok) return refuse(std::move(ok.error()));  // R1: size limits
   if (network->find(request.epoch) == nullptr) return refuse(WrongEpoch{network->newest().epoch});
   if (order.proof && !std::holds_alternative<LockInto>(request.operation))  // R1: nothing would check or keep it
     return refuse(Malformed{"only an order that locks an account may carry a proof"});
@@ -52,7 +51,7 @@ std::optional<std::variant<Refusal, VoteToSign, Vote>> Shard::look_up(const Requ
     return Early(account.error());
   }
   if (!(*account)->pending || mutant("skip_pending_check")) return std::nullopt;
-  if (state_->keeps_signatures && !(*account)->pending->by_owner) return std::nullopt;  // it comes with this order
+  if (!(*account)->pending->by_owner) return std::nullopt;  // it comes with this order
   return std::visit([]<class V>(V&& vote) { return Early(std::forward<V>(vote)); }, repeated_vote(**account));
 }
 
@@ -77,7 +76,7 @@ ShardOutput Shard::handle(const VerifiedOrder& order) {
   if (account.pending && !mutant("skip_pending_check")) {  // R5: the same request gets the same vote
     std::visit([&]<class V>(V&& vote) { outcome.answer = std::forward<V>(vote); }, repeated_vote(account));
     // A vote of an earlier release, which has never voted for a group order.
-    if (state_->keeps_signatures && !account.pending->by_owner && !order.order().approved) {
+    if (!account.pending->by_owner && !order.order().approved) {
       state_->touch(account);
       account.pending->by_owner = order.order().signature;
       outcome.records.emplace_back(OrderVoted{request, order.order().signature});
@@ -111,7 +110,8 @@ ShardOutput Shard::handle(const VerifiedOrder& order) {
   // it.
   if (locks && !mutant("sweep_skips_bound")) {
     const Certificate& certificate = order.order().proof->certificate;
-    if (certifies_start_of(certificate, request) && state_->revise_rules(outcome)) {
+    if (certifies_start_of(certificate, request)) {
+      state_->revise_rules(outcome);
       StartKept record{request.account, certificate};
       state_->apply_kept_start(record, account);
       outcome.records.emplace_back(std::move(record));
@@ -153,7 +153,7 @@ void Shard::State::apply_vote(AccountRecord& account, const Request& request, co
 }
 
 void Shard::State::apply_group_vote(AccountRecord& account, const GroupVoted& record, const Hash& hash) {
-  ZEF_CHECK(revised);  // S5: replay refuses GroupVoted before RulesRevised
+  ZEF_CHECK(revised);  // replay refuses GroupVoted before RulesRevised
   apply_vote(account, record.request, hash, zero_signature());
   accounts.change_orders(account, [&] { account.pending->approved = record.approved; });
 }
@@ -165,18 +165,11 @@ void Shard::State::record_vote(AccountRecord& account, const VerifiedOrder& orde
     GroupVoted record{request, *approved};
     apply_group_vote(account, record, order.request_hash());
     outcome.records.emplace_back(std::move(record));
-  } else if (keeps_signatures) {
+  } else {
     apply_vote(account, request, order.request_hash(), order.order().signature);
     outcome.records.emplace_back(OrderVoted{request, order.order().signature});
-  } else {
-    apply_vote(account, request, order.request_hash());
-    outcome.records.emplace_back(VoteMade{request});
   }
 }
-
-bool Shard::supports_groups() const { return state_->supports_groups(); }
-
-Refusal groups_not_supported() { return NotSupportedYet{"shared accounts (its store is below format 4)"}; }
 
 void Shard::State::apply_kept_start(const StartKept& record, AccountRecord& account) {
   // E9: a sweep uses this certificate to end the instance into which the vote locks the account.

@@ -38,7 +38,7 @@ TEST_F(ShardOrder, valid_request_is_voted_on_and_kept_as_pending) {
   const ShardOutput outcome = order(request);
   ASSERT_TRUE(voted(outcome));
   EXPECT_EQ(std::get<VoteToSign>(outcome.answer).value, value_of(request));
-  EXPECT_EQ(std::get<VoteMade>(outcome.records[0]).request, request);
+  EXPECT_EQ(std::get<OrderVoted>(outcome.records[0]).request, request);
   EXPECT_EQ(state(alice.account()).pending, hash_of(net.id(), request));
   EXPECT_EQ(state(alice.account()).balance, 1'000'000);  // only an execution moves money
 }

@@ -256,6 +256,14 @@ struct EffectBatch {
                                                &EffectBatch::effects, &EffectBatch::proofs>;
 };
 
+// The account or instance that a record of equivocation is about (C5). Null for any other record.
+[[nodiscard]] inline const Uid* subject_of_evidence(const Record& record) {
+  if (const auto* conflict = std::get_if<ConflictSeen>(&record)) return &conflict->proof.account;
+  if (const auto* old = std::get_if<OldConflictSeen>(&record)) return &old->proof.account;
+  const auto* second = std::get_if<InstanceConflictSeen>(&record);
+  return second != nullptr ? &second->instance : nullptr;
+}
+
 }  // namespace zef::shard
 
 ZEF_CODEC_DECLARE(zef::shard::Record);

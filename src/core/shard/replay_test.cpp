@@ -85,7 +85,9 @@ TEST_F(ShardReplay, keeps_the_pending_request_so_that_only_the_same_value_is_sig
   expect_taken(shard, VoteMade{request});
   const ShardOutput again = shard.handle(validator.certifier().order(request, owner));
   EXPECT_EQ(std::get<VoteToSign>(again.answer).value, value_of(request));
-  EXPECT_TRUE(again.records.empty());
+  ASSERT_EQ(again.records.size(), 1U);
+  EXPECT_TRUE(std::holds_alternative<OrderVoted>(again.records[0])) << "the owner's signature, which it lacked";
+  EXPECT_TRUE(shard.handle(validator.certifier().order(request, owner)).records.empty());
   EXPECT_TRUE(refused(shard.handle(validator.certifier().order(alice.peek(pay(bob, 11)), owner)),
                       PreviousRequestPending{request}));
 }

@@ -137,18 +137,12 @@ class Shard {
   // S4: the order that the account's vote or bound is for, with the start of its instance if that was kept.
   // NotFound: there is none at that number, or the query is not signed by the owner or a member.
   [[nodiscard]] RuleResult<RequestOrder> pending_order(const AskPending& query, crypto::RootCache& cache) const;
-  // S5: false below store format 4, where group orders and standings that name one get NotSupportedYet.
-  [[nodiscard]] bool supports_groups() const;
   [[nodiscard]] Epoch votes_in(const Uid& account) const;  // the epoch of its next vote; 0 if unknown
   // Up to `limit` open accounts that are in an earlier epoch, ascending.
   [[nodiscard]] std::vector<Uid> behind(Epoch epoch, const std::optional<Uid>& after, std::size_t limit) const;
   // Accounts that are in this epoch with a bound, or whose standing disclosed an abandoned order; ascending, at most so
   // many.
   [[nodiscard]] std::vector<Uid> bound_in(Epoch epoch, const std::optional<Uid>& after, std::size_t limit) const;
-  // Votes are logged with the owner's signature from now on, which earlier releases do not read.
-  void keep_signatures();
-  // The store has format 4: the shard logs RulesRevised before the first record that needs those rules.
-  void allow_revised_rules();
   // Applies the new effects. Indexes below the watermark are skipped. A batch after a gap is ignored, and will be
   // resent. Makes at most one record, so a batch that mixes owner entries with other effects takes several calls.
   [[nodiscard]] ShardOutput receive(const VerifiedEffects& effects);

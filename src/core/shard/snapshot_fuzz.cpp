@@ -38,7 +38,6 @@ const std::array<Bytes, 2>& valid() {
     act();
     const TestGroup board(network(), 2, 2);  // so that the changes have the newest version
     static_cast<void>(validator.execute(alice.next(change_owner(board.owner))));
-    shard.allow_revised_rules();
     ZEF_CHECK(!shard.handle(network().verified(board.order(alice.peek(skip())))).records.empty());
     ZEF_CHECK(!shard.begin_cooling_period().records.empty());
     return std::array{std::move(whole), shard.take_changes().bytes};

@@ -22,7 +22,7 @@ class SnapshotTest : public ::testing::Test {
     must(executed(validator.execute(alice.next(pay(net.uid(1), 10)))));
     must(executed(validator.execute(alice.next(pay(net.uid(1), 20)))));
     Chain next = alice;
-    must(voted(validator.order(next.next(pay(net.uid(1), 30)), alice.key().public_key())));
+    must(shard().replay(VoteMade{next.next(pay(net.uid(1), 30))}).has_value());  // which version 1 can hold
   }
   Shard& shard() { return validator.shard(home); }
   [[nodiscard]] Shard fresh() const { return {home, net.network()}; }

@@ -100,8 +100,6 @@ struct Shard::State {
   Balance fees_queued = 0;                                // of totals.fees, what queue_fee_totals has sent
   bool forgets = false;                                   // old requests
   bool handed_off = false;                                // only Adopted may follow; not part of the digest
-  bool keeps_signatures = false;                          // of owners, with votes
-  bool may_revise = false;                                // the store allows RulesRevised
   bool revised = false;                                   // RulesRevised is in the log
   std::vector<Balance> later_fees;                        // of totals.fees, those of the epochs from 1 on (E10)
   Totals totals;                                          // of this shard; effects_waiting is outboxes.waiting()
@@ -141,11 +139,10 @@ struct Shard::State {
   void apply_vote(AccountRecord& account, const Request& request, const Hash& hash,
                   std::optional<BatchSignature> by_owner = {});
   void apply_group_vote(AccountRecord& account, const GroupVoted& record, const Hash& hash);
-  // Logs and applies a new vote, with as much of its order as the store's format allows.
+  // Logs and applies a new vote, with the signature or the approvals of its order.
   void record_vote(AccountRecord& account, const VerifiedOrder& order, ShardOutput& outcome);
-  [[nodiscard]] bool supports_groups() const { return may_revise || revised; }  // S5
-  // Logs and applies RulesRevised, if the store allows it and it is new. Returns whether the revised rules hold.
-  bool revise_rules(ShardOutput& outcome);
+  // Logs and applies RulesRevised before the first record that needs those rules.
+  void revise_rules(ShardOutput& outcome);
   void apply_revision();
   void apply_kept_start(const StartKept& record, AccountRecord& account);
   void apply_narrowing(const Narrowed& record, AccountRecord& account);
@@ -199,8 +196,6 @@ template <class Agreement>
   return std::get<Commit>(commit.value.kind).proposal.decision;
 }
 
-// S5: the refusal below store format 4.
-[[nodiscard]] Refusal groups_not_supported();
 
 // Whether the certified request itself starts the instance that this request locks its account into.
 [[nodiscard]] bool certifies_start_of(const Certificate& certificate, const Request& lock);

@@ -13,7 +13,6 @@ using namespace protocol::testing;
 
 // Four validators with the shard of one account, whose records are replayed after each step.
 struct FourValidators {
-  bool revised = true;  // false: a store of format 3
   TestNetwork net{{.fees = {.base = 1}}};
   Chain alice{net, 0};
   const ShardId id = shard_of(alice.account());
@@ -24,8 +23,6 @@ struct FourValidators {
   [[nodiscard]] Shard make_shard() const {
     Shard shard(id, net.network());
     shard.apply_genesis(net.genesis(), genesis_by_shard(net.genesis())[id.value()]);
-    shard.keep_signatures();
-    if (revised) shard.allow_revised_rules();
     return shard;
   }
   [[nodiscard]] std::vector<Shard> make_shards() const {
@@ -76,8 +73,6 @@ struct FourValidators {
   // The child's shard with those effects applied.
   [[nodiscard]] Shard home_of(std::size_t at, const Uid& child) const {
     Shard to(shard_of(child), net.network());
-    to.keep_signatures();
-    if (revised) to.allow_revised_rules();
     CausedEffects caused(net.network().id);
     static_cast<void>(to.receive(VerifiedEffects::of_neighbour(shards[at], to.id(), 100, 100, caused)));
     return to;

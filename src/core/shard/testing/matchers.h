@@ -18,7 +18,7 @@ inline bool refused(const ShardOutput& outcome, const Refusal& expected) {
 // A new vote, with its record.
 inline bool voted(const ShardOutput& outcome) {
   return std::holds_alternative<VoteToSign>(outcome.answer) && outcome.records.size() == 1 &&
-         std::holds_alternative<VoteMade>(outcome.records[0]);
+         std::holds_alternative<OrderVoted>(outcome.records[0]);
 }
 // Something new was executed, with its record.
 inline bool executed(const ShardOutput& outcome) {
