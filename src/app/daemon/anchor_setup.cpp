@@ -62,7 +62,7 @@ Result<void> attach_anchor(Executor& executor, Rng& rng, store::ServerStore& ser
 Task<Result<void>> check_anchor(Executor& executor, store::ServerStore& server) {
   if (server.companion() != nullptr) co_return co_await ledger::check_enrolment(pair_of(executor, server));
   ZEF_CO_TRY_ASSIGN(const auto& owners, co_await ledger::read_owners(server.store()));
-  if (!owners.intact && co_await ledger::read_format(server.store()) == ledger::StoreFormat::anchored)
+  if (!owners.intact && (co_await ledger::is_initialised(server.store())).value_or(false))
     log::warning("store", "{} is damaged or missing. If this store has an external anchor, restart with --anchor",
                  ledger::owners_key);
   co_return Result<void>{};

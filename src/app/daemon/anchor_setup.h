@@ -30,7 +30,7 @@ void add_rollback_risk_flag(CLI::App& app, bool& accepted);
 // for the end of an outage, and for the enrolment of a new store.
 [[nodiscard]] Task<Result<void>> admit_anchored(Executor& executor, store::ServerStore& server, bool waits);
 
-// Upgrades the initialised store of a stopped validator to format 5, and enrols it (ledger::enrol). Idempotent.
+// Enrols the initialised store of a stopped validator (ledger::enrol). Idempotent.
 [[nodiscard]] Result<void> enrol_store(const std::string& store_url, const std::string& anchor_url,
                                        ledger::OperatorConfirmation confirmed = {});
 

@@ -1,6 +1,7 @@
 #include "daemon/store_guard.h"
 
 #include "base/log.h"
+#include "ledger/formats.h"
 #include "ledger/reserved_store.h"
 #include "store/errors.h"
 
@@ -78,8 +79,9 @@ Task<Result<void>> StoreGuard::admit(Executor& executor, store::ObjectStore& sto
     } else if (!*initialised) {
       admitted = fail(ErrorKind::refused, std::string(advice));
     }
+    const bool empty = !admitted && id.empty() && admitted.error().kind == ErrorKind::refused;
+    if (admitted) admitted = co_await ledger::check_format(executor, store);
     if (admitted) co_return admitted;
-    const bool empty = id.empty() && admitted.error().kind == ErrorKind::refused;
     const bool waits =
         wait_for_store ? empty || store::is_store_outage(admitted.error()) : empty && executor.now() < give_up;
     if (!waits) co_return admitted;

@@ -28,7 +28,7 @@ struct StoreGuard {
   // Before a server's first write. With a pinned id it is check_pin: that store was initialised before its id was
   // known, so there is nothing to wait for. Otherwise it waits for `zef store init`; refused after `wait_s`.
   // With `wait_for_store` there is no limit, and a store that is unreachable, missing or closed to this process is
-  // waited for too. A store with the wrong id never is.
+  // waited for too. A store with the wrong id never is, nor one that needs `zef store upgrade`.
   [[nodiscard]] Task<Result<void>> admit(Executor& executor, store::ObjectStore& store) const;
   // The same, but a refusal names the store's directory if there is no store in it.
   [[nodiscard]] Task<Result<void>> check_pin(store::ServerStore& server) const;

@@ -19,9 +19,7 @@ namespace {
 using namespace std::chrono_literals;
 
 struct StoreGuardTest : ::testing::Test {
-  ledger::StoreId set_up() {
-    return executor.run_until(ledger::set_up_store(executor, *store, rng, {}, {"w0"})).value();
-  }
+  ledger::StoreId set_up() { return executor.run_until(ledger::set_up_store(*store, rng, {}, {"w0"})).value(); }
   // Whether the guard has decided after this time.
   bool decides_within(Duration time) {
     if (scope.running() == 0 && !outcome) scope.spawn(net::detail::keep_result(guard.admit(executor, *store), outcome));

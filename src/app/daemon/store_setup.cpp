@@ -7,6 +7,7 @@
 #include "daemon/anchor_setup.h"
 #include "daemon/store_access.h"
 #include "ledger/epochs.h"
+#include "ledger/formats.h"
 #include "ledger/objects.h"
 #include "ledger/seat.h"
 #include "store/conformance_probe.h"
@@ -25,6 +26,7 @@ struct NewStore : StoreAccess {
     ZEF_CO_TRY(open(flags.url, flags.threads));
     ZEF_CO_TRY(co_await server->reach());
     ZEF_CO_TRY(co_await guard.check_pin(*server));
+    ZEF_CO_TRY(co_await ledger::check_format(loop, store()));
     ZEF_CO_TRY_ASSIGN(const auto& exposure, co_await exposure_of_new(*server, rng, flags.url));
     if (exposure == store::Exposure::open) co_return fail(ErrorKind::refused, store::too_open(flags.url));
     co_return co_await store::probe(server->store(), loop, rng, "probe");
@@ -35,8 +37,7 @@ struct NewStore : StoreAccess {
     std::vector<std::string> names;
     for (std::uint64_t i = 0; i < setup.workers; ++i) names.push_back(fmt::format("w{}", i));
     if (setup.newcomer) ZEF_CO_TRY(co_await ledger::mark_newcomer_store(store(), setup.epochs->newest().epoch));
-    ZEF_CO_TRY_ASSIGN(const auto& id,
-                      co_await ledger::set_up_store(loop, store(), rng, setup.identity, std::move(names)));
+    ZEF_CO_TRY_ASSIGN(const auto& id, co_await ledger::set_up_store(store(), rng, setup.identity, std::move(names)));
     if (setup.epochs != nullptr) ZEF_CO_TRY(co_await ledger::write_epochs(store(), *setup.epochs));
     co_return id;
   }

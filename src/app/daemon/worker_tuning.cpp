@@ -4,6 +4,7 @@
 #include "daemon/process_usage.h"
 #include "daemon/store_location.h"
 #include "signer/watched_key.h"
+#include "store/file_markers.h"
 #include "store/open_store.h"
 
 namespace zef::daemon {
@@ -43,7 +44,7 @@ void WorkerTuning::add_to(CLI::App& app) {
   add_rollback_risk_flag(app, accept_rollback_risk);
   app.add_flag("--anchor-wait", options.watermark.wait,
                "Hold every response until the anchor has recorded its WAL slot. This adds one write to each, and "
-               "protects the last seconds before a crash too. Needs store format 5");
+               "protects the last seconds before a crash too");
   app.add_flag("--newcomer", options.newcomer,
                "Accept a key that joins the committee in the next epoch. Until then the worker executes certificates "
                "but does not vote (docs/operate/reconfiguration.md)");
@@ -72,8 +73,7 @@ void WorkerTuning::add_to(CLI::App& app) {
       app, "--publish-every-ms", options.publication.every, 1'000, 86'400'000,
       "Interval in milliseconds between publications for auditors, if publishing is enabled (see 'zef store publish')");
   add_duration(app, "--cool-after-s", options.tables.cool_after, 0, 86'400,
-               "Seconds without a change after which an account may move from memory into the store's tables. Needs "
-               "store format 5. 0: never");
+               "Seconds without a change after which an account may move from memory into the store's tables. 0: never");
   add_ranged(app, "--account-memory-mib", account_memory_mib, 1, 1'000'000,
              "Memory in MiB for active accounts. At half of it they cool early, and at the limit orders of cold "
              "accounts must retry");
@@ -112,6 +112,7 @@ worker::WorkerOptions WorkerTuning::options_for(ServerProcess& process, const St
   out.publication.known_outage = [&process] { return process.public_buckets.known_outage(); };
   out.publication.open =
       [&process, threads = store.threads](const std::string& url) -> Result<std::shared_ptr<store::ObjectStore>> {
+    ZEF_TRY(store::upgrade_directory(url));
     ZEF_TRY_ASSIGN(auto& opened, store::ServerStore::open(process.loop, process.rng, url, threads));
     const std::shared_ptr<store::ServerStore> shared = process.public_buckets.add(std::move(opened));
     return std::shared_ptr<store::ObjectStore>(shared, &shared->store());

@@ -60,10 +60,8 @@ class Inside {
                .shards = shards_,
                .log = log_,
                .releases = releases_,
-               .notes = notes_,
                .delivery = delivery_,
                .stages = stages_,
-               .books = books_,
                .lost_votes = lost_votes_,
                .epochs = epochs_,
                .cold = cold_,
@@ -72,14 +70,10 @@ class Inside {
                .on_forgotten = {},
                .on_signed_late = [this] { release(); },
                .signing_period = signs_elsewhere_ ? signer::signing_period : Duration::zero()}) {
-    ZEF_CHECK(net::run_flow(loop_, ledger::raise_format(*store_)) && net::run_flow(loop_, books_.refresh_format()));
     const auto accounts = shard::genesis_by_shard(outside.genesis);
     for (std::size_t i = 0; i < shard_count; ++i) {
       const ShardId shard(static_cast<std::uint16_t>(i));
-      shard::Shard& added = shards_.add(shard, {shard::Shard(shard, outside.network), 1}).shard;
-      added.apply_genesis(outside.genesis, accounts[i]);
-      added.keep_signatures();  // as stores of today do
-      added.allow_revised_rules();
+      shards_.add(shard, {shard::Shard(shard, outside.network), 1}).shard.apply_genesis(outside.genesis, accounts[i]);
     }
     log_.on_confirmed([this](ledger::RecordNumber) { release(); });
   }
@@ -152,7 +146,6 @@ class Inside {
   worker::StageClock stages_;
   worker::ShardTable shards_;
   worker::ReleaseQueue releases_;
-  worker::HistoryNotes notes_;  // stays empty, as the store has books
   ledger::Wal log_;
   std::unique_ptr<net::Transport> transport_;  // all shards are here: nothing leaves by it
   ledger::Directory directory_;

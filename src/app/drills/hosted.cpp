@@ -74,7 +74,7 @@ class HostedDrill : public StandInTestbed {
   Task<Result<ledger::StoreId>> set_up_store() {
     const auto bucket = stand_in.open_directly(StandInStore::private_bucket);
     const ledger::StoreIdentity identity{network->network().id, protocol::ValidatorIndex(0)};
-    ZEF_CO_TRY_ASSIGN(const auto& id, co_await ledger::set_up_store(loop, *bucket, rng, identity, {"w0"}));
+    ZEF_CO_TRY_ASSIGN(const auto& id, co_await ledger::set_up_store(*bucket, rng, identity, {"w0"}));
     ZEF_CO_TRY(co_await ledger::write_public_urls(*bucket, {stand_in.url("certified"), stand_in.url("states")}));
     co_return id;
   }

@@ -125,7 +125,7 @@ Task<Result<Bytes>> LargeState::write_shard(const Target& target, ShardId id, st
 Task<Result<std::uint64_t>> LargeState::write(Target target) const {
   using namespace ledger;
   const std::vector<std::string> names{"w0", "w1"};
-  ZEF_CO_TRY(co_await set_up_store(target.executor, target.store, target.rng, {network_.id, ValidatorIndex(0)}, names));
+  ZEF_CO_TRY(co_await set_up_store(target.store, target.rng, {network_.id, ValidatorIndex(0)}, names));
   std::uint64_t bytes = 0;
   for (const std::string& name : names) {
     const WorkerIdentity self{.id = random_id<WorkerId>(target.rng), .name = name};

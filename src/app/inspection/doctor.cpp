@@ -15,10 +15,10 @@
 #include "daemon/store_setup.h"
 #include "ledger/anchor.h"
 #include "ledger/external_key.h"
+#include "ledger/formats.h"
 #include "ledger/objects.h"
 #include "ledger/public_urls.h"
 #include "ledger/seat.h"
-#include "ledger/upgrade.h"
 #include "net/tls.h"
 #include "signer/remote_signer.h"
 #include "store/conformance_probe.h"
@@ -84,10 +84,10 @@ bool names_anchor(const Error& error) {
 }
 
 // Whether a worker's scrub rewrites or supersedes this object. Findings on other objects name their own remedy.
-bool scrub_may_repair(const std::string& key, ledger::StoreFormat format) {
-  if (key.starts_with("shards/")) return format >= ledger::StoreFormat::anchored;
+bool scrub_may_repair(const std::string& key) {
   if (key.starts_with("epochs/")) return key != ledger::ballot_key();
-  return key.starts_with("checkpoints/") || key.starts_with("tables/") || key.contains("/log/");
+  return key.starts_with("shards/") || key.starts_with("checkpoints/") || key.starts_with("tables/") ||
+         key.contains("/log/");
 }
 
 // Whether the bucket still has the last head that the validator signed, and its catalogs. `zef audit` checks the rest.
@@ -209,16 +209,17 @@ bool Doctor::check_store_reads() {
   if (!*initialised)
     return report_.add(
         health::failure(Cause::store_not_initialised, flags_.store + " is not initialised for any network"));
-  const auto format = run_within(loop(), step_time_max, ledger::read_format(server.store()));
-  if (!format) return failed(format.error(), refusal_means(format.error(), Cause::store_damaged));
+  if (const auto current = run_within(loop(), step_time_max, ledger::check_format(loop(), server.store())); !current) {
+    if (!ledger::needs_upgrade(current.error()))
+      return failed(current.error(), refusal_means(current.error(), Cause::store_damaged));
+    return report_.add(health::failure(Cause::upgrade_unfinished, "it has the format of an earlier release"));
+  }
   if (genesis_) {
     const protocol::Network network(*genesis_);
     if (const auto seat = run_within(loop(), step_time_max, ledger::key_of_store(server.store(), network)); !seat)
       return failed(seat.error(), refusal_means(seat.error(), Cause::store_foreign));
   }
-  return report_.add(health::passed(
-      Check::store, fmt::format("it has format {}; this program reads up to format {}", std::to_underlying(*format),
-                                std::to_underlying(ledger::newest_format))));
+  return report_.add(health::passed(Check::store, fmt::format("it has format {}", ledger::store_format)));
 }
 
 void Doctor::check_store_writes() {
@@ -248,12 +249,7 @@ bool Doctor::check_anchor() {
   if (server.companion() != nullptr)
     if (const std::string error = net::run_flow(loop(), server.companion()->outage()); !error.empty())
       return report_.add(health::failure(Cause::anchor_unusable, "the anchor: " + error));
-  const bool internal =
-      run_within(loop(), step_time_max, ledger::read_format(server.store())).value_or(ledger::default_format) >=
-      ledger::StoreFormat::anchored;
-  if (internal) check_upgrade();
-  std::string risk = daemon::rollback_risk(flags_.anchor, flags_.store);
-  if (!internal) risk += ". Until 'zef store upgrade', one lost or stale object is enough";
+  const std::string risk = daemon::rollback_risk(flags_.anchor, flags_.store);
   if (risk.empty())
     report_.add(health::passed(Check::votes,
                                "the external anchor detects a restored backup; the last 5 s before a crash are "
@@ -262,16 +258,6 @@ bool Doctor::check_anchor() {
     report_.add(flags_.accept_rollback_risk ? health::passed(Check::votes, "accepted risk: " + risk)
                                             : health::warning(Cause::rollback_unprotected, risk));
   return true;
-}
-
-void Doctor::check_upgrade() {
-  const auto unfinished =
-      run_within(loop(), step_time_max, ledger::is_upgrade_unfinished(loop(), access_->store->without_companion()));
-  if (!unfinished.value_or(false)) return;  // check_objects() reports an error
-  const bool repairing = request_scrub();
-  report_.add(health::warning(Cause::upgrade_unfinished,
-                              fmt::format("an upgrade was interrupted, so a lost or stale object can go undetected. {}",
-                                          repairing ? "The workers are finishing it" : "The next worker finishes it")));
 }
 
 // Returns whether a running process was asked.
@@ -303,18 +289,16 @@ void Doctor::check_objects() {
     return (void)report_.add(health::passed(Check::store, std::move(line)));
   }
   const bool asked = request_scrub();
-  const ledger::StoreFormat format =
-      run_within(loop(), step_time_max, ledger::read_format(access_->store->store())).value_or(ledger::default_format);
   for (std::string line : found | std::views::take(findings_max)) {
     // No scrub repairs the store's refusal to return an object.
     const bool repairing = asked && (done || ledger::is_damage(done.error()) || line != done.error().message);
     const std::string key = line.substr(0, line.find(':')), what = line.substr(0, line.find(". "));
     if (key.ends_with("/head") && repairing)
-      line = what + ". From store format 5 on, a failover or a restart of that worker replaces it";
+      line = what + ". A failover or a restart of that worker replaces it";
     else if (repairing && key.starts_with("books/"))
       line =
           what + ". If it was published, the workers are copying it back: run 'zef doctor' again. Otherwise restore it";
-    else if (repairing && scrub_may_repair(key, format))
+    else if (repairing && scrub_may_repair(key))
       line = what +
              ". The workers are attempting a repair, which needs an intact copy in their memory or the store: run 'zef "
              "doctor' again. If this finding remains, follow the runbook";

@@ -49,7 +49,6 @@ class Doctor {
   void check_store_writes();
   void check_validator();
   bool check_anchor();
-  void check_upgrade();
   void check_objects();
   void check_rules(store::ServerStore& bucket, const std::string& name);
   bool request_scrub();

@@ -11,6 +11,7 @@
 #include "daemon/store_location.h"
 #include "health/redactor.h"
 #include "ledger/anchor.h"
+#include "ledger/formats.h"
 #include "ledger/store_id.h"
 #include "net/flow.h"
 #include "net/memory_network.h"
@@ -257,8 +258,8 @@ Task<Result<StatusView>> StatusReader::read(Depth depth) {
   StatusView view{.title = health::Redactor().text(access_.title), .seen = {.shards = protocol::shard_count}};
   if (!leak_) leak_ = co_await access_.store->leak();
   view.seen.leak = *leak_;
-  ZEF_CO_TRY_ASSIGN(const auto format, co_await ledger::read_format(store_));
-  view.store_format = std::to_underlying(format);
+  ZEF_CO_TRY(co_await ledger::check_format(access_.loop, store_));
+  view.store_format = ledger::store_format;
   ZEF_CO_TRY(co_await read_rollback_risk(view));
   if (network_ != nullptr) ZEF_CO_TRY(co_await network_->follow(store_));
   ZEF_CO_TRY(co_await read_processes(view));

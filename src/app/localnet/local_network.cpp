@@ -14,9 +14,11 @@
 #include "localnet/network_text.h"
 #include "localnet/store_pin.h"
 #include "net/system_rng.h"
+#include "store/file_markers.h"
 #include "store/open_store.h"
 #include "store/retrying_store.h"
 #include "terminal/command.h"
+#include "upgrade/upgrade.h"
 
 namespace zef::localnet {
 namespace {
@@ -30,7 +32,8 @@ constexpr std::size_t starting_max = 8;    // processes at a time, if a validato
 
 Task<Result<ledger::StoreId>> set_up_store(Executor& executor, const NetworkDirectory& directory, std::size_t index,
                                            bool publish, store::ObjectStore& store, Rng& rng) {
-  ZEF_CO_TRY_ASSIGN(const auto& id, co_await pin_store(executor, directory, index, store, rng));
+  ZEF_CO_TRY_ASSIGN(const auto& id, co_await pin_store(directory, index, store, rng));
+  ZEF_CO_TRY(co_await upgrade::upgrade_store(executor, store, rng));
   if (directory.is_newcomer(index)) {  // so that it cannot be shown forged epochs
     const protocol::Network known(directory.genesis);
     ZEF_CO_TRY(client::read_epochs_file(client::epochs_path(directory.network_path()), known));
@@ -195,6 +198,7 @@ Task<Result<void>> LocalNetwork::prepare_store(std::size_t index) {
   net::SystemRng rng;
   store::OpenOptions how;
   how.file.threads = 1;
+  ZEF_CO_TRY(store::upgrade_directory(directory_.store_url(index)));
   ZEF_CO_TRY_ASSIGN(auto& opened, store::open_store(loop_, directory_.store_url(index), how));
   const store::RetryPolicy patient{.deadline = 30s};
   store::RetryingStore store(std::move(opened), loop_, rng,

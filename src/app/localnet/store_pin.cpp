@@ -14,7 +14,7 @@ Result<std::optional<ledger::StoreId>> read_store_pin(const NetworkDirectory& di
   return fail(ErrorKind::corrupt, path.string() + " does not contain a store ID; restore the file from a copy");
 }
 
-Task<Result<ledger::StoreId>> pin_store(Executor& executor, const NetworkDirectory& directory, std::size_t validator,
+Task<Result<ledger::StoreId>> pin_store(const NetworkDirectory& directory, std::size_t validator,
                                         store::ObjectStore& store, Rng& rng) {
   ZEF_CO_TRY_ASSIGN(const auto& pin, read_store_pin(directory, validator));
   if (pin) {
@@ -27,7 +27,7 @@ Task<Result<ledger::StoreId>> pin_store(Executor& executor, const NetworkDirecto
   std::vector<std::string> names;
   for (std::size_t i = 0; i < directory.settings.workers; ++i) names.push_back(directory.worker_name(i));
   const ledger::StoreIdentity identity{directory.settings.network, directory.endpoints.validators[validator].index};
-  ZEF_CO_TRY_ASSIGN(const auto& id, co_await ledger::set_up_store(executor, store, rng, identity, std::move(names)));
+  ZEF_CO_TRY_ASSIGN(const auto& id, co_await ledger::set_up_store(store, rng, identity, std::move(names)));
   ZEF_CO_TRY(files::write_file(directory.store_id_path(validator), as_bytes(id.hex() + "\n")));
   co_return id;
 }

@@ -15,7 +15,7 @@ namespace zef::localnet {
 
 // Returns the id that the validator's processes must be given. Errors: refused (the validator has run before, and this
 // is not its store), corrupt, io, and those of the store.
-Task<Result<ledger::StoreId>> pin_store(Executor& executor, const NetworkDirectory& directory, std::size_t validator,
+Task<Result<ledger::StoreId>> pin_store(const NetworkDirectory& directory, std::size_t validator,
                                         store::ObjectStore& store, Rng& rng);
 
 }  // namespace zef::localnet

@@ -8,6 +8,7 @@
 #include "daemon/process.h"
 #include "daemon/store_access.h"
 #include "ledger/epochs.h"
+#include "ledger/formats.h"
 #include "ledger/voting.h"
 #include "localnet/network_directory.h"
 #include "localnet/store_pin.h"
@@ -58,6 +59,7 @@ Result<void> vote(const protocol::Network& network, const Voter& voter, const Ca
   const auto& key = voting.key;
   ZEF_TRY(access.open(voter.store));
   ZEF_TRY(access.run(voter.guard.check_pin(*access.server)));
+  ZEF_TRY(access.run(ledger::check_format(access.loop, access.store())));
   ZEF_TRY(daemon::attach_anchor(access.loop, access.rng, *access.server, voter.anchor));
   ZEF_TRY(access.run(daemon::admit_anchored(access.loop, *access.server, /*waits=*/false)));
   if (voter.may_have_left && !newest.committee.is_member(key->public_key())) return {};

@@ -4,7 +4,7 @@
 //   its bytes          they are sent, and stay in the store
 //   its remote effects half of the processor time of a payment is for its one effect
 //   its accounts       the sender and each recipient may be cold, and cost a GET
-//   what it creates    an account, priced as if it stayed in memory, as it does below store format 5
+//   what it creates    an account, priced as if it stayed in memory
 //   unopened recipients each becomes a record that stays like an account, without a creation fee
 //   accounts of an instance: each of them locks, which is a request that pays nothing itself
 //   its approvals      a group order needs a verification and about 100 bytes of WAL for each, and pays no fee for them

@@ -47,7 +47,8 @@ CauseInfo info_of(Cause cause) {
     case Cause::store_open: return {"store_open", store, "Block public access to the bucket"};
     case Cause::bucket_rule:
       return {"bucket_rule", store, "Change the bucket's settings (docs/operate/object-stores.md)"};
-    case Cause::upgrade_unfinished: return {"upgrade_unfinished", store, "Run 'zef store upgrade' again"};
+    case Cause::upgrade_unfinished:
+      return {"upgrade_unfinished", store, "Stop the validator, and run 'zef store upgrade'"};
     case Cause::credentials_refused:
       return {"credentials_refused", credentials,
               "Supply credentials that may read, write, list and delete (docs/operate/object-stores.md)"};

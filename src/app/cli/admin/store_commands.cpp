@@ -8,13 +8,16 @@
 #include "daemon/store_access.h"
 #include "daemon/store_location.h"
 #include "daemon/store_setup.h"
+#include "daemon/store_upgrade.h"
+#include "ledger/anchor.h"
+#include "ledger/formats.h"
 #include "ledger/objects.h"
 #include "ledger/public_urls.h"
 #include "ledger/seat.h"
 #include "ledger/shard_map.h"
 #include "ledger/store_id.h"
-#include "ledger/upgrade.h"
 #include "setup/join.h"
+#include "store/file_markers.h"
 #include "store/open_store.h"
 
 namespace zef::cli {
@@ -77,6 +80,7 @@ Result<void> check_public(const ledger::PublicUrls& urls, const ledger::StoreIde
   warn_unless_one_source(urls);
   for (const std::string& url : {urls.certified, urls.states}) {
     if (url.empty()) continue;
+    ZEF_TRY(store::upgrade_directory(url));
     StoreAccess access;
     ZEF_TRY(access.reach(url));
     ZEF_TRY(attributed_to(url, access.run(check_public_bucket(*access.server, identity))));
@@ -185,7 +189,7 @@ Result<void> run_init(const InitFlags& flags) {
   return access.run(ledger::write_public_urls(access.store(), flags.published.urls));
 }
 
-struct UpgradeFlags {
+struct PinnedStoreFlags {
   StoreFlags store;
   StoreGuard guard;
 
@@ -193,14 +197,10 @@ struct UpgradeFlags {
     store.add_to(app);
     guard.add_pin_to(app);
   }
-  [[nodiscard]] Result<void> open(StoreAccess& access) const {
-    ZEF_TRY(access.reach(store.url, store.threads));
-    return access.run(guard.check_pin(*access.server));
-  }
 };
 
 // It prints an id that differs from the pinned one, so that the operator can compare them.
-Result<void> run_id(const UpgradeFlags& flags) {
+Result<void> run_id(const PinnedStoreFlags& flags) {
   StoreAccess access;
   ZEF_TRY(access.reach(flags.store.url, flags.store.threads));
   ZEF_TRY_ASSIGN(const auto& present, access.run(ledger::read_store_id(access.store())));
@@ -210,23 +210,27 @@ Result<void> run_id(const UpgradeFlags& flags) {
   return {};
 }
 
+struct UpgradeFlags : PinnedStoreFlags {
+  std::string anchor;
+};
+
 Result<void> run_upgrade(const UpgradeFlags& flags) {
-  StoreAccess access;
-  ZEF_TRY(flags.open(access));
-  ZEF_TRY(access.run(ledger::upgrade_store(access.loop, access.store(), access.rng)));
-  print_out("the store has format {}\n", std::to_underlying(ledger::newest_format));
+  ZEF_TRY(upgrade_store(flags.store, flags.guard, flags.anchor));
+  print_out("the store has format {}\n", ledger::store_format);
   return {};
 }
 
-struct EnrolFlags : UpgradeFlags {
+struct EnrolFlags : PinnedStoreFlags {
   std::string url;
   ledger::OperatorConfirmation confirmed;
   bool accept_rollback_risk = false;
 };
 
 Result<void> run_enrol(const EnrolFlags& flags) {
-  StoreAccess access;
-  ZEF_TRY(flags.open(access));
+  ZEF_TRY(check_anchor_url(flags.url, flags.store.url));
+  // An enrolled store is upgraded with the anchor that it has, which may not list this store URL yet.
+  if (auto upgraded = upgrade_store(flags.store, flags.guard, ""); !upgraded && !ledger::lacks_anchor(upgraded.error()))
+    return std::unexpected(std::move(upgraded.error()));
   ZEF_TRY(enrol_store(flags.store.url, flags.url, flags.confirmed));
   print_out("the store is enrolled: pass the anchor's URL as --anchor or ZEF_ANCHOR, and never back the anchor up\n");
   if (!flags.accept_rollback_risk) warn_of_shared_volume(flags.url, flags.store.url);
@@ -260,6 +264,7 @@ Result<void> run_publish(const PublishFlags& flags) {
   ZEF_TRY(access.reach(flags.store.url, flags.store.threads));
   ZEF_TRY(access.run(ledger::check_initialised(access.store())));
   if (flags.off || !urls.certified.empty()) {
+    ZEF_TRY(access.run(ledger::check_format(access.loop, access.store())));
     ZEF_TRY_ASSIGN(const auto& identity, access.run(ledger::read_identity(access.store())));
     ZEF_TRY(check_public(urls, identity));
     ZEF_TRY(note_present_head(access));
@@ -313,7 +318,9 @@ void add_store_commands(Program& program) {
 
   auto [upgrading, upgrade] = add_command(
       program, group, "upgrade",
-      "Raise the store to the newest format. All of the validator's processes must run this release", run_upgrade);
+      "Convert the store of an earlier release. Stop the validator first, and repeat the command if it is interrupted",
+      run_upgrade);
+  add_anchor_option(upgrading, upgrade.anchor);
   upgrade.add_to(upgrading);
 
   auto [enrolling, enrol] = add_command(

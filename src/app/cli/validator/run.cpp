@@ -12,6 +12,7 @@
 #include "daemon/service_metrics.h"
 #include "daemon/single_validator.h"
 #include "daemon/startup.h"
+#include "daemon/store_upgrade.h"
 #include "daemon/version.h"
 #include "daemon/worker_key.h"
 #include "daemon/worker_tuning.h"
@@ -93,7 +94,6 @@ Result<SingleValidator::Options> single_options(const SingleFlags& flags, Server
                                                 const HttpFlags::Listener& http, gateway::PageOptions page) {
   SingleValidator::Options options;
   options.on_demand.worker = flags.tuning.options_for(process, flags.store, flags.key.is_in_memory());
-  options.on_demand.worker.raise_format = flags.raise_format;
   options.on_demand.idle_time = std::chrono::seconds(flags.rest_after_s);
   options.on_demand.admit = [&flags, &process] { return flags.guard.admit(process.loop, *process.store); };
   options.on_demand.worker.check_anchor = [&flags, &process] {
@@ -189,6 +189,7 @@ Result<void> run_single(const SingleFlags& flags, const Startup& startup) {
                                           : net::make_tcp_transport(process.loop, flags.certificate));
   if (startup.dry_run) return {};
 
+  if (flags.raise_format) ZEF_TRY(upgrade_store(flags.store, flags.guard, flags.tuning.anchor));
   ZEF_TRY(process.open_store(flags.store, flags.tuning.anchor));
   ZEF_TRY(process.open_metrics(flags.metrics, "validator", "w0", /*needs_store=*/true));
   const SingleValidator* self = nullptr;
@@ -257,8 +258,7 @@ void add_validator_command(Program& program) {
              "Seconds without a query after which the validator saves its state and stops using its store. Values "
              "below 120 are for tests. 0: never rest");
   app.add_flag("--raise-format", flags.raise_format,
-               "Raise the store's format to the newest one at the next wake. No earlier release may run on the store "
-               "afterwards");
+               "Run 'zef store upgrade' at start. No earlier release may run on the store afterwards");
   add_ranged(app, "--max-connections", flags.connections_max, 1, 1'000'000,
              "Maximum number of client connections, counted separately for HTTP and the binary protocol");
   add_ranged(app, "--hold-ms", flags.hold_ms, 1'000, 600'000,
