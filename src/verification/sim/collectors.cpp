@@ -109,8 +109,7 @@ class CollectorsTrial {
   [[nodiscard]] bool has(const std::string& key) const { return state_->get(key, std::nullopt).value().has_value(); }
 
   Task<> collect(store::ObjectStore& store, ledger::WorkerId self) {
-    ledger::GarbageCollector collector({machine_, store, rng_, self, [](auto&&...) { return false; }},
-                                       collectors_grace);
+    ledger::GarbageCollector collector({machine_, store, rng_, self}, collectors_grace);
     (void)co_await collector.collect_with_notes(0, Duration::zero());  // that of a sealed worker may fail
   }
 
@@ -118,7 +117,7 @@ class CollectorsTrial {
     const ledger::WorkerId last = workers_.empty() ? ledger::WorkerId{} : workers_.back();
     ledger::WorkerHead head;
     head.worker = ledger::random_id<ledger::WorkerId>(rng_);
-    (void)state_->put_if_absent(ledger::head_key(head.worker), ledger::encode_object(head));
+    (void)state_->put_if_absent(ledger::head_key(head.worker), store::content(ledger::encode_head(head)));
     if (!workers_.empty()) {
       const auto sealed = co_await ledger::seal_worker({nullptr, *store_, rng_, head.worker}, last);
       ZEF_CHECK(sealed);
@@ -129,10 +128,10 @@ class CollectorsTrial {
     workers_.push_back(head.worker);
   }
 
-  // In this store's format, no collector reads a checkpoint.
   Task<> save(std::uint32_t number) {
     const ledger::CheckpointName name{workers_.back(), number};
-    (void)state_->put_if_absent(ledger::checkpoint_key(0, name.worker, number), store::content(Bytes(1)));
+    (void)state_->put_if_absent(ledger::checkpoint_key(0, name.worker, number),
+                                store::content(ledger::encode_checkpoint(0, name, {})));
     std::vector<ledger::NewCheckpoint> publications{{protocol::ShardId(0), workers_.size(), {}, {name}}};
     const auto named =
         co_await ledger::publish_checkpoint(machine_, *store_, rng_, name.worker, 0, std::move(publications));
@@ -145,7 +144,6 @@ class CollectorsTrial {
     for (const ledger::WorkerId& worker : workers_)
       if (!has(ledger::head_key(worker)) || (worker != workers_.back() && !has(ledger::slot_key(worker, 0))))
         journal_.violation("G2", "store", "a head or a SEAL was deleted");
-    if (has(ledger::format_key())) journal_.violation("G3", "store", "a collector has raised the store's format");
   }
 
   Schedule& schedule_;
@@ -160,7 +158,7 @@ class CollectorsTrial {
 Task<> initialise_for_collectors(store::ObjectStore& store, Rng& rng) {
   const ledger::StoreIdentity identity{};
   const std::vector<std::string> names(1, "w0");
-  const auto made = co_await ledger::initialise_store(store, rng, identity, names, ledger::StoreFormat::places);
+  const auto made = co_await ledger::initialise_store(store, rng, identity, names);
   ZEF_CHECK(made);
 }
 

@@ -45,13 +45,6 @@ void GroupJudge::check_first_approval(const PublicKey& member, const Request& re
     violation("S6", key_of_request(request), "an honest member approves a second request");
 }
 
-void GroupJudge::set_outdated(std::size_t validator, bool outdated) {
-  if (outdated)
-    outdated_.insert(validator);
-  else
-    outdated_.erase(validator);
-}
-
 // An instance decides which request is executed in the place of an approved lock.
 void GroupJudge::executed(const Request& request) {
   const RequestKey key = key_of_request(request);
@@ -92,7 +85,7 @@ void GroupJudge::bound(std::size_t validator, const RequestKey& key, Epoch epoch
   for (const auto& [request, weight] : weights) {
     const bool allowed = orders.size() == 2 || (orders.size() == 1 && hash_of(rules_.id, orders[0].request) == request);
     if (!allowed && weight + committee.faulty_max() >= committee.quorum())
-      violation(outdated_.contains(validator) ? "S5" : "S3", key,
+      violation("S3", key,
                 fmt::format("the bound of validator {} omits a group order that may be certified", validator));
   }
 }
@@ -121,7 +114,6 @@ void GroupJudge::check_vote(std::size_t validator, const Vote& vote) {
   const bool has_repeated_key = std::set(group->keys.begin(), group->keys.end()).size() < group->keys.size();
   if (!is_approved(*request))
     violation(has_repeated_key ? "S1" : "S2", key, voter("for a request that too few members approved"));
-  if (outdated_.contains(validator)) violation("S5", key, voter("for a group order below store format 4"));
   numbers_[key].votes[epoch_of(vote.value)].emplace(vote.validator, hash_of(rules_.id, *request));
 }
 

@@ -31,7 +31,6 @@ class GroupJudge {
   void check_first_approval(const protocol::PublicKey& member, const protocol::Request& request);
 
   // ---- what validators do
-  void set_outdated(std::size_t validator, bool outdated);  // its store is below format 4
   void executed(const protocol::Request& request);
   // An honest validator has entered the epoch at this number, or has narrowed its bound there.
   void bound(std::size_t validator, const RequestKey& key, protocol::Epoch epoch,
@@ -55,9 +54,6 @@ class GroupJudge {
   [[nodiscard]] bool has_open_vote(const RequestKey& key) const;
   // A validator has returned its order for this number to a member.
   [[nodiscard]] bool was_disclosed(const RequestKey& key) const;
-  [[nodiscard]] bool has_entered(std::size_t validator, const protocol::Uid& account) const {
-    return entered_.contains({validator, account});
-  }
 
  private:
   struct Approvers {
@@ -83,7 +79,6 @@ class GroupJudge {
   Journal& journal_;
   std::map<protocol::PublicKey, protocol::Group> groups_;
   std::set<protocol::Uid> dormant_;
-  std::set<std::size_t> outdated_;
   std::map<protocol::Uid, Position> positions_;
   std::unordered_map<RequestKey, Number, RequestKeyHash> numbers_;
   std::set<std::pair<std::size_t, protocol::Uid>> entered_;

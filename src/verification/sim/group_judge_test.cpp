@@ -101,13 +101,6 @@ TEST_F(JudgedGroup, sees_an_order_disclosed_to_a_non_member) {
   EXPECT_EQ(violated(), "S4");
 }
 
-TEST_F(JudgedGroup, sees_an_outdated_validator_ignore_an_order) {
-  (void)possibly_certified();
-  judge.set_outdated(3, true);
-  judge.bound(3, key(), second_epoch, {});
-  EXPECT_EQ(violated(), "S5");
-}
-
 TEST_F(JudgedGroup, sees_a_second_approval_for_one_number) {
   approve_by({0}, payment(1));
   judge.check_first_approval(board.group.keys[0], payment(1));

@@ -147,10 +147,10 @@ int main(int argc, char** argv) {
       ->check(CLI::Range(0, 10))
       ->capture_default_str();
   app.add_option("--scenario", flags.run.world.scenario,
-                 "calm, beyond_f, epochs, copies, single, collectors, pool, fleet, legacy, groups, rounds, flood, "
+                 "calm, beyond_f, epochs, copies, single, collectors, pool, fleet, groups, rounds, flood, "
                  "storage, cooling, handover; by default everything")
-      ->check(CLI::IsMember({"calm", "beyond_f", "epochs", "copies", "single", "collectors", "pool", "fleet", "legacy",
-                             "groups", "rounds", "flood", "storage", "cooling", "handover"}));
+      ->check(CLI::IsMember({"calm", "beyond_f", "epochs", "copies", "single", "collectors", "pool", "fleet", "groups",
+                             "rounds", "flood", "storage", "cooling", "handover"}));
   app.add_option("--jobs", flags.run.jobs, "Seeds at a time; 0: as many as there are cores")->capture_default_str();
   app.add_option("--minutes", flags.minutes, "Soak: seed after seed for that long");
   app.add_flag("--trace", flags.run.world.traced, "Print what happened");

@@ -185,9 +185,7 @@ bool RivalJudge::is_blocked(const Number& number, const Request* own, bool by_bo
 // E5: even with the standings of all honest members, either of two requests may have been certified.
 bool RivalJudge::is_undecidable(const Votes& votes, Epoch epoch) const {
   const Committee& committee = rules().in(epoch).committee;
-  client::Weight unknown = faulty_weight(epoch);
-  if (epoch == first_epoch && unsigned_ && votes.logged.contains(*unsigned_))
-    unknown += committees_.weight(epoch, *unsigned_);
+  const client::Weight unknown = faulty_weight(epoch);
   Weights weights;
   for (const auto& [validator, hash] : votes.logged) weights[hash] += committees_.weight(epoch, validator);
   return std::ranges::count_if(weights, [&](const auto& entry) {
@@ -214,8 +212,7 @@ void RivalJudge::check_swept(const std::function<bool(const Uid&)>& has_honest_o
   for (auto& [account, chain] : chains_) {
     Number& number = chain.numbers[chain.next];
     const bool disclosed = std::ranges::any_of(number.epochs[before].cast, [&](const auto& vote) {
-      return must_complete(number, vote.second) && committees_.weight(before, vote.first) > 0 &&
-             (before != first_epoch || unsigned_ != vote.first);
+      return must_complete(number, vote.second) && committees_.weight(before, vote.first) > 0;
     });
     if (disclosed && number.epochs[newest].cast.empty() && has_honest_owner(account) && !excuses(account, nullptr))
       journal_.violation("sweep", account.text(),

@@ -23,8 +23,6 @@ class RivalJudge {
 
   // Only wallets sign for this account, so each order waits for the funds at a quorum, and claims its number.
   void watch_wallets(const protocol::Uid& account) { wallets_.insert(account); }
-  // This validator starts below store format 3, and gives no standing for a vote of that time ("Older stores").
-  void set_unsigned(std::size_t validator) { unsigned_ = validator; }
   // One wallet at a time signs for this account, and may have lost its earlier orders.
   void watch_restores(const protocol::Uid& account) { restored_.insert(account); }
   void faults_stopped() { is_calm_ = true; }
@@ -83,7 +81,6 @@ class RivalJudge {
   std::map<protocol::Uid, Chain> chains_;
   std::set<protocol::Uid> closed_;
   std::set<protocol::Uid> wallets_;
-  std::optional<std::size_t> unsigned_;
   std::set<protocol::Uid> restored_;
   // When a client last asked each validator for the state of such an account.
   std::map<std::pair<protocol::Uid, Site>, std::map<std::size_t, MonotonicTime>> reads_;

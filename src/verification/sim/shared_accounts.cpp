@@ -6,13 +6,6 @@ namespace zef::sim {
 
 using namespace protocol;
 
-namespace {
-
-constexpr std::uint64_t outdated_chance = 333'000;
-constexpr int dormant_moves_max = 12;
-
-}  // namespace
-
 GroupPlan::GroupPlan(SimRng& rng, SimGenesis& made, std::size_t first_account) : first(first_account), members(rng) {
   const auto give = [&](std::size_t index, const PublicKey& owner) {
     made.genesis.accounts.at(first + index) = {.owner = owner, .balance = Amount(1'000'000)};
@@ -23,9 +16,6 @@ GroupPlan::GroupPlan(SimRng& rng, SimGenesis& made, std::size_t first_account) :
   }
   give(treasuries, members.key(0).public_key());
   give(treasuries + 1, group_key(members.group_with_repeated_key()));
-  if (made.committees.size() < 2 || !rng.chance(outdated_chance)) return;
-  const PlannedSeat& seat = rng.one_of(made.committees[1]);
-  if (seat.weight > 0 && !made.byzantine[seat.validator]) outdated = seat.validator;
 }
 
 SharedAccounts::SharedAccounts(World world, SimRng rng)
@@ -37,7 +27,6 @@ SharedAccounts::SharedAccounts(World world, SimRng rng)
   const GroupPlan& plan = world_.plan;
   world_.judge.add_group(plan.members.group_with_repeated_key());
   world_.judge.add_dormant(plan.dormant());
-  if (plan.outdated) world_.judge.set_outdated(*plan.outdated, true);
   for (std::size_t i = 0; i < GroupPlan::treasuries; ++i)
     add(client::genesis_chain(world_.clients.genesis, world_.committees.rules(), plan.first + i), plan.groups[i]);
 }
@@ -75,42 +64,6 @@ void SharedAccounts::report_unfinished() const {
 
 void SharedAccounts::order_once_more() {
   for (Treasury& treasury : treasuries_) treasury.order_once_more();
-}
-
-void SharedAccounts::upgrade(Validator& outdated) {
-  const User::World& clients = world_.clients;
-  const protocol::Network rules(clients.genesis);
-  ClientProcess process(clients.schedule, clients.network, clients.network.new_site(), rules, clients.validators,
-                        rng_.fork());
-  bool done = false;
-  TaskScope scope;
-  scope.spawn(move_dormant(process, outdated.index(), done));
-  clients.schedule.run_until([&] { return done || !clients.journal.violations().empty(); }, std::chrono::minutes(5));
-  process.executor.kill();
-  clients.journal.event("validator {} is upgraded", outdated.index());
-  world_.judge.set_outdated(outdated.index(), false);
-  outdated.upgrade_store();
-}
-
-Task<void> SharedAccounts::move_dormant(ClientProcess& process, std::size_t outdated, bool& done) {
-  const Uid account = world_.plan.dormant();
-  const Committees& committees = world_.committees;
-  while (committees.rules().newest().epoch == first_epoch)
-    co_await sleep_for(process.executor, std::chrono::milliseconds(100));
-  for (int moves = 0; committees.is_member(outdated) && !world_.judge.has_entered(outdated, account); ++moves) {
-    if (moves == dormant_moves_max) {
-      world_.clients.journal.violation(
-          "S5", "account " + account.text(),
-          fmt::format("ordinary account {} does not move at outdated validator {}", account.text(), outdated));
-      break;
-    }
-    co_await process.quorum.learn_epochs();
-    (void)co_await process.quorum.migrate_to_newest(account);
-    co_await sleep_for(process.executor, std::chrono::seconds(1));
-  }
-  if (world_.judge.has_entered(outdated, account))
-    world_.clients.journal.count("groups: ordinary accounts moved at outdated validators");
-  done = true;
 }
 
 }  // namespace zef::sim

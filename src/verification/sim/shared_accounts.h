@@ -30,7 +30,6 @@ struct GroupPlan {
   std::size_t first;
   Members members;
   std::vector<protocol::Group> groups;  // of the treasuries
-  std::optional<std::size_t> outdated;  // a member of the second committee
 };
 
 class SharedAccounts {
@@ -52,13 +51,9 @@ class SharedAccounts {
   void report_unfinished() const;
   void order_once_more();
   void stop_attacks() { dishonest_.stop(); }
-  // After the faults have stopped, and before progress is required. Runs the schedule until a client has moved the dormant
-  // account at the outdated validator, whatever Byzantine validators name in their standings (S5). Then upgrades it.
-  void upgrade(Validator& outdated);
 
  private:
   Treasury& add(const client::ChainState& chain, const protocol::Group& group);
-  Task<void> move_dormant(ClientProcess& process, std::size_t outdated, bool& done);
 
   World world_;
   SimRng rng_;

@@ -17,8 +17,7 @@ class StorageWorld {
       : options_(options),
         plan_(static_cast<Plan>(options.seed % plan_count)),
         rng_(options.seed),
-        waits_(plan_ == Plan::reverted_process || plan_ == Plan::old_copy ||
-               (plan_ != Plan::killed_upgrade && rng_.chance(600'000))),
+        waits_(plan_ == Plan::reverted_process || plan_ == Plan::old_copy || rng_.chance(600'000)),
         journal_(machine_, options.traced),
         network_(schedule_, rng_.fork()),
         genesis_(draw_genesis()),
@@ -57,7 +56,7 @@ class StorageWorld {
  private:
   enum class Plan : std::uint8_t {
     honest,
-    killed_upgrade,
+    needless_upgrade,
     anchor_outage,  // up to here the store keeps everything
     repair,
     old_copy,  // up to here every shard must be served in the end
@@ -82,11 +81,7 @@ class StorageWorld {
             .workers_min = workers_,
             .checkpoint_period = milliseconds(rng_.between(1000, 8000)),
             .garbage_grace = seconds(1),
-            .anchored_after =
-                plan_ <= Plan::killed_upgrade && !waits_ ? rng_.between(milliseconds(1), seconds(8)) : Duration::zero(),
-            .upgrade_killed_after = plan_ == Plan::killed_upgrade
-                                        ? std::optional(rng_.between(milliseconds(40), milliseconds(200)))
-                                        : std::nullopt,
+            .repeats_upgrade = plan_ == Plan::needless_upgrade,
             .anchor_wait = waits_,
             .probes_anchor = plan_ == Plan::anchor_outage,
             .checks_rollback = plan_ == Plan::old_copy || rng_.chance(500'000),
@@ -195,13 +190,6 @@ class StorageWorld {
     voter_.add_erased_votes(*worker);
   }
 
-  void expect_upgraded() {
-    for (std::size_t group = 0; group < ledger::group_count; ++group)
-      if (ledger::decode_group(group, stored(ledger::group_key(group)).value())->version !=
-          ledger::anchored_map_version)
-        return journal_.violation("healing", "", "the workers have not finished an interrupted upgrade");
-  }
-
   void crash_all() {
     journal_.event("all workers crash");
     for (std::size_t slot = 0; slot < workers_; ++slot) validator_.crash_worker(slot, milliseconds(50), false);
@@ -229,7 +217,6 @@ class StorageWorld {
   }
 
   void finish() {
-    if (plan_ == Plan::killed_upgrade) pass(seconds(9));  // until it has run
     if (heals()) expect_complete("the last crash");
     if (plan_ == Plan::anchor_outage && rng_.chance(500'000)) expect_workers_to_outlast_the_anchor();
     if (plan_ == Plan::honest && rng_.chance(300'000) && validator_.all_have_shards()) {
@@ -250,7 +237,6 @@ class StorageWorld {
       expect_complete(plan_ == Plan::repair ? "a fault that could be repaired" : "a restart");
     else
       pass(seconds(2));
-    if (plan_ == Plan::killed_upgrade) expect_upgraded();
     journal_.count(validator_.complete() ? "storage: ends complete" : "storage: ends with blocked shards");
     voter_.ask_everywhere();
     pass(seconds(1));

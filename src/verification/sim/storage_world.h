@@ -2,7 +2,7 @@
 // owner who never stops asking for a second vote (rival_voter.h). Workers crash, freeze, move shards and lose their path
 // to the store. The seed chooses what the store does:
 //
-// - nothing wrong, but perhaps an upgrade is killed or the anchor fails for a while: no shard may ever be blocked;
+// - nothing wrong, but perhaps `zef store upgrade` runs or the anchor fails for a while: no shard may ever be blocked;
 // - it is replaced by an old copy for a while, after which the right one must serve;
 // - it is reverted together with the memory of a worker;
 // - one fault, which the running workers must repair before they all crash;

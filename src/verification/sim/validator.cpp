@@ -60,9 +60,7 @@ Validator::~Validator() = default;
 
 void Validator::make_platform() {
   const auto options = [this](SimExecutor& executor, SimRng& rng) {
-    worker::WorkerOptions made = WorkerProcess::options_of(*this, 0, executor, rng);
-    made.raise_format = starts_ > 2 && index_ % 2 == 0;
-    return made;
+    return WorkerProcess::options_of(*this, 0, executor, rng);
   };
   const auto on_awake = [this] {
     ++starts_;
@@ -86,13 +84,6 @@ void Validator::make_controllers(std::size_t count, int workers_min, int workers
                   .raise = [this](int to) { raise(static_cast<std::size_t>(to)); },
                   .end_last = [this] { end_last(); }},
       std::vector<Site>(first, first + static_cast<std::ptrdiff_t>(count)), workers_min, workers_max, options_.pool);
-}
-
-void Validator::upgrade_store() {
-  options_.format = ledger::default_format;
-  if (!started()) return;
-  raise_store_format();
-  for (std::size_t slot = 0; slot < count_; ++slot) crash_worker(slot, restart_min, false);
 }
 
 void Validator::start(const protocol::Network& rules) {
@@ -273,7 +264,6 @@ void Validator::count_up(std::map<std::string, std::uint64_t>& counters) const {
     const auto checkpoints = process.worker.metrics().checkpoints;
     counters["checkpoints: whole shards"] += checkpoints.whole_shards;
     counters["checkpoints: changed shards"] += checkpoints.changed_shards;
-    counters["checkpoints: pieces of history"] += checkpoints.pieces;
     counters["garbage: slots deleted"] += process.worker.metrics().garbage.slots;
     if (cools()) counters["tables: cache misses"] += process.worker.metrics().cold_reads.misses;
   });

@@ -10,7 +10,6 @@
 #include <vector>
 
 #include "balancer/balancer.h"
-#include "ledger/formats.h"
 #include "net/rpc.h"
 #include "sim/bucket.h"
 #include "sim/controllers.h"
@@ -31,15 +30,12 @@ struct ValidatorOptions {
   Duration garbage_grace = std::chrono::seconds(2);      // zero: never deleted
   Duration publish_period{};                             // of its books, for auditors; zero: never
   bool newcomer = false;                                 // it joins in a later epoch
-  ledger::StoreFormat format = ledger::default_format;   // initial store format; upgraded during the run
   Journal* single = nullptr;  // it is one process on a platform, whose checkers report there; no controllers
   bool behind_front = false;  // a Byzantine proxy (front.h) listens at the public address
   // Needs controllers. Workers have random names and reuse their slot's address, and a platform follows the load.
   bool pool = false;
-  Duration conversion_pause = std::chrono::milliseconds(200);  // before each group of a format 1 store
-  bool scaled = false;                                         // has the limits of sim/scaled_limits.h
-  std::optional<Duration> anchored_after{};                    // its operator upgrades the store to format 5 then
-  std::optional<Duration> upgrade_killed_after{};  // and does not repeat that, once it has raised the format
+  bool scaled = false;           // has the limits of sim/scaled_limits.h
+  bool repeats_upgrade = false;  // its operator runs `zef store upgrade` under load, which must disturb nothing
   bool anchor_wait = false;
   bool probes_anchor = false;    // at each start and in health checks, as with an external anchor
   bool checks_rollback = false;  // at each start, as with an external anchor
@@ -48,26 +44,11 @@ struct ValidatorOptions {
   Journal* false_alarms = nullptr;  // its store keeps everything, so a blocked shard is reported here
   bool cools = false;               // all the time, with a tiny cache, while its store damages tables
 
-  // Of four current stores, two have format 5 from the start, and one is upgraded under load.
+  // One of eight validators waits for its anchor, and checks it as an external one.
   void use_anchor_by(std::uint64_t number, Journal& journal, bool cooling = false) {
     false_alarms = &journal;
     cools = cooling;
-    if (format != ledger::default_format || (number % 4 == 0 && !cools)) return;
-    anchored_after = std::chrono::seconds(number % 4 == 1 ? 3 : 0);
     anchor_wait = checks_rollback = number % 8 == 2;
-  }
-
-  // Makes the conversion to books slow enough that the collector deletes slots whose history is still unconverted.
-  void start_in_format_1() {
-    format = ledger::StoreFormat::places;
-    checkpoint_period = std::chrono::milliseconds(400);
-    garbage_grace = std::chrono::seconds(3);
-    conversion_pause = std::chrono::seconds(2);
-  }
-  // Until Validator::upgrade_store(): without a collector, nothing raises the format.
-  void stay_in_format_3() {
-    format = ledger::StoreFormat::epochs;
-    garbage_grace = Duration::zero();
   }
 };
 
@@ -115,9 +96,6 @@ class Validator {
   // Ends platform faults. Starts a controller if there is none and a failover has run: only a controller reassigns
   // shards that were given to a dead process.
   void tidy_up();
-  // Raises the store to the default format, and restarts the workers.
-  void upgrade_store();
-  [[nodiscard]] bool accepts_epochs();  // by the present format of its store
   // None: nullptr.
   [[nodiscard]] Controllers* controllers() { return controllers_.get(); }
 
@@ -163,8 +141,7 @@ class Validator {
   void start_balancer();
   [[nodiscard]] std::unique_ptr<store::ObjectStore> store_without_faults();
   void initialise_store(const protocol::Network& rules);
-  void raise_store_format();
-  Task<> anchor_later();
+  Task<> repeat_upgrade();
   Task<> damage_tables();
   Task<> watch_for_false_alarms();
   void note_alarm(const Error& why) const;

@@ -98,7 +98,6 @@ struct Validator::WorkerProcess {
     options.directory.period_min = std::chrono::milliseconds(400);
     options.checkpoints.every = validator.options_.checkpoint_period;
     options.checkpoints.log_slots = validator.index_ % 2 == 0 ? 0 : 64;        // as on a disk, and as over a network
-    if (validator.index_ % 2 == 0) options.checkpoints.piece_bytes = 1;        // as if all accounts were busy
     if (validator.index_ % 3 != 0) options.checkpoints.skipped_slots_max = 8;  // or these short logs are never trimmed
     options.garbage_grace = validator.options_.garbage_grace;
     options.watermark = {.period = std::chrono::milliseconds(500),
@@ -123,7 +122,6 @@ struct Validator::WorkerProcess {
                                return open_public(url == "certified" ? validator.certified_ : validator.states_,
                                                   executor, rng);
                              }};
-    options.conversion = {.pause = validator.options_.conversion_pause, .book_bytes = 4U << 10};
     options.moves.cancel_after = std::chrono::seconds(1);
     options.moves.failover_after = std::chrono::seconds(1);
     options.drain_time_max = std::chrono::seconds(2);

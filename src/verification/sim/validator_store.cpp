@@ -1,10 +1,9 @@
 // What a simulated validator's operator does in its store, and the alarms that reach that operator.
-#include "base/concurrent.h"
 #include "ledger/epochs.h"
 #include "ledger/public_urls.h"
 #include "ledger/shard_map.h"
-#include "ledger/upgrade.h"
 #include "sim/validator.h"
+#include "upgrade/upgrade.h"
 #include "worker/worker.h"
 
 namespace zef::sim {
@@ -36,29 +35,20 @@ void Validator::initialise_store(const protocol::Network& rules) {
   std::vector<std::string> names;
   for (std::size_t i = 0; i < count_; ++i) names.push_back(slots_[i].name);
   const auto store = store_without_faults();
-  run_at_once(ledger::initialise_store(*store, rng_, {rules.id, seat_}, std::move(names), options_.format));
+  run_at_once(ledger::initialise_store(*store, rng_, {rules.id, seat_}, std::move(names)));
   run_at_once(ledger::write_public_urls(*store, {"certified", "states"}));
   run_at_once(ledger::write_epochs(*store, rules));
-  if (options_.anchored_after == Duration::zero())
-    run_at_once(ledger::upgrade_store(supervisor_, *store, rng_));
-  else if (options_.anchored_after)
-    rescuers_.spawn(anchor_later());
+  if (options_.repeats_upgrade) rescuers_.spawn(repeat_upgrade());
   if (cools()) rescuers_.spawn(damage_tables());
   if (options_.false_alarms != nullptr) rescuers_.spawn(watch_for_false_alarms());
 }
 
-// Under load, and repeated until the store's faults let it finish.
-Task<> Validator::anchor_later() {
-  co_await sleep_for(supervisor_, *options_.anchored_after);
-  if (options_.upgrade_killed_after) {
-    {
-      const Concurrent command(supervisor_, ledger::upgrade_store(supervisor_, *rescuers_store_, rng_));
-      co_await sleep_for(supervisor_, *options_.upgrade_killed_after);
-    }
-    if (run_at_once(ledger::read_format(*store_without_faults())) == ledger::StoreFormat::anchored) co_return;
+Task<> Validator::repeat_upgrade() {
+  for (;;) {
+    co_await sleep_for(supervisor_, std::chrono::seconds(3));
+    if ((co_await upgrade::upgrade_store(supervisor_, *rescuers_store_, rng_)).value_or(false))
+      options_.false_alarms->violation("rollback", fmt::format("validator {}", index_), "a current store was upgraded");
   }
-  while (!co_await ledger::upgrade_store(supervisor_, *rescuers_store_, rng_))
-    co_await sleep_for(supervisor_, std::chrono::milliseconds(500));
 }
 
 // Loses or garbles the first copy of some objects for good. The second copies are away too, until they are restored.
@@ -95,12 +85,6 @@ Task<> Validator::watch_for_false_alarms() {
 void Validator::note_alarm(const Error& why) const {
   if (options_.false_alarms != nullptr && (ledger::is_damage(why) || why.message.contains("rolled back")))
     options_.false_alarms->violation("rollback", fmt::format("validator {}", index_), "a false alarm: " + why.message);
-}
-
-void Validator::raise_store_format() { run_at_once(ledger::raise_format(*store_without_faults())); }
-
-bool Validator::accepts_epochs() {
-  return run_at_once(ledger::read_format(*store_without_faults())) >= ledger::StoreFormat::epochs;
 }
 
 }  // namespace zef::sim

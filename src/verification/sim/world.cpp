@@ -197,14 +197,6 @@ void World::overhear(const Sent& sent) {
 }
 
 void World::make_validators() {
-  const bool old_stores = !groups() && rng_.chance(500'000);  // of earlier releases
-  // Votes of such stores keep an account in its epoch if they weigh more than f (docs/reference/epoch-rules.md).
-  const auto may_be_old = [this](std::size_t validator) {
-    return genesis_.committees.size() == 1 ||
-           (validator == 1 && byzantine() == Byzantine::none &&
-            committees_.weight(first_epoch, validator) <= rules_.committee.faulty_max());
-  };
-  if (old_stores && may_be_old(1)) rival_judge_.set_unsigned(1);
   for (std::size_t i = 0; i < genesis_.validator_keys.size(); ++i) {
     ValidatorOptions validator;
     validator.workers = rng_.between(1, groups() || rounds() ? 2 : 4);
@@ -219,10 +211,6 @@ void World::make_validators() {
     if (genesis_.committees.size() > 1)
       validator.garbage_grace = std::max<Duration>(validator.garbage_grace, seconds(1));
     validator.newcomer = i >= genesis_.genesis.validators.size();
-    if (old_stores && may_be_old(i))
-      validator.format = i % 3 == 1 ? ledger::StoreFormat::places : ledger::StoreFormat::books;
-    if (legacy()) validator.start_in_format_1();
-    if (group_plan_ && group_plan_->outdated == i) validator.stay_in_format_3();
     if (i % 3 == options().seed % 3 && validator.checkpoint_period > Duration::zero() && !beyond_f())
       validator.publish_period = milliseconds(rng_.between(700, 3000));
     if (is_single(i)) validator.single = &journal_;
@@ -438,9 +426,6 @@ void World::run() {
   if (operators_) operators_->hurry();
   journal_.event("the faults stop");
   if (beyond_f()) return;
-  if (shared_ && group_plan_->outdated) shared_->upgrade(*validators_[*group_plan_->outdated]);
-  // A single process raises its format only at its operator's request, and follows no epoch before that.
-  if (operators_ && is_single(1) && !validators_[1]->accepts_epochs()) validators_[1]->upgrade_store();
   liveness_.faults_stopped();
   round_judge_.faults_stopped();
   rival_judge_.faults_stopped();

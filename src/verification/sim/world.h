@@ -24,7 +24,7 @@ struct WorldOptions {
   // per-validator invariants are checked; "epochs": everything, and committees change; "copies": everything, and one
   // wallet is on three machines; "single": everything, and most validators are one process on a platform; "collectors":
   // no network, but sim/collectors.h; "pool": everything, and all validators are pools; "fleet": see fleet_world.h;
-  // "legacy": everything, the committee stays, and all stores start in format 1; "groups": a small network with shared
+  // "groups": a small network with shared
   // accounts, whose committee changes (shared_accounts.h); "rounds": a small network whose sweeps meet the spoiler
   // (spoiler.h); "flood": see flood_world.h; "storage": see storage_world.h; "cooling": everything, the committee
   // changes, and accounts cool all the time; "handover": see handover_world.h.

@@ -32,8 +32,7 @@ SimGenesis WorldPlan::draw_genesis(SimRng& rng, std::optional<GroupPlan>& group_
     for (ValidatorInfo& validator : made.genesis.validators) validator.reward_account = Uid::genesis(reward_account);
   }
   const bool chosen = rng.chance(epochs_chance) || options_.scenario == "epochs" || cooling() || groups() || rounds();
-  const bool one_committee = beyond_f() || legacy();
-  if (chosen && !one_committee) plan_committees(rng, made, byzantine());
+  if (chosen && !beyond_f()) plan_committees(rng, made, byzantine());
   if (groups()) group_plan.emplace(rng, made, first_shared());
   return made;
 }

@@ -29,7 +29,6 @@ class WorldPlan {
   }
   [[nodiscard]] bool calm() const { return options_.scenario == "calm"; }
   [[nodiscard]] bool cooling() const { return options_.scenario == "cooling"; }
-  [[nodiscard]] bool legacy() const { return options_.scenario == "legacy"; }
   [[nodiscard]] bool groups() const { return options_.scenario == "groups" || (cooling() && options_.seed % 7 > 1); }
   [[nodiscard]] bool rounds() const { return options_.scenario == "rounds"; }
   [[nodiscard]] bool copies() const {
