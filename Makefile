@@ -9,7 +9,7 @@ ROUNDS ?= 100
 SEEDS ?= 100
 FIRST ?= 1
 FORGERIES ?= 10000
-FROM ?= 588fdfa
+FROM ?= dfdb293
 MINUTES ?= 60
 ACCOUNTS ?= 1000000
 PREFIX ?= /usr/local
@@ -83,27 +83,25 @@ slow: setup-test ## ROUNDS=100 rounds of crashes and the drills, on a store with
 	@scripts/build release zef zef_run_drills zef_crash_rounds
 	@scripts/slow-store build/release/zef build/release/tests/networks/zef_crash_rounds $(ROUNDS)
 
-update: setup-test ## replace the release FROM=588fdfa (or cdf6ad7, 1c4121e, cdf46f1) by this one, process by process, while people pay
+update: setup-test ## replace the release FROM=dfdb293 by this one, process by process, while people pay
 	@scripts/build release zef
 	@earlier=$$(scripts/earlier $(FROM)) && export ZEF="$(CURDIR)/build/release/zef" ZEF_EARLIER="$$earlier" && \
-		export ZEF_SOURCE="$(CURDIR)" && python3 -B tests/e2e/update.py Update \
-		$(if $(filter cdf6ad7,$(FROM)),&& python3 -B tests/e2e/update_shared.py) \
-		$(if $(filter cdf6ad7 1c4121e cdf46f1,$(FROM)),&& python3 -B tests/e2e/cheques.py \
-		OtherPrograms.test_wallets_with_cheques_stay_usable)
+		export ZEF_SOURCE="$(CURDIR)" && python3 -B tests/e2e/update.py Update && \
+		python3 -B tests/e2e/cheques.py OtherPrograms.test_wallets_with_cheques_stay_usable
 
 rehearsal_environment = ZEF="$(CURDIR)/build/release/zef" PYTHONPATH=tests/e2e \
 	ZEF_USED_ACCOUNTS="$(CURDIR)/build/release/tests/rehearsal/zef_used_accounts"
 
-join: setup-test ## time two catch-ups and a sweep among ACCOUNTS=1000000 used accounts; MIXED=0 members run release cdf46f1
+join: setup-test ## time two catch-ups and a sweep among ACCOUNTS=1000000 used accounts; MIXED=0 members run the release FROM
 	@scripts/build release zef zef_used_accounts
 	@rm -rf build/join
 	@$(rehearsal_environment) python3 -B tests/rehearsal/join.py build/join --accounts "$(ACCOUNTS)" \
-		$(if $(MIXED),--mixed "$(MIXED)" --earlier "$$(scripts/earlier cdf46f1)")
+		$(if $(MIXED),--mixed "$(MIXED)" --earlier "$$(scripts/earlier $(FROM))")
 
 rehearsal: setup-test ## MINUTES=60 of payments, faults and operators' tasks, with ACCOUNTS=1000000 and the schedule SEED=1
 	@scripts/build release zef zef_used_accounts
 	@rm -rf build/rehearsal
-	@earlier=$$(scripts/earlier 1c4121e) && $(rehearsal_environment) \
+	@earlier=$$(scripts/earlier $(FROM)) && $(rehearsal_environment) \
 		PROMETHEUS="$(CURDIR)/tests/monitoring/prometheus/usr/bin" python3 -B tests/rehearsal/rehearse.py build/rehearsal \
 		--earlier "$$earlier" --minutes "$(MINUTES)" --accounts "$(ACCOUNTS)" --seed "$(or $(SEED),1)"
 

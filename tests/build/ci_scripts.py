@@ -181,7 +181,7 @@ class Run(InDirectory):
     def test_thorough_resumes_with_the_stages_that_have_not_passed(self):
         outcome, calls = self.run_ci("thorough", action='[ "$stage" != "make slow" ]')
         self.assertEqual((outcome.returncode, outcome.stdout.splitlines()[-1]), (1, "failed: slow-store"))
-        self.assertLessEqual({"make test", "make mutants", "make update FROM=cdf46f1"}, set(calls))
+        self.assertLessEqual({"make test", "make mutants", "make update"}, set(calls))
         outcome, calls = self.run_ci("thorough")
         self.assertEqual((outcome.stdout.splitlines()[-1], calls), ("all stages passed", ["make slow", "setup "]))
 

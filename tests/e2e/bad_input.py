@@ -13,7 +13,7 @@ import sys
 import unittest
 
 from support import (Network, Server, alive, done, own_mounts, patience, remove, run, temporary_folder, wait_until, zef)
-from support import use_one_file_per_slot
+from support import end_pack_files
 
 failed, usage, unavailable, refused, corrupt, _, io = range(1, 8)
 
@@ -443,11 +443,11 @@ class FullDisk(Cases):
                                     "store and of the worker still cover a disk that is full")
         subprocess.run(["mount", "-t", "tmpfs", "-o", "size=8m", "zef-e2e", cls.disk], check=True)
         cls.addClassCleanup(subprocess.run, ["umount", "--lazy", cls.disk], check=False)
-        for validator in cls.unpacked:
-            use_one_file_per_slot(f"{cls.disk}/validator-{validator}")
         cls.network = Network(cls.folder, "--workers", 1, "--accounts", 3, "--store", f"file://{cls.disk}")
         cls.addClassCleanup(cls.network.kill)
         assert cls.network.wallet("transfer", 0, 1, 1000).status == 0
+        for validator in cls.unpacked:
+            end_pack_files(f"{cls.disk}/validator-{validator}")
 
     def logs(self):
         return "".join(content(path).decode() for path in sorted(glob.glob(f"{self.network.dir}/validator-*/logs/w0.log")))

@@ -1,9 +1,10 @@
 """Networks that earlier versions stored open, whole, and go on, in the next epoch too (tests/compat/README.md says what is in
-them). They also stay whole through an upgrade to store format 5."""
+them). `zef net up` upgrades their stores itself, and `Upgrade` runs `zef store upgrade`."""
 import glob
 import hashlib
 import json
 import os
+import pathlib
 import re
 import shutil
 import signal
@@ -13,6 +14,7 @@ import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 
 from epochs import Newcomer
+from stored_histories import assert_recorded_histories, history_of, recorded_histories
 from stored_objects import COOL_AT_ONCE, INTACT, assert_intact, format_of, working_rows
 from support import Server, alive, done, patience, remove, run, temporary_folder, wait_until
 
@@ -24,7 +26,8 @@ class Stored(unittest.TestCase):
     def unpack(self, version, name):
         self.folder = temporary_folder()
         self.addCleanup(remove, self.folder)
-        with tarfile.open(os.path.join(stored, f"version-{version}-{name}.tar.xz")) as archive:
+        self.archive = f"version-{version}-{name}"
+        with tarfile.open(os.path.join(stored, self.archive + ".tar.xz")) as archive:
             archive.extractall(self.folder)
         self.dir = os.path.join(self.folder, name)
         self.old_wallet = os.path.join(self.folder, "old.sqlite")
@@ -59,7 +62,7 @@ class Stored(unittest.TestCase):
         self.assertIn("pays 1,000 to account 1", done("wallet", "history", "0", "--dir", self.dir).out)
 
     def change(self, *changes):
-        """Begins the next epoch, which validators take once no worker may be of a release that cannot read it."""
+        """Begins the next epoch."""
         proposal = os.path.join(self.folder, "next.json")
         done("epoch", "draft", "--dir", self.dir, "--out", proposal, *changes)
         done("epoch", "approve", proposal, "--dir", self.dir, "--yes")
@@ -315,6 +318,7 @@ class Version4(WithCheque):
 
 
 class Version5(WithCheque):
+    version = 5
     stored_event_ids = {"clean": 1798791983330385, "killed": 1798792033894704}
     order_amounts = (321, 444, 5)
 
@@ -349,7 +353,7 @@ class Version5(WithCheque):
         return run("audit", "--dir", os.path.basename(self.dir), "--json", *flags, cwd=self.folder)
 
     def open_and_continue(self, name):
-        server = self.open(5, name)
+        server = self.open(self.version, name)
         for validator in (0, 1):  # the others have no tables
             wait_until(lambda: self.accounts() and self.cold_lookups(validator), "accounts are read from tables")
         self.scrub()
@@ -364,7 +368,7 @@ class Version5(WithCheque):
 
     def test_an_audit_resumes_from_the_file_of_that_release(self):
         """Unlike a converted state, it saves reading from the first run on."""
-        self.unpack(5, "clean")
+        self.unpack(self.version, "clean")
         fresh, resumed = (self.audit(*flags).json["validators"] for flags in ((), ("--resume", self.file("audit.state"))))
         for one, other in zip(fresh, resumed, strict=True):
             self.assertEqual((other["requests"], other["faults"]), (one["requests"], []))
@@ -375,6 +379,11 @@ class Version5(WithCheque):
 
     def test_version_5_that_was_killed(self):
         self.open_and_continue("killed")
+
+
+class Release050(Version5):
+    version = "0.5.0"
+    stored_event_ids = {"clean": 1799101344200523, "killed": 1799101391773816}
 
 
 class Anchored(Stored):
@@ -428,7 +437,9 @@ class Anchored(Stored):
             self.assertEqual(server.stop(), 0)
 
 
-class Format5(WithShop):
+class Upgrade(WithShop):
+    flags = ("--public", "--garbage-grace-s", "1")
+
     def crash(self, server):
         workers = [worker["pid"] for validator in server.line["validators"] for worker in validator["workers"]]
         server.ask_to_stop(signal.SIGSTOP)  # so that it restarts no worker
@@ -448,57 +459,115 @@ class Format5(WithShop):
                                       "--passphrase-file", self.file("passphrase"), *COOL_AT_ONCE))
                 self.addCleanup(workers[-1].kill)
                 workers[-1].ready()
-        while left := sum(map(working_rows, workers)):  # format 1 history is converted first, a group at a time
+        while left := sum(map(working_rows, workers)):
             wait_until(lambda: sum(map(working_rows, workers)) < left, "more accounts cool")
         for worker in workers:
             worker.kill()
         self.assertTrue(all(glob.glob(store + "/tables/*/*") for store in stores))
 
-    def check_upgrade(self, version, name):
-        """Raises a stored network to format 5. It must be whole after a crash, and after a restart."""
+    def compare_balances(self):
+        if os.path.exists(self.file("expected.json")):
+            self.compare_with_expected()
+        else:
+            self.compare_with_version_1()
+
+    def assert_whole(self, server):
+        """Every validator has the recorded histories and a clean scrub, and publishes all requests for a clean audit."""
+        self.compare_balances()
+        assert_recorded_histories(self, self.archive, server)
+        self.scrub()
+        executed = sum(account["next"] for account in self.accounts().values())
+        wait_until(lambda: (self.published_requests() or 0) >= executed, "the audit is complete")
+
+    def check_upgrade(self, version, name, cools=False):
+        """The network must be whole after the upgrade, after a crash, and without the objects of format 1."""
         self.unpack(version, name)
-        compare = self.compare_with_version_1 if version == 1 else self.compare_with_expected
         stores = glob.glob(self.file("validator-*/store"))
         self.assertEqual(len(stores), 4)
-        if name == "killed":  # its workers may still be running, as far as the store shows
-            self.assertIn("last ran an earlier release", run("store", "upgrade", "--store", "file://" + stores[0]).err)
-            server = self.serve(*self.flags)
         for store in stores:
-            self.assertLess(format_of(store), 5)
-            done("store", "upgrade", "--store", "file://" + store)
+            self.assertEqual(done("store", "upgrade", "--store", "file://" + store).out, "the store has format 5\n")
             self.assertEqual(format_of(store), 5)
-        if name == "clean":
+            for kind in ("archive", "history"):
+                remove(os.path.join(store, kind))
+        if cools:
             self.cool(stores)
-            server = self.serve(*self.flags)
-        compare()
+        server = self.serve(*self.flags)
+        self.assert_whole(server)
         self.crash(server)
         server = self.serve(*self.flags)
-        compare()
-        self.pay()
-        self.assertEqual(server.stop(), 0)
-        self.serve(*self.flags)
+        assert_recorded_histories(self, self.archive, server)
         self.pay()
         self.compare_history()
         self.compare_with_old_wallet()
-        self.scrub()
 
-    def test_version_1_that_was_stopped(self):
-        self.check_upgrade(1, "clean")
+    def test_version_1(self):
+        for name in ("clean", "killed", "archived", "converting"):
+            with self.subTest(name):
+                self.check_upgrade(1, name, cools=name == "archived")
+                self.doCleanups()
 
-    def test_version_1_that_was_killed(self):
-        self.check_upgrade(1, "killed")
+    def test_later_versions(self):
+        for version in (3, 4, 5, "0.5.0"):
+            for name in ("clean", "killed"):
+                with self.subTest(version=version, name=name):
+                    self.check_upgrade(version, name, cools=(version, name) == (4, "clean"))
+                    self.doCleanups()
 
-    def test_version_3_that_was_stopped(self):
-        self.check_upgrade(3, "clean")
 
-    def test_version_3_that_was_killed(self):
-        self.check_upgrade(3, "killed")
+class Outdated(Stored):
+    """Stores that still need the upgrade."""
 
-    def test_version_4_that_was_stopped(self):
-        self.check_upgrade(4, "clean")
+    def unpack_validator(self, version, name):
+        self.unpack(version, name)
+        self.path = self.file("validator-0/store")
+        self.store = ("--store", "file://" + self.path)
+        self.key = ("--genesis", self.file("genesis.json"), "--key", self.file("validator-0/key"), "--passphrase-file",
+                    self.file("passphrase"))
 
-    def test_version_4_that_was_killed(self):
-        self.check_upgrade(4, "killed")
+    def files(self):
+        """Directories for unfinished files and locks do not count."""
+        paths = (path for path in pathlib.Path(self.path).rglob("*") if path.is_file())
+        return {path: path.read_bytes() for path in paths}
+
+    def test_servers_change_nothing_and_name_the_command(self):
+        for version, name, has_new_layout in ((1, "killed", False), (3, "clean", False), (4, "killed", True),
+                                              (1, "converting", True)):
+            self.unpack_validator(version, name)
+            if name == "converting":  # as an operator of release 0.5.0 could
+                os.rmdir(self.path + "/~tmp")
+                for marker in ("~tmp", "~new"):
+                    pathlib.Path(self.path, marker).touch()
+            self.assertEqual(os.path.isfile(self.path + "/~new"), has_new_layout)
+            tls, before = ("--tls", self.file("validator-0/tls")), self.files()
+            for command in (("worker", "--name", "w0", *self.key, *tls), ("controller", *tls, "--wait-for-store"),
+                            ("balancer", "--listen", "127.0.0.1:0"), ("status", *tls),
+                            ("validator", *self.key, "--listen", "127.0.0.1:0", "--http-listen", "127.0.0.1:0"),
+                            ("store", "publish", "--off")):
+                with self.subTest(version=version, name=name, command=command[0]):
+                    outcome = run(*command, *self.store)
+                    self.assertEqual(outcome.status, 4, outcome)
+                    self.assertIn("zef store upgrade", outcome.err)
+                    self.assertEqual(self.files(), before)
+            self.assertIn("zef store upgrade", run("doctor", *self.store).out)
+
+    def test_a_wrong_pin_prevents_the_upgrade(self):
+        self.unpack_validator(3, "killed")
+        before = self.files()
+        self.assertEqual(run("store", "upgrade", *self.store, "--store-id", "ab" * 16).status, 4)
+        self.assertEqual(self.files(), before)
+
+    def test_a_single_process_upgrades_at_the_operators_request(self):
+        self.unpack_validator(1, "killed")
+        server = Server("validator", *self.store, *self.key, "--raise-format", "--listen", "127.0.0.1:0", "--http-listen",
+                        "127.0.0.1:0")
+        self.addCleanup(server.kill)
+        self.assertEqual(history_of(server.ready()["gateway"], "0"), recorded_histories(self.archive)["0"][0])
+
+    def test_an_enrolment_upgrades(self):
+        self.unpack_validator(1, "archived")
+        anchor = "file://" + self.file("anchor")
+        done("store", "anchor", anchor, *self.store)
+        self.assertIn(INTACT, run("doctor", "--json", *self.store, "--anchor", anchor).out)
 
 
 if __name__ == "__main__":

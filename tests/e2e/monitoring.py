@@ -17,7 +17,7 @@ import unittest
 
 from monitored import Prometheus, free_port, get, shipped, source
 from support import Network, Server, done, own_mounts, patience, remove, run, temporary_folder, wait_until, zef
-from support import use_one_file_per_slot
+from support import end_pack_files
 
 programs = os.environ["PROMETHEUS"]
 
@@ -122,7 +122,6 @@ class Running(unittest.TestCase):
         if "ZEF_OWN_MOUNTS" in os.environ:
             subprocess.run(["mount", "-t", "tmpfs", "-o", "size=64m", "zef-e2e", cls.disk], check=True)
             cls.addClassCleanup(subprocess.run, ["umount", "--lazy", cls.disk], check=False)
-        use_one_file_per_slot(cls.disk)
         cls.network = Network(cls.folder, "--accounts", 4, "--workers", 1, "--store", f"file://{cls.folder}/stores")
         cls.addClassCleanup(cls.network.stop)
         cls.dir = cls.network.dir
@@ -192,6 +191,8 @@ class Running(unittest.TestCase):
         def remount(how):  # again, while somebody is writing
             return subprocess.run(["mount", "-o", f"remount,{how}", self.disk], capture_output=True).returncode == 0
 
+        end_pack_files(self.disk)
+        done("wallet", "transfer", "--dir", self.dir, 0, 1, 6)
         wait_until(lambda: remount("ro"), "accepted no writes")
         try:
             payment = subprocess.Popen(

@@ -20,7 +20,7 @@ AFTER_A_CRASH = {
     "id": (ALL, ALL, None),
     "epoch": (NOTHING, NOTHING, None),
     "format": HARMLESS,
-    "declared format": (NOTHING, NOTHING, None),
+    "upgraded": (NOTHING, NOTHING, None),
     "shards/04": (GROUP,) * 3,
     "active head": HARMLESS,
     "sealed head": HARMLESS,
@@ -127,7 +127,6 @@ class Records(OneWorker):
 
     def test_either_copy_of_the_ballot_prevents_a_second_approval(self):
         validator = self.validator
-        validator.done("store", "upgrade")
         validator.start(["w0"])
         network = validator.publish_address()
 
@@ -151,7 +150,6 @@ class Records(OneWorker):
 
     def test_either_record_of_lost_votes_stops_the_key(self):
         validator = self.validator
-        validator.done("store", "upgrade")
         backup = self.bucket.backup()
         validator.start(["w0"])
         rival, certificate = self.client.leave_pending(1), self.client.vote(self.client.rivals(2)[0])
@@ -175,7 +173,6 @@ class Records(OneWorker):
         bucket = validator.new_bucket()
         validator.url, validator.pin = bucket.url, ()
         validator.done("store", "init", *network, "--validator", 0, "--workers", 1, "--newcomer")
-        validator.done("store", "upgrade")
         validator.crash()
         self.assert_refused("could vote twice", ["w0"])
 
@@ -187,7 +184,6 @@ class Records(OneWorker):
 
     def test_damage_to_the_public_urls_is_reported(self):
         validator = self.validator
-        validator.done("store", "upgrade")
         for name in ("former", "current"):  # the padding keeps a URL with a flipped bit inside the test's directory
             url = "file://" + validator.path(name)
             validator.done("store", "publish", "--certified", url + "b" * 100, "--states", url)
@@ -243,7 +239,6 @@ class PackFiles(OneWorker):
 
     def each_damage(self, check):
         validator, store = self.validator, self.validator.path("store")
-        validator.done("store", "upgrade")
         backup = shutil.copytree(store, validator.path("backup"))
         for how in ("flipped", "deleted", "older"):
             with self.subTest(damage=how):

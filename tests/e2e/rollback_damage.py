@@ -54,7 +54,6 @@ class DamagedStore(unittest.TestCase):
     def setUpClass(cls):
         cls.validator = validator = cls.enterClassContext(Validator(workers=2))
         cls.bucket, cls.client = validator.bucket, validator.client
-        validator.done("store", "upgrade")
         validator.start(validator.workers)
         cls.change_epoch()
         cls.paid = {account: cls.client.pay(account) for account in {IN_CHECKPOINT, *PAYERS}}
@@ -104,7 +103,6 @@ class DamagedStore(unittest.TestCase):
             "SEAL": self.bucket.keys(f"workers/{sealed}/log/")[-1],
             "open watermark": f"anchor/watermarks/{active}",
             "closed watermark": f"anchor/watermarks/{sealed}",
-            "declared format": f"formats/{active}",
             "epoch": f"epochs/{1:016x}",
         }
 

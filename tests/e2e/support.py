@@ -3,6 +3,7 @@
 The program is $ZEF. Every process is started here and ended by its pid (or is a child of one that takes its children
 along); every folder is temporary. Nothing waits for a time to pass, only for something to happen, at most `patience` s.
 """
+import glob
 import json
 import os
 import select
@@ -149,10 +150,11 @@ class Network(Server):
         return int(outcome.json["accounts"][0]["balance"])
 
 
-def use_one_file_per_slot(store):
-    """Gives a new local store the grouped layout. An open pack file would prevent a read-only remount, and has space
-    allocated ahead that outlasts a full disk."""
-    os.makedirs(os.path.join(store, "~new"))
+def end_pack_files(store):
+    """Makes the running workers of a local store close their pack files at their next write, and go on with one file per
+    slot. An open pack file prevents a read-only remount, and has space allocated ahead that outlasts a full disk."""
+    for pack in glob.glob(f"{store}/workers/*/log/~*.pack"):
+        os.makedirs(pack.removesuffix(".pack")[:-1], exist_ok=True)  # the group of its slots
 
 
 def own_mounts():

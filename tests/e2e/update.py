@@ -3,8 +3,8 @@ those of this release. In `Update`, $ZEF_EARLIER is the program of the release t
 takes the same steps with this program alone, so it shows nothing about compatibility.
 
 The processes are started as deploy/systemd does it. Workers of both releases serve side by side, and each takes over
-what the other has saved. Finally the store is raised to format 5 under load, unless it has that format, and each
-worker crashes.
+what the other has saved. Finally `zef store upgrade` runs under load, which must disturb nothing, and each worker
+crashes.
 """
 import contextlib
 import filecmp
@@ -26,9 +26,6 @@ class Validator:
     def __init__(self, folder, earlier):
         self.folder = folder
         self.earlier_program = earlier
-        printed = subprocess.run([earlier, "--version"], capture_output=True, text=True).stdout
-        version = re.search(r"(\d+)\.(\d+)\.\d+", printed)  # 588fdfa prints none
-        self.predates_format_5 = not version or (int(version[1]), int(version[2])) < (0, 4)
         self.processes = {}
         self.store = os.path.join(folder, "store")
         store = "file://" + self.store
@@ -136,23 +133,8 @@ class Restart(unittest.TestCase):
             wait_until(lambda: self.validator.shards().get("w0", 0) > 0 and self.validator.shards().get("w1", 0) > 0,
                        f"both workers serve after {name} was replaced")
 
-    def upgrade_beside_earlier_worker(self):
-        """Only a release without format 5 prevents the upgrade. The others have created the store in that format."""
-        store = self.validator.store
-        before = format_of(store)
-        outcome = run("store", "upgrade", *self.validator.access[:2])
-        if self.validator.predates_format_5:
-            self.assertEqual(outcome.status, 4, outcome)
-            self.assertIn("worker w0 last ran an earlier release", outcome.err)
-            self.assertFalse(os.path.exists(os.path.join(store, "anchor")))
-        else:
-            self.assertEqual((outcome.status, before), (0, 5), outcome)
-        self.assertEqual(format_of(store), before)
-
     def upgrade_and_fail_over(self):
         validator = self.validator
-        self.assertEqual(format_of(validator.store) < 5, validator.predates_format_5,
-                         "only a store that 0.4.0 or later created has format 5 without an upgrade")
         with self.load():
             paid = self.paid
             wait_until(lambda: self.paid > paid, "the load has started")
@@ -160,18 +142,17 @@ class Restart(unittest.TestCase):
         self.assertEqual(format_of(validator.store), 5)
         with self.load():
             validator.end("w0", signal.SIGKILL)
-            wait_until(lambda: validator.shards() == {"w1": 1024}, "w1 takes over in format 5")
+            wait_until(lambda: validator.shards() == {"w1": 1024}, "w1 takes over")
             validator.start("w0", zef)
-            wait_until(lambda: validator.shards().get("w0", 0) > 0, "shards move in format 5")
+            wait_until(lambda: validator.shards().get("w0", 0) > 0, "shards move")
             validator.end("w1", signal.SIGKILL)
-            wait_until(lambda: validator.shards() == {"w0": 1024}, "w0 takes over in format 5")
+            wait_until(lambda: validator.shards() == {"w0": 1024}, "w0 takes over")
         assert_intact(*validator.access)
 
     def test_processes_are_replaced_one_by_one(self):
         validator = self.validator
         self.replace("w1")
         self.replace("balancer")
-        self.upgrade_beside_earlier_worker()
         # Each takes over from the other release: the controller gives what a dead worker had to the one that is left.
         validator.end("w1", signal.SIGKILL)
         wait_until(lambda: validator.shards() == {"w0": 1024}, "the worker of the earlier release serves everything")

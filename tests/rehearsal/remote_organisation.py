@@ -35,7 +35,7 @@ class RemoteOrganisation(Organisation):
             self.edit(f'# {key} = "0.0.0.0:8080"', f'{key} = "127.0.0.1:{self.http["inner"]}"')
         if self.having("signer"):
             self.add_approver()
-        self.edit("genesis.json", self.genesis)  # release 1c4121e would otherwise install it as JSON
+        self.edit("genesis.json", self.genesis)
         self.configure(f"publish-every-ms = {5000 * min(60, self.settings.minutes)}")  # an hour has the default
 
     def join(self, *flags):

@@ -36,8 +36,6 @@ class Member(Organisation):
         else:
             path = self.machine.dir / "buckets" / f"{self.name}-{purpose}-{generation}"
             bucket = Directory(path, lockable=purpose == self.needs.lockable)
-            if bucket.lockable and purpose == "store":
-                bucket.avoid_pack_files("")
         self.resources.callback(bucket.close)
         return bucket
 

@@ -7,7 +7,7 @@ import unittest
 
 from machine import wait_for
 from memory_bucket import Bucket, error
-from support import remove, use_one_file_per_slot
+from support import end_pack_files, remove
 
 
 class Directory:
@@ -22,10 +22,6 @@ class Directory:
         elif lockable and os.geteuid() == 0:
             raise unittest.SkipTest("this machine lets root mount nothing, and root ignores file modes")
         self.lockable = lockable
-
-    def avoid_pack_files(self, *parts):
-        for part in parts:
-            use_one_file_per_slot(self.path / part)
 
     def part(self, name):
         return f"{self.url}/{name}"
@@ -50,10 +46,20 @@ class Directory:
         remove(self.path)
         backup.rename(self.path)
 
-    def refuse_writes(self, refuse=True):
-        if self.mounted:  # which fails while a process is writing
-            remount = ["mount", "-o", "remount,ro" if refuse else "remount,rw", self.path]
-            wait_for(lambda: subprocess.run(remount, capture_output=True).returncode == 0, "the remount", 30)
+    def refuse_writes(self, refuse=True, cause_write=lambda: None):
+        """A store needs `cause_write`, which makes some worker write."""
+
+        def remount():  # which fails while a file is open for writing
+            end_pack_files(self.path)
+            command = ["mount", "-o", "remount,ro" if refuse else "remount,rw", self.path]
+            if subprocess.run(command, capture_output=True).returncode == 0:
+                return True
+            cause_write()
+            return False
+
+        end_pack_files(self.path)
+        if self.mounted:
+            wait_for(remount, "the remount", 30)
         else:
             subprocess.run(["chmod", "-R", "a-w" if refuse else "u+w", self.path], check=True)
 
@@ -77,7 +83,7 @@ class FaultyBucket(Bucket):
     def read(self, key):
         return self.objects.get(key)
 
-    def refuse_writes(self, refuse=True):
+    def refuse_writes(self, refuse=True, cause_write=None):
         self.read_only = refuse
 
     def serve(self, method, url, headers, body):

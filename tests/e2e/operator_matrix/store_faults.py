@@ -25,7 +25,7 @@ REPAIR_SECONDS = 90  # runbooks/store-damaged.md: shards resume within a minute
 
 @event(lockable="store")
 def refused_writes(stage, oracle):
-    stage.subject.store.refuse_writes()
+    stage.subject.store.refuse_writes(cause_write=stage.probe.vote)
     reveal(stage)
     oracle.check("while the store refuses writes", NO_WRITES)
     stage.subject.store.refuse_writes(False)
@@ -44,7 +44,7 @@ def unrouted_store(stage, oracle):
 @event(excluded=("resting",), lockable="store", settings=(("health-every-s", 0),))
 def untested_store(stage, oracle):
     """Without periodic tests, `zef status` must find the fault itself."""
-    stage.subject.store.refuse_writes()
+    stage.subject.store.refuse_writes(cause_write=stage.probe.vote)
     oracle.check("as soon as the store refuses writes", NO_WRITES, [oracle.status, oracle.doctor])
     stage.subject.store.refuse_writes(False)
 
