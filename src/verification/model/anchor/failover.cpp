@@ -51,8 +51,7 @@ void Steps::seal(Small index) const {
       }
       slots[slot] = Slot::seal;
       new_owner.phase = NewOwner::close;
-      if (new_owner.watermark.closed || (new_owner.head.format_4 && new_owner.watermark == Watermark{}) ||
-          broken(Rule::watermark_left_open)) {
+      if (new_owner.watermark.closed || broken(Rule::watermark_left_open)) {
         new_owner.phase = NewOwner::mark_sealed;
         new_owner.watermark = {};
       }

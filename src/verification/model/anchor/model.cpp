@@ -60,22 +60,16 @@ class Model {
  public:
   Model(const Bounds& bounds, Rule rule) : bounds_(bounds), rule_(rule) {}
 
-  // Worker A serves the shard at epoch 1, which is anchored unless the store has format 4.
+  // Worker A serves the shard at epoch 1, which is anchored.
   [[nodiscard]] State first() const {
     State state;
     Group& group = state.store.group;
     Worker& owner = state.workers[0];
-    group = {.ranges = {Range{.epoch = 1, .revision = 1}}, .size = 1, .revision = 1};
+    group = {.ranges = {Range{.epoch = 1, .id = 1, .revision = 1}}, .size = 1, .revision = 1};
     for (Worker& worker : state.workers) worker.phase = bounds_.starts ? Worker::absent : Worker::idle;
     owner = {.phase = Worker::serve, .epoch = 1};
-    if (bounds_.upgrade) {
-      state.store.format_4 = state.store.heads[0].format_4 = group.format_4 = true;
-      owner.process.format_4 = owner.process.started_on_format_4 = true;
-    } else {
-      group.ranges[0].id = 1;
-      state.anchor.owners = {.epoch = 1, .id = 1};
-    }
-    if (bounds_.repair || bounds_.upgrade) owner.entry = group;
+    state.anchor.owners = {.epoch = 1, .id = 1};
+    if (bounds_.repair) owner.entry = group;
     return state;
   }
   static std::size_t width() { return Packer::width; }
@@ -90,29 +84,23 @@ class Model {
       steps.write_watermark(worker);
       steps.own_shard(worker);
       steps.checkpoint(worker);
-      if (!bounds_.upgrade) continue;
-      steps.upgrade(worker);
-      steps.start_watermark(worker);
     }
     for (Small new_owner = 0; new_owner < bounds_.rescuers; ++new_owner) steps.fail_over(new_owner);
     if (bounds_.starts) steps.start();
-    if (bounds_.upgrade) steps.upgrade(upgrade_command);
     if (bounds_.collector && std::ranges::any_of(state.workers, &Worker::runs)) steps.collect();
     if (bounds_.repair) steps.repair();
     steps.inject_fault();
   }
 
   // Two votes may be rivals if neither was cast with knowledge of the other. A worker's next vote counts too, even
-  // beyond the bound on slots, if nothing prevents its release. After a fault, unprotected workers and their votes
-  // do not count.
+  // beyond the bound on slots, if nothing prevents its release.
   [[nodiscard]] std::optional<std::string> conflict(const State& state) const {
     const History& history = state.history;
-    const auto released = static_cast<Votes>(history.released & ~(history.faults > 0 ? history.unprotected : 0));
+    const Votes released = history.released;
     std::array<Segment, slots_max> earlier{};
     std::size_t count = 0;
     for (Small self = 0; self < bounds_.workers; ++self) {
       const Worker& worker = state.workers[self];
-      if (history.faults > 0 && worker.is_unprotected()) continue;
       if (worker.phase == Worker::serve && can_release(state, self) && (released & ~worker.votes) != 0)
         return fmt::format("double vote: {} can release a rival of a released vote", letter(self));
     }
@@ -148,7 +136,7 @@ class Model {
     const Process& process = state.workers[self].process;
     const Watermark& watermark = state.anchor.watermarks[self];
     if (state.store.slots[self][process.confirmed] != Slot::free) return false;
-    if (!waits_for_anchor(bounds_.fault, rule_) || process.format_4) return true;
+    if (!waits_for_anchor(bounds_.fault, rule_)) return true;
     return !watermark.closed && (!process.reverted || watermark.slots <= process.anchored);
   }
 

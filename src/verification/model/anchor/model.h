@@ -58,10 +58,6 @@ enum class Rule : std::uint8_t {
   one_stale_object_tolerated,  // a process starts if only one object is stale, and its own shards are current
   start_without_test_write,    // a starting process does not test a write to the anchor
   pending_write_refused,       // a worker does not recognise its ambiguous write in the watermark
-  // Interrupted upgrades
-  upgrade_stays_unfinished,    // workers do not finish the upgrade
-  upgrade_alarms_adoption,     // a new owner does not read its entry again for the ids that an upgrade has added
-  any_later_lineage_suffices,  // a lineage passes that starts later only because format 4 drops empty ranges
 };
 
 // What the store may lose, or revert to an earlier version. A rollback reverts everything but the anchor.
@@ -98,7 +94,6 @@ struct Bounds {
   bool starts = false;        // workers but the first must pass start-up before they work or seal; `copy` implies it
   bool outages = false;       // any request to the anchor may fail, and a failed write may have taken effect
   bool read_only = false;     // the second worker can never write the anchor; implies `starts`
-  bool upgrade = false;       // the store has format 4 at first; implies `starts`, excludes `collector` and `repair`
 };
 
 // A `conflict` is a double vote, and a `refusal` is a false alarm. The search stops at the first of either.

@@ -27,11 +27,8 @@ void seek_range(Worker& worker, int index) {
 bool Steps::follows(const Owners& owners, const Group& entry) const {
   if (owners.epoch == 0) return true;
   if (broken(Rule::later_epoch_suffices) && entry.open().epoch >= owners.epoch) return true;
-  if (const Range& first = entry.ranges[0]; first.epoch > owners.epoch) {
-    // Only a checkpoint shortens a lineage, except in format 4.
-    const bool cut = !bounds_.upgrade || (first.id != 0 && first.revision == 0);
-    return (cut || broken(Rule::any_later_lineage_suffices)) && !broken(Rule::later_start_refused);
-  }
+  // Only a checkpoint shortens a lineage.
+  if (entry.ranges[0].epoch > owners.epoch) return !broken(Rule::later_start_refused);
   return std::ranges::any_of(entry.lineage(), [&](const Range& range) {
     return range.epoch == owners.epoch && range.worker == owners.worker &&
            (range.id == owners.id || broken(Rule::same_owner_suffices));
@@ -44,9 +41,9 @@ bool Steps::change_owner(State& next, Range closed, Small recipient, Small from)
   if (next.history.changes == bounds_.changes || !group.names(closed.worker, closed.epoch)) return false;
   Range& last = group.ranges[group.size - 1U];
   last.to = std::max(last.from, closed.to);
-  if (last.to == last.from && (group.format_4 || broken(Rule::empty_range_dropped))) --group.size;
+  if (last.to == last.from && broken(Rule::empty_range_dropped)) --group.size;
   const auto id = static_cast<Small>(++next.history.changes + 1);
-  group.ranges[group.size++] = {recipient, ++closed.epoch, group.format_4 ? Small{0} : id, ++group.revision, from};
+  group.ranges[group.size++] = {recipient, ++closed.epoch, id, ++group.revision, from};
   return true;
 }
 
@@ -155,15 +152,11 @@ void Steps::take(Small self) const {
 }
 
 void Steps::claim(Small self) const {
-  if (awaits_upgrade(self)) return;
   State next = now_;
   Worker& worker = next.workers[self];
   const Range open = worker.entry.open();
   if (!follows(now_.anchor.owners, worker.entry) && !broken(Rule::follows_unchecked)) {
-    if (open.id == 0 && !broken(Rule::upgrade_alarms_adoption))
-      worker.phase = Worker::read_ids;
-    else
-      fail_adoption(worker);
+    fail_adoption(worker);
     return step(next, "{} finds that its entry does not follow the anchor", letter(self));
   }
   const auto differs = [&](const Range& range) { return has_foreign_slot(range.worker); };
@@ -175,30 +168,12 @@ void Steps::claim(Small self) const {
   const Rule omission = worker.receiving  ? Rule::move_not_anchored
                         : worker.slot > 0 ? Rule::cancel_not_anchored
                                           : Rule::adoption_not_anchored;
-  if (open.id != 0 && open.epoch > now_.anchor.owners.epoch && !broken(omission)) {
+  if (open.epoch > now_.anchor.owners.epoch && !broken(omission)) {
     next.anchor.owners = {self, open.epoch, open.id};
     if (bounds_.outages) step(next, "{} claims epoch {}, but gets no response", letter(self), open.epoch);
   }
-  const bool keeps_entry = bounds_.repair || open.id == 0;
-  worker = {Worker::serve, worker.process, open.epoch, worker.votes, keeps_entry ? worker.entry : Group{}};
+  worker = {Worker::serve, worker.process, open.epoch, worker.votes, bounds_.repair ? worker.entry : Group{}};
   step(next, "{} claims epoch {} and serves", letter(self), open.epoch);
-}
-
-// An upgrade may have given the ranges ids, and anchored them, since the worker read its entry.
-void Steps::read_ids(Small self) const {
-  State next = now_;
-  Worker& worker = next.workers[self];
-  const Group& group = now_.store.group;
-  const auto without_id = [](Range range) {
-    range.id = range.revision = 0;
-    return range;
-  };
-  const bool upgraded =
-      !group.format_4 && std::ranges::equal(group.lineage(), worker.entry.lineage(), {}, without_id, without_id);
-  worker.entry.ranges = group.ranges;
-  worker.phase = Worker::claim;
-  if (!upgraded) fail_adoption(worker);
-  step(next, "{} reads the map again and finds {}", letter(self), upgraded ? "its entry with ids" : "another entry");
 }
 
 void Steps::own_shard(Small self) const {
@@ -211,7 +186,6 @@ void Steps::own_shard(Small self) const {
     case Worker::take:
     case Worker::leave: return take(self);
     case Worker::claim: return claim(self);
-    case Worker::read_ids: return read_ids(self);
     case Worker::serve:
     case Worker::absent:
     case Worker::stopped: return;

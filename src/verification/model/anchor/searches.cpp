@@ -58,9 +58,6 @@ constexpr NamedRule named_rules[] = {
     {Rule::one_stale_object_tolerated, "one_stale_object_tolerated", "copy,slots=0"},
     {Rule::start_without_test_write, "start_without_test_write", "none,read_only"},
     {Rule::pending_write_refused, "pending_write_refused", "none,outages"},
-    {Rule::upgrade_stays_unfinished, "upgrade_stays_unfinished", "group,workers=3,changes=2,upgrade"},
-    {Rule::upgrade_alarms_adoption, "upgrade_alarms_adoption", "none,upgrade"},
-    {Rule::any_later_lineage_suffices, "any_later_lineage_suffices", "group,workers=3,changes=2,upgrade"},
 };
 
 constexpr std::string_view default_searches[] = {
@@ -97,15 +94,6 @@ constexpr std::string_view default_searches[] = {
     "none,slots=2,moves,checkpoints=1,collector,starts,outages",
     "none,workers=3,victims=3,changes=2,slots=2,outages,read_only",
     "rollback,rescuers=2,slots=2,outages",
-    "none,workers=3,victims=2,changes=2,checkpoints=1,upgrade",
-    "group,workers=3,changes=2,upgrade",
-    "group,rescuers=0,changes=2,slots=2,moves,upgrade",
-    "head,upgrade",
-    "slot,slots=2,upgrade",
-    "seal,slots=2,upgrade",
-    "checkpoint,checkpoints=1,upgrade",
-    "owners,upgrade",
-    "watermark,upgrade",
 };
 
 constexpr std::pair<InjectedFault, std::string_view> fault_names[] = {
@@ -127,7 +115,6 @@ constexpr std::pair<bool Bounds::*, std::string_view> feature_names[] = {
     {&Bounds::repair, "repair"},         {&Bounds::other_shards, "other_shards"},
     {&Bounds::duplicates, "duplicates"}, {&Bounds::starts, "starts"},
     {&Bounds::outages, "outages"},       {&Bounds::read_only, "read_only"},
-    {&Bounds::upgrade, "upgrade"},
 };
 
 struct Limit {
@@ -186,11 +173,10 @@ std::optional<Bounds> parse_bounds(std::string_view text) {
   for (const auto word : std::views::split(text, ','))
     if (!set_bound(bounds, {word.begin(), word.end()})) return std::nullopt;
   if (text.empty() || bounds.victims > bounds.workers) return std::nullopt;
-  if (bounds.upgrade && (bounds.collector || bounds.repair)) return std::nullopt;
   if ((bounds.fault == InjectedFault::process || bounds.fault == InjectedFault::copy) && bounds.faults > 1)
     return std::nullopt;
   if (bounds.fault == InjectedFault::copy) bounds.faults = 2;  // the return of the right store is the second
-  bounds.starts = bounds.starts || bounds.fault == InjectedFault::copy || bounds.read_only || bounds.upgrade;
+  bounds.starts = bounds.starts || bounds.fault == InjectedFault::copy || bounds.read_only;
   return bounds;
 }
 

@@ -6,7 +6,6 @@
 //   group,changes=2,slots=2,moves,checkpoints=1,collector,repair
 //   process,changes=2,slots=2,moves
 //   process,workers=3,rescuers=0,changes=2,slots=4,moves
-//   group,workers=3,victims=2,changes=3,upgrade
 #pragma once
 
 #include <optional>

@@ -39,13 +39,12 @@ void Steps::check_store(Small self) const {
        stale ? ", and refuses the store" : "");
 }
 
-// An upgrade creates an internal anchor, with which a process starts unchecked.
 void Steps::start() const {
   const auto* absent = std::ranges::find(now_.workers, Worker::absent, &Worker::phase);
   const auto self = static_cast<Small>(absent - now_.workers.begin());
   if (self >= bounds_.workers) return;
   const Start::Phase phase = now_.upkeep.start.phase;
-  if (phase < Start::test_write && !bounds_.upgrade) return check_store(self);
+  if (phase < Start::test_write) return check_store(self);
   State next = now_;
   next.upkeep.start = {};
   if (phase == Start::test_write && !broken(Rule::start_without_test_write)) {
@@ -56,10 +55,8 @@ void Steps::start() const {
     next.upkeep.start.phase = Start::put_head;
     return step(next, "the starting {} tests a write to the anchor", letter(self));
   }
-  const bool format_4 = now_.store.format_4;
-  next.store.heads[self].format_4 = format_4;
-  next.workers[self] = {.process = {.started_on_format_4 = format_4, .format_4 = format_4}};
-  step(next, "{} starts on format {}", letter(self), format_4 ? 4 : 5);
+  next.workers[self] = {};
+  step(next, "{} starts", letter(self));
 }
 
 }  // namespace zef::model::anchor

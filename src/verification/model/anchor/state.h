@@ -21,7 +21,7 @@ constexpr Small bit(int index) { return static_cast<Small>(1 << index); }
 struct Range {
   Small worker = 0;
   Small epoch = 0;
-  Small id = 0;  // 0: none, as in format 4
+  Small id = 0;
   Small revision = 0;
   Small from = 0;
   Small to = 0;  // unused in the open range
@@ -34,7 +34,6 @@ struct Group {
   Small size = 0;        // 0: the object is lost
   Small checkpoint = 0;  // 0: none
   Small revision = 0;
-  bool format_4 = false;  // new ranges get no id
   [[nodiscard]] bool lost() const { return size == 0; }
   [[nodiscard]] std::span<const Range> lineage() const { return std::span(ranges).first(size); }
   [[nodiscard]] const Range& open() const { return ranges[size - 1U]; }
@@ -49,7 +48,6 @@ struct Head {
   Small sealed_at = 0;
   Small trim = 0;
   Small trim_revision = 0;
-  bool format_4 = false;  // a sealer does not create a watermark
   bool operator==(const Head&) const = default;
 };
 
@@ -62,8 +60,7 @@ struct Store {
   Group group;
   std::array<Head, workers_max> heads{};
   std::array<std::array<Slot, slots_max + 1>, workers_max> slots{};
-  Small checkpoints = 0;  // the set of those that exist
-  bool format_4 = false;
+  Small checkpoints = 0;        // the set of those that exist
   bool neighbour_slot = false;  // of a worker that serves only other shards
   bool operator==(const Store&) const = default;
 };
@@ -110,13 +107,11 @@ struct History {
   std::array<std::array<Segment, slots_max>, workers_max + 1> segments{};  // by wal_of()
   std::array<Checkpoint, checkpoints_max + 1> saved{};
   Votes released = 0;
-  Votes unprotected = 0;  // see Worker::is_unprotected
   Small votes = 0;
   Small slots = 0;
   Small changes = 0;
   Small checkpoints = 0;
   Small repairs = 0;
-  Small upgrades = 0;  // of the group
   Small faults = 0;
   bool damaged = false;           // alarms are justified
   bool copy_was_current = false;  // it lacked no anchored range or slot
@@ -130,8 +125,6 @@ struct Process {
   Small pending = 0;    // slots in a write of the watermark whose outcome is unknown
   Small rewritten = 0;  // the set of slots written since the revert
   bool reverted = false;
-  bool started_on_format_4 = false;
-  bool format_4 = false;  // it keeps no watermark yet
   [[nodiscard]] Slot version_of(int slot) const {
     return (rewritten & bit(slot)) != 0 ? Slot::rewritten : Slot::segment;
   }
@@ -147,7 +140,6 @@ struct Worker {
     read_seal,
     take,
     claim,
-    read_ids,
     check,
     serve,
     leave,
@@ -165,8 +157,6 @@ struct Worker {
   Small from = 0;        // of a receiver's range
   bool vouched = false;  // the head names the SEAL that ends the range
   [[nodiscard]] bool runs() const { return phase != absent && phase != stopped; }
-  // Of a serving worker: it started on format 4, and adopted an entry without ids.
-  [[nodiscard]] bool is_unprotected() const { return process.started_on_format_4 && !entry.lost(); }
 };
 
 // The start-up of the first absent worker.
@@ -226,19 +216,11 @@ struct Repair {
   Group adopted;
 };
 
-// The steps of `zef store upgrade`. A worker begins at the group.
-struct Upgrade {
-  enum Phase : Small { idle, write_group, write_owners, done } phase = idle;
-  Group group;
-};
-inline constexpr Small upgrade_command = workers_max;
-
 struct Upkeep {
   Collector collector;
   std::array<Publication, workers_max> publications{};
   Repair repair;
   Start start;
-  std::array<Upgrade, workers_max + 1> upgrades{};  // by worker, and upgrade_command
 };
 
 // The earlier version of the objects that a fault will bring back.

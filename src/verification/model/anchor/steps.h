@@ -44,8 +44,6 @@ class Steps {
   void collect() const;
   void repair() const;
   void start() const;
-  void upgrade(Small index) const;
-  void start_watermark(Small self) const;
   void inject_fault() const;
 
  private:
@@ -74,7 +72,6 @@ class Steps {
   void replay_slot(Small self) const;
   void take(Small self) const;
   void claim(Small self) const;
-  void read_ids(Small self) const;
   // failover.cpp
   void begin_failover(Small index, Small victim) const;
   void seal(Small index) const;
@@ -85,8 +82,6 @@ class Steps {
   void delete_garbage() const;
   // start.cpp
   void check_store(Small self) const;
-  // upgrade.cpp
-  [[nodiscard]] bool awaits_upgrade(Small self) const;
   // faults.cpp
   void revert_process() const;
   [[nodiscard]] bool lacks_anchored(const Store& store) const;

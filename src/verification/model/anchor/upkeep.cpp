@@ -26,7 +26,7 @@ void Steps::checkpoint(Small self) const {
   Range cut = group.open();
   cut.from = std::max(cut.from, pending.slot);
   if (!broken(Rule::cut_keeps_revision)) cut.revision = 0;
-  group = {{cut}, 1, pending.checkpoint, static_cast<Small>(group.revision + 1), group.format_4};
+  group = {{cut}, 1, pending.checkpoint, static_cast<Small>(group.revision + 1)};
   step(next, "{} publishes checkpoint {}", letter(self), pending.checkpoint);
 }
 

@@ -37,8 +37,7 @@ void Steps::append(Small self) const {
   const Votes vote = bit(next.history.votes++);
   const Votes known = next.workers[self].votes |= vote;
   next.history.segments[wal][slot] = {worker.epoch, vote, known};
-  if (worker.is_unprotected()) next.history.unprotected |= vote;
-  if (!waits_for_anchor(bounds_.fault, rule_) || process.format_4) next.history.released |= known;
+  if (!waits_for_anchor(bounds_.fault, rule_)) next.history.released |= known;
   step(next, "{} votes in slot {}", letter(self), slot);
 }
 

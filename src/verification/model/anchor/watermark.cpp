@@ -42,7 +42,7 @@ void Steps::raise_watermark(Small self, Small slots) const {
 // A pending write is repeated unchanged until its outcome is known.
 void Steps::write_watermark(Small self) const {
   const Process& process = now_.workers[self].process;
-  if (process.format_4 || (now_.anchor.watermarks[self].closed && !broken(Rule::closed_watermark_ignored))) return;
+  if (now_.anchor.watermarks[self].closed && !broken(Rule::closed_watermark_ignored)) return;
   if (process.pending > 0) return raise_watermark(self, process.pending);
   for (Small slots = anchored_slots(self); slots < process.confirmed;) raise_watermark(self, ++slots);
 }
