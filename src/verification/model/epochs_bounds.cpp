@@ -21,6 +21,9 @@ constexpr std::pair<Kind, std::string_view> kinds[] = {
 
 using Steps = Successors<State>;
 
+// Of a bound: see Scope::old_bounds.
+enum class Age : std::uint8_t { current, old };
+
 std::string names(Requests requests) {
   std::string text;
   for (int request = 0; request < requests_max; ++request)
@@ -39,8 +42,11 @@ class Model : public Rows<State> {
   }
 
   [[nodiscard]] State first() const {
-    auto state = with_outdated<State>(scope_.outdated);
-    for (int who = 0; who < validators_max; ++who) state.validators[who].unchanged = (scope_.unchanged >> who & 1) != 0;
+    State state;
+    for (int who = 0; who < validators_max; ++who) {
+      state.validators[who].old_bound = (scope_.old_bounds >> who & 1) != 0;
+      state.validators[who].unchanged = (scope_.unchanged >> who & 1) != 0;
+    }
     return state;
   }
 
@@ -54,15 +60,14 @@ class Model : public Rows<State> {
       if (now.executed != 0) continue;
       if (!now.credited && of(Kind::credited) != 0)
         step(steps, who, [](Validator& it) { it.credited = true; }, [] { return "receives the credit"; });
-      if (now.outdated && group_orders() != 0)
-        step(steps, who, [](Validator& it) { it.outdated = false; }, [] { return "is upgraded"; });
       if (!now.left && now.epoch < newest() && committees().has(now.epoch, who))
         step(
             steps, who, [](Validator& it) { it.left = true; },
             [&] { return "leaves epoch " + std::to_string(now.epoch); });
       votes(steps, who);
       executes(steps, who);
-      enters(steps, who);
+      enters(steps, who, Age::current);
+      if (now.old_bound) enters(steps, who, Age::old);
       narrows(steps, who);
     }
   }
@@ -81,10 +86,9 @@ class Model : public Rows<State> {
     return std::nullopt;
   }
 
-  // Progress is promised only by validators of this release, while the old committee answers and until the next move.
+  // Progress is promised only without old bounds, while the old committee answers and until the next move.
   [[nodiscard]] std::optional<std::string> refusal(const State& state) const {
-    if (is_outdated_member_kept_out(state)) return "an outdated member cannot enter, although no group vote is open";
-    if (scope_.outdated != 0 || state.leaked) return std::nullopt;
+    if (scope_.old_bounds != 0 || state.leaked) return std::nullopt;
     for (int who = 0; who < committees().validators(); ++who) {
       const Validator& it = state.validators[who];
       if (it.bound == 0 && it.epoch == 0) continue;
@@ -103,7 +107,6 @@ class Model : public Rows<State> {
   [[nodiscard]] const Committees& committees() const { return scope_.committees; }
   [[nodiscard]] int newest() const { return committees().epochs() - 1; }
   [[nodiscard]] Requests of(Kind kind) const { return by_kind_.at(static_cast<std::size_t>(kind)); }
-  [[nodiscard]] Requests group_orders() const { return of(Kind::approved) | of(Kind::invented); }
   // No honest member of that epoch votes for these, whatever the balance.
   [[nodiscard]] Requests impossible(int epoch) const { return of(Kind::invalid) | (epoch == 0 ? of(Kind::later) : 0); }
   // R6, with the funds that have arrived at this validator.
@@ -140,36 +143,31 @@ class Model : public Rows<State> {
     return {(rule_ == Rule::filtered_by_funds ? payable(it) : all_) & ~impossible(epoch), rule_};
   }
 
-  // What a validator makes of a member's standings. It drops orders that fail S2. If it is outdated, it refuses any
-  // standing with a group order (S5).
-  [[nodiscard]] Choices as_read_by(const Validator& it, Choices standings) const {
-    if (group_orders() == 0) return standings;
-    const Requests dropped = it.outdated ? group_orders() : of(Kind::invented);
-    const bool refuses = it.outdated && rule_ != Rule::group_orders_ignored;
+  // What a validator makes of a member's standings. It drops orders that fail S2.
+  [[nodiscard]] Choices as_read(Choices standings) const {
+    const Requests dropped = of(Kind::invented);
+    if (dropped == 0) return standings;
     Choices read = 0;
     for (Requests standing = 0; standing <= all_; ++standing)
-      if (has(standings, standing) && !(refuses && (standing & dropped) != 0)) read |= 1U << (standing & ~dropped);
+      if (has(standings, standing)) read |= 1U << (standing & ~dropped);
     return read;
   }
 
-  // The bounds that the adversary can give this validator with the standings of that epoch.
-  [[nodiscard]] Choices bounds_for(const State& state, const Validator& it, int epoch) const {
+  // The bounds that the adversary can give a validator with the standings of that epoch.
+  [[nodiscard]] Choices bounds_for(const State& state, const Reading& read_as, int epoch) const {
     std::array<Choices, honest_members + 1> members{};
     auto member = members.begin();
     for (int who = 0; who < committees().validators(); ++who)
       if (committees().has(epoch, who))
-        *member++ = as_read_by(it, state.leaked ? lies_ : state.validators[who].standings[epoch]);
+        *member++ = as_read(state.leaked ? lies_ : state.validators[who].standings[epoch]);
     std::sort(members.begin(), member);
-    *member = as_read_by(it, lies_);
-    const Reading current = reading(it, epoch);
+    *member = as_read(lies_);
     Bits key;
     for (int honest = 0; honest < honest_members; ++honest) key.put(16, members[honest]);
-    key.put(requests_max, current.possible);
-    key.put(1, it.outdated ? 1 : 0);
+    key.put(requests_max, read_as.possible);
+    key.put(1, read_as.rule == rule_ ? 1 : 0);
     const auto [known, is_new] = known_bounds_.try_emplace(key.bits());
-    if (is_new)
-      known->second = bounds_of_any(members, current) |
-                      (it.outdated ? bounds_of_any(members, {all_, Rule::pair_stored_verbatim}) : 0);
+    if (is_new) known->second = bounds_of_any(members, read_as);
     return known->second;
   }
 
@@ -180,11 +178,8 @@ class Model : public Rows<State> {
   void step(const Steps& steps, int who, const Act& act, const Words& words) const {
     const auto act_and_sign = [&](State&, Validator& it) {
       act(it);
-      for (int epoch = 0; epoch < it.epoch + (it.left ? 1 : 0); ++epoch) {
-        if (!committees().has(epoch, who)) continue;
-        it.standings[epoch] |= 1U << it.named(epoch);
-        if (it.outdated) it.standings[epoch] |= 1U << it.pending_or_bound();
-      }
+      for (int epoch = 0; epoch < it.epoch + (it.left ? 1 : 0); ++epoch)
+        if (committees().has(epoch, who)) it.standings[epoch] |= 1U << it.named(epoch);
     };
     steps.add(who, act_and_sign, words);
   }
@@ -193,10 +188,9 @@ class Model : public Rows<State> {
     const Validator& now = steps.state.validators[who];
     if (!committees().has(now.epoch, who) || now.left || now.pending != 0 || is_pair(now.bound)) return;
     Requests allowed = payable(now) & ~impossible(now.epoch);
-    if (now.epoch > 0 && (now.outdated || rule_ == Rule::late_lock_unfunded)) allowed |= of(Kind::lock);
+    if (now.epoch > 0 && rule_ == Rule::late_lock_unfunded) allowed |= of(Kind::lock);
     if (rule_ == Rule::bound_lock_unfunded) allowed |= of(Kind::lock) & now.bound;
     if (now.bound != 0) allowed &= now.bound;
-    if (now.outdated) allowed &= ~group_orders();
     for (Requests request = 1; request <= allowed; request <<= 1) {
       if ((allowed & request) == 0) continue;
       const auto vote = [&](Validator& it) {
@@ -211,7 +205,7 @@ class Model : public Rows<State> {
   [[nodiscard]] Requests accepted(const Validator& it, int epoch) const {
     if (epoch >= it.epoch) return all_;
     if (takes_evidence(it)) return 0;
-    return it.outdated || rule_ == Rule::old_certificate_unfunded ? it.bound : it.bound & payable(it);
+    return rule_ == Rule::old_certificate_unfunded ? it.bound : it.bound & payable(it);
   }
 
   // Only its signatures matter afterwards: its later standings are ahead, and bind no validator at this number.
@@ -236,23 +230,28 @@ class Model : public Rows<State> {
     }
   }
 
-  void enters(const Steps& steps, int who) const {
+  void enters(const Steps& steps, int who, Age age) const {
+    const bool old = age == Age::old;
     const Validator& now = steps.state.validators[who];
     for (int left = now.epoch; left < newest(); ++left) {
       if (!committees().has(left + 1, who)) continue;
-      const Choices bounds = bounds_for(steps.state, now, left);
+      const Choices bounds =
+          bounds_for(steps.state, old ? Reading{all_, Rule::pair_stored_verbatim} : reading(now, left), left);
       for (Requests bound = 0; bound <= all_; ++bound) {
         if (!has(bounds, bound)) continue;
         const auto enter = [&](Validator& it) {
-          it.keeps = it.epoch == left && committees().has(left, who) && rule_ != Rule::standing_forgotten;
+          it.old_bound = old;
+          it.keeps = !old && it.epoch == left && committees().has(left, who) && rule_ != Rule::standing_forgotten;
           it.kept = it.keeps ? it.pending_or_bound() : 0;
           it.epoch = left + 1;
           it.left = false;
           it.pending = 0;
           it.bound = bound;
         };
-        step(steps, who, enter,
-             [&] { return "enters epoch " + std::to_string(left + 1) + " with the bound " + names(bound); });
+        step(steps, who, enter, [&] {
+          return "enters epoch " + std::to_string(left + 1) + (old ? " with the old bound " : " with the bound ") +
+                 names(bound);
+        });
       }
     }
   }
@@ -260,7 +259,7 @@ class Model : public Rows<State> {
   void narrows(const Steps& steps, int who) const {
     const Validator& now = steps.state.validators[who];
     if (now.bound == 0) return;
-    const Choices bounds = bounds_for(steps.state, now, now.epoch - 1);
+    const Choices bounds = bounds_for(steps.state, reading(now, now.epoch - 1), now.epoch - 1);
     for (Requests shown = 0; shown <= all_; ++shown) {
       const Requests bound = narrowed(now.bound, shown, rule_);
       if (!has(bounds, shown) || bound == now.bound) continue;
@@ -417,36 +416,6 @@ class Model : public Rows<State> {
     if (std::popcount(voted) < 2 && !narrows_to(it, honest, [&](Requests bound) { return (bound & ~voted) == 0; }))
       return "a lie binds the account after all honest standings";
     return std::nullopt;
-  }
-
-  // S5: whether a client fails to move an outdated member into epoch 1 once all honest members have left. The Byzantine
-  // member names what it likes, or is silent. A group vote is open until a request is executed at its number.
-  [[nodiscard]] bool is_outdated_member_kept_out(const State& state) const {
-    if (group_orders() == 0 || newest() != 1) return false;
-    Requests executed = 0;
-    const Validator* waiting = nullptr;
-    for (int who = 0; who < committees().validators(); ++who) {
-      const Validator& it = state.validators[who];
-      executed |= it.executed;
-      if (it.outdated && it.epoch == 0 && committees().has(1, who)) waiting = &it;
-    }
-    if (waiting == nullptr) return false;
-    for (int who = 0; who < committees().validators(); ++who) {
-      const Validator& member = state.validators[who];
-      if (committees().has(0, who) && member.epoch == 0 && !member.left && member.executed == 0) return false;
-    }
-    for (int who = 0; who < committees().validators(); ++who) {
-      const Validator& member = state.validators[who];
-      if (!committees().has(0, who) || as_read_by(*waiting, 1U << member.named(0)) != 0) continue;
-      if (executed == 0) return false;
-      const bool catches_up = (executed & accepted(member, (certified(state, 1) & executed) != 0 ? 1 : 0)) != 0;
-      if (!catches_up || rule_ == Rule::retry_without_catch_up) return true;
-    }
-    // The honest standings are now a readable quorum. Only the retry presents them without the Byzantine one.
-    for (Requests lie = 0; lie <= all_; ++lie)
-      if (has(lies_, lie) && as_read_by(*waiting, 1U << lie) == 0 && rule_ == Rule::no_retry_without_groups)
-        return true;
-    return false;
   }
 
   Scope scope_;

@@ -1,11 +1,9 @@
 // One sequence number of an account whose owner signs valid, invalid and unfunded requests: which requests bind the account,
 // how later standings narrow the bound, and funds for late locks (rules E3 to E7 and E12; docs/internals/epochs-model.md).
 //
-// With group orders, it also covers validators that cannot read them (rule S5).
-//
 // Unlike the model in epochs_accounts.h, a validator here stores the two requests that a pair lists.
 //
-// At most one request is ever certified, and never an unfunded one. Without outdated validators, the search also checks
+// At most one request is ever certified, and never an unfunded one. Without old bounds, the search also checks
 // these properties, the last three across one epoch change:
 // - No validator is bound to a single request that is invalid or newer than the standings.
 // - Every validator can execute a certified request, at the latest after seeing the honest members' current standings.
@@ -15,9 +13,8 @@
 //
 // Leaked keys can choose among funded requests, so after a leak the search checks only that no unfunded one executes.
 //
-// An outdated validator refuses group orders and the standings that name one, and may be upgraded at any step. Unless a
-// group vote is open, a client must be able to move the account there by retrying without those standings. It first
-// catches up honest members whose group vote is for a used number, since the others may not be a quorum.
+// A store may hold an old bound, which was set before store format 4. Such a bound ignores E5's filter, and may be a pair
+// copied from one standing. The member has kept no standing, so it names its current vote or bound instead.
 //
 // Rule::old_certificate_is_evidence changes E7 for an account that has entered epoch 1:
 // 1. A certificate of epoch 0 narrows the bound to its request (E12), and is not executed.
@@ -54,11 +51,9 @@ enum class Kind {
 struct Scope {
   Committees committees;
   std::vector<Kind> requests;  // that the owner has signed: a, b, c and d in traces
-  // A bit for each validator that may also follow the rules of the previous release. It cannot read group orders until it
-  // is upgraded.
-  unsigned outdated = 0;
-  bool leak = false;       // the keys of epoch 0 leak once the account has entered epoch 1 everywhere
-  unsigned unchanged = 0;  // a bit for each validator that keeps E7 as written under the rules of evidence
+  unsigned old_bounds = 0;     // a bit for each validator whose store may hold an old bound
+  bool leak = false;           // the keys of epoch 0 leak once the account has entered epoch 1 everywhere
+  unsigned unchanged = 0;      // a bit for each validator that keeps E7 as written under the rules of evidence
 };
 
 [[nodiscard]] SearchResult search(const Scope& scope, Rule rule, int steps_max);

@@ -10,7 +10,7 @@
 namespace zef::model::epochs::bounds {
 
 struct Validator {
-  bool outdated = false;
+  bool old_bound = false;  // its next bound may be one from before store format 4
   bool unchanged = false;
   bool credited = false;
   int epoch = 0;
@@ -25,7 +25,7 @@ struct Validator {
   std::array<Choices, epochs_max - 1> standings{};
 
   static void each_field(auto& self, auto field) {
-    field(1, self.outdated);
+    field(1, self.old_bound);
     field(1, self.unchanged);
     field(1, self.credited);
     field(2, self.epoch);

@@ -14,14 +14,12 @@ constexpr unsigned forged_request = 2;
 constexpr unsigned pair = true_request | forged_request;
 
 struct Validator {
-  bool outdated = false;
   int epoch = 0;
   unsigned bound = 0;
   unsigned executed = 0;
   bool acknowledged = false;  // a forged certificate
 
   static void each_field(auto& self, auto field) {
-    field(1, self.outdated);
     field(2, self.epoch);
     field(2, self.bound);
     field(2, self.executed);
@@ -66,7 +64,7 @@ class Model : public Rows<State> {
  public:
   Model(const Scope& scope, Rule rule) : Rows(scope.committees), scope_(scope), rule_(rule) {}
 
-  [[nodiscard]] State first() const { return with_outdated<State>(scope_.outdated); }
+  [[nodiscard]] static State first() { return {}; }
 
   void for_each_step(const State& state, const Steps::Found& found, bool describe) const {
     const Steps steps{state, found, describe};
@@ -91,14 +89,11 @@ class Model : public Rows<State> {
   }
 
   [[nodiscard]] std::optional<std::string> conflict(const State& state) const {
-    int acknowledgements = 0;
     for (int who = 0; who < validators(); ++who) {
       const Validator& it = state.validators[who];
       if ((it.executed & forged_request) != 0) return "a forged request is executed";
-      if (it.acknowledged && !it.outdated) return "a forged request is acknowledged";
-      if (it.acknowledged && sits(state.newest, who)) ++acknowledgements;
+      if (it.acknowledged) return "a forged request is acknowledged";
     }
-    if (acknowledgements >= honest_votes_needed) return "a quorum acknowledges a forged request";
     return std::nullopt;
   }
 
@@ -198,7 +193,7 @@ class Model : public Rows<State> {
     const Validator& it = state.validators[who];
     const bool as_newest = state.closed(it) && rule_ != Rule::closed_uncompared;
     const bool older = certificate.epoch < (as_newest ? state.newest : it.epoch);
-    if (it.outdated || rule_ == Rule::old_numbers_unverified) return older || certificate.valid;
+    if (rule_ == Rule::old_numbers_unverified) return older || certificate.valid;
     if (!certificate.valid) return false;
     if (rule_ == Rule::old_numbers_uncompared) return true;
     const bool compares = older || (!believes(state, who, certificate) && rule_ != Rule::unrelied_uncompared);

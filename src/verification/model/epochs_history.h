@@ -7,7 +7,7 @@
 // Two more epochs follow. The previous committee's retired keys may leak once every honest current member is swept, and
 // older keys at any time. Validators may forget a number as soon as they execute it. The search checks:
 // - No validator with an unleaked key executes a forgery, even before it has a seat.
-// - No up-to-date validator, and no quorum, acknowledges a forgery.
+// - No validator acknowledges a forgery.
 // - The true certificate is still executed and acknowledged.
 //
 // Every validator knows the newest epoch. Clients are omitted. So is E11's exception for a quorum that kept its keys,
@@ -22,7 +22,6 @@ namespace zef::model::epochs::history {
 
 struct Scope {
   Committees committees;
-  unsigned outdated = 0;  // a bit for each validator that acknowledges forgotten numbers as the previous release does
 };
 
 [[nodiscard]] SearchResult search(const Scope& scope, Rule rule, int steps_max);

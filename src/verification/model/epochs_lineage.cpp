@@ -10,14 +10,12 @@ namespace {
 
 constexpr int window_numbers = 2;  // E6
 constexpr int late_max = 4;        // of an account that moves and of the accounts that descend from it in epoch 1
-constexpr int late_mixed_max = 8;  // along one lineage, while an honest validator gives every child a window
 
 // E8: how a child begins at one validator.
 enum class Start : std::uint8_t { old_epoch, old_epoch_left, window, no_window };
 enum class Signed : std::uint8_t { nothing, for_epoch_0, for_epoch_1 };
 
 struct Validator {
-  bool outdated = false;
   int epoch = 0;
   int next = 0;
   bool voted = false;  // at `next`, in `epoch`
@@ -29,7 +27,6 @@ struct Validator {
   std::array<Start, numbers_max> children{};
 
   static void each_field(auto& self, auto field) {
-    field(1, self.outdated);
     field(1, self.epoch);
     field(2, self.next);
     field(1, self.voted);
@@ -77,7 +74,7 @@ class Model : public Rows<State> {
  public:
   Model(const Scope& scope, Rule rule) : Rows(scope.committees), scope_(scope), rule_(rule) {}
 
-  [[nodiscard]] State first() const { return with_outdated<State>(scope_.outdated); }
+  [[nodiscard]] static State first() { return {}; }
 
   void for_each_step(const State& state, const Steps::Found& found, bool describe) const {
     const Steps steps{state, found, describe};
@@ -98,10 +95,6 @@ class Model : public Rows<State> {
   }
 
   [[nodiscard]] std::optional<std::string> conflict(const State& state) const {
-    if (scope_.outdated != 0) {
-      if (state.late() > late_mixed_max) return "a lineage yields more than eight late requests";
-      return std::nullopt;
-    }
     if (state.late() > late_max) return "an account that moves yields more than four late requests";
     int cheap_children = 0;
     for (int number = 0; number < scope_.numbers; ++number) {
@@ -157,7 +150,6 @@ class Model : public Rows<State> {
     for (int who = 0; who < validators(); ++who) {
       Validator& it = state.validators[who];
       const Start start = parent.validators[who].children[number];
-      it.outdated = parent.validators[who].outdated;
       if (start == Start::old_epoch_left) leave(it, who);
       if (start == Start::window || start == Start::no_window) move(it, who);
       if (start == Start::no_window) it.window = 0;
@@ -197,7 +189,7 @@ class Model : public Rows<State> {
     if (rule_ == Rule::window_by_bound_only) window = parent.bound;
     if (rule_ == Rule::window_by_proof_only) window = moved;
     if (rule_ == Rule::window_by_opening_epoch) window = opening == Signed::for_epoch_0;
-    return window || parent.outdated || rule_ == Rule::children_get_old_prices ? Start::window : Start::no_window;
+    return window || rule_ == Rule::children_get_old_prices ? Start::window : Start::no_window;
   }
 
   // A proof of the requests from `next` to `last`, with a certificate of that epoch.

@@ -4,7 +4,7 @@
 // A state holds one account, and every request of it opens a child. Once all validators have executed a request, the search
 // may continue with that child. A child never affects its parent, so this covers lineages of any length.
 //
-// The search checks these properties. With one outdated validator, a limit of eight replaces the first two.
+// The search checks these properties:
 // - A moving account and one line of its descendants get at most four late requests certified.
 // - At most one child opened in epoch 1 has a late window at enough validators for a certificate.
 // - An honest owner gets every honest vote. It signs for epoch 0 only if that epoch certified the previous request or
@@ -22,7 +22,6 @@ inline constexpr int numbers_max = 3;  // sequence numbers of each account
 struct Scope {
   Committees committees;  // of two epochs
   int numbers = 2;
-  unsigned outdated = 0;  // a bit for each validator that gives every child a window, as the previous release does
 };
 
 [[nodiscard]] SearchResult search(const Scope& scope, Rule rule, int steps_max);

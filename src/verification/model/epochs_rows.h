@@ -101,12 +101,4 @@ struct Successors {
   }
 };
 
-// The first state of a model. Outdated: a bit for each validator that may also follow the rules of the previous release.
-template <class State>
-State with_outdated(unsigned outdated) {
-  State state;
-  for (int who = 0; who < validators_max; ++who) state.validators[who].outdated = (outdated >> who & 1) != 0;
-  return state;
-}
-
 }  // namespace zef::model::epochs

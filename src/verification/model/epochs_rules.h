@@ -60,9 +60,6 @@ enum class Rule {
   newcomer_trusts_previous,     // E11: a validator without a seat trusts the previous committee
   keys_leak_before_sweep,       // a limit of E11: keys of the previous committee leak before the sweep ends
   sweep_leaves_bound,           // E11: the sweep ends while accounts are bound
-  group_orders_ignored,         // S5: an outdated validator drops group orders from standings, and enters
-  no_retry_without_groups,      // S5: a client does not retry without the standings that carry group orders
-  retry_without_catch_up,       // S5: it retries, but does not catch up members whose group vote is obsolete
   old_certificate_expires,      // a limit of E7: members are expected to follow one that executes after the sweep
   old_certificate_is_evidence,  // a rejected E7: it only narrows the bound (epochs_bounds.h)
   evidence_old_testimony,       // the same, and the previous committee may testify, as in E11

@@ -25,9 +25,10 @@ constexpr std::pair<Subject, std::string_view> subjects[] = {
 };
 
 bool is_of_bounds(Subject subject) { return subject == Subject::bounds || subject == Subject::leaked_bounds; }
-// Whether its model tells validators of this release from those of the previous one.
-bool knows_releases(Subject subject) {
-  return is_of_bounds(subject) || subject == Subject::lineage || subject == Subject::history;
+// Whether the model in epochs_accounts.h searches it.
+bool is_of_accounts(Subject subject) {
+  return subject == Subject::accounts || subject == Subject::owner || subject == Subject::locked ||
+         subject == Subject::child;
 }
 
 // A bit for each digit. Empty if one names no validator.
@@ -40,35 +41,25 @@ std::optional<unsigned> validators_named(std::string_view digits, const Committe
   return validators;
 }
 
-std::optional<SearchResult> run_with_releases(const Search& search, const Committees& committees, Rule rule) {
-  const std::optional<unsigned> outdated = validators_named(search.outdated, committees);
-  if (!outdated || search.narrowing) return std::nullopt;
-  if (search.subject == Subject::history) return history::search({committees, *outdated}, rule, search.steps_max);
-  if (search.subject != Subject::bounds && committees.epochs() != 2) return std::nullopt;
-  if (search.subject == Subject::lineage) {
-    if (search.numbers > lineage::numbers_max) return std::nullopt;
-    return lineage::search({committees, search.numbers, *outdated}, rule, search.steps_max);
-  }
+std::optional<SearchResult> run_bounds(const Search& search, const Committees& committees, Rule rule) {
   const auto kinds = bounds::kinds_named(search.signed_kinds);
+  const std::optional<unsigned> old_bounds = validators_named(search.old_bounds, committees);
   const std::optional<unsigned> unchanged = validators_named(search.unchanged, committees);
-  if (!kinds || !unchanged) return std::nullopt;
-  if ((is_of_evidence(rule) || rule == Rule::old_certificate_expires) && (committees.epochs() != 2 || *outdated != 0))
+  if (!kinds || !old_bounds || !unchanged) return std::nullopt;
+  if ((is_of_evidence(rule) || rule == Rule::old_certificate_expires) && (committees.epochs() != 2 || *old_bounds != 0))
     return std::nullopt;
-  return bounds::search({committees, *kinds, *outdated, search.subject == Subject::leaked_bounds, *unchanged}, rule,
+  return bounds::search({committees, *kinds, *old_bounds, search.subject == Subject::leaked_bounds, *unchanged}, rule,
                         search.steps_max);
 }
 
-Search of_bounds(const char* committees, const char* kinds, const char* outdated = "") {
-  return {.subject = Subject::bounds, .committees = committees, .signed_kinds = kinds, .outdated = outdated};
+Search of_bounds(const char* committees, const char* kinds, const char* old_bounds = "") {
+  return {.subject = Subject::bounds, .committees = committees, .signed_kinds = kinds, .old_bounds = old_bounds};
 }
-Search of_history(const char* committees, const char* outdated = "") {
-  return {.subject = Subject::history, .committees = committees, .outdated = outdated};
-}
+Search of_history(const char* committees) { return {.subject = Subject::history, .committees = committees}; }
 
 std::optional<SearchResult> run_accounts(const Search& search, const Committees& committees, Rule rule) {
   const bool child = search.subject == Subject::child;
   if (search.numbers > accounts::numbers_max || search.requests > accounts::requests_max) return std::nullopt;
-  if (!search.outdated.empty()) return std::nullopt;
   if (child && (committees.epochs() != 2 || search.numbers != 1)) return std::nullopt;
   const accounts::Scope scope{
       .committees = committees,
@@ -111,10 +102,10 @@ std::string flags_of(const Search& search) {
       text += " --signed " + search.signed_kinds;
     else if (search.subject != Subject::history)
       add("--numbers", search.numbers);
-    if (!knows_releases(search.subject)) add("--requests", search.requests);
+    if (is_of_accounts(search.subject)) add("--requests", search.requests);
   }
   if (search.narrowing) text += " --narrowing on";
-  if (!search.outdated.empty()) text += " --outdated " + search.outdated;
+  if (!search.old_bounds.empty()) text += " --old-bounds " + search.old_bounds;
   if (!search.unchanged.empty()) text += " --unchanged " + search.unchanged;
   if (search.steps_max != all_steps) add("--steps", search.steps_max);
   return text;
@@ -142,22 +133,19 @@ std::vector<Search> short_searches() {
       of_bounds("012,012", "valid,invalid,later"),
       of_bounds("012,012", "valid,credited"),
       of_bounds("012,012", "credited,lock"),
-      of_bounds("012,012", "credited,lock", "0"),
       of_bounds("012,012", "valid,valid,invalid", "0"),
       of_bounds("012,234", "valid,unfunded,unfunded,invalid"),
       of_bounds("012,234", "valid,valid,later", "01234"),
       search_of(Subject::leaked_bounds),
       search_of(Subject::lineage),
       {.subject = Subject::lineage, .committees = "012,012", .numbers = 3},
-      {.subject = Subject::lineage, .committees = "012,012", .outdated = "0"},
       {.subject = Subject::lineage, .committees = "012,234"},
       search_of(Subject::history),
       of_history("012,234,456"),
-      of_history("012,234,456", "4"),
-      of_bounds("012,012", "approved,approved", "0"),
-      of_bounds("012,234", "approved,approved,invented", "234"),
-      of_bounds("012,345", "approved,approved", "345"),
-      of_bounds("012,012", "valid,valid,invented", "01"),
+      of_bounds("012,012", "approved,approved"),
+      of_bounds("012,234", "approved,approved,invented"),
+      of_bounds("012,345", "approved,approved"),
+      of_bounds("012,012", "valid,valid,invented"),
   };
 }
 
@@ -217,9 +205,6 @@ std::vector<Search> searches_of(Rule rule) {
     case Rule::newcomer_trusts_previous:
     case Rule::keys_leak_before_sweep:
     case Rule::sweep_leaves_bound: return {of_history("012,234,456")};
-    case Rule::group_orders_ignored: return {of_bounds("012,345", "approved,approved", "345")};
-    case Rule::no_retry_without_groups: return {of_bounds("012,012", "valid,invented", "0")};
-    case Rule::retry_without_catch_up: return {of_bounds("012,012", "approved,approved", "0")};
     case Rule::old_certificate_expires:
     case Rule::evidence_proofs_only: return {search_of(Subject::bounds)};
     case Rule::old_certificate_is_evidence:
@@ -230,6 +215,7 @@ std::vector<Search> searches_of(Rule rule) {
 }
 
 std::optional<SearchResult> run(const Search& search, Rule rule) {
+  if (!search.old_bounds.empty() && !is_of_bounds(search.subject)) return std::nullopt;
   if (!search.unchanged.empty() && !(is_of_bounds(search.subject) && is_of_evidence(rule))) return std::nullopt;
   if (search.subject == Subject::next_epoch)
     return search.rounds > rounds_max ? std::nullopt
@@ -238,8 +224,13 @@ std::optional<SearchResult> run(const Search& search, Rule rule) {
   if (any && (search.subject != Subject::accounts || search.steps_max != all_steps)) return std::nullopt;
   const std::optional<Committees> committees = any ? Committees::one_of_many() : Committees::named(search.committees);
   if (!committees) return std::nullopt;
-  return knows_releases(search.subject) ? run_with_releases(search, *committees, rule)
-                                        : run_accounts(search, *committees, rule);
+  if (is_of_accounts(search.subject)) return run_accounts(search, *committees, rule);
+  if (search.narrowing) return std::nullopt;
+  if (search.subject == Subject::history) return history::search({*committees}, rule, search.steps_max);
+  if (search.subject != Subject::bounds && committees->epochs() != 2) return std::nullopt;
+  if (is_of_bounds(search.subject)) return run_bounds(search, *committees, rule);
+  if (search.numbers > lineage::numbers_max) return std::nullopt;
+  return lineage::search({*committees, search.numbers}, rule, search.steps_max);
 }
 
 }  // namespace zef::model::epochs

@@ -1,8 +1,8 @@
 // The searches of epochs that zef_model offers, each with its bounds: docs/internals/epochs-model.md.
 //
-// `--outdated` applies to bounds, leaked-bounds, lineage and history. An outdated validator lacks E12, E5's filter, the
-// funds check for late locks and the check of forgotten numbers. It gives every child a late window, and cannot read
-// group orders. `--unchanged` names the validators that do not follow `--rule old_certificate_is_evidence` or its variants.
+// `--old-bounds` and `--unchanged` apply to bounds and leaked-bounds. The first names the validators whose stores may hold a
+// bound from before store format 4. The second names those that do not follow `--rule old_certificate_is_evidence` or its
+// variants.
 //
 // Besides short_searches(), these pass in full. A million states take about 3 s and up to 200 MB on one AMD EPYC core.
 //   search and flags                                     committees
@@ -20,7 +20,6 @@
 //   bounds --signed valid,valid,unfunded,invalid         012,123
 //   lineage                                              012,345
 //   lineage --numbers 3                                  012,123
-//   lineage --numbers 3 --outdated 0                     012,012
 //   history                                              012,123,234
 // These exceed 30 million states, and pass to a limited depth:
 //   accounts --numbers 1 --steps 14                      012,123,234
@@ -61,7 +60,7 @@ struct Search {
   int steps_max = all_steps;
   bool narrowing = false;                    // of accounts: later standings narrow bounds
   std::string signed_kinds = "valid,valid";  // of bounds: the requests that the owner signs
-  std::string outdated{};                    // digits of the validators that may follow the previous release
+  std::string old_bounds{};                  // of bounds: digits of the validators that may hold an old bound
   std::string unchanged{};                   // of bounds: digits of those that keep E7 under the rules of evidence
 };
 // With the bounds that it has unless told otherwise.

@@ -38,47 +38,41 @@ TEST(EpochsAsWritten, decide_once_and_refuse_no_leader) {
   EXPECT_EQ(states_where_all_holds(search_of(Subject::next_epoch)), 288'260U);
 }
 
-Search bounds_with(const char* kinds, const char* outdated = "") {
-  return {.subject = Subject::bounds, .committees = "012,012", .signed_kinds = kinds, .outdated = outdated};
+Search bounds_with(const char* kinds, const char* old_bounds = "") {
+  return {.subject = Subject::bounds, .committees = "012,012", .signed_kinds = kinds, .old_bounds = old_bounds};
 }
-Search history_with(const char* committees, const char* outdated = "") {
-  return {.subject = Subject::history, .committees = committees, .outdated = outdated};
-}
+Search history_with(const char* committees) { return {.subject = Subject::history, .committees = committees}; }
 
 TEST(EpochsAsWritten, narrow_bounds_safely_and_free_accounts_from_lies_and_single_votes) {
   EXPECT_EQ(states_where_all_holds(bounds_with("valid,valid,valid")), 22'204U);
   EXPECT_EQ(states_where_all_holds(bounds_with("valid,unfunded,unfunded")), 1'582U);
   EXPECT_EQ(states_where_all_holds(bounds_with("valid,invalid,later")), 1'466U);
-  EXPECT_EQ(states_where_all_holds(bounds_with("valid,valid,invalid", "0")), 85'395U);
+  EXPECT_EQ(states_where_all_holds(bounds_with("valid,valid,invalid", "0")), 94'998U);
   EXPECT_EQ(
       states_where_all_holds({.subject = Subject::locked, .committees = "012,234", .numbers = 1, .narrowing = true}),
       336'434U);
 }
 TEST(EpochsAsWritten, neither_certify_nor_execute_an_unfunded_request) {
-  EXPECT_EQ(states_where_all_holds(bounds_with("credited,lock", "0")), 14'414U);
+  EXPECT_EQ(states_where_all_holds(bounds_with("credited,lock")), 1'883U);
   EXPECT_EQ(states_where_all_holds(search_of(Subject::leaked_bounds)), 90'124U);
 }
 TEST(EpochsAsWritten, limit_late_requests_and_let_honest_children_finish) {
   EXPECT_EQ(states_where_all_holds({.subject = Subject::lineage, .committees = "012,012", .numbers = 3}), 175'962U);
-  EXPECT_EQ(states_where_all_holds({.subject = Subject::lineage, .committees = "012,012", .outdated = "0"}), 71'295U);
 }
 TEST(EpochsAsWritten, neither_execute_nor_acknowledge_what_retired_keys_forge) {
-  EXPECT_EQ(states_where_all_holds(history_with("012,234,456", "4")), 78'636U);
+  EXPECT_EQ(states_where_all_holds(history_with("012,234,456")), 56'649U);
 }
-TEST(EpochsAsWritten, keep_group_orders_safe_and_move_accounts_at_outdated_validators) {
-  EXPECT_EQ(states_where_all_holds(bounds_with("approved,approved", "0")), 4'838U);
-  EXPECT_EQ(states_where_all_holds(searches_of(Rule::group_orders_ignored).front()), 16'958U);
+TEST(EpochsAsWritten, keep_group_orders_safe_and_drop_invented_ones) {
+  EXPECT_EQ(states_where_all_holds(bounds_with("approved,approved")), 3'975U);
+  EXPECT_EQ(states_where_all_holds(
+                {.subject = Subject::bounds, .committees = "012,234", .signed_kinds = "approved,approved,invented"}),
+            29'196U);
 }
 
 void expect_conflict_in(const Search& search, const std::string& what) {
   const auto result = run(search, Rule::as_written);
   ASSERT_TRUE(result && result->conflict) << flags_of(search);
   EXPECT_TRUE(result->conflict->text.starts_with(what)) << result->conflict->text;
-}
-TEST(EpochsLimits, new_refusals_do_not_protect_while_two_honest_validators_lack_them) {
-  expect_conflict_in(bounds_with("credited,lock", "01"), "an unfunded request is certified");
-  expect_conflict_in({.subject = Subject::lineage, .committees = "012,012", .outdated = "01"}, "a lineage yields more");
-  expect_conflict_in(history_with("012,234,456", "45"), "a quorum acknowledges a forged request");
 }
 TEST(EpochsLimits, leaked_keys_deceive_a_retired_validator_that_later_returns) {
   expect_conflict_in(history_with("012,345,067"), "a forged request is executed");
@@ -211,13 +205,6 @@ TEST(EpochsBroken, trusting_retired_keys_executes_forged_requests) {
   expect_conflicts(Rule::keys_leak_before_sweep, executed, {4});
   expect_conflicts(Rule::sweep_leaves_bound, executed, {7});
 }
-TEST(EpochsBroken, ignoring_group_orders_certifies_two_requests) {
-  expect_conflicts(Rule::group_orders_ignored, "two certified requests", {10});
-}
-TEST(EpochsBroken, an_incomplete_retry_keeps_an_outdated_member_out) {
-  expect_refusal(Rule::no_retry_without_groups, "an outdated member cannot enter", 3);
-  expect_refusal(Rule::retry_without_catch_up, "an outdated member cannot enter", 5);
-}
 
 Search with_unchanged(const char* committees, const char* unchanged) {
   return {.subject = Subject::bounds, .committees = committees, .unchanged = unchanged};
@@ -264,7 +251,8 @@ TEST(EpochsSearches, refuse_bounds_that_they_do_not_have) {
            {.subject = Subject::child},
            {.subject = Subject::locked, .committees = "any"},
            {.subject = Subject::next_epoch, .rounds = 9},
-           {.outdated = "0"},
+           {.old_bounds = "0"},
+           {.subject = Subject::lineage, .old_bounds = "0"},
            with_unchanged("012,012", "0"),
            bounds_with("valid,"),
            bounds_with("valid,valid,valid,valid,valid"),
@@ -281,7 +269,7 @@ TEST(EpochsSearches, are_told_as_the_flags_that_repeat_them) {
             "--search accounts --committees 012,123 --numbers 1 --requests 2 --steps 9");
   EXPECT_EQ(flags_of(search_of(Subject::next_epoch)), "--search next-epoch --rounds 3");
   EXPECT_EQ(flags_of(bounds_with("valid,lock", "02")),
-            "--search bounds --committees 012,012 --signed valid,lock --outdated 02");
+            "--search bounds --committees 012,012 --signed valid,lock --old-bounds 02");
   EXPECT_EQ(flags_of({.narrowing = true}),
             "--search accounts --committees 012,345 --numbers 2 --requests 2 --narrowing on");
 }

@@ -52,7 +52,7 @@ int usage() {
       "[--in-flight 1..%d] [--json]\n"
       "       zef_model --search NAME [--committees 012,234|any] [--numbers 1..3] [--requests 1..3] "
       "[--narrowing on|off] [--signed valid,credited,later,invalid,unfunded,lock,approved,invented (up to 4)] "
-      "[--outdated 01] [--unchanged 01] [--rounds N] [--steps N] [--rule NAME] [--json]\n"
+      "[--old-bounds 01] [--unchanged 01] [--rounds N] [--steps N] [--rule NAME] [--json]\n"
       "       zef_model --anchor BOUNDS (such as rollback,slots=2,moves) [--rule NAME] [--json]\n"
       "rules of instances:%s\nrules of fencing:%s\nrules of epochs:%s\nsearches of epochs:%s\n"
       "rules of anchor:%s\n",
@@ -97,8 +97,8 @@ bool set_bound(epochs::Search& search, const std::string& flag, const char* word
     search.committees = word;
     return true;
   }
-  if (flag == "--signed" || flag == "--outdated") {
-    (flag == "--signed" ? search.signed_kinds : search.outdated) = word;
+  if (flag == "--signed" || flag == "--old-bounds") {
+    (flag == "--signed" ? search.signed_kinds : search.old_bounds) = word;
     return true;
   }
   if (flag == "--unchanged") {
