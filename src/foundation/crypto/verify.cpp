@@ -7,7 +7,6 @@
 
 #include "base/check.h"
 #include "crypto/ed25519/dispatch.h"
-#include "crypto/ed25519/paths.h"
 
 namespace zef::crypto {
 namespace {
@@ -34,10 +33,6 @@ bool is_canonical(const Encoding& y) {
   return !high_bytes_full || y[0] < 0xed;
 }
 
-}  // namespace
-
-namespace ed25519 {
-
 void verify_libsodium(std::span<const SignedItem> items, std::span<std::uint8_t> valid) {
   for (std::size_t i = 0; i < items.size(); ++i) {
     const auto& [key, message, signature] = items[i];
@@ -46,7 +41,7 @@ void verify_libsodium(std::span<const SignedItem> items, std::span<std::uint8_t>
   }
 }
 
-}  // namespace ed25519
+}  // namespace
 
 bool verify(const PublicKey& key, ByteView message, const Signature& signature) {
   const SignedItem item{key, message, signature};
@@ -68,7 +63,7 @@ void verify_many(std::span<const SignedItem> items, std::span<std::uint8_t> vali
 void verify_many(std::span<const SignedItem> items, std::span<std::uint8_t> valid, VerifyPath path) {
   ZEF_CHECK(items.size() == valid.size());
   if (items.empty()) return;
-  if (path == VerifyPath::libsodium) return ed25519::verify_libsodium(items, valid);
+  if (path == VerifyPath::libsodium) return verify_libsodium(items, valid);
   ed25519::verify_without_tables(path, items, valid);
 }
 

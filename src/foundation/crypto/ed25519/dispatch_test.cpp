@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <cstdlib>
 #include <random>
 #include <string>
@@ -62,6 +63,51 @@ TEST(Kernels, accept_the_same_where_no_short_relation_is_found) {
 TEST(Kernels, accept_the_same_with_small_tables) { expect_like_libsodium(3, 500, with_tables_of(small_key_shape)); }
 
 TEST(Kernels, accept_the_same_with_large_tables) { expect_like_libsodium(4, 240, with_tables_of(large_key_shape)); }
+
+TEST(Kernels, accept_empty_batches) {
+  for (const VerifyPath path : vector_paths()) {
+    verify_without_tables(path, {}, {});
+    make_key_tables(path, small_key_shape, {}, {});
+    verify_with_tables(path, small_key_shape, {}, {}, {});
+  }
+}
+
+// Lanes share an inversion, so a table that led off the curve could spoil the verdicts of the other lanes.
+TEST(Kernels, give_an_unusable_key_the_table_of_the_base_point) {
+  std::array<PublicKey, 3> keys;
+  keys[0].bytes.fill(0x66);  // the base point: y = 4/5, with an even x
+  keys[0].bytes[0] = 0x58;
+  keys[1].bytes = {2};  // not on the curve
+  keys[2].bytes = {1};  // neutral
+  for (const VerifyPath path : vector_paths()) {
+    std::vector<std::vector<std::uint64_t>> words;
+    TableMemory memory(small_key_shape, keys.size());
+    for (const KnownKey& table : memory.tables()) std::fill_n(table.words, small_key_shape.words(), 0);
+    make_key_tables(path, small_key_shape, keys, memory.tables());
+    for (const KnownKey& table : memory.tables()) {
+      EXPECT_EQ(table.is_usable, words.empty()) << name_of(path);
+      words.emplace_back(table.words, table.words + small_key_shape.words());
+      EXPECT_EQ(words.back(), words.front()) << name_of(path);
+    }
+  }
+}
+
+TEST(Kernels, use_one_table_for_many_items) {
+  SignatureCases source(2);
+  std::vector<SignatureCase> cases = source.next(1);
+  while (!cases[0].is_valid()) cases = source.next(1);
+  cases.resize(20, cases[0]);
+  cases[13].message.push_back(0);
+  std::vector<std::uint8_t> expected(cases.size(), 1);
+  expected[13] = 0;
+  for (const VerifyPath path : vector_paths()) {
+    TableMemory memory(small_key_shape, 1);
+    make_key_tables(path, small_key_shape, std::span(&cases[0].key, 1), memory.tables());
+    std::vector<std::uint8_t> valid(cases.size(), 7);
+    verify_with_tables(path, small_key_shape, items_of(cases), std::vector(cases.size(), memory.tables()[0]), valid);
+    EXPECT_EQ(valid, expected) << name_of(path);
+  }
+}
 
 TEST(Kernels, have_spare_lanes_only_in_a_partly_filled_vector) {
   for (const VerifyPath path : vector_paths()) {

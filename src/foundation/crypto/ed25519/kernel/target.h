@@ -7,7 +7,7 @@
 //   ZEF_KERNEL_IFMA256  ifma256    4      integers, AVX-512 IFMA on 256 bits
 //   ZEF_KERNEL_IFMA512  ifma512    8      integers, AVX-512 IFMA
 //
-// Without a macro, the last kernel is in the namespace `ifma`, for the released headers and for unit tests. The linker
+// Without a macro, the last kernel is in the namespace `ifma`, for unit tests. The linker
 // therefore cannot replace a kernel's functions with the unoptimised copies of a test.
 //
 // The program also runs on CPUs without these instructions, so only the functions between the _BEGIN and _END macros

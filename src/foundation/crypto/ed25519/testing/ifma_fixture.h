@@ -3,17 +3,19 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <cstring>
 #include <random>
 
-#include "crypto/ed25519/ifma_lanes.h"
+#include "crypto/ed25519/kernel/lanes.h"
+#include "crypto/verify_path.h"
 
 namespace zef::crypto::ed25519::ifma {
 
 class IfmaTest : public testing::Test {
  protected:
   void SetUp() override {
-    if (!is_supported()) GTEST_SKIP() << "no AVX-512 IFMA";
+    if (std::ranges::count(available_verify_paths(), VerifyPath::ifma) == 0) GTEST_SKIP() << "no AVX-512 IFMA";
   }
 
   std::mt19937_64 random_{1};

@@ -1,7 +1,9 @@
-#include "crypto/ed25519/ifma_tables.h"
+#include "crypto/ed25519/kernel/tables.h"
 
 #include <sodium.h>
 
+#include "crypto/ed25519/kernel/encoding.h"
+#include "crypto/ed25519/kernel/scalar.h"
 #include "crypto/ed25519/testing/ifma_fixture.h"
 
 namespace zef::crypto::ed25519::ifma {
@@ -22,7 +24,7 @@ class IfmaTables : public IfmaTest {
   Scalar scalars_;
 };
 
-ZEF_IFMA_FUNCTIONS_BEGIN
+ZEF_KERNEL_FUNCTIONS_BEGIN
 
 void IfmaTables::SetUp() {
   IfmaTest::SetUp();
@@ -119,7 +121,7 @@ TEST_F(IfmaTables, affine_ones_multiply_points_by_scalars_in_parts) {
   }
 }
 
-ZEF_IFMA_FUNCTIONS_END
+ZEF_KERNEL_FUNCTIONS_END
 
 }  // namespace
 }  // namespace zef::crypto::ed25519::ifma

@@ -1,6 +1,4 @@
-// The field of avx2_field.h: its bounds by intervals, its values against plain integers.
-#include "crypto/ed25519/avx2_field.h"
-
+// The field of fma_arithmetic.h: its bounds by intervals, its values against plain integers.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -8,7 +6,7 @@
 #include <cstdlib>
 #include <random>
 
-#include "crypto/ed25519/avx2_point.h"
+#include "crypto/ed25519/kernel/fma_arithmetic.h"
 
 #pragma clang attribute push(__attribute__((target("avx2,fma"))), apply_to = function)
 
@@ -97,11 +95,6 @@ void expect_reduced(const Element<Interval>& element) {
   for (const Interval& limb : element.limb) EXPECT_LE(limb.size() - power(50), power(8));
 }
 
-Point<Interval> any_point() {
-  const Element<Interval> any = any_up_to(reduced);
-  return {any, any, any, any};
-}
-
 void check_bounds() {
   const Element<Interval> any = any_up_to(reduced);
   expect_reduced(multiply(any, any));
@@ -109,13 +102,10 @@ void check_bounds() {
   expect_reduced(carry(any_up_to(exact)));
 }
 
-// What the formulas give to carry must be within its bounds; their products are then reduced.
-void check_bounds_of_points() {
+// The formulas for points carry sums of at most seven reduced elements, which the types of fma_field.h enforce.
+void check_bounds_of_sums() {
   const Element<Interval> any = any_up_to(reduced);
-  for (const Factors<Interval>& factors :
-       {twice(any_point()), sum_of(any_point(), Addend<Interval>{any, any, any, any}),
-        sum_of(any_point(), AffineAddend<Interval>{any, any, any})})
-    for (const Element<Interval>& factor : {factors.e, factors.f, factors.g, factors.h}) expect_reduced(factor);
+  expect_reduced(carry(any + any + any + any - any - any - any));
 }
 
 // ---- Values
@@ -219,7 +209,7 @@ class Avx2Field : public testing::Test {
 };
 
 TEST_F(Avx2Field, keeps_its_bounds) { check_bounds(); }
-TEST_F(Avx2Field, keeps_its_bounds_in_the_formulas_for_points) { check_bounds_of_points(); }
+TEST_F(Avx2Field, keeps_its_bounds_in_the_longest_sum) { check_bounds_of_sums(); }
 TEST_F(Avx2Field, agrees_with_integers) { check_values(); }
 
 }  // namespace

@@ -1,4 +1,4 @@
-#include "crypto/ed25519/ifma_field.h"
+#include "crypto/ed25519/kernel/field.h"
 
 #include "crypto/ed25519/testing/field_reference.h"
 #include "crypto/ed25519/testing/ifma_fixture.h"
@@ -23,7 +23,7 @@ class IfmaField : public IfmaTest {
   }
 };
 
-ZEF_IFMA_FUNCTIONS_BEGIN
+ZEF_KERNEL_FUNCTIONS_BEGIN
 
 // What each lane of both must agree on: the value, not the limbs.
 #define EXPECT_VALUE(limbs, lane, expected) EXPECT_EQ(reference::reduce(lane_of(limbs, lane)), expected) << (lane)
@@ -78,11 +78,11 @@ TEST_F(IfmaField, knows_the_canonical_form_and_zero) {
       assign(small, extreme_numbers(random_, 3));
       a.limb[0] += small;
     }
-    const TightElement result = canonical(a);
+    const std::array<Lanes, 5> result = canonical_limbs(a);
     const Mask zero = are_zero(a);
     for (std::size_t lane = 0; lane < lane_count; ++lane) {
       const Limbs51 expected = reference::reduce(lane_of(a.limb, lane));
-      EXPECT_EQ(lane_of(result.limb, lane), expected) << lane;
+      EXPECT_EQ(lane_of(result, lane), expected) << lane;
       EXPECT_EQ((zero >> lane & 1) != 0, expected == Limbs51{}) << lane;
     }
   }
@@ -94,9 +94,7 @@ TEST_F(IfmaField, inverts_and_raises_to_the_power_for_roots) {
     const TightElement b = round == 0 ? any_tight_element() : zero();
     const TightElement inverse = invert(a);
     EXPECT_EQ(are_zero(invert(choose(0x24, zero(), a))), are_zero(a) | 0x24) << "a 0 affects no other lane";
-    TightElement a_power = a;
-    TightElement b_power = b;
-    raise_to_root_power(a_power, b_power);
+    const auto [a_power, b_power] = root_power<2>({a, b});
     for (std::size_t lane = 0; lane < lane_count; ++lane) {
       EXPECT_VALUE(inverse.limb, lane, reference::invert(lane_of(a.limb, lane)));
       EXPECT_VALUE(a_power.limb, lane, reference::power(lane_of(a.limb, lane), 252, 3));
@@ -105,7 +103,7 @@ TEST_F(IfmaField, inverts_and_raises_to_the_power_for_roots) {
   }
 }
 
-ZEF_IFMA_FUNCTIONS_END
+ZEF_KERNEL_FUNCTIONS_END
 
 }  // namespace
 }  // namespace zef::crypto::ed25519::ifma

@@ -1,4 +1,4 @@
-#include "crypto/ed25519/ifma_point.h"
+#include "crypto/ed25519/kernel/encoding.h"
 
 #include <sodium.h>
 
@@ -115,7 +115,7 @@ TEST(IfmaPointBounds, hold_for_a_point_spread_over_lanes) {
 
 class IfmaPoint : public IfmaTest {};
 
-ZEF_IFMA_FUNCTIONS_BEGIN
+ZEF_KERNEL_FUNCTIONS_BEGIN
 
 // x^2 (d y^2 + 1) = y^2 - 1
 bool is_on_curve(const Limbs51& x, const Limbs51& y) {
@@ -131,7 +131,7 @@ TEST_F(IfmaPoint, decodes_what_libsodium_decodes) {
     std::array<Encoded, 2> encoded;
     for (Encoded& one : encoded) {
       for (Lanes& limb : one.y.limb) assign(limb, extreme_numbers(random_, limb_max));
-      one.y = canonical(one.y);
+      one.y = from_limbs(canonical_limbs(one.y));
       one.x_is_odd = static_cast<Mask>(random_());
     }
     std::array<AffinePoint, 2> points;
@@ -156,7 +156,7 @@ TEST_F(IfmaPoint, decodes_what_libsodium_decodes) {
   EXPECT_GT(decoded, 200);
 }
 
-ZEF_IFMA_FUNCTIONS_END
+ZEF_KERNEL_FUNCTIONS_END
 
 }  // namespace
 }  // namespace zef::crypto::ed25519::ifma

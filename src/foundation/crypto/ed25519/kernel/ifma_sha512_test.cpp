@@ -1,4 +1,4 @@
-#include "crypto/ed25519/ifma_sha512.h"
+#include "crypto/ed25519/kernel/sha512.h"
 
 #include <sodium.h>
 
@@ -12,7 +12,7 @@ class IfmaSha512 : public IfmaTest {
   void expect_hashes(const std::array<std::size_t, lane_count>& sizes);
 };
 
-ZEF_IFMA_FUNCTIONS_BEGIN
+ZEF_KERNEL_FUNCTIONS_BEGIN
 
 void IfmaSha512::expect_hashes(const std::array<std::size_t, lane_count>& sizes) {
   std::array<Bytes, lane_count> messages;
@@ -53,7 +53,7 @@ TEST_F(IfmaSha512, hashes_messages_of_different_lengths_side_by_side) {
   }
 }
 
-ZEF_IFMA_FUNCTIONS_END
+ZEF_KERNEL_FUNCTIONS_END
 
 }  // namespace
 }  // namespace zef::crypto::ed25519::ifma

@@ -1,4 +1,4 @@
-#include "crypto/ed25519/ifma_scalar.h"
+#include "crypto/ed25519/kernel/relation.h"
 
 #include <sodium.h>
 
@@ -56,7 +56,7 @@ class IfmaScalar : public IfmaTest {
   }
 };
 
-ZEF_IFMA_FUNCTIONS_BEGIN
+ZEF_KERNEL_FUNCTIONS_BEGIN
 
 void assign_lane(std::array<Lanes, 8>& words, std::size_t lane, const Words512& number) {
   for (std::size_t i = 0; i < 8; ++i) words[i][lane] = number[i];
@@ -128,6 +128,41 @@ TEST_F(IfmaScalar, finds_short_relations_modulo_eight_orders) {
   EXPECT_GT(short_ones, 400) << "of 500";
 }
 
+// Powers of two and simple fractions of 8L give huge quotients, or remainders that become short at once.
+TEST_F(IfmaScalar, finds_true_relations_for_special_challenges) {
+  std::vector<Words512> challenges;
+  for (std::uint64_t i = 0; i < 20; ++i) {
+    challenges.push_back({i});
+    challenges.push_back({0, 0, i});
+    challenges.push_back({group_order[0] - i, group_order[1], group_order[2], group_order[3]});
+  }
+  for (std::size_t bit = 0; bit < 252; ++bit) {
+    Words512 power{};
+    power[bit / 64] = std::uint64_t{1} << bit % 64;
+    challenges.push_back(power);
+    for (std::size_t i = 0; i < bit / 64; ++i) power[i] = ~std::uint64_t{0};
+    challenges.push_back(power);
+  }
+  for (std::uint64_t divisor = 9; divisor < 2000; ++divisor) {
+    Words512& quotient = challenges.emplace_back();
+    unsigned __int128 rest = 0;
+    for (std::size_t i = 4; i-- > 0;) {
+      const std::uint64_t below = i > 0 ? group_order[i - 1] >> 61 : 0;
+      rest = rest << 64 | (group_order[i] << 3 | below);
+      quotient[i] = static_cast<std::uint64_t>(rest / divisor);
+      rest %= divisor;
+    }
+  }
+  for (std::size_t first = 0; first < challenges.size() && !HasFailure(); first += lane_count) {
+    std::array<Lanes, 8> words;
+    for (std::size_t lane = 0; lane < lane_count; ++lane)
+      assign_lane(words, lane, challenges[(first + lane) % challenges.size()]);
+    const Scalar h = reduce(words);
+    const Relation relation = find_relation(h);
+    for (std::size_t lane = 0; lane < lane_count; ++lane) expect_lane_relation(relation, h, lane);
+  }
+}
+
 TEST_F(IfmaScalar, takes_the_challenge_itself_where_told_to) {
   std::array<Lanes, 8> words;
   for (Lanes& word : words) assign(word, extreme_numbers(random_, ~std::uint64_t{0}));
@@ -140,7 +175,7 @@ TEST_F(IfmaScalar, takes_the_challenge_itself_where_told_to) {
   }
 }
 
-ZEF_IFMA_FUNCTIONS_END
+ZEF_KERNEL_FUNCTIONS_END
 
 }  // namespace
 }  // namespace zef::crypto::ed25519::ifma
