@@ -31,12 +31,11 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT ZEF_SANITIZE AND LLD)
   zef_script_test(build/hot_paths_keep_their_optimized_inline_functions inline_copies.py ARGUMENTS "${PROJECT_BINARY_DIR}" LABELS build)
 endif()
 zef_script_test(build/everything_carries_one_version ../../scripts/version ARGUMENTS --check LABELS build)
+zef_script_test(build/installed_headers_are_the_supported_ones installed_headers.py LABELS build)
 zef_script_test(build/ci_reports_skips_and_caches_only_equal_inputs ci_scripts.py LABELS build)
 if(NOT ZEF_SANITIZE)  # those builds leave out e2e/package
   zef_script_test(build/fetch_content/Plan fetch_content.py ARGUMENTS Plan LABELS build)
   zef_script_test(build/fetch_content/Build fetch_content.py ARGUMENTS Build LABELS build long TIMEOUT 1800)
-  zef_script_test(build/installed_headers_keep_released_declarations released_api.py
-    ARGUMENTS "${PROJECT_BINARY_DIR}/generated" LABELS build)
   zef_script_test(build/every_python_test_is_registered registered_tests.py LABELS build
     ENVIRONMENT "ZEF_SCRIPT_TESTS=${ZEF_SCRIPT_TESTS}")
 endif()
