@@ -34,7 +34,6 @@ def main():
     sections = list(kept_sections(build))
     hot = {source for source, _ in sections if levels.get(source) == "2"}
     assert any("zef_shard.dir" in source for source in hot), "the shard module is not linked as -O2 objects"
-    assert not any("_released.cpp" in source for source, _ in sections), "the program links compatibility wrappers"
     optimized = set().union(*(weak_functions(os.path.join(build, source)) for source in hot))
     replaced = [(source, name) for source, name in sections if name in optimized and source not in hot]
     for source, name in replaced[:20]:

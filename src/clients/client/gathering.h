@@ -23,7 +23,7 @@ class Broadcast : public std::enable_shared_from_this<Broadcast> {
   // Starts `ask` in `scope` and keeps this object alive for it. If it returns true, the validator's weight counts.
   void start(TaskScope& scope, ValidatorConnection& validator, Task<bool> ask);
   void start(TaskScope& scope, Task<bool> task);  // for a task without a validator or weight
-  // Released (docs/reference/compatibility.md): counts `weight` if `ask` returns true.
+  // Counts `weight` if `ask` returns true.
   void start(TaskScope& scope, Weight weight, Task<bool> ask) { start(scope, add_weight(weight, std::move(ask))); }
   [[nodiscard]] Weight weight() const { return weight_; }
   [[nodiscard]] std::size_t count() const { return count_; }

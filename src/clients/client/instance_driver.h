@@ -40,7 +40,6 @@ struct InstanceView {
   [[nodiscard]] std::optional<Decision> decision() const;
   // Returns the account's participant index. Empty if the account does not take part.
   [[nodiscard]] std::optional<std::size_t> index_of(const Uid& account) const;
-  [[nodiscard]] auto place_of(const Uid& account) const { return index_of(account); }  // its name in earlier releases
   // Returns the highest round that more than f weight has reached.
   [[nodiscard]] Round round(const Network& network) const;
 };
@@ -103,11 +102,5 @@ class InstanceDriver {
  private:
   std::unique_ptr<Impl> impl_;
 };
-
-// These are the names of DesiredDecision and received_index() in earlier releases.
-using Wish = DesiredDecision;
-[[nodiscard]] inline std::size_t received_place(const StartInstance& terms, std::size_t index) {
-  return received_index(terms, index);
-}
 
 }  // namespace zef::client

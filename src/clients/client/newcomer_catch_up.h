@@ -41,10 +41,4 @@ struct CatchUpOptions {
 using CatchUpProgress = std::function<void(std::uint64_t done, std::uint64_t total)>;
 [[nodiscard]] Task<void> watch_catch_up(QuorumDriver& quorum, ValidatorConnection& validator, CatchUpProgress show);
 
-// Released names.
-using LevelReport = CatchUpReport;
-[[nodiscard]] inline auto bring_level(QuorumDriver& quorum, ValidatorConnection& newcomer, double accounts_per_second) {
-  return catch_up_newcomer(quorum, newcomer, accounts_per_second);
-}
-
 }  // namespace zef::client

@@ -81,6 +81,4 @@ class PrioritySemaphore {
   std::deque<std::shared_ptr<Waiter>> beginning_;
 };
 
-using Turnstile = PrioritySemaphore;  // the released name
-
 }  // namespace zef::client

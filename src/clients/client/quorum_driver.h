@@ -289,15 +289,6 @@ class QuorumDriver {
   // validator still lags.
   [[nodiscard]] Task<bool> catch_up_validator(ValidatorConnection& validator, Uid account, SequenceNumber up_to);
 
-  // These are the names of three calls above in earlier releases.
-  [[nodiscard]] auto bring_up_to_date(Uid account) { return catch_up(std::move(account)); }
-  [[nodiscard]] auto bring_into_newest(Uid account, std::optional<Certificate> aborted = {}, bool insist = false) {
-    return migrate_to_newest(std::move(account), std::move(aborted), insist);
-  }
-  [[nodiscard]] auto bring_to(ValidatorConnection& validator, Uid account, SequenceNumber up_to) {
-    return catch_up_validator(validator, std::move(account), up_to);
-  }
-
   struct Impl;
 
  private:

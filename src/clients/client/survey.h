@@ -52,10 +52,6 @@ class Survey {
 
   // Queries all validators concurrently, for up to `time_max`. May retry hosted ones on which the result depends.
   [[nodiscard]] Task<CommitteeStatus> probe(Duration time_max, SurveyEconomy economy = {});
-  // The released name of probe().
-  [[nodiscard]] Task<CommitteeStatus> look(Duration time_max, SurveyEconomy economy = {}) {
-    return probe(time_max, economy);
-  }
   // Adds to the network the certified epochs that the validators which responded know beyond it.
   [[nodiscard]] Task<> learn_epochs(CommitteeStatus seen, Duration time_max);
 
@@ -80,9 +76,5 @@ class Survey {
   std::vector<std::unique_ptr<ValidatorConnection>> validators_;
   std::vector<Memory> memories_;
 };
-
-// Released names.
-using Standing = ValidatorStatus;
-using NetworkStandings = CommitteeStatus;
 
 }  // namespace zef::client

@@ -148,10 +148,6 @@ Task<Asked<ReceivedPage>> ValidatorConnection::received(Uid account, std::uint64
   co_return page;
 }
 
-Task<Asked<NetworkInfo>> ValidatorConnection::network_info(Duration timeout) {
-  co_return expect<NetworkInfo>(co_await ask(QueryNetwork{}, timeout));
-}
-
 Task<Asked<Totals>> ValidatorConnection::totals(Duration timeout) {
   co_return expect<Totals>(co_await ask(QueryTotals{}, timeout));
 }

@@ -93,8 +93,7 @@ class ValidatorConnection {
                                                    Duration timeout);
   [[nodiscard]] Task<Asked<ReceivedPage>> received(Uid account, std::uint64_t from, std::uint32_t limit,
                                                    Duration timeout);
-  // Unsigned, so only for display and network-wide checks. network_info() is deprecated: use ask(QueryNetwork{}).
-  [[nodiscard]] Task<Asked<NetworkInfo>> network_info(Duration timeout);
+  // Unsigned, so only for display and network-wide checks.
   [[nodiscard]] Task<Asked<Totals>> totals(Duration timeout);
 
  private:
@@ -114,9 +113,5 @@ class ValidatorConnection {
   net::RpcClient rpc_;
   ConnectionCounters counters_;
 };
-
-// Released names.
-using Complaint = ValidatorError;
-[[nodiscard]] inline std::string describe_complaint(const Complaint& error) { return describe_validator_error(error); }
 
 }  // namespace zef::client

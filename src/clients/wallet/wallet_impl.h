@@ -108,15 +108,6 @@ struct Wallet::Impl {
   Task<Outcome<void>> sync_credits(Uid account, SyncReport& report);
   Task<void> finish_some(std::shared_ptr<Finishing> finishing);
 
-  // ---- released (docs/reference/compatibility.md)
-  Outcome<void> take_children(const std::vector<Request>& opening, SyncReport& report) {
-    return take_accounts(opening, report);
-  }
-  // Reads the credits from every member of the committee.
-  Task<Outcome<void>> sync_credits(Uid account, ValidatorConnection& /*validator*/, SyncReport& report) {
-    return sync_credits(std::move(account), report);
-  }
-
   // ---- wallet_groups.cpp
   // Whether a key of the wallet is a member; the group is then kept in the file.
   Result<bool> recognise_group(const Group& group);

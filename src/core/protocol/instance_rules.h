@@ -35,8 +35,4 @@ namespace zef::protocol {
 // nothing.
 [[nodiscard]] const Request* find_start(const Proof& proof, const Uid& instance);
 
-[[nodiscard]] inline auto place_of_lock(const StartInstance& instance, const Request& lock) {  // the released name
-  return index_of_lock(instance, lock);
-}
-
 }  // namespace zef::protocol

@@ -140,8 +140,6 @@ using Refusal =
 // The result of checking a rule, or the refusal if the check fails.
 template <class T = void>
 using RuleResult = std::expected<T, Refusal>;
-template <class T = void>
-using Ruled = RuleResult<T>;  // its name in earlier releases
 template <class R>
 [[nodiscard]] std::unexpected<Refusal> refuse(R&& refusal) {
   return std::unexpected<Refusal>(std::forward<R>(refusal));

@@ -21,9 +21,6 @@ class RootChecks {
   static constexpr std::size_t known = ~std::size_t{0};  // the index of any cached root
   // One of the two caches of RootCaches: it is asked, and told of the root if it is valid.
   [[nodiscard]] std::size_t index_of(crypto::RootCache& cache, const SignedRoot& signed_root);
-  [[nodiscard]] std::size_t place_of(crypto::RootCache& cache, const SignedRoot& root) {  // the released name
-    return index_of(cache, root);
-  }
   // Verifies these roots in one batch, skipping those already done.
   void run(std::span<const std::size_t> indexes);
   [[nodiscard]] bool valid(std::size_t index) const { return index == known || checks_[index].valid; }

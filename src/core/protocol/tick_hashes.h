@@ -16,7 +16,6 @@ class TickHashes {
 
   // Identifies a hash that run() computes.
   using Index = std::size_t;
-  using Place = Index;               // the released name
   void set(const Request& request);  // which the next three speak of
   Index add_request_hash() { return add(request_prefix_); }
   Index add_request_leaf() { return add(request_leaf_prefix_); }
@@ -59,7 +58,5 @@ class TickHashes {
   std::vector<crypto::HashInput> inputs_;
   std::vector<Hash> hashes_;
 };
-
-using TurnHashes = TickHashes;  // the released name
 
 }  // namespace zef::protocol

@@ -38,8 +38,7 @@ using ValidatorIndex = Strong<struct ValidatorIndexTag, std::uint16_t>;  // a po
 using ShardId = Strong<struct ShardIdTag, std::uint16_t, 1023>;
 inline constexpr std::size_t shard_count = 1024;
 
-inline constexpr Epoch first_epoch{0};               // the epoch of the genesis (protocol/epochs.h)
-inline constexpr Epoch current_epoch = first_epoch;  // its name in earlier releases
+inline constexpr Epoch first_epoch{0};  // the epoch of the genesis (protocol/epochs.h)
 
 // The unique identifier of an account or instance: a list of 1 to 32 numbers, written as "3/0/17". Genesis accounts are
 // [0], [1] and so on. A child's UID is its parent's, followed by the sequence number of the request that created it.

@@ -21,7 +21,6 @@
 namespace zef::crypto {
 
 namespace ed25519 {
-struct KeyTable;  // released (docs/reference/compatibility.md)
 struct KnownKey;
 class TableMemory;
 }  // namespace ed25519

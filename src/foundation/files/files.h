@@ -28,8 +28,4 @@ namespace zef::files {
 // The last line of a text file that is not empty, from an offset on; "" if there is none.
 [[nodiscard]] std::string last_line(const std::filesystem::path& path, std::uint64_t from);
 
-// Released names.
-[[nodiscard]] inline Result<void> make_folder(const std::filesystem::path& path) { return make_directory(path); }
-[[nodiscard]] inline Result<void> sync_folder_of(const std::filesystem::path& path) { return sync_directory_of(path); }
-
 }  // namespace zef::files

@@ -31,6 +31,5 @@ class EvictionPolicy {
   std::map<std::string, std::set<ConnectionId>> connections_;  // by address; older connections have lower ids
   std::set<std::pair<std::size_t, std::string>> sizes_;
 };
-using Crowds = EvictionPolicy;  // its name in earlier releases
 
 }  // namespace zef::net

@@ -110,6 +110,4 @@ class HttpServer {
   std::shared_ptr<State> state_;
 };
 
-using HttpDoor = ListenerOptions;  // the released name
-
 }  // namespace zef::net

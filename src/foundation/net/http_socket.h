@@ -3,7 +3,6 @@
 // Thread rule: the loop's thread. One read and one write at a time; their handlers keep the socket alive.
 #pragma once
 
-#include <concepts>
 #include <functional>
 #include <memory>
 #include <span>
@@ -49,37 +48,6 @@ class HttpSocket {
   [[nodiscard]] Plain& plain() { return plain_; }
   // What TLS holds beyond the state of an idle connection.
   [[nodiscard]] std::size_t memory() const { return tls_ ? tls_->buffered_bytes_max() : 0; }
-
-  // ---- released (docs/reference/compatibility.md)
-  // Completes with at least one byte, or with an error.
-  template <class Buffers, class Handler>
-  void async_read_some(const Buffers& buffers, Handler&& handler) {
-    asio::mutable_buffer into;
-    for (auto it = asio::buffer_sequence_begin(buffers); it != asio::buffer_sequence_end(buffers); ++it)
-      if (into.size() == 0) into = *it;
-    read(into,
-         [this, into, handler = std::forward<Handler>(handler)](const ErrorCode& error, std::size_t size) mutable {
-           if (!error && size == 0 && into.size() > 0) return async_read_some(into, std::move(handler));
-           handler(error, size);
-         });
-  }
-  // Completes the TLS handshake, if there is TLS; then calls handler(error).
-  template <class Handler>
-  void begin(Handler handler) {
-    if (!tls_ || established_) return handler(ErrorCode());
-    Bytes scratch(record_bytes_max);
-    const auto into = asio::buffer(scratch);  // moving the vector leaves its bytes in place
-    read(into, [this, scratch = std::move(scratch), handler = std::move(handler)](const ErrorCode& error,
-                                                                                  std::size_t) mutable {
-      if (error) return handler(error);
-      begin(std::move(handler));
-    });
-  }
-  template <class Handler>
-    requires(!std::convertible_to<Handler, Done>)
-  void end(Handler handler) {
-    end(Done([handler = std::move(handler)](const ErrorCode& error, std::size_t) mutable { handler(error); }));
-  }
 
  private:
   static constexpr std::size_t record_bytes_max = 16U << 10;

@@ -134,12 +134,6 @@ TlsContext::~TlsContext() {
   SSL_CTX_free(context_);
 }
 
-ssl_st* TlsContext::new_server_session() const {
-  SSL* const session = SSL_new(context_);
-  ZEF_CHECK(session);
-  return session;
-}
-
 TlsSession::TlsSession(const TlsContext& context, Role role, const std::string& host)
     : ssl_(SSL_new(context.context_)), wants_host_(!host.empty()) {
   ZEF_CHECK(ssl_);

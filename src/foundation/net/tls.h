@@ -31,8 +31,6 @@ class TlsContext {
   ~TlsContext();
   TlsContext(const TlsContext&) = delete;
   TlsContext& operator=(const TlsContext&) = delete;
-  // Deprecated: use TlsSession. The caller owns the returned session.
-  [[nodiscard]] ssl_st* new_server_session() const;
 
  private:
   friend class TlsSession;
