@@ -62,7 +62,7 @@ Result<std::string> with_changes(const File& file, NewKeys keys, const Listeners
 std::string signer_table(const File& file, const std::string& address) {
   const auto is_taken = [](const Entry& entry) { return entry.table.empty() && entry.key == "signer"; };
   if (address.empty() || std::ranges::any_of(file.entries, is_taken)) return "";
-  return in_style_of(file, "\n[signer]\nlisten = " + toml_string(address) + "\nrefuse-opaque-roots = true\n");
+  return in_style_of(file, "\n[signer]\nlisten = " + toml_string(address) + "\n");
 }
 
 std::string first_file(const File& draft, const NewKeys& keys, const Listeners& listeners) {

@@ -67,10 +67,9 @@ Task<Result<SignerResponse>> Gate::handle(const Sign& request, const std::string
   if (!allowed_.contains(request.message))
     co_return co_await refuse(
         name, {ErrorKind::refused, "the message is neither a batch root nor a public head of this network"});
-  if (allowed_.is_root(request.message) && (!options_.opaque_roots || !options_.approvers.empty()))
-    co_return co_await refuse(name, {ErrorKind::refused,
-                                     "the batch root is opaque, and could be a vote on an epoch: upgrade this worker, "
-                                     "or start the signer without --refuse-opaque-roots and --approver"});
+  if (allowed_.is_root(request.message))
+    co_return co_await refuse(
+        name, {ErrorKind::refused, "the batch root is opaque, and could be a vote on an epoch: upgrade this worker"});
   ZEF_CO_TRY_ASSIGN(const auto& signature,
                     co_await sign_for(request.worker, name, to_bytes(ByteView(request.message))));
   co_return Signed{signature};

@@ -10,7 +10,7 @@
 //
 // A vote on an epoch is a batch of one leaf (E2). No certificate permits it: it needs the signature of an approver's key,
 // and must be the vote that the store's ballot records. Workers send the two children of a root, which is therefore no
-// leaf. Only workers of earlier releases send opaque roots, which could be anything; `opaque_roots` admits those.
+// leaf. A root without its children could be such a vote, and is always refused.
 //
 // Thread rule: one executor.
 #pragma once
@@ -40,7 +40,6 @@ class Gate {
     std::optional<ledger::StoreId> store_id{};
     bool pool = false;  // the certificate ledger::pool_certificate is shared by a pool
     std::vector<crypto::PublicKey> approvers{};
-    bool opaque_roots = true;  // ignored if there are approvers
   };
   // All outlive it. The store is only read.
   struct Parts {

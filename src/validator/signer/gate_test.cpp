@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "base/testing/temp_directory.h"
+#include "books/public_files.h"
 #include "crypto/batch_signer.h"
 #include "crypto/verify.h"
 #include "ledger/fencing.h"
@@ -95,15 +96,15 @@ struct GateTest : ::testing::Test {
     return crypto::batch_of(tree, **signature).front();
   }
   std::vector<std::unique_ptr<net::Transport>> transports;
-  Bytes root() { return crypto::root_message(batch_root_prefix(net.id()), Hash()); }
+  Bytes head() { return signed_message(net.id(), books::Head{.network = net.id()}); }
 };
 
 TEST_F(GateTest, signs_for_a_worker_of_the_validator_and_counts) {
   const auto worker = begin("w0");
-  const auto signature = ask("w0", worker.id, root());
+  const auto signature = ask("w0", worker.id, head());
   ASSERT_TRUE(signature) << signature.error().message;
-  EXPECT_TRUE(crypto::verify(net.validator_key(0).public_key(), root(), *signature));
-  EXPECT_TRUE(ask("w0", worker.id, root()));
+  EXPECT_TRUE(crypto::verify(net.validator_key(0).public_key(), head(), *signature));
+  EXPECT_TRUE(ask("w0", worker.id, head()));
   EXPECT_THAT(gate.signatures(), UnorderedElementsAre(Pair("w0", 2)));
 }
 
@@ -116,11 +117,11 @@ TEST_F(GateTest, names_its_key) {
 
 TEST_F(GateTest, refuses_a_worker_whose_log_is_sealed) {
   const auto worker = begin("w0");
-  ASSERT_TRUE(ask("w0", worker.id, root()));
+  ASSERT_TRUE(ask("w0", worker.id, head()));
   begin("w0");  // takes it over
   std::optional<Error> refused;
   for (int i = 0; i < 100 && !refused; ++i)  // what was known is looked at again behind an answer
-    if (const auto signature = ask("w0", worker.id, root()); !signature) refused = signature.error();
+    if (const auto signature = ask("w0", worker.id, head()); !signature) refused = signature.error();
   ASSERT_TRUE(refused);
   EXPECT_EQ(refused->kind, ErrorKind::refused);
   EXPECT_THAT(refused->message, HasSubstr("is sealed"));
@@ -128,10 +129,10 @@ TEST_F(GateTest, refuses_a_worker_whose_log_is_sealed) {
 
 TEST_F(GateTest, refuses_who_is_another_worker_or_none) {
   const auto worker = begin("w0");
-  const auto another = ask("w1", worker.id, root());
+  const auto another = ask("w1", worker.id, head());
   ASSERT_FALSE(another);
   EXPECT_EQ(another.error().kind, ErrorKind::refused);
-  const auto nobody = ask("w0", ledger::WorkerId(), root());
+  const auto nobody = ask("w0", ledger::WorkerId(), head());
   ASSERT_FALSE(nobody);
   EXPECT_EQ(nobody.error().kind, ErrorKind::refused);
   EXPECT_EQ(gate.refusals(), 2U);
@@ -149,7 +150,6 @@ TEST_F(GateTest, refuses_what_a_validator_does_not_sign) {
 void permit_approver(Gate::Options& options, const crypto::PublicKey& approver) { options.approvers = {approver}; }
 
 TEST_F(GateTest, signs_batches_of_any_size_by_the_children_of_their_root) {
-  restart([](Gate::Options& options, const crypto::PublicKey&) { options.opaque_roots = false; });
   const auto signer = connect("w0", begin("w0").id);
   std::vector<Hash> leaves;
   for (std::uint8_t size = 1; size <= 9; ++size) {
@@ -164,14 +164,14 @@ TEST_F(GateTest, signs_batches_of_any_size_by_the_children_of_their_root) {
 TEST_F(GateTest, serves_a_pool_only_if_told_to_and_only_with_its_certificate) {
   const std::string pool(ledger::pool_certificate);
   const auto worker = begin(ledger::pool_worker_name(rng));
-  const auto untold = ask(pool, worker.id, root());
+  const auto untold = ask(pool, worker.id, head());
   ASSERT_FALSE(untold);
   EXPECT_THAT(untold.error().message, HasSubstr("--pool"));
 
   restart([](Gate::Options& options, const crypto::PublicKey&) { options.pool = true; });
-  EXPECT_TRUE(ask(pool, worker.id, root()));
-  EXPECT_FALSE(ask("w0", worker.id, root()));
-  EXPECT_FALSE(ask(pool, begin("w0").id, root()));
+  EXPECT_TRUE(ask(pool, worker.id, head()));
+  EXPECT_FALSE(ask("w0", worker.id, head()));
+  EXPECT_FALSE(ask(pool, begin("w0").id, head()));
   EXPECT_THAT(gate.signatures(), UnorderedElementsAre(Pair(pool, 1)));
 }
 
@@ -258,33 +258,17 @@ TEST_F(GateTest, gives_a_worker_no_vote_on_an_epoch) {
   EXPECT_EQ(gate.metrics().ballots, 0U);
 }
 
-TEST_F(GateTest, a_worker_follows_the_upgrade_of_its_signer) {
+TEST_F(GateTest, refuses_the_root_of_a_vote_on_an_epoch_under_default_options) {
   const auto worker = begin("w0");
-  const crypto::SigningKey& key = net.validator_key(0);
-  running.reset();
-  std::optional<net::RpcServer> earlier;  // knows AskKey and Sign
-  const auto on_call = [&](net::ConnectionId connection, std::uint64_t id, ByteView body) {
-    const auto request = codec::decode<std::variant<AskKey, Sign>>(body);
-    signer::SignerResponse answer = NotSigned{"unknown request type"};
-    if (request) answer = KeyInfo{key.public_key()};
-    if (const auto* sign = request ? std::get_if<Sign>(&*request) : nullptr) answer = Signed{key.sign(sign->message)};
-    earlier->respond(connection, id, codec::encode(answer));
-  };
-  earlier.emplace(loop, *transport, net::RpcServer::Handlers{.on_call = on_call});
-  address = *earlier->listen(options().address);
-  const auto internal = transport_of("w0");
-  RemoteSigner signer(loop, *internal, address, [&] { return worker.id; }, {30s, 30s});
-  ASSERT_TRUE(net::run_flow(loop, signer.open()));
-  EXPECT_TRUE(sign_leaves(signer, {Hash()}));
-  EXPECT_TRUE(net::run_flow(loop, signer.check()));
-
-  earlier.reset();
-  running.emplace(Gate::Parts{loop, *store, *transport, net.id(), key},
-                  Gate::Options{.address = address, .refusal_delay = 0ms, .opaque_roots = false});
-  ASSERT_TRUE(gate.start());
-  EXPECT_TRUE(sign_leaves(signer, {Hash()}));
-  EXPECT_TRUE(sign_leaves(signer, {Hash()}));
-  EXPECT_EQ(gate.refusals(), 1U);
+  const Adopt adopt = net.next_epoch({1}).what;
+  for (const Hash& leaf : {signing_leaf(net.id(), adopt), signing_leaf(net.id(), Approve{adopt.round, adopt.next})}) {
+    const auto refused = ask("w0", worker.id, crypto::root_message(batch_root_prefix(net.id()), leaf));
+    ASSERT_FALSE(refused);
+    EXPECT_EQ(refused.error().kind, ErrorKind::refused);
+    EXPECT_THAT(refused.error().message, HasSubstr("opaque"));
+  }
+  EXPECT_TRUE(gate.signatures().empty());
+  EXPECT_TRUE(sign_leaves(*connect("w0", worker.id), {Hash()})) << "the worker's payments are still served";
 }
 
 }  // namespace

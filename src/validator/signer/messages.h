@@ -12,12 +12,12 @@ namespace zef::signer {
 struct AskKey {  // -> KeyInfo
   static constexpr auto fields = codec::fields<>;
 };
-struct Sign {  // -> Signed, or NotSigned
+struct Sign {  // -> Signed, or NotSigned: a public head
   ledger::WorkerId worker;
   codec::Bounded<std::uint8_t, 1, message_bytes_max> message;
   static constexpr auto fields = codec::fields<&Sign::worker, &Sign::message>;
 };
-// Earlier releases know none of the following requests, and respond with NotSigned. This one refuses them with Declined.
+// The following requests are refused with Declined.
 struct SignNode {  // -> SignedNode: the batch root with these children
   ledger::WorkerId worker;
   protocol::Hash left, right;

@@ -3,12 +3,6 @@
 #include <fmt/format.h>
 
 namespace zef::signer {
-namespace {
-
-// An earlier release logs each unknown request, so health checks look for its upgrade only this often.
-constexpr Duration upgrade_probe_period = std::chrono::minutes(1);
-
-}  // namespace
 
 Task<Result<SignerResponse>> RemoteSigner::ask_once(const SignerRequest& request) const {
   const auto problem = [this](ErrorKind kind, const std::string& what) {
@@ -21,10 +15,6 @@ Task<Result<SignerResponse>> RemoteSigner::ask_once(const SignerRequest& request
   auto answer = codec::decode<SignerResponse>(*response);
   if (!answer) co_return problem(ErrorKind::refused, "is not a compatible zef signer: cannot decode its response");
   const auto* no = std::get_if<NotSigned>(&*answer);
-  if (no != nullptr && !std::holds_alternative<Sign>(request)) {
-    found_old_ = executor_.now();
-    co_return problem(ErrorKind::not_found, "runs an earlier release, which does not know this request: upgrade it");
-  }
   if (const auto* declined = std::get_if<Declined>(&*answer)) no = &declined->reason;
   if (no != nullptr)
     co_return problem(no->for_now ? ErrorKind::unavailable : ErrorKind::refused, "does not sign: " + no->why);
@@ -39,7 +29,6 @@ Task<Result<SignerResponse>> RemoteSigner::ask(SignerRequest request, Duration t
 void RemoteSigner::note(const SigningTerms& terms) const {
   pace_ = {std::chrono::microseconds(terms.period_us), std::chrono::microseconds(terms.free_period_us)};
   billed_ += terms.billed;
-  found_old_.reset();
 }
 
 Task<Result<crypto::Signature>> RemoteSigner::ask_for_signature(SignerRequest request) const {
@@ -58,19 +47,9 @@ Task<Result<crypto::Signature>> RemoteSigner::sign(Bytes message) const {
   return ask_for_signature(ballot_request(crypto::Hash::from(ByteView(message).last(crypto::Hash::size))));
 }
 
-Task<Result<crypto::Signature>> RemoteSigner::sign_node(Bytes message, SignNode node) const {
-  if (found_old_) {
-    auto signature = co_await sign(message);
-    if (signature || signature.error().kind != ErrorKind::refused) co_return signature;  // else it may be upgraded
-  }
-  auto signature = co_await ask_for_signature(node);
-  if (signature || signature.error().kind != ErrorKind::not_found) co_return signature;
-  co_return co_await sign(std::move(message));
-}
-
-void RemoteSigner::request_node(ByteView prefix, const crypto::Hash& left, const crypto::Hash& right,
+void RemoteSigner::request_node(ByteView /*prefix*/, const crypto::Hash& left, const crypto::Hash& right,
                                 crypto::Signer::Signed then) const {
-  respond(sign_node(ledger::node_message(prefix, left, right), {worker_(), left, right}), std::move(then));
+  respond(ask_for_signature(SignNode{worker_(), left, right}), std::move(then));
 }
 
 void RemoteSigner::request_probe(const protocol::NetworkId& /*network*/, const crypto::Hash& nonce,
@@ -79,13 +58,10 @@ void RemoteSigner::request_probe(const protocol::NetworkId& /*network*/, const c
 }
 
 Task<Result<void>> RemoteSigner::check() const {
-  if (worker_ && (!found_old_ || executor_.now() - *found_old_ >= upgrade_probe_period)) {
-    const auto response = co_await ask(AskTerms{worker_()}, Duration::zero());
-    if (!response && response.error().kind != ErrorKind::not_found) co_return std::unexpected(response.error());
-    if (const auto* terms = response ? std::get_if<SigningTerms>(&*response) : nullptr) note(*terms);
-    co_return Result<void>{};
-  }
-  co_return co_await ping();
+  if (!worker_) co_return co_await ping();
+  ZEF_CO_TRY_ASSIGN(const auto& response, co_await ask(AskTerms{worker_()}, Duration::zero()));
+  if (const auto* terms = std::get_if<SigningTerms>(&response)) note(*terms);
+  co_return Result<void>{};
 }
 
 Task<Result<void>> RemoteSigner::ping() const {

@@ -1,5 +1,5 @@
 // The client of a signer (signer/gate.h): sends requests over mutual TLS, and retries while the signer is unavailable.
-// Requests are idempotent. A signer of an earlier release gets opaque roots, until it is upgraded.
+// Requests are idempotent.
 //
 // Thread rule: one executor.
 #pragma once
@@ -34,7 +34,7 @@ class RemoteSigner final : public AsyncSigner<ledger::ExternalKey> {
   // From now on request() asks for votes on epochs, with this operator's permission. refused: the signer does not permit
   // that key. The key outlives this object.
   [[nodiscard]] Task<Result<void>> act_for(protocol::NetworkId network, const crypto::SigningKey& approver);
-  // Whether any key may ask for votes on epochs. not_found: the signer runs an earlier release.
+  // Whether any key may ask for votes on epochs.
   [[nodiscard]] Task<Result<bool>> has_approver() const;
 
   // Whether the signer responds. It needs no worker, and the signer uses neither its store nor its key.
@@ -51,10 +51,8 @@ class RemoteSigner final : public AsyncSigner<ledger::ExternalKey> {
 
  private:
   Task<Result<crypto::Signature>> sign(Bytes message) const override;
-  Task<Result<crypto::Signature>> sign_node(Bytes message, SignNode node) const;
   Task<Result<crypto::Signature>> ask_for_signature(SignerRequest request) const;
   [[nodiscard]] SignBallot ballot_request(const std::optional<crypto::Hash>& leaf) const;
-  // not_found: the signer is of an earlier release, and does not know this request.
   Task<Result<SignerResponse>> ask(SignerRequest request, Duration timeout) const;
   Task<Result<SignerResponse>> ask_once(const SignerRequest& request) const;
   void note(const SigningTerms& terms) const;
@@ -66,7 +64,6 @@ class RemoteSigner final : public AsyncSigner<ledger::ExternalKey> {
   const crypto::SigningKey* approver_ = nullptr;
   mutable ledger::SigningPace pace_;
   mutable std::uint64_t billed_ = 0;
-  mutable std::optional<MonotonicTime> found_old_;  // when the signer last turned out to be of an earlier release
 };
 
 }  // namespace zef::signer

@@ -105,7 +105,6 @@ controller:
 {{- if .Values.signer.enabled }}
 signer:
   {{- include "zef.keySettings" . | nindent 2 }}
-  refuse-opaque-roots: true
   {{- if $pool }}
   pool: true
   {{- end }}

@@ -30,7 +30,6 @@ struct SignerFlags : ProcessFlags {
   bool newcomer = false;
   bool pool = false;
   std::vector<std::string> approvers;
-  bool refuse_opaque_roots = false;
 };
 
 struct SignerProcess : ServerProcess {
@@ -78,10 +77,8 @@ Result<ExitCode> run_signer(const SignerFlags& flags, const Startup& startup) {
   ZEF_TRY_ASSIGN(const auto& address, listen_address("--listen", flags.listen));
   ZEF_TRY_ASSIGN(const auto& genesis, with_join_caution(client::read_known_genesis(flags.genesis)));
   const protocol::Network network(genesis);
-  signer::Gate::Options options{.address = address,
-                                .signatures_per_second_max = flags.signatures_per_second_max,
-                                .pool = flags.pool,
-                                .opaque_roots = !flags.refuse_opaque_roots};
+  signer::Gate::Options options{
+      .address = address, .signatures_per_second_max = flags.signatures_per_second_max, .pool = flags.pool};
   for (const std::string& text : flags.approvers)
     ZEF_TRY_SET(options.approvers.emplace_back(), attributed_to("--approver", public_key_from(text)));
   if (startup.dry_run) {
@@ -117,10 +114,6 @@ Result<ExitCode> run_signer(const SignerFlags& flags, const Startup& startup) {
   ZEF_TRY(process.open_metrics(flags.metrics, "signer", flags.name, /*needs_store=*/false));
   ZEF_TRY_SET(options.store_id, run_flow(process.loop, admit_store(process, flags, network, key.public_key())));
   flags.key.warn_of_unspendable_fees(genesis, key.public_key());
-  if (options.opaque_roots && options.approvers.empty())
-    log::warning("cli",
-                 "this signer serves workers of earlier releases, so a compromised worker could obtain a vote on an "
-                 "epoch: add --refuse-opaque-roots once all workers run this release");
   signer::Gate gate({process.loop, process.store->store(), *process.internal, network.id, key}, std::move(options));
   return run_flow(process.loop, serve_signer(process, gate, process.vault ? process.vault->pid() : 0));
 }
@@ -147,10 +140,10 @@ void add_signer_command(Program& program) {
   app.add_option(
       "--approver", flags.approvers,
       "Operator's key that may request votes on epochs (see 'zef epoch approve --signer'), as 64 hexadecimal "
-      "digits or a key file. Implies --refuse-opaque-roots");
-  app.add_flag("--refuse-opaque-roots", flags.refuse_opaque_roots,
-               "Refuse the signing requests of workers of earlier releases, in which a compromised worker could hide a "
-               "vote on an epoch");
+      "digits or a key file");
+  // Generated configuration files contain this key, and an unknown key stops every command.
+  app.add_flag("--refuse-opaque-roots")
+      ->description("Has no effect: a signer always refuses a batch root that it has not computed");
   flags.key.add_server_options_to(app);
   flags.add_to(app);
 }
