@@ -77,15 +77,15 @@ class Books(unittest.TestCase):
         os.makedirs(os.path.join(damaged, "certified"))
         with open(os.path.join(damaged, "certified", "head"), "wb") as file:
             file.write(b"\1\0 no head")
-        followed = run("books", "follow", "--to", "validator-3", "--dir", self.dir, "--from", damaged, "--from",
+        followed = run("validator", "catch-up", "--to", "validator-3", "--dir", self.dir, "--from", damaged, "--from",
                        os.path.join(self.dir, "validator-0", "public"))
         self.assertEqual((followed.status, damaged in followed.err), (5, True), followed)
         wait_until(lambda: self.requests() == [after[0]] * 4, "the fourth has them too")
-        again = done("books", "follow", "--to", "3", "--dir", self.dir, "--json")
+        again = done("validator", "catch-up", "--to", "3", "--dir", self.dir, "--json")
         self.assertEqual((again.json["accounts"], again.json["waiting"]), (0, 0), again)
 
     def test_3_wrong_input_is_told(self):
-        nobody = run("books", "follow", "--to", "validator-9", "--dir", self.dir)
+        nobody = run("validator", "catch-up", "--to", "validator-9", "--dir", self.dir)
         self.assertEqual(nobody.status, 2, nobody)
         self.assertIn("no such validator", nobody.err)
         half = run("store", "publish", "--store", "file://" + os.path.join(self.dir, "validator-0", "store"),

@@ -107,7 +107,7 @@ class BusyAudit(unittest.TestCase):
         new = Validator(self, directory, 3, "127.0.0.1:0", "--newcomer")
         seat = f"validator-3={directory}/key@{new.address}"
         proposal = self.propose("key.json", "--replace", seat, "--rename", "validator-3=successor")
-        self.epoch("follow", proposal)
+        done("validator", "catch-up", proposal, "--dir", self.dir)
         wait_until(lambda: new.heads() >= 3, "the newcomer publishes")
         self.before_adoption = self.audit([new])
         self.adopt(proposal)

@@ -50,8 +50,8 @@ class Costs(unittest.TestCase):
     def test_people_get_tables(self):
         self.assertIn("PUT requests", done("costs", "--dir", self.net).out)
         self.assertIn("fees earned", done("costs", "--dir", self.net, "--history").out)
-        self.assertIn("s3-standard", done("prices").out)
-        self.assertIn('"million_puts"', done("prices", "gcs").out)
+        self.assertIn("s3-standard", done("costs", "prices").out)
+        self.assertIn('"million_puts"', done("costs", "prices", "gcs").out)
 
     def test_wrong_flags_say_what_to_do(self):
         for arguments, hint in ((("costs",), "--dir"), (("costs", "--dir", self.net, "--provider", "moon"), "s3-standard"),

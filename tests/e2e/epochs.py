@@ -98,7 +98,7 @@ class Epochs(unittest.TestCase):
         proposal, told = self.draft(*changes)
         if follow:
             self.assertIn("zef validator catch-up", done("epoch", "ready", proposal, "--dir", self.net.dir).out)
-            level = done("epoch", "follow", proposal, "--dir", self.net.dir, "--json").json
+            level = done("validator", "catch-up", proposal, "--dir", self.net.dir, "--json").json
             self.assertEqual([(one["compared"], one["brought"], one["left"]) for one in level["newcomers"]],
                              [(12, 3, [])] * follow)
         self.assertEqual(self.awaited(proposal), {})
@@ -128,7 +128,7 @@ class Epochs(unittest.TestCase):
         self.assertEqual(list(awaited), ["validator-3"])
         self.assertIn("does not respond", awaited["validator-3"])
         self.assertIn("wait for validator-3", run("epoch", "ready", proposal, "--dir", self.net.dir).out)
-        absent = run("epoch", "follow", proposal, "--dir", self.net.dir)
+        absent = run("validator", "catch-up", proposal, "--dir", self.net.dir)
         self.assertEqual(absent.status, 3, absent)
         self.assertIn("validator-3 does not list its accounts", absent.err)
         newcomer.open()
@@ -189,7 +189,8 @@ class Epochs(unittest.TestCase):
         third.kill()
         shutil.rmtree(os.path.join(third.folder, "store"))
         back = self.newcomer(3)
-        done("books", "follow", "--dir", self.net.dir, "--to", back.address)  # certificates of keys that have left
+        # With certificates of keys that have left.
+        done("validator", "catch-up", "--dir", self.net.dir, "--to", back.address)
         self.assertIn("valid: account 0", done("wallet", "verify", receipt, "--dir", self.net.dir).out)
         self.change("--replace", f"validator-3={back.key}@{back.address}",
                     votes=[first.vote, second.vote, self.vote_of(2)])

@@ -151,7 +151,7 @@ class Single(unittest.TestCase):
         self.assertGreater(metric(first, "zef_validator_failed_wakes_total"), 0)
         self.assertEqual((first.stop(), second.stop()), (0, 0), first.errors())
 
-    def test_wallets_reach_it_over_https_and_through_a_relay(self):
+    def test_wallets_reach_it_over_https(self):
         request = "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2 -subj /CN=zef"
         files = ["-keyout", self.path("key"), "-out", self.path("pem")]
         subprocess.run(
@@ -176,8 +176,6 @@ class Single(unittest.TestCase):
         trusting = {**os.environ, "SSL_CERT_FILE": self.path("pem")}
         self.publish(url)
         self.pay(env=trusting)
-        self.publish(self.start("relay", "--to", url, env=trusting).line["client"])
-        self.pay()
         gateway = self.start("gateway", "--balancer", url)
         self.assertEqual(get(gateway.line["gateway"] + "/v1/totals")[0], 504)
         self.assertIn("SSL_CERT_FILE", gateway.errors())
@@ -226,7 +224,6 @@ class Single(unittest.TestCase):
             outcome = run("validator", *arguments, env={**os.environ, **variables})
             self.assertEqual((outcome.status, outcome.out), (code, ""), outcome)
             self.assertIn(words, outcome.err)
-        self.assertIn("expected a URL", run("relay", "--to", self.address).err)
 
 
 class Hosted(unittest.TestCase):

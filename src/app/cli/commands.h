@@ -15,8 +15,7 @@ void add_faucet_command(terminal::Program& program);
 
 // validator/: the single process and its subcommands.
 void add_validator_command(terminal::Program& program);
-void add_relay_command(terminal::Program& program);
-CLI::App& add_catch_up_command(terminal::Program& program, CLI::App& group, std::string name);
+void add_catch_up_command(terminal::Program& program, CLI::App& group);
 void add_validator_init(terminal::Program& program, CLI::App& group);
 void add_validator_join(terminal::Program& program, CLI::App& group);
 void add_validator_recover(terminal::Program& program, CLI::App& group);

@@ -203,7 +203,6 @@ std::shared_ptr<const Configuration> add_commands(Program& program, AddDrills ad
   describe_program(app);
   add_net_commands(program);
   add_validator_command(program);
-  add_relay_command(program);
   add_genesis_commands(program);
   add_config_commands(program);
   add_keys_commands(program);
@@ -221,8 +220,6 @@ std::shared_ptr<const Configuration> add_commands(Program& program, AddDrills ad
   add_logs_command(program);
   add_costs_commands(program);
   add_audit_commands(program);
-  add_catch_up_command(program, *add_group(app, "books", "Use the books that validators publish").group(""), "follow")
-      .group("Commands");
   add_wallet_commands(program);
   demo::add_demo_command(program);
   add_drills(program);

@@ -155,16 +155,13 @@ TEST(Program, points_to_the_aliases_of_the_wallet) {
   EXPECT_TRUE(last_line(run({"balance"}).err).contains("did you mean 'zef wallet balance'?"));
 }
 
-TEST(Program, merged_commands_keep_their_released_names) {
-  EXPECT_TRUE(run({"prices"}).out.contains("s3-standard"));
-  EXPECT_EQ(run({"prices"}).out, run({"costs", "prices"}).out);
-  EXPECT_TRUE(run({"books", "--help"}).out.contains("follow"));
-  for (const auto& [group, name] : {std::pair("validator", "catch-up"), {"books", "follow"}, {"epoch", "follow"}}) {
-    EXPECT_TRUE(run({group, name, "next.json", "--to", "0"}).err.contains("either a proposal file or --to"));
-    EXPECT_TRUE(run({group, name, "--to", "0", "--config", "/nowhere.toml"}).err.contains("/nowhere.toml"));
-  }
+TEST(Program, lists_the_price_sheets) { EXPECT_TRUE(run({"costs", "prices"}).out.contains("s3-standard")); }
+
+TEST(Program, a_catch_up_checks_its_flags) {
+  EXPECT_TRUE(run({"validator", "catch-up", "next.json", "--to", "0"}).err.contains("either a proposal file or --to"));
+  EXPECT_TRUE(run({"validator", "catch-up", "--to", "0", "--config", "/nowhere.toml"}).err.contains("/nowhere.toml"));
   for (const char* flag : {"--dir", "--genesis", "--network"})
-    EXPECT_TRUE(run({"books", "follow", "--to", "0", flag, ""}).err.contains("the value is empty")) << flag;
+    EXPECT_TRUE(run({"validator", "catch-up", "--to", "0", flag, ""}).err.contains("the value is empty")) << flag;
   EXPECT_TRUE(run({"validator", "--config", "zef.toml", "catch-up", "--to", "0"}).err.contains("must come after"));
 }
 

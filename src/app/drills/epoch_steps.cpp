@@ -58,7 +58,7 @@ Task<Result<void>> EpochSteps::change(std::vector<std::size_t> indexes, std::vec
   add(draft, changes);
   ZEF_CO_TRY(co_await run_with_network(std::move(draft)));
   ZEF_CO_TRY(co_await vote("approve", proposal));
-  ZEF_CO_TRY(co_await run_with_network({"epoch", "follow", proposal}));
+  ZEF_CO_TRY(co_await run_with_network({"validator", "catch-up", proposal}));
   ZEF_CO_TRY(co_await run_with_network({"epoch", "ready", proposal}));
   ZEF_CO_TRY(co_await vote("adopt", proposal));
   ZEF_CO_TRY(co_await run_with_network({"epoch", "announce", proposal}));

@@ -15,7 +15,7 @@ namespace {
 
 using CommandKind = config::Command::Kind;
 
-constexpr std::array<std::pair<const char*, CommandKind>, 15> configurable_names{{
+constexpr std::array<std::pair<const char*, CommandKind>, 14> configurable_names{{
     {"validator", CommandKind::role},
     {"worker", CommandKind::role},
     {"balancer", CommandKind::role},
@@ -30,7 +30,6 @@ constexpr std::array<std::pair<const char*, CommandKind>, 15> configurable_names
     {"epoch", CommandKind::action},
     {"workers", CommandKind::action},
     {"shards", CommandKind::action},
-    {"books", CommandKind::action},
 }};
 
 // The value of --config if the command line has none.
@@ -120,7 +119,7 @@ std::vector<ConfigurableCommand> configurable_commands(CLI::App& program) {
         commands.push_back(configurable_of(*command, name, kind));
     }
   CLI::App& catch_up = *program.get_subcommand("validator")->get_subcommand("catch-up");
-  commands.push_back(configurable_of(catch_up, "books", CommandKind::action));
+  commands.push_back(configurable_of(catch_up, "catch-up", CommandKind::action));
   return commands;
 }
 

@@ -4,7 +4,6 @@
 
 #include "balancer/route.h"
 #include "base/testing/manual_executor.h"
-#include "gateway/relay.h"
 #include "net/testing/memory_transport.h"
 
 namespace zef::gateway {
@@ -86,22 +85,6 @@ TEST_F(UpstreamTest, waiting_queries_for_epochs_share_a_call_that_is_sent_after_
   executor.advance(std::chrono::milliseconds(10));
   EXPECT_EQ(upstream.in_flight(), 1U);
   EXPECT_EQ(refused, 0U);
-}
-
-TEST_F(UpstreamTest, the_clients_of_a_relay_take_turns) {
-  Relay relay(executor, *transport, server.listen({"validator", 0}).value());
-  const net::Address address = relay.listen({"relay", 0}).value();
-  std::list<net::RpcClient> clients;
-  for (std::uint8_t client = 0; client < 3; ++client) {
-    clients.emplace_back(executor, *transport, address);
-    for (int i = 0; i < 64; ++i)
-      clients.back().call(Bytes{client}, std::chrono::seconds(1), [](const Result<Bytes>&) {});
-    executor.advance(std::chrono::milliseconds(10));
-  }
-  for (std::size_t i = 0; i < 2; ++i) server.respond(received[i].connection, received[i].id, {});
-  executor.advance(std::chrono::milliseconds(10));
-  ASSERT_EQ(received.size(), 66U);
-  EXPECT_EQ(received.back().query, Bytes{2});
 }
 
 TEST_F(UpstreamTest, a_query_that_is_refused_among_heavy_flows_is_retried_once_among_light_ones) {

@@ -284,14 +284,10 @@ void add_costs_commands(Program& program) {
   app.add_flag("--history", flags.history, "List the costs by hour, and by day for usage older than three days");
   add_json_flag(app, flags.json);
 
-  for (CLI::App* parent : {&app, &program.app}) {
-    auto [prices, name] =
-        add_command(program, *parent, "prices",
-                    "List the built-in price sheets, or print or validate one. Alias: 'zef prices'", show_prices);
-    prices.add_option("name", name,
-                      "Name of a built-in price sheet to print, or a file to validate. Default: list all sheets");
-    if (parent != &app) prices.group("");
-  }
+  auto [prices, name] =
+      add_command(program, app, "prices", "List the built-in price sheets, or print or validate one", show_prices);
+  prices.add_option("name", name,
+                    "Name of a built-in price sheet to print, or a file to validate. Default: list all sheets");
 }
 
 }  // namespace zef::cli

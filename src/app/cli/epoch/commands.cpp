@@ -333,7 +333,6 @@ void add_epoch_commands(Program& program) {
                           "Proposal file that a quorum has adopted. Default: resend the epochs that are already known");
   announced.network.add_to(announce_app);
 
-  add_catch_up_command(program, group, "follow").group("");
   add_ready_command(program, group);
   add_sweep_commands(program, group);
 }

@@ -45,7 +45,6 @@ constexpr std::pair<std::string_view, std::string_view> example_table[] = {
     {"zef validator join", "alpha --genesis genesis.json"},
     {"zef validator recover", "alpha --store file:///var/lib/zef/store-2"},
     {"zef config check", "alpha/zef.toml"},
-    {"zef relay", "--to https://node.example.com --listen 0.0.0.0:7000"},
     {"zef drill hosted", "--rounds 1"},
     {"zef wallet show", "0 --dir town"},
     {"zef wallet history", "0 --limit 10 --dir town"},
@@ -151,7 +150,7 @@ constexpr std::pair<std::string_view, std::string_view> example_table[] = {
 
 constexpr CommandHeading heading_table[] = {
     {"zef", "Getting started", "demo net wallet"},
-    {"zef", "Running servers", "validator worker balancer controller signer gateway relay faucet"},
+    {"zef", "Running servers", "validator worker balancer controller signer gateway faucet"},
     {"zef", "Setting up a network or a validator", "genesis config keys store"},
     {"zef", "Operating a validator", "status doctor logs workers shards epoch costs"},
     {"zef", "Auditing and testing", "audit drill bench"},

@@ -1,4 +1,4 @@
-// `zef validator catch-up`, and its released names `zef books follow` and `zef epoch follow`.
+// `zef validator catch-up`: brings newcomers, or a validator that lags, up to date.
 #include "cli/commands.h"
 #include "cli/epoch/flags.h"
 #include "reconfig/newcomer.h"
@@ -74,11 +74,10 @@ Result<ExitCode> run_catch_up(const CatchUpFlags& flags) {
 
 }  // namespace
 
-CLI::App& add_catch_up_command(Program& program, CLI::App& group, std::string name) {
-  auto [app, flags] = add_command(program, group, std::move(name),
+void add_catch_up_command(Program& program, CLI::App& group) {
+  auto [app, flags] = add_command(program, group, "catch-up",
                                   "Catch up the new validators of a proposal, or with --to one that lags. History "
-                                  "comes from the committee, or from "
-                                  "published books. Aliases: 'zef books follow', 'zef epoch follow'",
+                                  "comes from the committee, or from published books",
                                   run_catch_up);
   app.add_option("file", flags.file, "Proposal file that has not been adopted yet");
   add_rate_option(app, flags.rate);
@@ -93,11 +92,9 @@ CLI::App& add_catch_up_command(Program& program, CLI::App& group, std::string na
   app.add_flag("--watch", flags.watch, "Keep following new publications until interrupted");
   add_ranged(app, "--every", flags.every, 1, 86400, "With --watch: seconds between checks for new publications");
   add_json_flag(app, flags.json);
-  if (group.get_name() != "epoch")  // there, an empty value counts as an absent flag
-    for (const char* flag : {"--dir", "--genesis", "--network"}) app.get_option(flag)->check(not_empty());
+  for (const char* flag : {"--dir", "--genesis", "--network"}) app.get_option(flag)->check(not_empty());
   app.get_option("--rate")->needs("file");
   for (const char* flag : {"--watch", "--every"}) app.get_option(flag)->needs("--to");
-  return app;
 }
 
 }  // namespace zef::cli

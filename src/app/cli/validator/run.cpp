@@ -1,4 +1,4 @@
-// `zef validator`, and `zef relay`, which gives such a validator a binary port elsewhere.
+// `zef validator`: a whole validator in one process.
 #include <cstdlib>
 
 #include "base/log.h"
@@ -6,7 +6,6 @@
 #include "cli/commands.h"
 #include "cli/server/gateway_command.h"
 #include "client/genesis_file.h"
-#include "client/transport.h"
 #include "crypto/verify_check.h"
 #include "daemon/allocator.h"
 #include "daemon/service_metrics.h"
@@ -15,13 +14,11 @@
 #include "daemon/version.h"
 #include "daemon/worker_key.h"
 #include "daemon/worker_tuning.h"
-#include "gateway/relay.h"
 #include "gateway/upstream.h"
 #include "inspection/committee_watch.h"
 #include "metrics/roles.h"
 #include "net/asio_transport.h"
 #include "net/clock_shift.h"
-#include "net/http_address.h"
 
 namespace zef::cli {
 
@@ -206,32 +203,6 @@ Result<void> run_single(const SingleFlags& flags, const Startup& startup) {
   return run_flow(process.loop, serve_single(process, validator, http, network.get(), view));
 }
 
-struct RelayFlags {
-  std::string to;
-  std::string listen = "127.0.0.1:0";
-  LogFlags log{.keep = "stderr"};  // it has no store
-};
-
-Result<void> run_relay(const RelayFlags& flags) {
-  ZEF_TRY(ServerLogs::open(flags.log, {"relay", flags.listen}));
-  ZEF_TRY_ASSIGN(const auto& to, attributed_to("--to", net::parse_public_address(flags.to)));
-  if (!net::is_http(to))
-    return invalid_usage("--to {}: expected a URL that starts with https:// or http://", visible(flags.to));
-  ZEF_TRY_ASSIGN(const auto& address, listen_address("--listen", flags.listen));
-  net::Loop loop;
-  ServerSignals stop(loop);
-  const auto transport = client::make_transport(loop);
-  gateway::Relay relay(loop, *transport, to);
-  ZEF_TRY_ASSIGN(const auto& real, relay.listen(address));
-  stop.serving();
-  print_json({{"ready", true}, {"client", net::to_string(real)}});
-  while (!stop.asked().is_set()) loop.turn();
-  Event drained(loop);
-  relay.drain([&drained] { drained.set(); });
-  (void)run_flow(loop, drained.wait_for(gateway::Relay::response_time_max));
-  return {};
-}
-
 }  // namespace
 
 void add_validator_command(Program& program) {
@@ -272,15 +243,7 @@ void add_validator_command(Program& program) {
   app.add_option("--drill-clock", flags.drill_clock,
                  "File through which 'zef drill hosted' shifts this process's clocks");
   for (const auto add : {add_validator_init, add_validator_join, add_validator_recover}) add(program, app);
-  add_catch_up_command(program, app, "catch-up");
-}
-
-void add_relay_command(Program& program) {
-  auto [app, flags] = add_command(program, program.app, "relay",
-                                  "Offer a binary port for a validator that has only an https:// address", run_relay);
-  app.add_option("--to", flags.to, "URL of the validator, such as https://node.example.com")->required();
-  app.add_option("--listen", flags.listen, "Address for client connections, as HOST:PORT. Port 0: any free port");
-  flags.log.add_form_to(app);
+  add_catch_up_command(program, app);
 }
 
 }  // namespace zef::cli
