@@ -6,17 +6,6 @@
 namespace zef::wallet {
 namespace {
 
-// `cheque_searches` is created last, so all four exist if it does.
-constexpr const char* cheque_schema = R"sql(
-CREATE TABLE IF NOT EXISTS cheques (
-  uid TEXT PRIMARY KEY, owner BLOB NOT NULL, amount TEXT NOT NULL,
-  state INTEGER NOT NULL CHECK (state BETWEEN 0 AND 4), at_ms INTEGER NOT NULL) STRICT;
-CREATE TABLE IF NOT EXISTS cheque_drafts (uid TEXT PRIMARY KEY, owner BLOB NOT NULL) STRICT, WITHOUT ROWID;
-CREATE TABLE IF NOT EXISTS cheque_orders (
-  uid TEXT PRIMARY KEY, signed_order BLOB NOT NULL, stage INTEGER NOT NULL CHECK (stage BETWEEN 0 AND 2)) STRICT;
-CREATE TABLE IF NOT EXISTS cheque_searches (uid TEXT PRIMARY KEY, next INTEGER NOT NULL) STRICT, WITHOUT ROWID;
-)sql";
-
 // The first two columns.
 Result<std::pair<Uid, PublicKey>> read_cheque_owner(const Statement& row) {
   ZEF_TRY_ASSIGN(auto& uid, read_uid(row));
@@ -49,78 +38,65 @@ Result<std::pair<Uid, SequenceNumber>> read_cheque_search(const Statement& row) 
 
 }  // namespace
 
-template <class... Values>
-Result<void> ChequeFile::change(std::string_view sql, const Values&... values) {
-  ZEF_TRY_ASSIGN(const bool exists, has_table(database_, "cheque_searches"));
-  if (!exists) ZEF_TRY(database_.run(cheque_schema));
-  return database_.run(sql, values...);
-}
-
-template <class Read, class... Values>
-Result<std::vector<RowOf<Read>>> ChequeFile::select(std::string_view sql, Read read, const Values&... values) {
-  ZEF_TRY_ASSIGN(const bool exists, has_table(database_, "cheque_searches"));
-  if (!exists) return std::vector<RowOf<Read>>();
-  return database_.all(sql, read, values...);
-}
-
 Result<std::vector<Cheque>> ChequeFile::cheques() {
-  return select("SELECT uid, owner, amount, state, at_ms FROM cheques ORDER BY rowid", read_cheque);
+  return database_.all("SELECT uid, owner, amount, state, at_ms FROM cheques ORDER BY rowid", read_cheque);
 }
 
 Result<void> ChequeFile::add(const Cheque& cheque) {
-  return change("INSERT OR IGNORE INTO cheques VALUES (?,?,?,?,?)", cheque.uid.text(), cheque.owner.view(),
-                std::to_string(cheque.amount.value()), static_cast<std::int64_t>(cheque.state), cheque.at_ms);
+  return database_.run("INSERT OR IGNORE INTO cheques VALUES (?,?,?,?,?)", cheque.uid.text(), cheque.owner.view(),
+                       std::to_string(cheque.amount.value()), static_cast<std::int64_t>(cheque.state), cheque.at_ms);
 }
 
 Result<void> ChequeFile::set_state(const Uid& cheque, ChequeState state) {
-  return change("UPDATE cheques SET state = ? WHERE uid = ?", static_cast<std::int64_t>(state), cheque.text());
+  return database_.run("UPDATE cheques SET state = ? WHERE uid = ?", static_cast<std::int64_t>(state), cheque.text());
 }
 
 Result<std::map<Uid, PublicKey>> ChequeFile::drafts() {
-  ZEF_TRY_ASSIGN(const auto& rows, select("SELECT uid, owner FROM cheque_drafts", read_cheque_owner));
+  ZEF_TRY_ASSIGN(const auto& rows, database_.all("SELECT uid, owner FROM cheque_drafts", read_cheque_owner));
   return std::map<Uid, PublicKey>(rows.begin(), rows.end());
 }
 
 Result<void> ChequeFile::put_draft(const Uid& cheque, const PublicKey& owner) {
-  return change("INSERT OR REPLACE INTO cheque_drafts VALUES (?,?)", cheque.text(), owner.view());
+  return database_.run("INSERT OR REPLACE INTO cheque_drafts VALUES (?,?)", cheque.text(), owner.view());
 }
 
 Result<void> ChequeFile::remove_draft(const Uid& cheque) {
-  return change("DELETE FROM cheque_drafts WHERE uid = ?", cheque.text());
+  return database_.run("DELETE FROM cheque_drafts WHERE uid = ?", cheque.text());
 }
 
 Result<std::optional<ChequeOrder>> ChequeFile::order(const Uid& cheque) {
-  ZEF_TRY_ASSIGN(auto& rows, select("SELECT signed_order, stage FROM cheque_orders WHERE uid = ?", read_cheque_order,
-                                    cheque.text()));
+  ZEF_TRY_ASSIGN(auto& rows, database_.all("SELECT signed_order, stage FROM cheque_orders WHERE uid = ?",
+                                           read_cheque_order, cheque.text()));
   if (rows.empty()) return std::nullopt;
   return std::move(rows.front());
 }
 
 Result<std::vector<Uid>> ChequeFile::unfinished() {
-  return select("SELECT uid FROM cheque_orders WHERE stage = 0", read_uid);
+  return database_.all("SELECT uid FROM cheque_orders WHERE stage = 0", read_uid);
 }
 
 Result<void> ChequeFile::add_order(const RequestOrder& order) {
-  return change("INSERT INTO cheque_orders VALUES (?,?,0)", order.request.account.text(), codec::encode(order));
+  return database_.run("INSERT INTO cheque_orders VALUES (?,?,0)", order.request.account.text(), codec::encode(order));
 }
 
 Result<void> ChequeFile::remove_order(const Uid& cheque) {
-  return change("DELETE FROM cheque_orders WHERE uid = ?", cheque.text());
+  return database_.run("DELETE FROM cheque_orders WHERE uid = ?", cheque.text());
 }
 
 Result<void> ChequeFile::advance(const Uid& cheque, ChequeOrder::Stage stage) {
-  return change("UPDATE cheque_orders SET stage = MAX(stage, ?) WHERE uid = ?", static_cast<std::int64_t>(stage),
-                cheque.text());
+  return database_.run("UPDATE cheque_orders SET stage = MAX(stage, ?) WHERE uid = ?", static_cast<std::int64_t>(stage),
+                       cheque.text());
 }
 
 Result<std::map<Uid, SequenceNumber>> ChequeFile::searches() {
-  ZEF_TRY_ASSIGN(const auto& rows, select("SELECT uid, next FROM cheque_searches", read_cheque_search));
+  ZEF_TRY_ASSIGN(const auto& rows, database_.all("SELECT uid, next FROM cheque_searches", read_cheque_search));
   return std::map<Uid, SequenceNumber>(rows.begin(), rows.end());
 }
 
 Result<void> ChequeFile::put_search(const Uid& account, SequenceNumber next) {
-  return change("INSERT INTO cheque_searches VALUES (?,?) ON CONFLICT DO UPDATE SET next = MAX(next, excluded.next)",
-                account.text(), next.value());
+  return database_.run(
+      "INSERT INTO cheque_searches VALUES (?,?) ON CONFLICT DO UPDATE SET next = MAX(next, excluded.next)",
+      account.text(), next.value());
 }
 
 }  // namespace zef::wallet

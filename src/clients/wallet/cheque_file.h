@@ -1,5 +1,4 @@
-// The tables of a wallet's file that cheques use. They are optional: a file lacks them until it needs one, the format
-// number does not depend on them, and they hold no secret.
+// The tables of a wallet's file that cheques use. They hold no secret.
 //
 //   cheques          certified cheques of the wallet's phrases, each with its last known state
 //   cheque_drafts    cheques that this file was about to sign, or has signed, and whose links are not delivered
@@ -46,11 +45,6 @@ class ChequeFile {
   [[nodiscard]] Result<void> put_search(const Uid& account, SequenceNumber next);  // never backwards
 
  private:
-  template <class... Values>
-  Result<void> change(std::string_view sql, const Values&... values);
-  template <class Read, class... Values>
-  Result<std::vector<RowOf<Read>>> select(std::string_view sql, Read read, const Values&... values);
-
   Database& database_;
 };
 

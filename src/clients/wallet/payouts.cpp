@@ -35,8 +35,6 @@ Result<Payouts::Found> find_in_tag_index(Wallet& wallet, Wallet::Impl& impl, con
   const std::uint64_t accounts_max = std::max(searched_accounts_max, searches_max / references.size());
   Payouts::Found found;
   Database& database = impl.file->database();
-  ZEF_TRY_ASSIGN(const bool has_tags, has_table(database, "transfer_tags"));
-  if (!has_tags) return found;
   ZEF_TRY_ASSIGN(const auto& others,
                  database.all("SELECT uid FROM accounts WHERE uid != ? AND EXISTS "
                               "(SELECT 1 FROM transfer_tags WHERE transfer_tags.uid = accounts.uid) LIMIT ?",

@@ -134,13 +134,11 @@ TEST_F(SharedWallets, follow_a_change_of_the_group_that_others_made) {
   EXPECT_EQ(carol->account(shared)->group, next);
 }
 
-TEST_F(SharedWallets, have_format_4_also_after_a_new_phrase) {
+TEST_F(SharedWallets, keep_their_history_after_a_new_phrase) {
   complete(bob, propose(alice, pay(5)).value().front());
   ASSERT_TRUE(bob->begin_rekey(crypto::RecoveryPhrase::generate()));
   alice.crash();
   bob.crash();
-  EXPECT_EQ(Database::open(directory / "alice").value()->pragma("user_version").value(), 4);
-  EXPECT_EQ(Database::open(directory / "bob").value()->pragma("user_version").value(), 4);
   bob.start();
   EXPECT_EQ(bob->history(shared).value().size(), 1U);
 }

@@ -53,7 +53,7 @@ TEST_F(CopyMarks, appear_on_another_machine) {
 
 TEST_F(CopyMarks, are_not_on_a_file_of_an_earlier_release_but_on_its_later_copies) {
   alice.crash();
-  ASSERT_TRUE(Database::open(directory / "alice").value()->run("DROP TABLE copy_mark"));
+  ASSERT_TRUE(Database::open(directory / "alice").value()->run("DROP TABLE copy_mark; PRAGMA user_version = 3"));
   EXPECT_FALSE(open("alice")->is_copy());
   std::filesystem::copy_file(directory / "alice", directory / "copied");
   EXPECT_TRUE(open("copied")->is_copy());

@@ -75,9 +75,7 @@ Result<void> insert_tag(Database& database, const std::string& uid, ByteView tag
 }
 
 Result<void> index_tags(Database& database, const Request& certified) {
-  const auto tags = tags_of(certified.operation);
-  if (!tags.empty()) ZEF_TRY(add_optional_tables(database));
-  for (const Payment* tag : tags)
+  for (const Payment* tag : tags_of(certified.operation))
     ZEF_TRY(insert_tag(database, certified.account.text(), tag->memo, certified.sequence_number));
   return {};
 }
@@ -223,7 +221,6 @@ Task<Result<void>> WalletFile::save_chain(ChainState chain) {
 
 // Both queries read an index only, whatever the wallet holds.
 Result<SequenceNumber> WalletFile::first_missing(const Uid& account, SequenceNumber to) {
-  ZEF_TRY(database_->run("CREATE INDEX IF NOT EXISTS requests_over ON requests (uid, number) WHERE state = 3"));
   std::uint64_t& whole = whole_below_[account];
   if (to.value() <= whole) return to;
   constexpr std::string_view count_query = "SELECT COUNT(*) FROM requests WHERE uid = ? AND number >= ? AND number < ?";
@@ -429,7 +426,5 @@ std::optional<Proof> WalletFile::find_proof(const Uid& account, SequenceNumber a
   if (started && *started && (*started)->start) return std::move((*started)->start);
   return std::nullopt;
 }
-
-std::uint64_t to_ms(WallTime time) { return to_unix_ms(time); }
 
 }  // namespace zef::wallet

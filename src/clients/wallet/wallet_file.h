@@ -25,14 +25,12 @@
 //   owning_groups    the groups of which a key of the wallet is a member, by their group keys
 //   approvals        the requests that those keys have approved, until their numbers are used (S6)
 //
-// The last six tables are optional, and the format number does not depend on them.
+// cheque_file.h describes the four tables of cheques.
 //
 // A row of `requests` with a LockInto is in state 0 until its instance has decided; then the derived request takes its
 // place.
 //
-// Formats: 3 with a recovery phrase, else 2: a program that knows no phrases can use a file of format 2, and would make
-// keys that a phrase lacks. A file of format 1 (without instances) is made one of 2 when it is opened. Format 4
-// once `requests` has a group order, which earlier releases cannot decode.
+// The format is 5. Opening a file of format 1 to 4 adds the missing tables, in one transaction.
 //
 // Invariants: requests(uid, number) is a primary key, so no second request is ever saved for a number. At most one
 // request of an account is in state 0 or 1. Everything is on disk (synchronous=FULL) before a write returns.
@@ -130,8 +128,6 @@ inline std::string other_signer(const Uid& account) { return "other_signer " + a
 inline std::string reported(const Uid& account) { return "reported " + account.text(); }
 // The sequence number below which `transfer_tags` has every tag.
 inline std::string all_tags_indexed(const Uid& account) { return "all_tags_indexed " + account.text(); }
-// Released: the same for fetched batches only, which earlier releases still write.
-inline std::string tags_indexed(const Uid& account) { return "tags_indexed " + account.text(); }
 // Present for a watch-only account: its last known owner, a key or a group, as hexadecimal BCS.
 inline std::string watched(const Uid& account) { return "watched " + account.text(); }
 }  // namespace setting
@@ -215,18 +211,9 @@ class WalletFile final : public AccountStorage, public ApprovalStorage, public P
   // Runs before an order is saved. An error keeps the order from being saved, and therefore from being sent.
   using OrderCheck = std::function<Result<void>(const Request&)>;
   struct Reference {
-    // Two releases had one `text` as the first field (docs/reference/compatibility.md), so a string converts to a list.
-    struct Texts : std::vector<std::string> {
-      Texts() = default;
-      Texts(std::initializer_list<std::string> several) : vector(several) {}
-      Texts(std::vector<std::string> several) : vector(std::move(several)) {}
-      Texts(std::string one) : vector{std::move(one)} {}
-      Texts(const char* one) : vector{one} {}
-    };
-    Texts texts;  // several for a batch
+    std::vector<std::string> texts;  // several for a batch
     Operation operation;
     OrderCheck check{};
-    std::string text{};  // released; unless it is empty, refer() uses it instead of `texts`
   };
   // From now on, the account's orders for this operation are saved together with the reference, atomically. An empty
   // `reference` ends that.

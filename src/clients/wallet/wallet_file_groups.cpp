@@ -1,5 +1,4 @@
-// Shared accounts in the wallet's file: the groups of its keys, and the requests that it has approved (S6). A file lacks
-// both tables until it needs one of them.
+// Shared accounts in the wallet's file: the groups of its keys, and the requests that it has approved (S6).
 #include <fmt/core.h>
 
 #include "wallet/wallet_file.h"
@@ -8,23 +7,11 @@
 namespace zef::wallet {
 namespace {
 
-// From here on a program without shared accounts refuses the file. It would report them as given away, and could not
-// read a group's pending order.
-Result<void> add_group_tables(Database& database) {
-  ZEF_TRY(raise_format(database, group_format_version));
-  return database.run(R"sql(
-CREATE TABLE IF NOT EXISTS owning_groups (owner BLOB PRIMARY KEY, description BLOB NOT NULL) STRICT, WITHOUT ROWID;
-CREATE TABLE IF NOT EXISTS approvals (
-  uid TEXT NOT NULL, number INTEGER NOT NULL, request BLOB NOT NULL, UNIQUE (uid, number, request)) STRICT;
-)sql");
-}
-
 Result<Group> read_group(const Statement& row) { return decoded<Group>(row.bytes(0), "a group"); }
 
 }  // namespace
 
 Result<void> insert_group(Database& database, const Group& group) {
-  ZEF_TRY(add_group_tables(database));
   return database.run("INSERT OR IGNORE INTO owning_groups VALUES (?,?)", group_key(group).view(),
                       codec::encode(group));
 }
@@ -34,8 +21,6 @@ Result<void> WalletFile::put_group(const Group& group) {
 }
 
 Result<std::optional<StoredGroup>> WalletFile::group(const PublicKey& owner) {
-  ZEF_TRY_ASSIGN(const bool exists, has_table(*database_, "owning_groups"));
-  if (!exists) return std::nullopt;
   ZEF_TRY_ASSIGN(auto& found,
                  database_->first("SELECT description FROM owning_groups WHERE owner = ?", read_group, owner.view()));
   if (!found) return std::nullopt;
@@ -54,14 +39,10 @@ Result<std::optional<StoredGroup>> WalletFile::group(const PublicKey& owner) {
 }
 
 Result<std::vector<Group>> WalletFile::groups() {
-  ZEF_TRY_ASSIGN(const bool exists, has_table(*database_, "owning_groups"));
-  if (!exists) return std::vector<Group>();
   return database_->all("SELECT description FROM owning_groups", read_group);
 }
 
 Result<std::vector<Request>> WalletFile::approved(const Uid& account, SequenceNumber number) {
-  ZEF_TRY_ASSIGN(const bool exists, has_table(*database_, "approvals"));
-  if (!exists) return std::vector<Request>();
   const auto read = [](const Statement& row) { return decoded<Request>(row.bytes(0), "an approved request"); };
   return database_->all("SELECT request FROM approvals WHERE uid = ? AND number = ? ORDER BY rowid DESC", read,
                         account.text(), number.value());
@@ -71,7 +52,6 @@ Result<std::vector<Request>> WalletFile::approved(const Uid& account, SequenceNu
 Result<void> WalletFile::save_approval(const Request& request) {
   return write_now([&]() -> Result<void> {
     const std::string uid = request.account.text();
-    ZEF_TRY(add_group_tables(*database_));
     ZEF_TRY(database_->run("DELETE FROM approvals WHERE uid = ? AND number < (SELECT next FROM accounts WHERE uid = ?)",
                            uid, uid));
     return database_->run("INSERT OR IGNORE INTO approvals VALUES (?,?,?)", uid, request.sequence_number.value(),

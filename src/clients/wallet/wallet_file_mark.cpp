@@ -24,8 +24,6 @@ std::string machine_name() {
 }
 
 Result<std::optional<CopyMark>> read_mark(Database& database) {
-  ZEF_TRY_ASSIGN(const bool exists, has_table(database, "copy_mark"));
-  if (!exists) return std::nullopt;
   return database.first("SELECT marked, location FROM copy_mark", [](const Statement& row) -> Result<CopyMark> {
     return CopyMark{row.integer(0) != 0, row.text(1)};
   });
@@ -39,12 +37,8 @@ std::string location_of(const std::filesystem::path& path) {
   return ::stat(path.c_str(), &info) == 0 ? fmt::format("{} {}", info.st_ino, machine_name()) : "";
 }
 
-// Earlier releases ignore this table, so the file keeps its format number.
 Result<void> put_mark(Database& database, const CopyMark& mark) {
-  const auto made = database.run(
-      "CREATE TABLE IF NOT EXISTS copy_mark ("
-      "one INTEGER PRIMARY KEY CHECK (one = 1), marked INTEGER NOT NULL, location TEXT NOT NULL) STRICT");
-  return made ? database.run("INSERT OR REPLACE INTO copy_mark VALUES (1,?,?)", mark.marked, mark.location) : made;
+  return database.run("INSERT OR REPLACE INTO copy_mark VALUES (1,?,?)", mark.marked, mark.location);
 }
 
 Result<void> WalletFile::load_mark(const std::filesystem::path& path) {

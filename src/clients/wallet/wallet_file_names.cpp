@@ -73,7 +73,7 @@ Result<bool> WalletFile::has_fetched(const Uid& account, const Operation& operat
                  account.text(), codec::encode(operation));
 }
 
-// Earlier releases index only some tags, and may have used the file at any time.
+// In a file that had a format below 5, the index may lack tags.
 Result<void> WalletFile::complete_tag_index(const Uid& uid) {
   constexpr std::uint64_t unsaved_requests_max = 64;  // reading them again is cheaper than a commit
   ZEF_TRY_ASSIGN(const auto& saved, read_setting(setting::all_tags_indexed(uid)));
@@ -110,8 +110,6 @@ Result<std::optional<SequenceNumber>> WalletFile::find_tag(const Uid& account, B
   if (!unindexed_tags_.contains(account)) ZEF_TRY(complete_tag_index(account));
   if (const auto found = unindexed_tags_[account].find(to_bytes(tag)); found != unindexed_tags_[account].end())
     return found->second;
-  ZEF_TRY_ASSIGN(const bool exists, has_table(*database_, "transfer_tags"));
-  if (!exists) return std::nullopt;
   const auto read = [](const Statement& row) -> Result<SequenceNumber> {
     return SequenceNumber(static_cast<std::uint64_t>(row.integer(0)));
   };
@@ -123,7 +121,6 @@ Result<void> WalletFile::put_reference(const std::string& reference, const Reque
 }
 
 void WalletFile::refer(const Uid& account, std::optional<Reference> reference) {
-  if (reference && !reference->text.empty()) reference->texts = reference->text;
   if (reference)
     references_.insert_or_assign(account, std::move(*reference));
   else

@@ -9,8 +9,10 @@
 #include <cstring>
 #include <thread>
 
+#include "base/text.h"
 #include "files/files.h"
 #include "files/temporary_path.h"
+#include "wallet/sql.h"
 #include "wallet/wallet_file.h"
 #include "wallet/wallet_rows.h"
 
@@ -18,53 +20,77 @@ namespace zef::wallet {
 namespace {
 
 constexpr std::int64_t application_id = 0x5a454657;  // "ZEFW"
-constexpr std::int64_t format_version = 2;           // without a recovery phrase
+constexpr std::int64_t format_version = 5;
 constexpr Duration lock_pause = std::chrono::milliseconds(50);
 
-constexpr const char* schema = R"sql(
-CREATE TABLE wallet (
+// Formats 1 to 4 have some of these tables and indexes, with the same columns, so the same statements migrate them.
+constexpr std::string_view schema = R"sql(
+CREATE TABLE IF NOT EXISTS wallet (
   one INTEGER PRIMARY KEY CHECK (one = 1), network BLOB NOT NULL, created_ms INTEGER NOT NULL,
   ops_limit INTEGER NOT NULL, memory_bytes INTEGER NOT NULL, salt BLOB NOT NULL, nonce BLOB NOT NULL,
   data_key BLOB NOT NULL) STRICT;
-CREATE TABLE keys (
+CREATE TABLE IF NOT EXISTS keys (
   public_key BLOB PRIMARY KEY, nonce BLOB NOT NULL, sealed BLOB NOT NULL) STRICT, WITHOUT ROWID;
-CREATE TABLE accounts (
+CREATE TABLE IF NOT EXISTS accounts (
   uid TEXT PRIMARY KEY, label TEXT NOT NULL, owner BLOB NOT NULL, next INTEGER NOT NULL, head BLOB NOT NULL,
   balance TEXT NOT NULL, closed INTEGER NOT NULL, synced INTEGER NOT NULL, announced INTEGER NOT NULL) STRICT;
-CREATE TABLE requests (
+CREATE TABLE IF NOT EXISTS requests (
   uid TEXT NOT NULL REFERENCES accounts (uid), number INTEGER NOT NULL, request BLOB NOT NULL, signed_order BLOB,
   proof BLOB, state INTEGER NOT NULL CHECK (state BETWEEN 0 AND 3), at_ms INTEGER NOT NULL,
   PRIMARY KEY (uid, number)) STRICT;
-CREATE UNIQUE INDEX one_unfinished ON requests (uid) WHERE state < 2;
-CREATE TABLE received (
+CREATE TABLE IF NOT EXISTS received (
   uid TEXT NOT NULL REFERENCES accounts (uid), sender TEXT NOT NULL, number INTEGER NOT NULL, amount TEXT NOT NULL,
   proof BLOB NOT NULL, at_ms INTEGER NOT NULL, PRIMARY KEY (uid, sender, number)) STRICT;
-CREATE INDEX received_from ON received (sender, number);
-CREATE TABLE cursors (
+CREATE TABLE IF NOT EXISTS cursors (
   uid TEXT NOT NULL REFERENCES accounts (uid), validator INTEGER NOT NULL, position INTEGER NOT NULL,
   PRIMARY KEY (uid, validator)) STRICT, WITHOUT ROWID;
-)sql";
-
-// What format 2 adds.
-constexpr const char* instances_schema = R"sql(
-CREATE TABLE instances (
+CREATE TABLE IF NOT EXISTS instances (
   instance TEXT PRIMARY KEY, start BLOB, proposed INTEGER NOT NULL, decided BLOB, at_ms INTEGER NOT NULL) STRICT;
-CREATE TABLE locks (
+CREATE TABLE IF NOT EXISTS locks (
   instance TEXT NOT NULL REFERENCES instances (instance), uid TEXT NOT NULL REFERENCES accounts (uid),
   number INTEGER NOT NULL, delegate BLOB NOT NULL, certificate BLOB, settled INTEGER NOT NULL,
   PRIMARY KEY (instance, uid)) STRICT;
+CREATE TABLE IF NOT EXISTS phrase (
+  one INTEGER PRIMARY KEY CHECK (one = 1), nonce BLOB NOT NULL, sealed BLOB NOT NULL) STRICT;
+CREATE TABLE IF NOT EXISTS phrase_keys (number INTEGER PRIMARY KEY, public_key BLOB NOT NULL UNIQUE) STRICT;
+CREATE TABLE IF NOT EXISTS contacts (name TEXT PRIMARY KEY, uid TEXT NOT NULL) STRICT, WITHOUT ROWID;
+CREATE TABLE IF NOT EXISTS payment_references (
+  reference TEXT PRIMARY KEY, uid TEXT NOT NULL, number INTEGER NOT NULL) STRICT, WITHOUT ROWID;
+CREATE TABLE IF NOT EXISTS unsaved_keys (public_key BLOB PRIMARY KEY) STRICT, WITHOUT ROWID;
+CREATE TABLE IF NOT EXISTS settings (name TEXT PRIMARY KEY, value TEXT NOT NULL) STRICT, WITHOUT ROWID;
+CREATE TABLE IF NOT EXISTS retired_phrases (
+  id INTEGER PRIMARY KEY, nonce BLOB NOT NULL, sealed BLOB NOT NULL, keys INTEGER NOT NULL) STRICT;
+CREATE TABLE IF NOT EXISTS transfer_tags (
+  uid TEXT NOT NULL, tag BLOB NOT NULL, number INTEGER NOT NULL, PRIMARY KEY (uid, tag)) STRICT, WITHOUT ROWID;
+CREATE TABLE IF NOT EXISTS owning_groups (owner BLOB PRIMARY KEY, description BLOB NOT NULL) STRICT, WITHOUT ROWID;
+CREATE TABLE IF NOT EXISTS approvals (
+  uid TEXT NOT NULL, number INTEGER NOT NULL, request BLOB NOT NULL, UNIQUE (uid, number, request)) STRICT;
+CREATE TABLE IF NOT EXISTS cheques (
+  uid TEXT PRIMARY KEY, owner BLOB NOT NULL, amount TEXT NOT NULL,
+  state INTEGER NOT NULL CHECK (state BETWEEN 0 AND 4), at_ms INTEGER NOT NULL) STRICT;
+CREATE TABLE IF NOT EXISTS cheque_drafts (uid TEXT PRIMARY KEY, owner BLOB NOT NULL) STRICT, WITHOUT ROWID;
+CREATE TABLE IF NOT EXISTS cheque_orders (
+  uid TEXT PRIMARY KEY, signed_order BLOB NOT NULL, stage INTEGER NOT NULL CHECK (stage BETWEEN 0 AND 2)) STRICT;
+CREATE TABLE IF NOT EXISTS cheque_searches (uid TEXT PRIMARY KEY, next INTEGER NOT NULL) STRICT, WITHOUT ROWID;
+CREATE TABLE IF NOT EXISTS copy_mark (
+  one INTEGER PRIMARY KEY CHECK (one = 1), marked INTEGER NOT NULL, location TEXT NOT NULL) STRICT;
+CREATE UNIQUE INDEX IF NOT EXISTS one_unfinished ON requests (uid) WHERE state < 2;
+CREATE INDEX IF NOT EXISTS requests_over ON requests (uid, number) WHERE state = 3;
+CREATE INDEX IF NOT EXISTS received_from ON received (sender, number);
 )sql";
 
-// Programs that know nothing of these tables do no harm to them: see put_phrase().
-constexpr const char* phrase_schema = R"sql(
-CREATE TABLE phrase (
-  one INTEGER PRIMARY KEY CHECK (one = 1), nonce BLOB NOT NULL, sealed BLOB NOT NULL) STRICT;
-CREATE TABLE phrase_keys (number INTEGER PRIMARY KEY, public_key BLOB NOT NULL UNIQUE) STRICT;
-CREATE TABLE contacts (name TEXT PRIMARY KEY, uid TEXT NOT NULL) STRICT, WITHOUT ROWID;
-CREATE TABLE payment_references (
-  reference TEXT PRIMARY KEY, uid TEXT NOT NULL, number INTEGER NOT NULL) STRICT, WITHOUT ROWID;
-CREATE TABLE unsaved_keys (public_key BLOB PRIMARY KEY) STRICT, WITHOUT ROWID;
-)sql";
+// Only the holder of the lock may migrate the file. A reader beside it gets empty temporary tables for the missing ones.
+Result<void> add_temporary_tables(Database& database) {
+  constexpr std::string_view prefix = "\nCREATE TABLE IF NOT EXISTS ";
+  for (std::string_view table : split(schema, ';')) {
+    if (!table.starts_with(prefix)) continue;
+    table.remove_prefix(prefix.size());
+    const std::string_view name = table.substr(0, table.find(' '));
+    ZEF_TRY_ASSIGN(const bool exists, has_row(database, "SELECT 1 FROM sqlite_master WHERE name = ?", name));
+    if (!exists) ZEF_TRY(database.run(fmt::format("CREATE TEMP TABLE {}", table)));
+  }
+  return {};
+}
 
 Result<void> check_private(const std::filesystem::path& path) {
   struct stat info{};
@@ -83,7 +109,7 @@ Result<void> check_private(const std::filesystem::path& path) {
   return {};
 }
 
-// Held while a process uses the wallet; the file beside it stays. Earlier releases take only this lock.
+// Held while a process uses the wallet; the file beside it stays.
 Result<files::FileLock> lock_wallet(const std::filesystem::path& wallet) {
   const std::string path = wallet.string() + ".lock";
   auto lock = files::FileLock::take(path);
@@ -98,8 +124,8 @@ Result<files::FileLock> lock_wallet(const std::filesystem::path& wallet) {
 
 Result<void> fill(Database& database, const NetworkId& network, const KeyVault& vault, const SealedDataKey& sealed,
                   const WalletFile::First& first, std::uint64_t now_ms, const std::filesystem::path& path) {
-  ZEF_TRY(database.run(fmt::format("PRAGMA application_id = {}; BEGIN; {} {} {}", application_id, schema,
-                                   instances_schema, phrase_schema)));
+  ZEF_TRY(database.run(fmt::format("PRAGMA application_id = {}; BEGIN", application_id)));
+  ZEF_TRY(complete_schema(database));
   ZEF_TRY(database.run("INSERT INTO wallet VALUES (1,?,?,?,?,?,?,?)", network.view(), now_ms, sealed.ops_limit,
                        sealed.memory_bytes, sealed.salt, sealed.nonce, sealed.ciphertext));
   ZEF_TRY(put_mark(database, {first.copy, location_of(path)}));
@@ -116,9 +142,8 @@ Result<void> fill(Database& database, const NetworkId& network, const KeyVault& 
 
 }  // namespace
 
-Result<void> raise_format(Database& database, std::int64_t version) {
-  ZEF_TRY_ASSIGN(const auto& current, database.pragma("user_version"));
-  return current >= version ? Result<void>{} : database.run(fmt::format("PRAGMA user_version = {}", version));
+Result<void> complete_schema(Database& database) {
+  return database.run(fmt::format("{} PRAGMA user_version = {}", schema, format_version));
 }
 
 Result<void> WalletFile::create(const std::filesystem::path& path, const NetworkId& network,
@@ -187,15 +212,12 @@ Result<std::unique_ptr<WalletFile>> WalletFile::open(const std::filesystem::path
   ZEF_TRY_ASSIGN(const auto& version, database.pragma("user_version"));
   if (id != application_id)
     return fail(ErrorKind::invalid_input, fmt::format("{} is a database, but not a wallet", path.string()));
-  if (version < 1 || version > group_format_version)
+  if (version < 1 || version > format_version)
     return fail(ErrorKind::invalid_input,
                 fmt::format("{} has wallet format {}, but this version reads formats up to {}; upgrade zef",
-                            path.string(), version, group_format_version));
-  ZEF_TRY_ASSIGN(const bool knows_phrases, has_table(database, "unsaved_keys"));
-  if (only_look) {
-    if (version == 1 || !knows_phrases) return std::unexpected(lock.error());  // it is being brought up to date
-    ZEF_TRY(database.run("PRAGMA query_only = ON"));
-  }
+                            path.string(), version, format_version));
+  if (only_look && version < format_version) ZEF_TRY(add_temporary_tables(database));
+  if (only_look) ZEF_TRY(database.run("PRAGMA query_only = ON"));
   // Each page is checked when it is read, not the whole file at every start.
   for (const char* setting : {"PRAGMA cell_size_check = ON", "PRAGMA synchronous = FULL", "PRAGMA foreign_keys = ON",
                               "PRAGMA trusted_schema = OFF"})
@@ -208,10 +230,8 @@ Result<std::unique_ptr<WalletFile>> WalletFile::open(const std::filesystem::path
     return fail(ErrorKind::refused, fmt::format("the wallet {} belongs to network {}, but the genesis file defines {}; "
                                                 "use a wallet and a genesis file of the same network",
                                                 path.string(), mine->hex(), network.hex()));
-  if (version == 1 || !knows_phrases)
-    ZEF_TRY(database.run(fmt::format("BEGIN IMMEDIATE; {} {} PRAGMA user_version = {}; COMMIT",
-                                     version == 1 ? instances_schema : "", knows_phrases ? "" : phrase_schema,
-                                     std::max(version, format_version))));
+  if (!only_look && version < format_version)
+    ZEF_TRY(in_transaction(database, [&] { return complete_schema(database); }));
   auto held = lock ? std::optional(std::move(*lock)) : std::nullopt;
   std::unique_ptr<WalletFile> file(new WalletFile(path, std::move(held), std::move(opened), executor, network));
   ZEF_TRY(file->load_mark(path));

@@ -4,10 +4,8 @@
 
 namespace zef::wallet {
 
-// From here on a program that knows no phrases refuses the file: the keys that it makes would be missing on paper.
 Result<void> insert_phrase(Database& database, const SealedSecret& sealed) {
-  const auto done = database.run("INSERT INTO phrase VALUES (1,?,?)", sealed.nonce, sealed.ciphertext);
-  return done ? raise_format(database, phrase_format_version) : done;
+  return database.run("INSERT INTO phrase VALUES (1,?,?)", sealed.nonce, sealed.ciphertext);
 }
 
 Result<void> insert_phrase_key(Database& database, const PhraseKey& key) {
@@ -48,8 +46,6 @@ Result<void> WalletFile::replace_phrase(const SealedSecret& sealed) {
 }
 
 Result<std::vector<RetiredPhrase>> WalletFile::retired_phrases(std::uint64_t limit) {
-  ZEF_TRY_ASSIGN(const bool exists, has_table(*database_, "retired_phrases"));
-  if (!exists) return std::vector<RetiredPhrase>();
   const auto read = [](const Statement& row) -> Result<RetiredPhrase> {
     return RetiredPhrase{{row.bytes(0), row.bytes(1)}, static_cast<KeyNumber>(row.integer(2))};
   };

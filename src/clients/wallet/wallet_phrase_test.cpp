@@ -9,6 +9,7 @@
 #include <fstream>
 #include <sstream>
 
+#include "files/file_lock.h"
 #include "wallet/database.h"
 #include "wallet/testing/wallets.h"
 
@@ -25,15 +26,19 @@ class Phrases : public ::testing::Test {
   // Makes the file one of an earlier version.
   void make_old(Person& who, int format) {
     who.crash();
-    auto database = Database::open(who.file());
+    make_old(who.file(), format);
+    who.start();
+  }
+  static void make_old(const std::filesystem::path& file, int format) {
+    auto database = Database::open(file);
     ASSERT_TRUE(database);
-    std::string newer = "phrase phrase_keys unsaved_keys contacts payment_references";
+    std::string newer =
+        "phrase phrase_keys unsaved_keys contacts payment_references copy_mark settings retired_phrases transfer_tags "
+        "owning_groups approvals cheques cheque_drafts cheque_orders cheque_searches";
     if (format == 1) newer += " locks instances";
     std::istringstream names(newer);
     for (std::string name; names >> name;) ASSERT_TRUE((*database)->run("DROP TABLE " + name));
     ASSERT_TRUE((*database)->run("PRAGMA user_version = " + std::to_string(format)));
-    database->reset();
-    who.start();
   }
   std::int64_t format_of(const std::filesystem::path& file) {
     const auto database = Database::open(file);
@@ -71,7 +76,6 @@ TEST_F(Phrases, give_a_new_wallet_all_its_keys) {
   EXPECT_EQ(alice->account(a)->public_key, keys.key(2).public_key());
   EXPECT_EQ(alice->unsaved_keys(), 0U);
   EXPECT_EQ(alice->set_phrase(crypto::RecoveryPhrase::generate()).error().kind, ErrorKind::refused);
-  EXPECT_EQ(format_of(alice.file()), 3);  // programs that know no phrases refuse it
 }
 
 TEST_F(Phrases, are_known_to_who_has_the_passphrase) {
@@ -102,16 +106,43 @@ TEST_P(OldWallets, go_on_with_random_keys_until_they_get_a_phrase) {
   ASSERT_TRUE(opened);
   EXPECT_EQ(alice->unsaved_keys(), 1U);
   EXPECT_TRUE(alice->instances()->empty());
-  EXPECT_EQ(format_of(alice.file()), 2);  // an earlier program may still use it
+  EXPECT_EQ(format_of(alice.file()), 5);
 
   ASSERT_TRUE(alice->set_phrase(crypto::RecoveryPhrase::generate()));
-  EXPECT_EQ(format_of(alice.file()), 3);
   alice.restart();
   const PhraseKeys keys = keys_of(alice);
   ASSERT_TRUE(net.run(alice->rotate(a)));
   EXPECT_EQ(alice->account(a)->public_key, keys.key(0).public_key());
   EXPECT_FALSE(alice->account(opened->uid)->by_phrase);
   ASSERT_TRUE(net.run(alice->transfer(opened->uid, to(b, 1))));
+}
+
+TEST_P(OldWallets, are_read_and_backed_up_unchanged_while_another_process_holds_them) {
+  Person alice = person();
+  ASSERT_TRUE(net.run(alice->transfer(a, to(b, 1))));
+  alice.crash();
+  make_old(alice.file(), GetParam());
+  const auto held = files::FileLock::take(alice.file().string() + ".lock");
+  ASSERT_TRUE(held);
+  const auto beside = Wallet::open(alice.file(), net.executor, net.network.network(), {.only_look = true});
+  ASSERT_TRUE(beside) << beside.error().message;
+  EXPECT_EQ((*beside)->history(a).value().size(), 1U);
+  EXPECT_TRUE((*beside)->instances().value().empty());
+  ASSERT_TRUE((*beside)->backup(directory / "copy"));
+  EXPECT_EQ(format_of(alice.file()), GetParam());
+  EXPECT_EQ(format_of(directory / "copy"), 5);
+  EXPECT_EQ(open("copy")->history(a).value().size(), 1U);
+}
+
+TEST_P(OldWallets, stay_unchanged_if_the_migration_fails) {
+  Person alice = person();
+  alice.crash();
+  make_old(alice.file(), GetParam());
+  // This name belongs to the last statement of the schema.
+  ASSERT_TRUE(Database::open(alice.file()).value()->run("DROP INDEX received_from; CREATE TABLE received_from (x)"));
+  EXPECT_FALSE(Wallet::open(alice.file(), net.executor, net.network.network()));
+  EXPECT_EQ(format_of(alice.file()), GetParam());
+  EXPECT_FALSE(Database::open(alice.file()).value()->run("SELECT 1 FROM settings"));
 }
 INSTANTIATE_TEST_SUITE_P(Formats, OldWallets, ::testing::Values(1, 2));
 

@@ -18,22 +18,17 @@ namespace zef::wallet {
 [[nodiscard]] Result<void> forget_created(Database& database, const std::string& uid, std::uint64_t number);
 
 // ---- wallet_file_open.cpp
-// Never lowers it.
-[[nodiscard]] Result<void> raise_format(Database& database, std::int64_t version);
+// Creates the tables and indexes that the file lacks, and sets the current format.
+[[nodiscard]] Result<void> complete_schema(Database& database);
 
 // ---- wallet_file_groups.cpp
-inline constexpr std::int64_t group_format_version = 4;
 [[nodiscard]] Result<void> insert_group(Database& database, const Group& group);
 
 // ---- wallet_file_phrase.cpp
-inline constexpr std::int64_t phrase_format_version = 3;
 [[nodiscard]] Result<void> insert_phrase(Database& database, const SealedSecret& sealed);
 [[nodiscard]] Result<void> insert_phrase_key(Database& database, const PhraseKey& key);
 
 // ---- wallet_file_settings.cpp
-// Creates the tables `settings`, `retired_phrases` and `transfer_tags`, which a file lacks until it needs one of them.
-[[nodiscard]] Result<void> add_optional_tables(Database& database);
-[[nodiscard]] Result<bool> has_table(Database& database, std::string_view name);
 [[nodiscard]] Result<void> write_setting(Database& database, std::string_view name,
                                          const std::optional<std::string>& value);
 
@@ -85,8 +80,5 @@ Result<std::uint64_t> select_number(Database& database, std::string_view sql, co
 [[nodiscard]] Result<void> insert_tag(Database& database, const std::string& uid, ByteView tag, SequenceNumber number);
 // Every certified request that enters the file passes through here, from any signer.
 [[nodiscard]] Result<void> index_tags(Database& database, const Request& certified);
-
-// Released (docs/reference/compatibility.md). New code calls to_unix_ms(), whose header is not installed.
-[[nodiscard]] std::uint64_t to_ms(WallTime time);
 
 }  // namespace zef::wallet

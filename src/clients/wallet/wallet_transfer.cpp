@@ -262,8 +262,7 @@ Result<std::optional<ReferencedPayment>> find_spelling(Wallet& wallet, Wallet::I
   }
   ZEF_TRY_ASSIGN(auto& stored, file.request(from, *number));
   if (!stored) return fail(ErrorKind::corrupt, "the wallet is missing a tagged request; restore it from a backup");
-  if (!recorded && file.is_writable())
-    ZEF_TRY(file.put_reference(reference, stored->request));  // earlier releases need it
+  if (!recorded && file.is_writable()) ZEF_TRY(file.put_reference(reference, stored->request));  // for references_of()
   return referenced_part(impl.network.id, std::move(stored->request), reference,
                          stored->state == RequestState::executed);
 }

@@ -135,8 +135,7 @@ void add_wallet_serve(Program& program, CLI::App& wallet) {
                   "URL of the web wallet that invoices' payment links open. Default: links are only the #pay fragment");
   app->add_option("--shop-name", flags.checkout.label, "Name of the shop, which payment links show to the customer");
   app->add_flag("--batch", flags.batch,
-                "Combine waiting payments into one transfer. Upgrade all copies of the wallet first: earlier releases "
-                "could pay a key of a batch again");
+                "Combine waiting payments into one transfer, whose sequence number, receipt and fee they share");
   app->add_flag("--sole-signer", flags.sole_signer, sole_signer_help);
   app->add_option("--ignore-account", flags.ignored,
                   "Account of the wallet that the shop does not serve, such as one that another wallet gave away or "
