@@ -1,7 +1,7 @@
 // @ts-check
 // Checked addresses ("3/0/17-k7qm") in the UI: every account that a person enters is verified here.
 
-import { addressOf, InvalidAddress, readAddress, Refused } from "../sdk/index.js";
+import { addressOf, InvalidAddress, readAddress } from "../sdk/index.js";
 import { isChequeLink } from "./cheque_handover.js";
 import { cleanText, make } from "./dom.js";
 
@@ -20,13 +20,6 @@ async function visitedNetworks() {
   const databases = await indexedDB.databases().catch(() => []);
   return databases.flatMap(({ name }) => /(?<=^zefchain )[0-9a-f]{64}$/.exec(name ?? "") ?? []).map((id) => ({ id }));
 }
-
-/**
- * The accounts of public keys; null if the validators' release cannot search by key.
- * @param {import("../sdk/client.js").Client} client @param {string[]} keys @param {number} [limit] per key
- */
-export const searchByKey = (client, keys, limit) =>
-  client.accountsOf(keys, { limit }).catch((error) => (error instanceof Refused ? null : Promise.reject(error)));
 
 /** An address whose check characters are set off. @param {string} address */
 export function addressText(address) {

@@ -2,7 +2,7 @@
 // The accounts of a public key. Validators' lists are only hints; the SDK verifies the owner of each account.
 
 import { addressOf } from "../../sdk/index.js";
-import { addressText, searchByKey } from "../addresses.js";
+import { addressText } from "../addresses.js";
 import { avatar, card, cardWith, empty, listRow, pageHead, verified } from "../components.js";
 import { link, make, note } from "../dom.js";
 import { counted } from "../format.js";
@@ -12,13 +12,13 @@ const rowsMax = 50;
 
 /** @param {import("../page.js").App} app @param {string} key */
 export async function showOwner({ client, network }, key) {
-  const uids = await searchByKey(client, [key], rowsMax);
+  /** @type {string[]} */
+  const uids = await client.accountsOf([key], { limit: rowsMax });
   const validator = network.validators.find((/** @type {any} */ it) => it.weight && it.public_key === key);
   const head = [
     pageHead("Public key", make("code", {}, key)),
     ...(validator ? [note("", "This is the signing key of ", make("bdi", {}, validator.name), ".")] : []),
   ];
-  if (uids === null) return [...head, note("warn", "The validators run a release that cannot search by key.")];
   const states = await Promise.all(uids.slice(0, rowsMax).map((uid) => client.account(uid)));
   const row = async (/** @type {{ account: string, balance: bigint }} */ { account, balance }) => {
     const address = addressText(await addressOf(network, account));

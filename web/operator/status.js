@@ -1,6 +1,5 @@
 // @ts-check
 // Interprets a controller's /status.json: alarms, shard owners, changes between two reports, and costs. Pure.
-// Controllers of earlier releases send no `placement` and no `findings`.
 
 import { counted, isNumber } from "../format.js";
 

@@ -2,7 +2,7 @@
 // The review of a payment to "key:KEY", which opens an account for a public key.
 
 import { addressOf, checkedKey, NotPossible } from "../../sdk/index.js";
-import { accountLink, addressLink, searchByKey } from "../addresses.js";
+import { accountLink, addressLink } from "../addresses.js";
 import { copyButton } from "../components.js";
 import { facts, later, make, note, text } from "../dom.js";
 import { actionRow, strong } from "../layout.js";
@@ -45,7 +45,7 @@ export async function reviewKeyPayment(wallet, draft, onPaid) {
   if (amount < 1n) throw new NotPossible(`the minimum amount is ${money(1n)}`);
   const operation = opening(wallet, draft, amount);
   const { fee, cost } = await wallet.check(from, operation);
-  const [existing] = (await searchByKey(client, [key], 1)) ?? [];
+  const [existing] = await client.accountsOf([key], { limit: 1 });
   const parts = [
     text(`Account ${from} opens a new account with `, strong(money(amount)), " for this public key:"),
     make("code", {}, isChecked ? await checkedKey(key) : key),

@@ -4,7 +4,6 @@
 
 import { sleep } from "../../sdk/gateways.js";
 import { addressOf, findAccounts, NotPossible } from "../../sdk/index.js";
-import { searchByKey } from "../addresses.js";
 import { Approvals } from "./approvals.js";
 import { inBatches } from "./batches.js";
 import { keyOf } from "./entries.js";
@@ -212,8 +211,7 @@ export class Wallet {
     const { accounts, used } = await this.state();
     const { publicKeys, oldPublicKeys } = this.keyring;
     const keys = [publicKeys, oldPublicKeys].flatMap((it) => (allKeys ? it : it.slice(0, used + keysAhead)));
-    // Validators of older releases refuse the query. The user can still add accounts by ID.
-    const owned = (await searchByKey(this.client, keys)) ?? [];
+    const owned = await this.client.accountsOf(keys);
     const unlisted = owned.filter((it) => !accounts.includes(it));
     const found = [];
     for (const account of unlisted.slice(0, Math.max(0, accountsMax - accounts.length)))

@@ -147,8 +147,9 @@ export async function pendingOrders(client, state, key, group) {
   const { account, next, pending, states } = state;
   const query = await askPending(network, group, key, { account, sequence_number: next });
   const ask = async (/** @type {number} */ validator) => {
-    if (pending === null && (!states[validator]?.pending || client.inventedVotes.at(account, next).includes(validator))) return "";
-    const order = (await client.askNewer(validator, query)).PendingOrder?.order;
+    if (pending === null && (!states[validator]?.pending || client.inventedVotes.at(account, next).includes(validator)))
+      return "";
+    const order = (await client.ask(validator, query)).PendingOrder?.order;
     if (!order || !(await isNextOrder(network, order, state))) return "";
     const hash = await network.hashOf(order.request);
     return (pending ?? hash) === hash ? { hash, order } : "";

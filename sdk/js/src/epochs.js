@@ -2,8 +2,6 @@
 // Epochs (docs/reference/epoch-rules.md): a network changes its committee and its fees while payments continue. Newer
 // committees are learnt from any validator, as a quorum of the previous committee has signed each.
 
-import { isTransient } from "./errors.js";
-
 /**
  * Whether a quorum of the newest committee has answered and knows no later one. Only then is the epoch certain: a faulty
  * validator can hide one.
@@ -17,7 +15,7 @@ export async function learnEpochs(gateways) {
     const ask = async (/** @type {number} */ validator) => {
       const answer = await gateways.ask(validator, { AskEpochs: { from: known + 1n } });
       for (const decision of answer.KnownEpochs?.decisions ?? []) if (!(await network.learn(decision))) break;
-      return isTransient(answer.Refused?.why ?? {}) ? null : answer; // a release without epochs says Malformed
+      return answer.Refused ? null : answer; // a refusal reveals nothing about epochs
     };
     const answers = await gateways.survey(ask, { enough, grace: 0 });
     if (network.epoch === known) return enough(answers);

@@ -23,10 +23,10 @@ export async function isFirstSigner(client, order, key) {
   const { account, sequence_number } = order.request;
   const query = await askPending(network, undefined, key, { account, sequence_number });
   const signatureAt = async (/** @type {number} */ validator) => {
-    let response = await client.askNewer(validator, query);
+    let response = await client.ask(validator, query);
     if (!response.PendingOrder) {
       await client.ask(validator, { SubmitOrder: { order } }); // all clients must count the same votes
-      response = await client.askNewer(validator, query);
+      response = await client.ask(validator, query);
     }
     // A client that only completes the request signs it without a second leaf.
     const signature = response.PendingOrder?.order.signature;

@@ -5,7 +5,6 @@ import { encode } from "./bcs.js";
 import { fromHex, toHex } from "./bytes.js";
 import { readKeys } from "./checked_keys.js";
 import { sha256, signedMessage } from "./network.js";
-import { sampleRequest, zeros } from "./rules.js";
 import { Approval, Asking, Group as GroupType } from "./types.js";
 import { isUsableKey } from "./verify.js";
 
@@ -134,14 +133,4 @@ export async function isAuthorised(network, order) {
 export async function askPending(network, group, key, asking) {
   const { signature } = await network.sign(key, asking, "Asking", Asking);
   return { AskPending: { asking, member: group?.keys.indexOf(key.publicKey) ?? 0, signature } };
-}
-
-/**
- * An unsigned group order that no validator votes for or stores: its group key owns no account.
- * @param {Group} group @param {string} account
- */
-export function groupProbe(group, account) {
-  const request = sampleRequest(0n, account, { Skip: {} });
-  const approvals = [{ member: 0, signature: "00".repeat(64) }];
-  return { request, owner: zeros, signature: noSignature(), proof: null, approved: { group, approvals } };
 }

@@ -163,7 +163,7 @@ export class Instance {
   async lastTimeout(from, grace) {
     const query = { QueryTimeout: { instance: this.uid } };
     let highest = null;
-    for (const answer of await this.members.survey((validator) => this.members.askNewer(validator, query), { grace })) {
+    for (const answer of await this.members.survey((validator) => this.members.ask(validator, query), { grace })) {
       const certificate = answer?.LastTimeout?.certificate;
       const timeout = certificate?.value.kind.Timeout;
       const fits = timeout?.instance === this.uid && timeout.epoch === this.epoch && timeout.round >= from;

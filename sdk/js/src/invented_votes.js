@@ -46,7 +46,7 @@ export class InventedVotes {
     const query = await askPending(network, own?.approved?.group, key, { account, sequence_number: next });
     const ownHash = own && (await network.hashOf(own.request));
     const isInvented = async (/** @type {number} */ validator) => {
-      const answer = await within(hintWaitMs, gateways.askNewer(validator, query)).catch(() => null);
+      const answer = await within(hintWaitMs, gateways.ask(validator, query)).catch(() => null);
       const order = answer?.PendingOrder?.order;
       if (!order || !(await isNextOrder(network, order, position))) return true;
       if (order.request.epoch > network.epoch) return false; // its prices are unknown yet

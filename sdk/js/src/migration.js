@@ -73,7 +73,7 @@ export async function moveAccount(client, account, epoch) {
 /** @param {any} signed a SignedStanding */
 const namesGroupOrder = (signed) => signed.standing.pending.some((/** @type {any} */ it) => it.approved);
 /** @param {any} response */
-const isUnsupported = (response) => !!(response?.Refused?.why.Malformed || response?.Refused?.why.NotSupportedYet);
+const isUnsupported = (response) => !!response?.Refused?.why.NotSupportedYet;
 
 /**
  * The standings that can be shown, and whether to show them. "undecided": they would bind the account to two requests,
@@ -135,7 +135,7 @@ export const heldBy = (why) => why.AccountLocked?.order.request ?? why.PreviousR
 async function showStandings(members, account, standings, next) {
   return members.survey(async (validator) => {
     for (let attempt = 0; attempt < attemptsMax; ++attempt) {
-      const answer = await members.askNewer(validator, { ShowStandings: { account, standings } });
+      const answer = await members.ask(validator, { ShowStandings: { account, standings } });
       const why = answer.Refused?.why ?? {};
       if (why.WrongEpoch) await teach(members, validator, why.WrongEpoch.current);
       else if (why.MissingOperations || why.InactiveAccount) await bring(members, validator, account, next);

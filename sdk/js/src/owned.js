@@ -10,9 +10,8 @@ import { mapConcurrently } from "./overlap.js";
 /** @typedef {import("./reader.js").Reader} Reader */
 
 /**
- * `supported`: a quorum knows the query; otherwise accounts may be missing. `truncated`: a key has more accounts than
- * the limit, and the poorest are missing.
- * @typedef {{ accounts: string[], supported: boolean, truncated: boolean }} Owned
+ * `truncated`: a key has more accounts than the limit, and the poorest are missing.
+ * @typedef {{ accounts: string[], truncated: boolean }} Owned
  * @typedef {{ entries: { account: string, magnitude: number }[], truncated: boolean }} Listing
  * @typedef {{ account: string, magnitude: number, listedBy: Set<number> }} Hint
  */
@@ -40,10 +39,8 @@ export async function findOwned(reader, publicKeys, limit = accountsPerKeyDefaul
   const collect = () => mapConcurrently(groups, (it) => collectListings(reader, it, limit), queriesInFlight);
   /** @type {Map<string, Hint>} */
   const hints = new Map();
-  let supported = true;
   let truncated = false;
   for (const listings of await reader.during(reader.meet(), collect)) {
-    supported &&= reader.weigh(listings, (it) => it !== null) >= reader.committee.quorum;
     truncated ||= reader.weigh(listings, (it) => !!it?.truncated) > reader.committee.faulty;
     for (const [validator, listing] of listings.entries())
       for (const { account, magnitude } of listing?.entries ?? []) {
@@ -52,34 +49,30 @@ export async function findOwned(reader, publicKeys, limit = accountsPerKeyDefaul
         hints.set(account, hint);
       }
   }
-  return { accounts: await verifyHints(reader, [...hints.values()], keys), supported, truncated };
+  return { accounts: await verifyHints(reader, [...hints.values()], keys), truncated };
 }
 
 /**
- * The listings of a quorum, by validator, or of fewer if honest validators run a release without the query.
+ * The listings of a quorum, by validator.
  * @param {Reader} reader @param {string[]} owners @param {number} limit @returns {Promise<(Listing | null)[]>}
  */
 function collectListings(reader, owners, limit) {
   return reader.again(async (attempt) => {
-    /** @typedef {(Listing | "unsupported" | null)[]} Responses */
-    const isListed = (/** @type {Responses} */ all) =>
-      reader.weigh(all, (it) => it !== null && it !== "unsupported") >= reader.committee.quorum;
-    const isOld = (/** @type {Responses} */ all) =>
-      reader.weigh(all, (it) => it === "unsupported") > reader.committee.faulty;
+    const isListed = (/** @type {(Listing | null)[]} */ all) =>
+      reader.weigh(all, (it) => it !== null) >= reader.committee.quorum;
     const responses = await reader.survey((validator) => list(reader, validator, owners, limit), {
-      settled: (all) => isListed(all) || isOld(all),
+      settled: isListed,
       grace: disputeGrace(attempt),
     });
-    if (!isListed(responses) && !isOld(responses))
-      throw new Unavailable("too few validators listed the accounts of these keys");
-    return responses.map((it) => (it === "unsupported" ? null : it));
+    if (!isListed(responses)) throw new Unavailable("too few validators listed the accounts of these keys");
+    return responses;
   });
 }
 
 /**
  * One validator's listing, richest accounts first; null if its pages break the protocol's rules.
  * @param {Reader} reader @param {number} validator @param {string[]} owners @param {number} limit
- * @returns {Promise<Listing | "unsupported" | null>}
+ * @returns {Promise<Listing | null>}
  */
 async function list(reader, validator, owners, limit) {
   /** @type {Listing} */
@@ -87,8 +80,7 @@ async function list(reader, validator, owners, limit) {
   /** @type {{ owner: string, after: Listing["entries"][number] | null, count: number }[]} */
   let cursors = owners.map((owner) => ({ owner, after: null, count: 0 }));
   while (cursors.length > 0) {
-    const response = await reader.askNewer(validator, { QueryOwned: { owners: cursors } });
-    if (response.Refused?.why.Malformed) return "unsupported";
+    const response = await reader.ask(validator, { QueryOwned: { owners: cursors } });
     const { pages, shards } = response.OwnedPages ?? {};
     if (shards !== shardCount || pages.length !== cursors.length) return null;
     const pageSize = Math.floor(entriesPerResponse / cursors.length);

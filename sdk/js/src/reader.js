@@ -150,16 +150,13 @@ export class Reader extends Gateways {
   }
 
   /**
-   * The open accounts that these keys own, richest first. Throws Refused if it finds none and the validators are too old
-   * to search by key.
+   * The open accounts that these keys own, richest first.
    * @param {Iterable<string>} publicKeys @param {{ limit?: number }} [options] `limit`: accounts to list per key
    * @returns {Promise<string[]>}
    */
   async accountsOf(publicKeys, options = {}) {
     checkOptions(options, ["limit"]);
-    const { accounts, supported } = await findOwned(this, publicKeys, options.limit);
-    if (!supported && accounts.length === 0) throw new Refused({ NotSupportedYet: { what: "the search by key" } });
-    return accounts;
+    return (await findOwned(this, publicKeys, options.limit)).accounts;
   }
 
   /**

@@ -1,6 +1,6 @@
 // @ts-check
-// Restores the accounts of keys. The validators' index normally lists them all. Where it cannot, certified histories lead
-// from the genesis accounts and the named ones to those that they opened or swapped for.
+// Restores the accounts of keys. The validators' index normally lists them all. Where a key has too many,
+// certified histories lead from the genesis accounts and the named ones to those that they opened or swapped for.
 
 import { readAddress } from "./address.js";
 import { readKeys } from "./checked_keys.js";
@@ -29,7 +29,7 @@ export async function findAccounts(client, publicKeys, named = []) {
     const state = known.get(account) ?? (await client.account(account));
     if (state === null) continue;
     if (state.owner !== null && keys.has(state.owner)) found.push(account);
-    if (indexed.supported && !indexed.truncated) continue;
+    if (!indexed.truncated) continue;
     const requests = await operations(client, account, 0n, state.next);
     if (BigInt(requests.length) < state.next)
       throw new Unavailable(`no validator returned the full history of account ${account}`);

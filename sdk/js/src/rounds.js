@@ -106,7 +106,7 @@ class Leader {
     if (reported().length < 2) return;
     const certificate = await it.lastTimeout(Math.min(...reported()), this.grace);
     if (certificate) await it.tell("SubmitInstanceCertificate", { certificate }, { grace: leaderGrace });
-    // Validators lose that certificate in a restart, and earlier releases do not keep it.
+    // Validators lose that certificate in a restart.
     const ended = certificate?.value.kind.Timeout.round ?? -1;
     for (const round of reported()) if (round > ended && round < this.round && (await this.endRound(round)) === 0) return;
   }

@@ -6,8 +6,8 @@ import { readAddress } from "./address.js";
 import { insufficientFunds } from "./amounts.js";
 import { completeOrder, pendingOrders } from "./copies.js";
 import { describeGroup, findDescription } from "./descriptions.js";
-import { AlreadyApproved, FeeTooHigh, InvalidOrder, isTransient, NotPossible, Refused, Unavailable } from "./errors.js";
-import { groupKey, groupOrder, groupProbe, makeGroup, signApproval } from "./group.js";
+import { AlreadyApproved, FeeTooHigh, InvalidOrder, NotPossible, Refused, Unavailable } from "./errors.js";
+import { groupKey, groupOrder, makeGroup, signApproval } from "./group.js";
 import { checkOptions, onceOptions, signingOf, signingOptions } from "./options.js";
 import { isSameOrder, merged, missingOf, readOrder, writeOrder } from "./order_file.js";
 import { recipientsOf, reviewOrder, whyBurns } from "./review.js";
@@ -79,7 +79,6 @@ export class SharedAccounts {
     const mistake = whyNetworkId(network, group.keys);
     if (mistake) throw new NotPossible(mistake);
     const giving = await give({ ...signing, dryRun: true });
-    await requireSupport(client, group, account);
     const to = giving.request.sequence_number;
     const from = to > recentRequests ? to - recentRequests : 0n;
     if (await findDescription(client, await groupKey(group), { account, from, to })) {
@@ -278,30 +277,4 @@ async function refusalOf(client, state, request, why) {
 function requireMember(group, key, account) {
   if (!group.keys.includes(key.publicKey))
     throw new NotPossible(`key ${key.publicKey} is not a member of the group of account ${account}`);
-}
-
-/**
- * Throws unless every seat of the newest epoch reads group orders (S5). With fewer, one failure would stop the account.
- * @param {Client} client @param {Group} group @param {string} account
- */
-function requireSupport(client, group, account) {
-  const query = { SubmitOrder: { order: groupProbe(group, account) } };
-  return client.again(async () => {
-    const seats = [...client.network.validators.entries()].filter(([, it]) => it.weight > 0n);
-    const responses = await Promise.all(
-      seats.map(([validator]) => client.askNewer(validator, query).catch(() => null)),
-    );
-    /** @param {(why: any) => boolean} test of a refusal, which is undefined without one */
-    const named = (test) => seats.flatMap(([, it], i) => (test(responses[i]?.Refused?.why) ? it.name : [])).join(", ");
-    const outdated = named((why) => !!(why?.Malformed || why?.NotSupportedYet));
-    const silent = named((why) => !why || isTransient(why));
-    if (outdated)
-      throw new NotPossible(
-        `shared accounts are not supported yet by ${outdated}; retry once all validators have upgraded`,
-      );
-    if (silent)
-      throw new Unavailable(
-        `cannot confirm that ${silent} supports shared accounts; retry when all validators respond`,
-      );
-  });
 }

@@ -1,9 +1,9 @@
-// The search for a key's accounts, against validators that omit, invent, stall or predate the query.
+// The search for a key's accounts, against validators that omit, invent or stall.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { findAccounts, Refused, Unavailable } from "../src/index.js";
-import { alice, Committee, refuse, seeded } from "./committee.js";
+import { findAccounts, Unavailable } from "../src/index.js";
+import { alice, Committee, seeded } from "./committee.js";
 
 const bob = await seeded(10);
 const range = (count, name) => Array.from({ length: count }, (_, i) => name(i));
@@ -62,12 +62,12 @@ test("too few valid lists are an error, not an empty result", async () => {
   await assert.rejects(client.accountsOf([bob.publicKey]), Unavailable);
 });
 
-test("with validators that predate the query, restore reads histories instead", async () => {
-  const old = () => refuse({ Malformed: { why: "unknown query" } });
-  const client = await committeeWith(["0/0"], [old, old, old, old]);
+test("for a key with more accounts than the limit, restore also reads histories", async () => {
+  const client = await committeeWith([...range(256, (i) => `1/${i}`), "0/0"]);
   await client.record("0", { OpenAccount: { new_id: "0/0", new_owner: bob.publicKey, funding: 5n } });
-  await assert.rejects(client.accountsOf([bob.publicKey]), Refused);
-  assert.deepEqual(await findAccounts(client, [alice.publicKey, bob.publicKey]), ["0", "1", "2", "0/0"]);
+  assert.ok(!(await client.accountsOf([bob.publicKey])).includes("0/0"));
+  const found = await findAccounts(client, [alice.publicKey, bob.publicKey]);
+  assert.deepEqual(found.slice(0, 4), ["0", "1", "2", "0/0"]);
 });
 
 test("bad keys are refused", async () => {

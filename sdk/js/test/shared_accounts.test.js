@@ -1,18 +1,16 @@
-// Shared accounts with a committee in memory: dishonest proposers, faulty validators and validators of earlier releases.
+// Shared accounts with a committee in memory: dishonest proposers, faulty validators and validators with older stores.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
 import { boundSize } from "../src/bound.js";
 import { sleep } from "../src/gateways.js";
-import { groupOrder, groupProbe } from "../src/group.js";
-import { AlreadyApproved, FeeTooHigh, groupKey, makeGroup, NotPossible, readOrder, Unavailable } from "../src/index.js";
-import { Refused } from "../src/index.js";
+import { groupOrder } from "../src/group.js";
+import { AlreadyApproved, FeeTooHigh, groupKey, makeGroup, readOrder, Refused } from "../src/index.js";
 import { writeOrder } from "../src/order_file.js";
 import { alice, Committee, payment, refuse, transfer } from "./committee.js";
 import { abandon, approvedBlindly, memberWith, treasury, unshared } from "./shared.js";
 
 const unsigned = { save: () => assert.fail("it was signed") };
-const httpStatus400 = () => Promise.reject(Object.assign(new Unavailable("HTTP status 400"), { status: 400 }));
 const kindsOf = (review) => review.warnings.map((it) => it.kind);
 
 /** An order file as a dishonest proposer would edit it. */
@@ -182,25 +180,6 @@ test("a group is changed by two orders, and never to one that is not described",
   await assert.rejects(shared.share({ ...change, proposeTo: next }), /already belongs to this group/);
 });
 
-test("sharing signs nothing unless every seat supports it", async () => {
-  const { client, shared, sharing } = await unshared();
-  client.tries = 1;
-  for (const [response, kind, message] of [
-    [() => refuse({ Malformed: { why: "" } }), NotPossible, /not supported yet by v2;/],
-    [() => refuse({ NotSupportedYet: { what: "" } }), NotPossible, /not supported yet by v2;/],
-    [httpStatus400, NotPossible, /not supported yet by v2;/],
-    [() => refuse({ Overloaded: { retry_after_ms: 1 } }), Unavailable, /confirm that v2 supports/],
-    [() => Promise.reject(new Error("offline")), Unavailable, /confirm that v2 supports/],
-  ]) {
-    client.faults[2] = (query) => query.SubmitOrder && response();
-    for (const call of [
-      () => shared.share({ ...sharing, ...unsigned }),
-      () => shared.open({ ...sharing, from: "0", ...unsigned }),
-    ])
-      await assert.rejects(call, (error) => error instanceof kind && message.test(error.message));
-  }
-});
-
 test("sharing checks the cost of both requests first, and describes a group once", async () => {
   const { client, shared, sharing } = await unshared();
   const { fee, cost } = await shared.share({ ...sharing, ...unsigned, dryRun: true });
@@ -286,28 +265,30 @@ test("the bound counts group orders that have all their approvals", async () => 
   }
 });
 
-test("an invented group order does not keep an ordinary account from moving past earlier releases", async () => {
+test("an invented group order does not keep an ordinary account from moving past validators with older stores", async () => {
   const { group } = await treasury();
-  const refusals = [
-    () => refuse({ NotSupportedYet: { what: "" } }),
-    () => refuse({ Malformed: { why: "" } }),
-    httpStatus400,
-  ];
-  const move = async (refusal, delay) => {
+  const invented = {
+    request: { epoch: 0n, account: "0", sequence_number: 0n, previous: "00".repeat(32), operation: { Skip: {} } },
+    owner: "00".repeat(32),
+    signature: { signature: "00".repeat(64), index: 0, size: 1, path: [] },
+    proof: null,
+    approved: { group, approvals: [{ member: 0, signature: "00".repeat(64) }] },
+  };
+  const move = async (delay) => {
     const client = await Committee.make();
     await client.adopt();
     const moved = new Set();
     const validator = (index) => async (query) => {
       if (query.AskStanding) {
         if (index === 3) await sleep(delay);
-        const pending = index === 0 ? [groupProbe(group, "0")] : [];
+        const pending = index === 0 ? [invented] : [];
         const standing = { account: "0", epoch: 0n, ...(await client.position("0")), pending };
         const signature = await client.sign(index, "Standing", standing);
         return { SignedStanding: { standing, validator: index, signature } };
       }
       if (query.ShowStandings) {
         const { standings } = query.ShowStandings;
-        if (standings.some((it) => it.standing.pending.length > 0)) return refusal();
+        if (standings.some((it) => it.standing.pending.length > 0)) return refuse({ NotSupportedYet: { what: "" } });
         if (index > 0 && standings.length >= 3) moved.add(index);
         return client.state(index, "0");
       }
@@ -318,5 +299,5 @@ test("an invented group order does not keep an ordinary account from moving past
     await client.move("0");
     assert.deepEqual([...moved].sort(), [1, 2, 3]);
   };
-  await Promise.all([...refusals.map((it) => move(it, 0)), move(refusals[0], 1500)]);
+  await Promise.all([move(0), move(1500)]);
 });
