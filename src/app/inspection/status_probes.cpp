@@ -29,7 +29,7 @@ using controller::FleetMember;
 
 namespace {
 
-// The body of a 503 has the faults that stop votes, and is all that an earlier release sends.
+// The body of a 503 has the faults that stop votes.
 std::vector<health::ReportedFault> faults_in(const http::Response& readiness, std::string_view body) {
   std::string lines(body);
   for (const http::Header& header : readiness.headers) {
@@ -153,33 +153,23 @@ Task<> WorkerProbe::ask(const FleetMember& member, ledger::peer::AskHealth reque
   using std::chrono::milliseconds;
   // A worker's tests take up to 4 s. One that gave no report is only asked in order to learn why.
   const Duration time_max = std::chrono::seconds(member.report ? 8 : 1);
-  Link& link = links_[member.head.worker];
-  if (!link.client)
-    link.client = std::make_unique<net::RpcClient>(
-        executor_, internal_, net::parse_address(member.head.internal_address).value_or(net::Address{}));
-  if (!link.earlier_release) {
-    const WallTime sent = executor_.wall_now();
-    const auto reported = peer::decode_answer<peer::WorkerHealth>(
-        co_await link.client->call(codec::encode(peer::PeerRequest(request)), time_max));
-    link.earlier_release = !reported && reported.error().kind == ErrorKind::corrupt;
-    if (!reported && !link.earlier_release) seen.silence = reported.error().message;
-    seen.tls_failed = !reported && reported.error().cause == ErrorCause::tls_failed;
-    if (reported && reported->worker != member.head.worker) seen.silence = "another worker has its address";
-    if (reported && seen.silence.empty()) {
-      for (const peer::WorkerFault& fault : reported->faults) seen.faults.push_back({fault.cause, fault.detail});
-      seen.tested = true;
-      seen.clock_ahead = health::clock_ahead(sent, from_unix_ms(reported->clock_ms), executor_.wall_now());
-      seen.leader_silent = milliseconds(reported->leader_silent_ms);
-    }
+  std::unique_ptr<net::RpcClient>& link = links_[member.head.worker];
+  if (!link)
+    link = std::make_unique<net::RpcClient>(executor_, internal_,
+                                            net::parse_address(member.head.internal_address).value_or(net::Address{}));
+  const WallTime sent = executor_.wall_now();
+  const auto reported =
+      peer::decode_answer<peer::WorkerHealth>(co_await link->call(codec::encode(peer::PeerRequest(request)), time_max));
+  if (!reported) seen.silence = reported.error().message;
+  seen.tls_failed = !reported && reported.error().cause == ErrorCause::tls_failed;
+  if (reported && reported->worker != member.head.worker) seen.silence = "another worker has its address";
+  if (reported && seen.silence.empty()) {
+    for (const peer::WorkerFault& fault : reported->faults) seen.faults.push_back({fault.cause, fault.detail});
+    seen.tested = true;
+    seen.clock_ahead = health::clock_ahead(sent, from_unix_ms(reported->clock_ms), executor_.wall_now());
+    seen.leader_silent = milliseconds(reported->leader_silent_ms);
   }
   if (!member.report && seen.silence.empty()) seen.silence = "its report is late";
-  // AskStore always writes, so it is left out where only known faults are wanted.
-  if (!link.earlier_release || request.fresh_ms == std::numeric_limits<std::uint64_t>::max()) co_return;
-  const auto state = peer::decode_answer<peer::StoreState>(
-      co_await link.client->call(codec::encode(peer::PeerRequest(peer::AskStore{})), time_max));
-  // The response of an earlier release has only a text, so the cause must be read from that.
-  if (state && !state->trouble.empty())
-    seen.faults.push_back({state->trouble.contains("lost votes") ? "lost_votes" : "store", state->trouble});
 }
 
 Task<> WorkerProbe::probe(const controller::Fleet& fleet, ledger::peer::AskHealth request, StatusView& view) {

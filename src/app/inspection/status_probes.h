@@ -65,15 +65,11 @@ class WorkerProbe {
   Task<> probe(const controller::Fleet& fleet, ledger::peer::AskHealth request, StatusView& view);
 
  private:
-  struct Link {
-    std::unique_ptr<net::RpcClient> client;
-    bool earlier_release = false;  // it logs an error for every AskHealth, so it gets only one
-  };
   Task<> ask(const controller::FleetMember& member, ledger::peer::AskHealth request, health::WorkerSeen& seen);
 
   Executor& executor_;
   net::Transport& internal_;
-  std::map<ledger::WorkerId, Link> links_;
+  std::map<ledger::WorkerId, std::unique_ptr<net::RpcClient>> links_;
 };
 
 enum class Port { metrics, external };  // the second is reached as by clients, through the environment's proxy

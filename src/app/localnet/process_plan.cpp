@@ -96,8 +96,8 @@ struct Planner {
 
   [[nodiscard]] ProcessPlan worker(std::size_t number) const {
     const std::string name = directory.worker_name(number);
-    Words own = {"--name", name, "--listen", "127.0.0.1:0", "--internal-listen", "127.0.0.1:0"};
-    if (options.program.empty()) own.emplace_back("--accept-rollback-risk");  // earlier releases lack the flag
+    Words own = {
+        "--name", name, "--listen", "127.0.0.1:0", "--internal-listen", "127.0.0.1:0", "--accept-rollback-risk"};
     const Words periods = {"--fee-period-ms",       std::to_string(settings.fee_period_ms),
                            "--flush-delay-ms",      std::to_string(settings.flush_delay_ms),
                            "--checkpoint-every-ms", std::to_string(settings.checkpoint_every_ms)};

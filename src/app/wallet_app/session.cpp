@@ -272,10 +272,6 @@ void warn_of_unsaved_keys(wallet::Wallet& wallet) {
 }
 
 void warn_of_undiscovered(const wallet::Discovery& discovery) {
-  if (discovery.coverage == client::Coverage::unsupported)
-    print_err(
-        "the validators cannot list accounts by key, so accounts that others opened for this wallet or gave to it are "
-        "not discovered; add them with 'zef wallet adopt', or restore with --everywhere\n");
   if (discovery.coverage == client::Coverage::partial)
     print_err(
         "too few validators responded to the search for accounts, so some may be missing; run 'zef wallet sync' "
@@ -292,10 +288,7 @@ void warn_of_undiscovered(const wallet::Discovery& discovery) {
 }
 
 codec::Json discovery_json(const wallet::Discovery& discovery) {
-  const bool partial = discovery.coverage == client::Coverage::partial;
-  return {{"search", discovery.coverage == client::Coverage::complete ? "complete"
-                     : partial                                        ? "partial"
-                                                                      : "unsupported"},
+  return {{"search", discovery.coverage == client::Coverage::complete ? "complete" : "partial"},
           {"left_out", discovery.left_out},
           {"truncated", discovery.truncated}};
 }

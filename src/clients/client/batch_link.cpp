@@ -3,9 +3,7 @@
 #include <fmt/core.h>
 
 #include <deque>
-#include <iterator>
 
-#include "base/parallel.h"
 #include "client/quorum_impl.h"
 
 namespace zef::client {
@@ -13,8 +11,6 @@ namespace {
 
 constexpr std::size_t batch_bytes_max = 1U << 20;
 constexpr std::size_t query_bytes_max = 7U << 19;  // more than any valid proof, and less than a frame
-constexpr std::size_t single_queries_max = 1024;
-constexpr std::size_t single_pages_max = 16;  // a balancer serves four at a time
 
 // The encoding of Query(QueryBatch) with these of its queries.
 Bytes encode_part(const Batch& batch, std::span<const std::size_t> positions) {
@@ -46,21 +42,10 @@ Batch::Batch(ShardId shard_in, std::vector<BatchedQuery> queries_in) : shard(sha
   for (const BatchedQuery& query : queries) encoded.push_back(codec::encode(query));
 }
 
-bool is_unknown_query(const Result<Answer>& answer) {
-  const auto* refused = answer ? std::get_if<Refused>(&*answer) : nullptr;
-  return refused != nullptr && std::holds_alternative<Malformed>(refused->why);
-}
-
 ShardId spread_shard(std::size_t position) {
   constexpr std::size_t stride = 65;  // coprime to the number of shards
   return ShardId(static_cast<std::uint16_t>(position * stride % shard_count));
 }
-
-BatchLink::BatchLink(QuorumDriver& quorum, ValidatorConnection& validator)
-    : quorum_(quorum),
-      validator_(validator),
-      single_queries_(quorum.executor(), single_queries_max),
-      single_pages_(quorum.executor(), single_pages_max) {}
 
 std::unexpected<Error> BatchLink::failure(const Result<Answer>& answer) const {
   const auto* refused = answer ? std::get_if<Refused>(&*answer) : nullptr;
@@ -105,13 +90,8 @@ Task<Result<std::vector<BatchedAnswer>>> BatchLink::ask(const Batch& batch) {
 }
 
 Task<Result<BatchLink::Answers>> BatchLink::ask_part(const Batch& batch, std::vector<std::size_t> positions) {
-  if (!knows_batches_) co_return co_await ask_singly(batch, std::move(positions));
   auto answer = co_await validator_.ask_encoded(std::make_shared<const Bytes>(encode_part(batch, positions)),
                                                 quorum_.options().operation_time_max);
-  if (is_unknown_query(answer)) {
-    knows_batches_ = false;
-    co_return co_await ask_singly(batch, std::move(positions));
-  }
   if (auto* all = answer ? std::get_if<BatchAnswers>(&*answer) : nullptr;
       all && all->answers.size() == positions.size())
     co_return std::move(static_cast<Answers&>(all->answers));
@@ -120,67 +100,12 @@ Task<Result<BatchLink::Answers>> BatchLink::ask_part(const Batch& batch, std::ve
   co_return failure(answer);
 }
 
-Task<Result<BatchLink::Answers>> BatchLink::ask_singly(const Batch& batch, std::vector<std::size_t> positions) {
-  std::vector<std::size_t> starts;  // of the runs about one account
-  for (std::size_t i = 0; i < positions.size(); ++i)
-    if (i == 0 || account_in(batch.queries[positions[i]]) != account_in(batch.queries[positions[i - 1]]))
-      starts.push_back(i);
-  starts.push_back(positions.size());
-  Answers answers(positions.size());
-  Result<void> outcome;
-  co_await in_parallel(quorum_.executor(), starts.size() - 1, batch_queries_max, [&](std::size_t i) {
-    const std::size_t count = starts[i + 1] - starts[i];
-    return ask_in_turn(batch, std::span(positions).subspan(starts[i], count),
-                       std::span(answers).subspan(starts[i], count), outcome);
-  });
-  ZEF_CO_TRY(outcome);
-  co_return answers;
-}
-
-Task<void> BatchLink::ask_in_turn(const Batch& batch, std::span<const std::size_t> positions,
-                                  std::span<BatchedAnswer> answers, Result<void>& outcome) {
-  const bool is_page = std::holds_alternative<AskTestimony>(batch.queries[positions.front()]);
-  const auto pass = co_await (is_page ? single_pages_ : single_queries_).enter(false);
-  for (std::size_t i = 0; i < positions.size() && outcome; ++i) {
-    auto answer = co_await validator_.ask_encoded(
-        std::make_shared<const Bytes>(codec::encode(unbatched(batch.queries[positions[i]]))),
-        quorum_.options().operation_time_max);
-    if (answer)
-      answers[i] = batched(std::move(*answer));
-    else
-      outcome = failure(answer);
-  }
-}
-
 Task<Result<std::vector<Proof>>> BatchLink::read(ShardId shard, std::vector<HistoryCursor> accounts) {
-  if (knows_batches_) {
-    QueryHistories query{shard, {}};
-    query.accounts.assign(accounts.begin(), accounts.end());
-    auto answer = co_await validator_.ask(std::move(query), quorum_.options().answer_time_max);
-    if (auto* page = answer ? std::get_if<Histories>(&*answer) : nullptr) co_return std::move(page->proofs);
-    const auto* refused = answer ? std::get_if<Refused>(&*answer) : nullptr;
-    if (refused == nullptr || !holds_any<Malformed, NotSupportedYet>(refused->why)) co_return failure(answer);
-  }
-  std::vector<std::vector<Proof>> pages(std::min(accounts.size(), single_pages_max));
-  Result<void> outcome;
-  co_await in_parallel(quorum_.executor(), pages.size(), pages.size(),
-                       [&](std::size_t i) { return read_one(accounts[i], pages[i], outcome); });
-  ZEF_CO_TRY(outcome);
-  std::vector<Proof> proofs;
-  for (auto& page : pages) std::ranges::move(page, std::back_inserter(proofs));
-  co_return proofs;
-}
-
-Task<void> BatchLink::read_one(HistoryCursor cursor, std::vector<Proof>& proofs, Result<void>& outcome) {
-  const auto pass = co_await single_pages_.enter(false);
-  if (!outcome) co_return;
-  auto answer =
-      co_await validator_.ask(QueryExecuted{std::move(cursor.account), cursor.from, quorum_.options().page_limit},
-                              quorum_.options().answer_time_max);
-  if (auto* page = answer ? std::get_if<ExecutedPage>(&*answer) : nullptr)
-    proofs = std::move(page->proofs);
-  else
-    outcome = failure(answer);
+  QueryHistories query{shard, {}};
+  query.accounts.assign(accounts.begin(), accounts.end());
+  auto answer = co_await validator_.ask(std::move(query), quorum_.options().answer_time_max);
+  if (auto* page = answer ? std::get_if<Histories>(&*answer) : nullptr) co_return std::move(page->proofs);
+  co_return failure(answer);
 }
 
 std::vector<BatchLink*> BatchLinks::members(Epoch epoch) {

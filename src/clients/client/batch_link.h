@@ -1,12 +1,10 @@
-// Queries about many accounts of one shard, for catch-ups and sweeps. A validator of an earlier release is sent the
-// same queries singly. Responses are not verified here.
+// Queries about many accounts of one shard, for catch-ups and sweeps. Responses are not verified here.
 //
 // Thread rule: the executor's thread. The driver and the connections outlive the links, and the links their tasks.
 #pragma once
 
 #include <map>
 
-#include "client/priority_semaphore.h"
 #include "client/quorum_driver.h"
 
 namespace zef::client {
@@ -21,7 +19,7 @@ class HistorySource {
 
 using OnAvoided = std::function<void(const HistorySource&, const std::string& why)>;
 
-// How long to wait for a quorum's responses to a batch. A validator of an earlier release can take minutes.
+// How long to wait for a quorum's responses to a batch. An overloaded validator can take minutes.
 inline constexpr Duration batch_time_max = std::chrono::minutes(10);
 
 // Any number of queries, encoded once for all validators.
@@ -32,15 +30,12 @@ struct Batch {
   std::vector<Bytes> encoded;
 };
 
-// Whether the response shows a release that does not know the query.
-[[nodiscard]] bool is_unknown_query(const Result<Answer>& answer);
-
 // The shards in an order in which successive ones lie far apart, and so belong to different workers.
 [[nodiscard]] ShardId spread_shard(std::size_t position);
 
 class BatchLink final : public HistorySource {
  public:
-  BatchLink(QuorumDriver& quorum, ValidatorConnection& validator);
+  BatchLink(QuorumDriver& quorum, ValidatorConnection& validator) : quorum_(quorum), validator_(validator) {}
 
   [[nodiscard]] ValidatorConnection& validator() const { return validator_; }
   // One response for each query. Waits out an overload for as long as the validator makes progress. The batch must
@@ -57,19 +52,12 @@ class BatchLink final : public HistorySource {
  private:
   using Answers = std::vector<BatchedAnswer>;
   Task<Result<Answers>> ask_part(const Batch& batch, std::vector<std::size_t> positions);
-  Task<Result<Answers>> ask_singly(const Batch& batch, std::vector<std::size_t> positions);
-  Task<void> ask_in_turn(const Batch& batch, std::span<const std::size_t> positions, std::span<BatchedAnswer> answers,
-                         Result<void>& outcome);
-  Task<void> read_one(HistoryCursor cursor, std::vector<Proof>& proofs, Result<void>& outcome);
   [[nodiscard]] std::unexpected<Error> failure(const Result<Answer>& answer) const;
 
   QuorumDriver& quorum_;
   ValidatorConnection& validator_;
   crypto::RootCache roots_{256};
-  bool knows_batches_ = true;
   MonotonicTime progressed_{};
-  PrioritySemaphore single_queries_;
-  PrioritySemaphore single_pages_;
 };
 
 // One link for each connection.

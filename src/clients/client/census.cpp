@@ -4,7 +4,6 @@
 #include <map>
 
 #include "base/parallel.h"
-#include "client/batch_link.h"
 
 namespace zef::client {
 namespace {
@@ -27,7 +26,6 @@ struct Taking {
   Weight finished = 0;
   Weight ended = 0;  // with those that failed
   std::optional<MonotonicTime> end{};
-  std::set<const ValidatorConnection*> earlier_releases{};
 };
 
 // Whether the page is sorted, within the shard, and advances. Otherwise a validator could send pages endlessly.
@@ -39,28 +37,6 @@ bool go_on(const ListingPage& page, ShardId shard, const std::optional<Uid>& aft
   return std::ranges::all_of(page.accounts, fits) && std::ranges::is_sorted(page.accounts, std::ranges::less_equal());
 }
 
-// Empty if there was no page in time.
-Task<std::optional<ListingPage>> ask_page(Taking& taking, ValidatorConnection& validator, QueryListing query,
-                                          Duration timeout) {
-  if (!taking.earlier_releases.contains(&validator)) {
-    auto answer = co_await validator.ask(query, timeout);
-    if (auto* page = answer ? std::get_if<ListingPage>(&*answer) : nullptr) co_return std::move(*page);
-    if (!is_unknown_query(answer)) co_return std::nullopt;
-    taking.earlier_releases.insert(&validator);
-  }
-  if (query.listing == list_active) co_return std::nullopt;
-  auto answer =
-      co_await validator.ask(query.listing == list_bound ? Query(QueryBound{query.shard, query.epoch, query.after})
-                                                         : Query(QueryBehind{query.shard, query.epoch, query.after}),
-                             timeout);
-  if (query.listing == list_bound && is_unknown_query(answer)) co_return ListingPage{};  // a release without that list
-  auto* behind = answer ? std::get_if<Behind>(&*answer) : nullptr;
-  if (behind == nullptr) co_return std::nullopt;
-  ListingPage page{std::move(behind->accounts), {}};
-  if (behind->more && !page.accounts.empty()) page.more_after = page.accounts.back();
-  co_return page;
-}
-
 // Each attempt waits longer, as the validator may be busy, or may have to read a large table.
 Task<void> list_shard(Taking& taking, ValidatorConnection& validator, ShardId shard, std::vector<Uid>& its,
                       bool& silent) {
@@ -68,7 +44,8 @@ Task<void> list_shard(Taking& taking, ValidatorConnection& validator, ShardId sh
   std::optional<Uid> after;
   for (int attempt = 0; !silent;) {
     const Duration timeout = taking.quorum.options().query_time_max * (attempt + 1) / attempts_max;
-    const auto page = co_await ask_page(taking, validator, {shard, taking.listing, taking.epoch, after}, timeout);
+    const auto answer = co_await validator.ask(QueryListing{shard, taking.listing, taking.epoch, after}, timeout);
+    const auto* page = answer ? std::get_if<ListingPage>(&*answer) : nullptr;
     const bool late = taking.end && executor.now() > *taking.end;
     if (late || (page && !go_on(*page, shard, after))) silent = true;
     if (silent) co_return;

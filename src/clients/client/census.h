@@ -27,7 +27,7 @@ inline constexpr std::uint64_t census_accounts_max = 50'000;
 
 // Lists the open accounts in epochs below `before`. A validator still listing long after a quorum counts as silent.
 [[nodiscard]] Task<Census> take_census(QuorumDriver& quorum, Epoch before, CensusScope scope = {});
-// Those of them that are in memory or have an open vote. A validator of an earlier release counts as silent.
+// Those of them that are in memory or have an open vote.
 [[nodiscard]] Task<Census> take_census_of_active(QuorumDriver& quorum, CensusScope scope);
 // The sizes of the lists of take_census(), in constant memory.
 [[nodiscard]] Task<std::vector<std::optional<std::uint64_t>>> count_accounts(QuorumDriver& quorum, Epoch before);
@@ -35,7 +35,7 @@ inline constexpr std::uint64_t census_accounts_max = 50'000;
 // The members of the previous committee that have no seat in the newest.
 [[nodiscard]] std::vector<ValidatorConnection*> outgoing_members(QuorumDriver& quorum);
 // Accounts with a bound (E5) or a disclosed order (E12) in the newest epoch. The lists of members that have just left
-// follow those of the committee. A validator of an earlier release may list none.
+// follow those of the committee.
 [[nodiscard]] Task<Census> take_census_of_bound(QuorumDriver& quorum, CensusScope scope = {});
 
 // As take_census(), for one validator, which need not be a member. Returns nothing if it does not respond.

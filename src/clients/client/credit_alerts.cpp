@@ -28,7 +28,7 @@ Task<void> CreditAlerts::poll(Uid account, std::size_t validator, std::uint64_t 
     const auto query = std::make_shared<const Bytes>(codec::encode(Query(AwaitReceived{account, from})));
     const auto answer = co_await members_.validator(validator).ask_encoded(query, quorum_.options().answer_time_max);
     const auto* page = answer ? std::get_if<ReceivedPage>(&*answer) : nullptr;
-    Duration gap = page != nullptr ? idle_poll_gap : delays.take();  // an earlier release refuses the query
+    Duration gap = page != nullptr ? idle_poll_gap : delays.take();
     if (page != nullptr) delays.reset();
     if (page != nullptr && std::exchange(from, page->total) < page->total) {
       note(account, validator, *page);

@@ -77,9 +77,7 @@ Task<bool> ask_epochs(QuorumDriver::Impl& driver, ValidatorConnection& validator
       validator.set_knows(Epoch(from.value() - 1 + known->decisions.size()));
     driver.follow();  // even if the caller has stopped waiting
   }
-  // A release without epochs returns Malformed. Other refusals reveal nothing about epochs.
-  const auto* refused = std::get_if<Refused>(&*answer);
-  co_return refused == nullptr || std::holds_alternative<Malformed>(refused->why);
+  co_return !std::holds_alternative<Refused>(*answer);  // a refusal reveals nothing about epochs
 }
 
 }  // namespace
@@ -211,7 +209,7 @@ Task<CatchUpResult> QuorumDriver::Impl::move_account(ValidatorConnection& valida
 }
 
 // Whether the account would be bound to a pair, although an offline member could rule out one or both. Narrowing (E12)
-// may come too late: validators of an earlier release do not narrow, and the old committee may stop.
+// may come too late, because the old committee may stop.
 Task<bool> QuorumDriver::Impl::is_undecided(std::shared_ptr<StandingsQuery> query) {
   std::vector<SignedStanding> shown;
   std::set<Hash> pending;

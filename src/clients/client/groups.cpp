@@ -4,64 +4,11 @@
 
 #include <algorithm>
 
-#include "base/parallel.h"
 #include "client/quorum_impl.h"
 #include "client/tags.h"
-#include "net/flow.h"
 #include "protocol/request_rules.h"
 
 namespace zef::client {
-
-// ---- support
-
-namespace {
-
-Task<GroupSupport> probe_seat(QuorumDriver& quorum, ValidatorConnection& validator, Uid account) {
-  using State = GroupSupport::State;
-  const auto answer = co_await validator.ask(SubmitOrder{group_probe(account)}, quorum.options().answer_time_max);
-  if (!answer) co_return GroupSupport{State::unknown, fmt::format("does not respond ({})", answer.error().message)};
-  const auto* refused = std::get_if<Refused>(&*answer);
-  if (refused == nullptr) co_return GroupSupport{State::no, "accepts an unsigned order"};
-  if (std::holds_alternative<Malformed>(refused->why))
-    co_return GroupSupport{State::no, "runs a release without shared accounts"};
-  if (std::holds_alternative<NotSupportedYet>(refused->why))
-    co_return GroupSupport{State::no, "has not raised its store to format 4 yet"};
-  if (!is_transient(refused->why)) co_return GroupSupport{State::yes, ""};
-  co_return GroupSupport{State::unknown, "is overloaded or unavailable"};
-}
-
-}  // namespace
-
-Task<std::vector<GroupSupport>> ask_group_support(QuorumDriver& quorum, std::vector<ValidatorConnection*> seats,
-                                                  Uid account) {
-  std::vector<std::optional<GroupSupport>> answers(seats.size());
-  co_await in_parallel(quorum.executor(), seats.size(), seats.size(), [&](std::size_t i) {
-    return net::detail::keep_result(probe_seat(quorum, *seats[i], account), answers[i]);
-  });
-  std::vector<GroupSupport> support;
-  for (std::optional<GroupSupport>& one : answers) support.push_back(std::move(one.value()));
-  co_return support;
-}
-
-Task<Outcome<void>> check_group_support(QuorumDriver& quorum, Uid account) {
-  (void)co_await quorum.learn_epochs(quorum.options().query_time_max);
-  std::vector<ValidatorConnection*> seats;
-  for (std::size_t i = 0; i < quorum.size(); ++i)
-    if (quorum.validator(i).weight() > 0) seats.push_back(&quorum.validator(i));
-  const auto support = co_await ask_group_support(quorum, seats, std::move(account));
-  std::string reasons;
-  bool refused = false;
-  for (std::size_t i = 0; i < seats.size(); ++i) {
-    if (support[i].state == GroupSupport::State::yes) continue;
-    refused |= support[i].state == GroupSupport::State::no;
-    reasons += fmt::format("{}{} {}", reasons.empty() ? "" : ", ", seats[i]->info().name, support[i].why);
-  }
-  if (reasons.empty()) co_return Outcome<void>{};
-  co_return failed(refused ? FailureKind::invalid : FailureKind::unavailable,
-                   fmt::format("sharing an account needs the support of every validator, but {}; nothing was signed, "
-                               "try again {}",
-                               reasons, refused ? "after the upgrade" : "when all validators respond"));
-}
 
 // ---- descriptions
 

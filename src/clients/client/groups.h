@@ -1,5 +1,5 @@
-// What a client needs for shared accounts besides an AccountDriver: whether validators support them, where a group is
-// described on the ledger, and the checks of a request that another member has drafted.
+// What a client needs for shared accounts besides an AccountDriver: where a group is described on the ledger, and the
+// checks of a request that another member has drafted.
 //
 // Thread rule: the executor's thread. Drivers and connections outlive the tasks.
 #pragma once
@@ -9,19 +9,6 @@
 #include "client/account_driver.h"
 
 namespace zef::client {
-
-// ---- support (S5)
-
-struct GroupSupport {
-  enum class State { yes, no, unknown };
-  State state = State::unknown;
-  std::string why;  // unless `yes`: a clause whose subject is the validator
-};
-// Asks each seat, in the committee or not, with an unsigned order that changes nothing. The responses are not signed.
-[[nodiscard]] Task<std::vector<GroupSupport>> ask_group_support(QuorumDriver& quorum,
-                                                                std::vector<ValidatorConnection*> seats, Uid account);
-// Succeeds if every seat of the newest epoch supports shared accounts. invalid: one does not. unavailable: one is silent.
-[[nodiscard]] Task<Outcome<void>> check_group_support(QuorumDriver& quorum, Uid account);
 
 // ---- descriptions
 

@@ -1,4 +1,4 @@
-// Catch-ups and sweeps in batches, among accounts with a history and peers that lie, stall or are of an earlier release.
+// Catch-ups and sweeps in batches, among accounts with a history and peers that lie, stall or refuse.
 #include "client/history_upload.h"
 
 #include <gmock/gmock.h>
@@ -216,7 +216,6 @@ TEST_F(UsedAccounts, a_source_with_useless_proofs_is_not_asked_once_for_each_acc
     goal.known = std::get<SignedAccountState>(*net[3].answer(QueryAccount{goal.account, {}}));
   BatchLinks links(*driver);
   HistoryUpload upload(links, driver->validator(3), {}, {&forger});
-  net[3].set_early(true);  // takes accounts of any shard
   ASSERT_TRUE(net.run(upload.upload(ShardId(0), goals)));
   EXPECT_EQ(forger.reads, 2U);
   EXPECT_EQ(goals.back().unanswered.size(), 1U);
@@ -255,9 +254,9 @@ TEST_F(UsedAccounts, the_committee_supplies_what_a_preferred_source_lacks) {
   EXPECT_GT(stale.reads, used / 2);
 }
 
-TEST_F(UsedAccounts, peers_and_newcomers_of_an_earlier_release_get_single_queries) {
+TEST_F(UsedAccounts, a_catch_up_reads_past_members_that_refuse_pages_of_history) {
   (void)net.change({3});
-  for (const auto& validator : net.validators) validator->set_early(true);
+  for (const std::size_t i : {0, 1}) net[i].refuse<QueryHistories>(NotSupportedYet{});
   expect_level(catch_up(3));
 }
 

@@ -87,9 +87,9 @@ TEST_F(InstanceEnding, a_validator_that_was_left_many_rounds_behind_catches_up_a
   EXPECT_EQ(round_at(2), Round(603));
 }
 
-TEST_F(InstanceEnding, validators_of_an_earlier_release_catch_up_by_timeouts) {
+TEST_F(InstanceEnding, validators_catch_up_by_timeouts_if_the_certificate_of_the_round_is_lost) {
   for (const std::size_t i : {0, 1}) {
-    net[i].set_early(true);
+    net[i].refuse<QueryTimeout>(NotFound{});
     (void)net[i].answer(swap.show(swap.timeout(Round(2))));
   }
   withhold_votes();

@@ -40,7 +40,7 @@ struct Drive {
   Duration grace;  // how long to wait for further responses after a quorum
   Weight answered = 0;
   std::string missing;  // why there is no decision yet
-  bool ends = false;    // by a member, which proposes in every round: earlier releases accept it in each (E9)
+  bool ends = false;    // by a member, which proposes in every round, as E9 decides whose proposal counts
 };
 
 struct InstanceDriver::Impl {

@@ -249,7 +249,7 @@ Task<void> InstanceDriver::Impl::synchronise_rounds(std::shared_ptr<Drive> drive
     first_open = std::uint64_t{timeout->round.value()} + 1;
   }
   if (highest) co_await spread_timeout(drive, std::move(*highest));
-  // Validators lose that certificate in a restart, and earlier releases do not keep it.
+  // Validators lose that certificate in a restart.
   for (const Round round : reported_rounds(view))
     if (round.value() >= first_open && round < view.round(network) &&
         co_await end_round(drive, round) == Duration::zero())

@@ -99,9 +99,9 @@ TEST_F(Latency, a_recipient_knows_two_round_trips_after_the_certificate) {
   EXPECT_EQ((net.executor.now() - certified) / trip, 2);
 }
 
-TEST_F(Latency, one_validator_causes_no_alert_and_earlier_releases_are_polled) {
+TEST_F(Latency, one_validator_causes_no_alert_and_those_that_refuse_to_wait_are_polled) {
   ASSERT_TRUE(net.run(arrivals.next()));
-  for (std::size_t i = 1; i < 4; ++i) net[i].set_early(true);
+  for (std::size_t i = 1; i < 4; ++i) net[i].refuse<AwaitReceived>(Malformed{});
   ASSERT_TRUE(net.run(payer->run(five)));
   EXPECT_FALSE(net.run(arrivals.wait(10 * trip)));
   EXPECT_EQ(net.run(arrivals.next())->size(), 1U);

@@ -223,18 +223,6 @@ TEST_F(Members, never_move_to_a_validator_without_groups_past_a_request_that_may
   EXPECT_EQ(net.run(quorum->migrate_to_newest(shared)).value(), 3U);
 }
 
-TEST_F(Members, need_the_support_of_every_seat) {
-  EXPECT_TRUE(net.run(check_group_support(*quorum, shared)));
-  net.set_away(2, true);
-  EXPECT_EQ(net.run(check_group_support(*quorum, shared)).error().kind, FailureKind::unavailable);
-  LocalNetwork mixed;
-  mixed[1].set_early(true);
-  const auto driver = mixed.driver();
-  const Failure refused = mixed.run(check_group_support(*driver, shared)).error();
-  EXPECT_EQ(refused.kind, FailureKind::invalid);
-  EXPECT_TRUE(refused.message.contains(driver->validator(1).info().name)) << refused.message;
-}
-
 TEST_F(Members, find_the_description_in_the_history) {
   share(2);
   EXPECT_EQ(net.run(find_owning_group(*quorum, shared, SequenceNumber(2), group_key(group))).value(), group);

@@ -21,9 +21,8 @@ struct OwnedList {
   ValidatorConnection* validator = nullptr;
   std::map<Uid, std::uint8_t> accounts{};  // with their magnitudes
   std::set<PublicKey> truncated{};
-  bool finished = false;     // every page has arrived
-  bool unsupported = false;  // the validator does not know the query
-  bool unchecked = false;    // one of its hints could not be checked
+  bool finished = false;   // every page has arrived
+  bool unchecked = false;  // one of its hints could not be checked
   std::size_t false_hints = 0;
 };
 
@@ -53,10 +52,8 @@ class OwnerSearch {
     for (const PublicKey& owner : owners_)
       if (weight_if([&](const OwnedList& it) { return it.truncated.contains(owner); }) > committee_.faulty_max())
         result.truncated.push_back(owner);
-    if (weight_if([](const OwnedList& it) { return it.unsupported; }) > committee_.faulty_max())
-      result.coverage = Coverage::unsupported;
-    else if (weight_if([](const OwnedList& it) { return it.finished && !it.unchecked; }) < committee_.quorum())
-      result.coverage = std::max(result.coverage, Coverage::partial);
+    if (weight_if([](const OwnedList& it) { return it.finished && !it.unchecked; }) < committee_.quorum())
+      result.coverage = Coverage::partial;
     co_return std::ranges::any_of(lists_, &OwnedList::finished);
   }
 
@@ -104,14 +101,12 @@ class OwnerSearch {
     co_return true;
   }
 
-  Task<std::optional<OwnedPages>> ask(OwnedList& list, const QueryOwned& query) {
+  Task<std::optional<OwnedPages>> ask(const OwnedList& list, const QueryOwned& query) {
     auto answer = co_await list.validator->ask(query, quorum_.options().busy_time_max);
     if (!answer) co_return std::nullopt;
     if (auto* pages = std::get_if<OwnedPages>(&*answer);
         pages != nullptr && pages->shards == shard_count && has_shape_for(query, *pages))
       co_return std::move(*pages);
-    const auto* refused = std::get_if<Refused>(&*answer);
-    list.unsupported = refused != nullptr && std::holds_alternative<Malformed>(refused->why);
     co_return std::nullopt;
   }
 
@@ -167,7 +162,7 @@ Task<Outcome<OwnedAccounts>> find_owned_accounts(QuorumDriver& quorum, std::vect
   static_cast<void>(co_await quorum.learn_epochs(quorum.options().query_time_max));
   bool reachable = true;
   const auto search = [](OwnerSearch one, OwnedAccounts& found, bool& listed) -> Task<void> {
-    if (listed && !co_await one.run(found) && found.coverage != Coverage::unsupported) listed = false;
+    if (listed && !co_await one.run(found)) listed = false;
   };
   const std::size_t searches = (owners.size() + owners_per_query_max - 1) / owners_per_query_max;
   co_await in_parallel(quorum.executor(), searches, searches_at_once, [&](std::size_t i) {

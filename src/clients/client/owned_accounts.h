@@ -16,9 +16,8 @@
 namespace zef::client {
 
 enum class Coverage {
-  complete,     // The lists of a quorum were checked, so every account that a quorum has opened was found.
-  partial,      // Too few validators responded. A retry may find more accounts.
-  unsupported,  // Validators with more than f of the weight run a release without this query.
+  complete,  // The lists of a quorum were checked, so every account that a quorum has opened was found.
+  partial,   // Too few validators responded. A retry may find more accounts.
 };
 
 struct OwnedAccounts {
@@ -29,7 +28,7 @@ struct OwnedAccounts {
 
 // Returns the accounts of any number of keys. It sends each validator one query per 32 keys, and more if a key has many
 // accounts. It reads at most `accounts_max` accounts per key from each validator's list. Fails with `unavailable` if no
-// validator delivers a list, except that old releases yield Coverage::unsupported instead.
+// validator delivers a list.
 [[nodiscard]] Task<Outcome<OwnedAccounts>> find_owned_accounts(QuorumDriver& quorum, std::vector<PublicKey> owners,
                                                                std::size_t accounts_max = 1024);
 

@@ -96,17 +96,14 @@ TEST_F(OwnedAccountsTest, unsolicited_accounts_hide_neither_a_funded_one_nor_tho
   EXPECT_TRUE(all.truncated.empty());
 }
 
-TEST_F(OwnedAccountsTest, reports_validators_of_an_earlier_release) {
+TEST_F(OwnedAccountsTest, a_validator_that_refuses_the_query_counts_as_silent) {
   const Uid account = open(5);
-  net[0].set_early(true);
+  net[0].refuse<QueryOwned>(Malformed{});
   EXPECT_EQ(find(keys(1)).coverage, Coverage::complete);
-  net[1].set_early(true);
+  net[1].refuse<QueryOwned>(Malformed{});
   const OwnedAccounts found = find(keys(1));
   EXPECT_EQ(uids(found), std::vector{account});
-  EXPECT_EQ(found.coverage, Coverage::unsupported);
-  net[2].set_early(true);
-  net[3].set_early(true);
-  EXPECT_EQ(find(keys(1)).coverage, Coverage::unsupported);
+  EXPECT_EQ(found.coverage, Coverage::partial);
 }
 
 TEST_F(OwnedAccountsTest, without_a_quorum_an_empty_result_is_not_called_complete) {

@@ -15,8 +15,7 @@ Balance owner_change_fee(const Network& network, const Uid& account) {
 
 std::vector<AccountSummary> select_accounts(const Network& network, OwnedAccounts owned, AccountsPerKey& held,
                                             std::size_t dust_max, Discovery& discovery) {
-  if (discovery.coverage != Coverage::partial && owned.coverage != Coverage::complete)
-    discovery.coverage = owned.coverage;
+  if (owned.coverage == Coverage::partial) discovery.coverage = Coverage::partial;
   discovery.truncated |= !owned.truncated.empty();
   std::vector<AccountSummary> selected;
   for (AccountSummary& one : owned.accounts) {
@@ -50,7 +49,7 @@ Task<Outcome<Discovery>> Wallet::Impl::discover(std::size_t dust_max, KeyNumber 
     for (const RetiredKeys& old : *retired)
       std::ranges::copy(old.search.nearest_keys(keys_ahead), std::back_inserter(keys));
     std::erase_if(keys, [&](const PublicKey& key) { return !queried.insert(key).second; });
-    if (keys.empty() || discovery.coverage == Coverage::unsupported) co_return discovery;
+    if (keys.empty()) co_return discovery;
 
     ZEF_CO_TRY_ASSIGN(auto& owned, co_await find_owned_accounts(*quorum, std::move(keys), listed_max(dust_max)));
     ZEF_CO_TRY_ASSIGN(const auto& accounts, or_storage(file->accounts()));

@@ -60,8 +60,8 @@ TEST_F(Discovering, finds_what_a_copy_swapped_for_without_an_owner_index) {
   const Uid swap = propose_and_lock();
   ASSERT_TRUE(net.run(bob->accept(swap, c)));
   ASSERT_TRUE(net.run(alice->drive(swap, DesiredDecision::confirm, std::chrono::seconds(60)))->finished);
-  for (const auto& validator : net.validators) validator->set_early(true);
-  EXPECT_EQ(net.run(desktop->discover())->coverage, Coverage::unsupported);
+  for (const auto& validator : net.validators) validator->refuse<QueryOwned>(Malformed{});
+  EXPECT_EQ(net.run(desktop->discover()).error().kind, FailureKind::unavailable);
   EXPECT_EQ(net.run(desktop->sync(a))->found, std::vector{c});
   EXPECT_TRUE(net.run(desktop->transfer(c, to(a, 10))));
 }

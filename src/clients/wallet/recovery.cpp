@@ -59,8 +59,10 @@ class Walk {
   // The accounts of the keys that were not queried yet. Their histories are not read: what they opened is listed too.
   Task<Outcome<void>> query_owners() {
     std::vector<PublicKey> keys = search_.keys(std::exchange(queried_, search_.end()));
-    if (++queries_ > discovery_rounds_max) discovery_.coverage = Coverage::partial;
-    if (discovery_.coverage == Coverage::unsupported || queries_ > discovery_rounds_max) co_return Outcome<void>{};
+    if (++queries_ > discovery_rounds_max) {
+      discovery_.coverage = Coverage::partial;
+      co_return Outcome<void>{};
+    }
     const std::size_t dust_max = options_.all ? all_accounts_max : dust_accounts_max;
     ZEF_CO_TRY_ASSIGN(auto& owned, co_await find_owned_accounts(quorum_, std::move(keys), listed_max(dust_max)));
     std::erase_if(owned.accounts, [this](const AccountSummary& one) { return found_.contains(one.account); });

@@ -3,7 +3,7 @@
 // It begins with the genesis accounts whose keys follow from the phrase, and walks through certified histories: of
 // every account that belongs to the phrase or once did, each account that it opened for a key of the phrase, and each
 // that came to such a key by a swap. The validators' owner indexes add the accounts that others opened for the phrase or
-// gave to it. Validators of earlier releases have no index: there, such accounts must be named, or all accounts searched.
+// gave to it. An account that the index omits must be named, or all accounts searched.
 // No index lists the shared accounts of a member, so those that the walk does not reach must be named too.
 //
 // Thread rule: the executor's thread.

@@ -160,11 +160,17 @@ TEST_F(Recovering, finds_what_others_opened_or_gave) {
   EXPECT_EQ(found.coverage, Coverage::complete);
 }
 
-TEST_F(Recovering, without_an_owner_index_finds_gifts_where_it_is_told_to_look) {
+TEST_F(Recovering, finds_gifts_that_the_owner_index_omits_where_it_is_told_to_look) {
   const Uid opened = must_open(bob, c, alice->make_key().value());
   ASSERT_TRUE(net.run(alice->give(b, *alice->make_key())));
-  for (const auto& validator : net.validators) validator->set_early(true);
-  EXPECT_EQ(recover_all(alice, {}).coverage, Coverage::unsupported);
+  for (const auto& validator : net.validators)
+    validator->intercept([](const Query& query) -> std::optional<Answer> {
+      const auto* owned = std::get_if<QueryOwned>(&query);
+      if (owned == nullptr) return std::nullopt;
+      OwnedPages none{.pages = {}, .shards = shard_count};
+      none.pages.resize(owned->owners.size());
+      return none;
+    });
   EXPECT_THAT(uids_of(recover_all(alice, {})), IsEmpty());
   const Uid nowhere = Uid::genesis(77);
   const Recovery named = recover_all(alice, {.accounts = {opened, nowhere}});

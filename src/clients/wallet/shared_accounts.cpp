@@ -69,7 +69,6 @@ Task<Outcome<std::vector<Step>>> SharedAccounts::plan(Uid account, Group group, 
   if (!view.held() && !view.watched && !stays)
     co_return failed(FailureKind::not_owner,
                      fmt::format("account {} belongs to a key that is not in this wallet", account.text()));
-  if (!view.group && !stays) ZEF_CO_TRY(co_await check_group_support(quorum, account));
   ZEF_CO_TRY_ASSIGN(const auto& described,
                     co_await (stays ? find_owning_group(quorum, account, found.next, owner)
                                     : find_description(quorum, account, found.next, owner, recent_pages)));

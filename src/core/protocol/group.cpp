@@ -159,16 +159,6 @@ bool is_authorised(const NetworkId& network, crypto::RootCache& cache, const Req
   return check_group(group).has_value();
 }
 
-RequestOrder group_probe(const Uid& account) {
-  // The zero key is not usable, so it owns no account.
-  return {.request = {.epoch = first_epoch, .account = account, .operation = Skip{}},
-          .owner = {},
-          .signature = zero_signature(),
-          .proof = {},
-          .approved = Approvals{.group = {.threshold = 1, .keys = {PublicKey{}, PublicKey{}}, .salt = 0},
-                                .approvals = {MemberApproval{}}}};
-}
-
 bool has_approvals(const Standing& standing) {
   return std::ranges::any_of(standing.pending, [](const RequestOrder& order) { return order.approved.has_value(); });
 }

@@ -46,10 +46,6 @@ namespace zef::protocol {
 // InvalidSignature unless exactly `threshold` members are listed, in increasing order.
 [[nodiscard]] RuleResult<> check_approvals_form(const PublicKey& owner, const Approvals& approved);
 
-// An unsigned group order that no validator votes for or stores. A validator without shared accounts refuses it with
-// Malformed or NotSupportedYet (S5). Any other returns InvalidOwner, InactiveAccount, AccountClosed or WrongEpoch.
-[[nodiscard]] RequestOrder group_probe(const Uid& account);
-
 // Whether the standing names a group order, and so is refused by validators without shared accounts (S5).
 [[nodiscard]] bool has_approvals(const Standing& standing);
 

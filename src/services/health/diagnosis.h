@@ -27,7 +27,7 @@ struct WorkerSeen {
   std::string silence{};    // why it does not respond; empty: it responds
   bool tls_failed = false;  // it does not respond because one side rejects the other's TLS certificate
   std::vector<ReportedFault> faults{};
-  // A worker of an earlier release reports none of these.
+  // A silent worker, and `zef validator`, report none of these.
   bool tested = false;                      // it can test its key
   std::optional<Duration> clock_ahead{};    // of this machine's clock, at least; negative: behind
   std::optional<Duration> leader_silent{};  // since the leading controller last contacted it

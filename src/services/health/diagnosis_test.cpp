@@ -132,7 +132,7 @@ TEST_F(Diagnosis, does_not_believe_the_name_that_a_dead_controller_left) {
   EXPECT_THAT(status(), IsEmpty());
   seen.workers[1].leader_silent = 1min;
   EXPECT_THAT(status(), ElementsAre("warning no_controller"));
-  seen.lease.responds = true;  // a controller of an earlier release
+  seen.lease.responds = true;  // a controller that has not contacted the workers
   EXPECT_THAT(doctor(), IsEmpty());
   seen.lease.responds = false;
   EXPECT_THAT(doctor(), ElementsAre("failure no_controller"));

@@ -112,10 +112,10 @@ TEST_F(Drafts, refuse_the_address_of_another_member) {
   EXPECT_EQ(draft({.address = {name(0) + "=b:1", name(1) + "=a:1"}}), "");
 }
 
-TEST_F(Drafts, warn_of_a_seat_that_only_http_reaches) {
+TEST_F(Drafts, accept_a_seat_that_only_http_reaches) {
   EXPECT_THAT(hazards_of(net.network(), now), IsEmpty());
   ASSERT_EQ(draft({.address = {name(1) + "=https://b.example"}}), "");
-  EXPECT_THAT(hazards_of(net.network(), next), ElementsAre(HasSubstr("only the HTTP address https://b.example")));
+  EXPECT_THAT(hazards_of(net.network(), next), IsEmpty());
 }
 
 TEST_F(Drafts, warn_of_a_member_whose_weight_exceeds_f) {

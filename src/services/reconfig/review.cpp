@@ -5,7 +5,6 @@
 #include <algorithm>
 
 #include "costs/fee_plan.h"
-#include "net/http_address.h"
 #include "protocol/vacant_seats.h"
 
 namespace zef::reconfig {
@@ -106,10 +105,8 @@ std::vector<std::string> differences(const protocol::NewEpoch& now, const protoc
 std::vector<std::string> hazards_of(const protocol::Network& newest, const protocol::NewEpoch& next) {
   std::vector<std::string> lines;
   warn_of_heavy_members(next, lines);
-  unsigned __int128 staying = 0;
   for (const protocol::Seat& seat : next.seats) {
     const protocol::ValidatorInfo& validator = seat.validator;
-    if (newest.committee.is_member(validator.public_key)) staying += validator.weight;
     if (protocol::earns_without_weight(next, seat))
       lines.push_back(
           fmt::format("{} has no weight, but its account {} would receive a share of every fee; draft the proposal "
@@ -120,17 +117,7 @@ std::vector<std::string> hazards_of(const protocol::Network& newest, const proto
           fmt::format("{} rejoins with a retired key. The key may have leaked, and the validator's store has missed "
                       "every sweep since it left: use a new key and an empty store",
                       validator.name));
-    if (validator.weight > 0 && net::is_http(seat.address))
-      lines.push_back(
-          fmt::format("{} has only the HTTP address {}, so wallets of earlier releases will count it as offline: give "
-                      "it a TCP address, if necessary through a relay (docs/operate/scale-to-zero.md)",
-                      validator.name, seat.address));
   }
-  // Clients count what accounts received by validators that know the history.
-  if (staying <= newest.committee.faulty_max())
-    lines.emplace_back(
-        "so few validators remain that shops running older releases may miss payments: upgrade and start those shops "
-        "first, or replace the other validators in a later epoch");
   return lines;
 }
 

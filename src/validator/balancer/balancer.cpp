@@ -374,13 +374,11 @@ struct Balancer::State {
     }
     std::vector<Result<Bytes>> responses(shards.size(), fail(ErrorKind::unavailable, "no worker"));
     co_await in_parallel(executor, shards.size(), shards.size(),
-                         [&](std::size_t i) { return call_owner(shards[i], calls[i], body, responses[i]); });
+                         [&](std::size_t i) { return call_owner(shards[i], calls[i], responses[i]); });
     co_return combine_responses(body, responses);
   }
-  Task<> call_owner(ShardId shard, const Bytes& call, const Bytes& query, Result<Bytes>& response) {
+  Task<> call_owner(ShardId shard, const Bytes& call, Result<Bytes>& response) {
     if (Worker* worker = worker_of(shard)) response = co_await worker->client->call(call, options.answer_time_max);
-    if (call != query && response && is_malformed(*response))  // a worker of an earlier release
-      co_await call_owner(shard, query, query, response);
   }
 
   // Updates admission, and refreshes the map if a worker is silent. A stalled worker keeps its connections open, so

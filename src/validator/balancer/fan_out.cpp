@@ -15,7 +15,7 @@ std::optional<Bytes> combine_responses(ByteView query, std::span<const Result<By
   OwnedPages pages;
   for (const Result<Bytes>& response : responses) {
     if (!response) return std::nullopt;
-    // The client must learn at once of a blocked shard, or that a worker of an earlier release refuses as Malformed.
+    // The client must learn at once of a blocked shard, or of a query that a worker refuses.
     if ((owned != nullptr || !is_overloaded(*response)) && is_refusal(*response) && !asks_for_another_try(*response))
       return *response;
     auto answer = codec::decode<Answer>(*response);

@@ -23,7 +23,7 @@ TEST(FanOut, owned_pages_count_only_if_every_shard_was_searched_once) {
   EXPECT_EQ(combined_with_half(codec::encode(Answer(Refused{Unavailable{"starting"}}))), std::nullopt);
 }
 
-TEST(FanOut, the_refusal_of_an_older_worker_reaches_the_client) {
+TEST(FanOut, the_refusal_of_one_worker_reaches_the_client) {
   const Bytes malformed = codec::encode(Answer(Refused{Malformed{"unknown variant"}}));
   EXPECT_EQ(combined_with_half(malformed), malformed);
 }

@@ -69,8 +69,6 @@ bool echoes_stored_values(std::size_t kind) {
 
 bool is_overloaded(ByteView answer) { return is_refused_as<Overloaded>(answer); }
 
-bool is_malformed(ByteView answer) { return is_refused_as<Malformed>(answer); }
-
 bool is_refusal(ByteView answer) { return !answer.empty() && answer[0] == index_in<Refused, Answer>(); }
 
 std::optional<std::string> cause_of_unavailable(ByteView answer) {

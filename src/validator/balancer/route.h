@@ -40,7 +40,6 @@ enum class Queueing : std::uint8_t {
 [[nodiscard]] bool echoes_stored_values(std::size_t kind);
 
 [[nodiscard]] bool is_overloaded(ByteView answer);
-[[nodiscard]] bool is_malformed(ByteView answer);
 [[nodiscard]] bool is_refusal(ByteView answer);
 
 // Whether the refusal is temporary, so that a retry at this or another worker may succeed.

@@ -10,7 +10,7 @@
 //
 // Why a live holder keeps the lease (lease_liveness_test.cpp):
 // - A standby counts time only while the current holder has had a recent knock, and therefore must renew.
-// - A holder that succeeds another renews at once, because standbys of earlier releases do not knock again.
+// - A holder that succeeds another renews at once, as a standby that missed the change does not knock again.
 // - No standby overwrites a knock, so a renewal loses at most one compare-and-set.
 // - A standby extends its timeout by the store's latency, which delays the holder equally.
 //

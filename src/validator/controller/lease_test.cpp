@@ -168,7 +168,7 @@ TEST_F(LeaseCost, the_successor_of_a_leader_that_exits_keeps_the_lease_against_t
   EXPECT_EQ(first.takeovers(), 0U);
 }
 
-// A standby of an earlier release has knocked at the former holder, and does not knock again.
+// A standby that has knocked at the former holder may miss the change, and then does not knock again.
 TEST_F(LeaseCost, a_successor_renews_without_a_knock) {
   tick(first);
   executor.run_until(first.give_up());

@@ -8,6 +8,7 @@ namespace zef::worker {
 namespace {
 
 using namespace protocol;
+using protocol::testing::group_probe;
 
 // Account 0, which is the reward account of validator 0, is given to a group of 2 of 3.
 struct WorkerGroups : testing::TwoWorkers {

@@ -48,7 +48,7 @@ void TestValidator::on_call(net::ConnectionId connection, std::uint64_t id, Byte
   if (fault_ == Fault::silent) return server_->forget(connection);
   if (fault_ == Fault::garbage) return server_->respond(connection, id, as_bytes("garbage"));
   const auto query = codec::decode<Query>(body);
-  const auto is_held = [this](const AwaitReceived& it) { return !early_ && received_[it.account].size() == it.from; };
+  const auto is_held = [this](const AwaitReceived& it) { return received_[it.account].size() == it.from; };
   if (const auto* await = query ? std::get_if<AwaitReceived>(&*query) : nullptr; await && is_held(*await))
     return held_.push_back({connection, id, *await});
   const auto said = query ? answer(*query) : Answer(Refused{Malformed{"no query"}});
@@ -190,7 +190,6 @@ std::optional<Answer> TestValidator::answer(const Query& query) {
 }
 
 Answer TestValidator::on(const SubmitOrder& query) {
-  if (early_ && query.order.approved) return Refused{Malformed{"unknown variant"}};
   const Request& request = query.order.request;
   seen_[{request.account, request.sequence_number}].insert(hash_of(network_->id(), request));
   if (fault_ == Fault::busy) return Refused{Overloaded{10}};
@@ -341,14 +340,12 @@ Answer TestValidator::on(const QueryBound& query) {
 
 // These three pass through answer(), so that faults and interceptors apply to them too.
 Answer TestValidator::on(const QueryBatch& query) {
-  if (early_) return Refused{Malformed{"unknown variant"}};
   BatchAnswers all;
   for (const BatchedQuery& one : query.queries) all.answers.push_back(batched(answer(unbatched(one)).value()));
   return all;
 }
 
 Answer TestValidator::on(const QueryListing& query) {
-  if (early_) return Refused{Malformed{"unknown variant"}};
   Answer listed = answer(query.listing == list_bound ? Query(QueryBound{query.shard, query.epoch, query.after})
                                                      : Query(QueryBehind{query.shard, query.epoch, query.after}))
                       .value();
@@ -359,7 +356,6 @@ Answer TestValidator::on(const QueryListing& query) {
 }
 
 Answer TestValidator::on(const QueryHistories& query) {
-  if (early_) return Refused{Malformed{"unknown variant"}};
   Histories all;
   for (const auto& [account, from] : query.accounts)
     if (const auto one = answer(QueryExecuted{account, from, 256}); one && std::holds_alternative<ExecutedPage>(*one))
@@ -375,7 +371,6 @@ Answer TestValidator::on(const AskPending& query) {
 }
 
 Answer TestValidator::on(const QueryOwned& query) {
-  if (early_) return Refused{Malformed{"unknown variant"}};
   for (std::uint16_t id = 0; id < shard_count; ++id)
     if (!genesis_[id].empty()) static_cast<void>(shard_at(ShardId(id)));
   std::vector<const Shard*> shards;

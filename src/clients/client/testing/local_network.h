@@ -58,14 +58,22 @@ class TestValidator {
   // Responds in the validator's place to each query for which it returns an answer; nullptr: none.
   using Interceptor = std::function<std::optional<Answer>(const Query&)>;
   void intercept(Interceptor interceptor) { interceptor_ = std::move(interceptor); }
+  // Refuses every query of this type. It replaces the interceptor.
+  template <class Kind>
+  void refuse(Refusal why) {
+    intercept([why](const Query& query) -> std::optional<Answer> {
+      if (!std::holds_alternative<Kind>(query)) return std::nullopt;
+      return Refused{why};
+    });
+  }
   // Effects stay in the outboxes until told otherwise.
   void hold_effects(bool hold);
   // From now on it shows this proof as one that it has executed, and bears it out.
   void pretend(const Proof& proof) { took({shard::Executed{proof}}); }
   // From now on it tells this decision of the instance, and none of its locks.
   void pretend(const Certificate& decision) { decision_ = decision; }
-  // As an earlier release, until told otherwise: it does not keep the signatures of the requests that it votes for,
-  // and does not know QueryOwned or any later query.
+  // As on a store of format 1, until told otherwise: it does not keep the signatures of the requests that it votes for,
+  // and refuses group orders (S5).
   void set_early(bool early);
 
   [[nodiscard]] std::optional<AccountState> account(const Uid& uid);
@@ -95,16 +103,11 @@ class TestValidator {
   Answer on(const QueryAccount& query);
   Answer on(const QueryExecuted& query);
   Answer on(const QueryReceived& query);
-  Answer on(const AwaitReceived& query) {
-    return early_ ? Refused{Malformed{"unknown variant"}} : on(QueryReceived{query.account, query.from, 1});
-  }
+  Answer on(const AwaitReceived& query) { return on(QueryReceived{query.account, query.from, 1}); }
   Answer on(const QueryNetwork& query);
   Answer on(const QueryTotals& query);
   Answer on(const QueryInstance& query);
-  Answer on(const QueryTimeout& query) {
-    if (early_) return Refused{Malformed{"unknown variant"}};
-    return shard_of_account(query.instance).last_timeout(query.instance);
-  }
+  Answer on(const QueryTimeout& query) { return shard_of_account(query.instance).last_timeout(query.instance); }
   Answer on(const AskEpochs& query);
   Answer on(const ShowEpochs& query);
   Answer on(const AskStanding& query);

@@ -43,4 +43,15 @@ struct TestGroup {
   }
 };
 
+// An unsigned group order that no validator votes for or stores.
+[[nodiscard]] inline RequestOrder group_probe(const Uid& account) {
+  // The zero key is not usable, so it owns no account.
+  return {.request = {.epoch = first_epoch, .account = account, .operation = Skip{}},
+          .owner = {},
+          .signature = zero_signature(),
+          .proof = {},
+          .approved = Approvals{.group = {.threshold = 1, .keys = {PublicKey{}, PublicKey{}}, .salt = 0},
+                                .approvals = {MemberApproval{}}}};
+}
+
 }  // namespace zef::protocol::testing
