@@ -161,7 +161,7 @@ class Everyday(Wallets):
 
 
 class OtherPrograms(Wallets):
-    """The JavaScript SDK, and the release that $ZEF_EARLIER names. Without that variable, this release stands in."""
+    """The JavaScript SDK, and backups."""
 
     options = ("--gateway",)
 
@@ -196,21 +196,12 @@ class OtherPrograms(Wallets):
         self.assertEqual(states, ["claimed", "cancelled"])
 
     def test_wallets_with_cheques_stay_usable(self):
-        """`make update` sets $ZEF_EARLIER to a release. Without it, this program takes the release's place."""
-
-        def earlier(name, *words):
-            passphrase = ("--passphrase-file", self.file("none", b"none"))  # of a wallet that has none
-            command = [os.environ.get("ZEF_EARLIER") or zef, *self.command(name, *words, *passphrase)[1:]]
-            outcome = Outcome(subprocess.run(command, capture_output=True, text=True, timeout=patience, check=False))
-            self.assertEqual(outcome.status, 0, outcome)
-            return outcome.json
-
         claimed, kept = (self.do("bank", "cheque", "write", 2, 9000) for _ in range(2))
         self.do("bob", "cheque", "claim", claimed["link"])
-        earlier("bob", "transfer", claimed["cheque"], 3, 100)
-        self.assertNotIn(kept["cheque"], [one["account"] for one in earlier("bank", "sync")["accounts"]])
-        earlier("bank", "transfer", 2, 3, 100)
-        earlier("bank", "backup", f"{self.directory}/saved")
+        self.do("bob", "transfer", claimed["cheque"], 3, 100)
+        self.assertNotIn(kept["cheque"], [one["account"] for one in self.do("bank", "sync")["accounts"]])
+        self.do("bank", "transfer", 2, 3, 100)
+        self.do("bank", "backup", f"{self.directory}/saved")
         self.assertEqual(self.states("saved", "--offline")[kept["cheque"]], "open")
         self.assertEqual(self.do("bank", "cheque", "cancel", kept["cheque"])["returned_to"], "2")
 

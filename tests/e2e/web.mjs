@@ -146,7 +146,7 @@ async function operates(page) {
   await appears(page, "table", "validator-3");
   await appears(page, ".legend", "w0: 1,024 shards");
 
-  // The report of a controller of an earlier release, on an idle validator with problems.
+  // A report without `placement` and `findings`, on an idle validator with problems.
   await page.route("**/v1/operator", async (route) => {
     const response = await route.fetch();
     const { status } = await response.json();
