@@ -15,7 +15,7 @@ ACCOUNTS ?= 1000000
 PREFIX ?= /usr/local
 
 .PHONY: help setup setup-build setup-package setup-test setup-stores setup-lint setup-arm64 build install package run test \
-  long crash copies stores slow update join rehearsal model sim soak mutants repin forgeries bench format lint asan tsan fuzz arm64 graph reference \
+  long crash copies stores slow update join rehearsal model sim soak mutants repin forgeries bench measure format lint asan tsan fuzz arm64 graph reference \
   thorough clean image kubernetes s3 hosted setup-image setup-kubernetes setup-s3 setup-hosted
 
 help: ## what can be made
@@ -27,8 +27,8 @@ setup-build setup-package setup-test setup-stores setup-lint setup-arm64 setup-i
   setup-hosted: setup-%:
 	@scripts/setup $*
 
-build: setup-build ## the release program build/zef, and zef-drills for its benchmarks and drills
-	@scripts/build release zef zef_run_drills
+build: setup-build ## the release program build/zef
+	@scripts/build release zef
 	@ln -sfn release/zef build/zef
 
 install: build ## the program with its manual page, shell completion and systemd units, below PREFIX=/usr/local
@@ -63,16 +63,16 @@ copies: setup-test ## two copies of a wallet pay at one moment, ROUNDS=100 times
 	@build/release/tests/networks/zef_copy_races --races $(ROUNDS)
 
 stores: setup-stores ## real object stores: their tests, ROUNDS=100 rounds of crashes; with 100 or more, a power cut and all drills
-	@scripts/build release zef zef_run_drills zef_store_tests zef_real_store_tests zef_crash_rounds
+	@scripts/build release zef zef_store_tests zef_real_store_tests zef_crash_rounds
 	@ZEF_SOURCE=$(CURDIR) ROUNDS=$(ROUNDS) tests/stores/run build/release/src/zef_store_tests \
 		build/release/tests/stores/zef_real_store_tests build/release/tests/networks/zef_crash_rounds build/release/zef
 
 s3: setup-s3 ## SeaweedFS as a store, with ROUNDS=100 rounds of crashes; MinIO and Garage are refused (needs micromamba)
-	@scripts/build release zef zef_run_drills zef_store_tests zef_crash_rounds
+	@scripts/build release zef zef_store_tests zef_crash_rounds
 	@ROUNDS=$(ROUNDS) tests/stores/run-s3 build/release/src/zef_store_tests build/release/tests/networks/zef_crash_rounds \
 		build/release/zef
 
-kubernetes: ## the image, chart and manifests on a real cluster; SCENARIOS=Pool: only that one (needs root and micromamba)
+kubernetes: ## the image and the chart on a real cluster; SCENARIOS=Pool: only that one (needs root and micromamba)
 	@tests/kubernetes/run $(SCENARIOS)
 
 hosted: setup-hosted build ## check the files for Cloud Run, Container Apps and Fargate offline (needs micromamba)
@@ -80,8 +80,8 @@ hosted: setup-hosted build ## check the files for Cloud Run, Container Apps and 
 		python3 -B tests/deploy/hosted.py
 
 slow: setup-test ## ROUNDS=100 rounds of crashes and the drills, on a store with 20 to 40 ms of latency
-	@scripts/build release zef zef_run_drills zef_crash_rounds
-	@scripts/slow-store build/release/zef build/release/tests/networks/zef_crash_rounds $(ROUNDS)
+	@scripts/build release zef_measure zef_crash_rounds
+	@scripts/slow-store build/release/zef_measure build/release/tests/networks/zef_crash_rounds $(ROUNDS)
 
 update: setup-test ## replace the release FROM=588fdfa (or cdf6ad7, 1c4121e, cdf46f1) by this one, process by process, while people pay
 	@scripts/build release zef
@@ -134,8 +134,12 @@ forgeries: setup-test ## audit FORGERIES=10000 forged publications, from seed FI
 	@scripts/build release zef_forgeries
 	@build/release/tests/forgeries/zef_forgeries --first $(FIRST) --count $(FORGERIES)
 
-bench: setup-test build ## micro-benchmarks, and the cost of a transfer (zef bench core)
+bench: setup-test ## micro-benchmarks, and the cost of a transfer
 	@scripts/bench
+
+measure: setup-build ## one benchmark or drill of the code, such as ARGS='bench core' or ARGS='drill flood'
+	@scripts/build release zef_measure >&2
+	@build/release/zef_measure $(or $(ARGS),--help)
 
 format: setup-lint ## format the sources
 	@scripts/format

@@ -1,19 +1,13 @@
 # What `make install` puts where, and the Debian packages of `make package`:
 #
-#   zef         the program and zef-drills, the manual page, completion for shells, systemd units, and what it is made of (SPDX)
+#   zef         the program, the manual page, completion for shells, systemd units, and what it is made of (SPDX)
 #   libzef-dev  the modules of `development` as libraries, for find_package(zef) (docs/develop/cpp.md)
 
 set(development base files codec crypto protocol net http client wallet)
 
 # ---- the program
 
-install(CODE [[
-  file(READ "$<TARGET_FILE:zef_run_drills>" start LIMIT 2 HEX)
-  if(start STREQUAL "2321")  # "#!": the script that takes its place (src/CMakeLists.txt)
-    message(FATAL_ERROR "zef-drills is not built: run 'make build' first")
-  endif()
-]] COMPONENT program)
-install(TARGETS zef zef_run_drills RUNTIME COMPONENT program)
+install(TARGETS zef RUNTIME COMPONENT program)
 install(FILES "${PROJECT_SOURCE_DIR}/LICENSE" DESTINATION "${CMAKE_INSTALL_DOCDIR}" RENAME copyright COMPONENT program)
 install(FILES "${PROJECT_SOURCE_DIR}/deploy/systemd/zef.env" DESTINATION "${CMAKE_INSTALL_DATADIR}/zef" COMPONENT program)
 # What the program says of itself, and units that name it where it stands.

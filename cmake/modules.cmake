@@ -141,7 +141,7 @@ function(zef_module module)
   list(JOIN module_testing "\n" testing_together)
   file(WRITE "${PROJECT_BINARY_DIR}/layers/testing-${module}" "${testing_together}\n")
   list(JOIN together "\n" together)
-  if(ZEF_LAYER STREQUAL "app")  # its modules import each other's namespaces, so their names clash
+  if(ZEF_LAYER STREQUAL "app" OR "cli" IN_LIST arg_USES)  # these modules import each other's namespaces, so their names clash
     file(WRITE "${PROJECT_BINARY_DIR}/layers/app-${module}" "${together}\n")
   else()
     file(APPEND "${PROJECT_BINARY_DIR}/layers/${ZEF_LAYER}" "${together}\n")

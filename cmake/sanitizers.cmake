@@ -6,7 +6,7 @@
 # Clients, commands, start-up, supervision and auditing, and what is never shipped. `make asan THOROUGH=1` sanitizes them
 # too. If one of them has a parser with a fuzzer, name that file under FUZZED in src/CMakeLists.txt.
 set(ZEF_UNSANITIZED_MODULES client wallet controller audit logs metrics terminal wallet_app daemon inspection localnet setup
-  demo drills cli model sim)
+  demo drills cli measurements model sim)
 # Much of their code is templates, which only their tests instantiate. A test of `net` also uses up all descriptors, and
 # must let UBSan inspect some classes before that.
 set(ZEF_MODULES_WITH_SANITIZED_TESTS base codec net)

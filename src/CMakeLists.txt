@@ -153,34 +153,32 @@ zef_module(setup OPTIMIZE none USES base files codec crypto protocol net store l
 # The demo, and what it shares with the drills: a temporary network, a steady load, and checks of the result.
 zef_module(demo OPTIMIZE none USES base files codec crypto protocol net http store ledger client wallet terminal daemon localnet)
 
+# `zef bench` and `zef drill`, which measure a machine and a store, and the in-memory S3 server that stands in for one.
+zef_module(drills OPTIMIZE none HOT "/bench_load\\.cpp$"
+  USES base files codec crypto protocol net rest store costs ledger worker controller client wallet terminal daemon localnet demo)
+
 # The commands of the program `zef`.
 zef_module(cli OPTIMIZE none USES base files codec crypto protocol net http rest store costs ledger logs books audit signer worker
   balancer gateway controller client health metrics wallet shop reconfig config terminal wallet_app daemon inspection localnet setup demo
-  TEST_USES drills)
+  drills)
 zef_program(zef NAME zef MODULE cli)
 target_link_options(zef PRIVATE "LINKER:-Map=${PROJECT_BINARY_DIR}/zef.map")  # for tests/build/inline_copies.py
 
-# `zef bench` and `zef drill`, with the S3 server and the untrusted clients that they need. They are a program of their own.
-zef_module(drills OPTIMIZE none HOT "/(bench_load|core_cost|large_state|made_transfers|scale_cost|scale_cluster|https_wallets)\\.cpp$"
-  USES base files codec crypto protocol shard net http rest store costs ledger tables books audit signer worker controller client wallet
-  terminal daemon localnet demo cli)
-zef_program(zef_run_drills NAME zef-drills MODULE drills)
-# `make run` builds only zef. Linking zef therefore leaves a script that builds zef-drills on first use, so that a benchmark
-# neither fails nor measures an older build. Its date makes it out of date.
-configure_file("${PROJECT_SOURCE_DIR}/cmake/zef-drills.sh.in" zef-drills.sh @ONLY)
-add_custom_command(TARGET zef POST_BUILD VERBATIM
-  COMMAND install "${CMAKE_CURRENT_BINARY_DIR}/zef-drills.sh" "${PROJECT_BINARY_DIR}/zef-drills"
-  COMMAND touch -t 200001010000 "${PROJECT_BINARY_DIR}/zef-drills")
-file(GLOB drills_files CONFIGURE_DEPENDS app/drills/*)
-set_property(TARGET zef PROPERTY LINK_DEPENDS ${drills_files})
-set_property(TARGET zef_run_drills PROPERTY LINK_DEPENDS "${PROJECT_BINARY_DIR}/zef")
-
 if(NOT ZEF_SANITIZE)  # a tenth less CPU time per transfer than glibc's malloc
   target_link_libraries(zef PRIVATE PkgConfig::jemalloc)
-  target_link_libraries(zef_run_drills PRIVATE PkgConfig::jemalloc)
 endif()
 
 zef_layer(verification)  # never shipped
+
+# The benchmarks and drills that measure the code, with the untrusted clients that they need (`make measure`).
+zef_module(measurements OPTIMIZE none
+  HOT "/(core_cost|large_state|made_transfers|scale_cost|scale_cluster|https_poster|https_wallets)\\.cpp$"
+  USES base files codec crypto protocol shard net http rest store costs ledger tables books audit signer worker controller client wallet
+  terminal daemon localnet demo drills cli)
+zef_program(zef_measure NAME zef_measure MODULE measurements)
+if(NOT ZEF_SANITIZE)
+  target_link_libraries(zef_measure PRIVATE PkgConfig::jemalloc)  # as in zef
+endif()
 
 # Exhaustive search of small state machines: the instance protocol (rules L3 to L6), log fencing and epochs. The models
 # are compiled apart, as each has its own State, Model and Steps.

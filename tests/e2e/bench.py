@@ -1,11 +1,11 @@
-"""`zef bench` and `zef bench scale`: their counts and the completeness of the profile, and the plot."""
+"""`zef bench` and the benchmarks of `zef_measure`: their counts and the completeness of the profile, and the plot."""
 import json
 import os
 import subprocess
 import unittest
 from xml.etree import ElementTree
 
-from support import remove, temporary_folder, zef
+from support import measure, remove, temporary_folder, zef
 
 plot_scale = os.path.join(os.environ["ZEF_SOURCE"], "scripts", "plot-scale")
 
@@ -15,11 +15,11 @@ def plot(text):
 
 
 class Bench(unittest.TestCase):
-    def bench(self, arguments, status=0):
+    def bench(self, arguments, status=0, program=measure):
         directory = temporary_folder()
         self.addCleanup(remove, directory)
         process = subprocess.run(
-            [zef, "bench", *arguments.split()],
+            [program, "bench", *arguments.split()],
             env={**os.environ, "TMPDIR": directory},
             stdin=subprocess.DEVNULL,
             text=True,
@@ -32,7 +32,9 @@ class Bench(unittest.TestCase):
         return process
 
     def test_the_profile_attributes_nine_tenths_of_a_worker(self):
-        result = json.loads(self.bench("--validators 1 --accounts 200 --seconds 12 --warm-up 0 --json").stdout)
+        result = json.loads(
+            self.bench("--validators 1 --accounts 200 --seconds 12 --warm-up 0 --json", program=zef).stdout
+        )
         stages = result["worker_stages_us"]
         for name in "decode verify execute log sign send sockets tls poll background store".split():
             self.assertGreater(stages[name], 0, name)
@@ -73,7 +75,7 @@ class Bench(unittest.TestCase):
         for text in ["", "[]", '{"by_workers": []}']:
             refused = plot(text)
             self.assertEqual((refused.returncode, refused.stdout), (2, ""))
-            self.assertIn("zef bench scale --json", refused.stderr)
+            self.assertIn("bench scale --json", refused.stderr)
 
 
 if __name__ == "__main__":

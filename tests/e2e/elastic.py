@@ -3,14 +3,14 @@ import os
 import sys
 import unittest
 
-from support import Server, done, remove, run, temporary_folder, wait_until
+from support import Server, done, measure, remove, run, temporary_folder, wait_until, zef
 
 
 class Drills(unittest.TestCase):
-    def drill(self, *arguments):
+    def drill(self, *arguments, program=zef):
         """Runs a drill, whose own verdict is its exit status."""
         # The longest is scheduled for 70 s, and some disks take half a minute to delete its stores.
-        outcome = run("drill", *arguments, "--json", timeout=240)
+        outcome = run("drill", *arguments, "--json", timeout=240, program=program)
         self.assertEqual(outcome.status, 0, f"{outcome.out[:3000]}\n{outcome}")  # the verdict precedes a long timeline
         report = outcome.json
         self.assertGreater(report["acknowledged"], 100)
@@ -34,7 +34,7 @@ class Drills(unittest.TestCase):
 
     def test_flood(self):
         # Other tests may have the processors meanwhile.
-        report = self.drill("flood", "--rate", "40", "--accounts", "32", "--bearable-ms", "5000")
+        report = self.drill("flood", "--rate", "40", "--accounts", "32", "--bearable-ms", "5000", program=measure)
         self.assertEqual((report["workers_restarted"], report["servers_restarted"]), (0, 0))
         self.assertEqual(len(report["http_p99_ms"]), 6)
         sizes = {kind: result["response_bytes"] for kind, result in report["large_responses"].items()}
@@ -52,7 +52,8 @@ class Drills(unittest.TestCase):
         self.assertEqual(report["votes_of_the_zombie"], 0)
 
     def test_epoch(self):
-        report = self.drill("epoch", "--rate", "40", "--accounts", "16", "--workers", "1", "--bearable-ms", "10000")
+        report = self.drill("epoch", "--rate", "40", "--accounts", "16", "--workers", "1", "--bearable-ms", "10000",
+                            program=measure)
         self.assertEqual(list(report["payments_by_epoch"]), ["0", "1", "2", "3"])
         self.assertGreater(report["forged"], 0)
         self.assertEqual(report["forged_accepted"], 0)

@@ -18,7 +18,6 @@
 #include "daemon/server_pages.h"
 #include "daemon/service_metrics.h"
 #include "daemon/single_validator.h"
-#include "drills/commands.h"
 #include "inspection/status_page.h"
 #include "metrics/roles.h"
 #include "reference_titles.h"
@@ -103,7 +102,7 @@ std::string command_entry(const CLI::App& command, const std::vector<FlagSet>& s
 
 std::string commands_page() {
   terminal::Program program;
-  cli::add_commands(program, drills::add_drills);
+  cli::add_commands(program);
   const std::vector<FlagSet> sets = shared_sets(program.app);
   std::string page = page_heading(
       "Command reference",

@@ -12,7 +12,7 @@ import unittest
 import urllib.error
 import urllib.request
 
-from support import Network, Server, patience, remove, run, temporary_folder, wait_until
+from support import Network, Server, measure, patience, remove, run, temporary_folder, wait_until
 
 
 def get(url):
@@ -231,7 +231,7 @@ class Single(unittest.TestCase):
 
 class Hosted(unittest.TestCase):
     def test_drill(self):
-        outcome = run("drill", "hosted", "--rounds", "1", "--wakes", "2", "--json", timeout=840)
+        outcome = run("drill", "hosted", "--rounds", "1", "--wakes", "2", "--json", timeout=840, program=measure)
         self.assertEqual(outcome.status, 0, outcome)
         found = outcome.json
         for name in [

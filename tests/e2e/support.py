@@ -14,6 +14,7 @@ import tempfile
 import time
 
 zef = os.environ.get("ZEF", "zef")
+measure = os.environ.get("ZEF_MEASURE", "zef_measure")  # the benchmarks and drills of the code
 patience = 90
 
 
@@ -31,9 +32,9 @@ class Outcome:
         return f"status {self.status}\nstdout: {self.out[-3000:]}\nstderr: {self.err[-3000:]}"
 
 
-def run(*arguments, timeout=patience, **options):
+def run(*arguments, timeout=patience, program=zef, **options):
     """Runs `zef ARGUMENTS` to its end."""
-    command = [zef, *(str(argument) for argument in arguments)]
+    command = [program, *(str(argument) for argument in arguments)]
     return Outcome(subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=timeout,
                                   **options))
 

@@ -13,6 +13,7 @@
 #include "crypto/keys.h"
 #include "crypto/verify_path.h"
 #include "demo/demo.h"
+#include "drills/commands.h"
 #include "net/descriptor_limit.h"
 #include "net/system_rng.h"
 #include "wallet/cheque_link.h"
@@ -173,12 +174,12 @@ bool parse_in_own_group(Program& program, int argc, const char* const* argv) try
 }
 
 // Runs the command that the arguments name, and returns its exit status.
-int run_command(int argc, const char* const* argv, AddDrills add_drills) {
+int run_command(int argc, const char* const* argv, AddCommands add_more) {
   const Arguments words = arguments_of(argc, argv);
   const bool json = asks_for_json(words);
   if (Program part; parse_in_own_group(part, argc, argv)) return run_parsed(part, {}, words);
   Program program;
-  const auto configuration = add_commands(program, add_drills);
+  const auto configuration = add_commands(program, add_more);
   try {
     program.app.parse(argc, argv);
   } catch (const CLI::CallForHelp&) {
@@ -198,7 +199,7 @@ int run_command(int argc, const char* const* argv, AddDrills add_drills) {
 
 }  // namespace
 
-std::shared_ptr<const Configuration> add_commands(Program& program, AddDrills add_drills) {
+std::shared_ptr<const Configuration> add_commands(Program& program, AddCommands add_more) {
   CLI::App& app = program.app;
   describe_program(app);
   add_net_commands(program);
@@ -225,26 +226,27 @@ std::shared_ptr<const Configuration> add_commands(Program& program, AddDrills ad
       .group("Commands");
   add_wallet_commands(program);
   demo::add_demo_command(program);
-  add_drills(program);
+  drills::add_drill_commands(program);
+  drills::add_bench_command(program);
   add_shell_commands(program);
+  if (add_more != nullptr) add_more(program);
   return add_configuration(program);  // last, as it covers the flags of all other commands
 }
 
-int run_program(int argc, const char* const* argv, AddDrills add_drills) {
-  const int status = run_command(argc, argv, add_drills);
+int run_program(int argc, const char* const* argv, AddCommands add_more) {
+  const int status = run_command(argc, argv, add_more);
   const auto written = check_output();
   return written || status != 0 ? status : print_error(written.error(), false);
 }
 
-int run_process(int argc, const char* const* argv, AddDrills add_drills) {
+int run_process(int argc, const char* const* argv, AddCommands add_more) {
   std::signal(SIGPIPE, SIG_IGN);  // a closed socket or pipe fails one write, not the process
   net::raise_descriptor_limit();
-  auto ready = add_drills == add_drills_names ? forward_to_drills_program(argc, argv) : Result<void>();
-  if (ready) ready = crypto::protect_process();
-  if (!ready) return print_error(ready.error(), asks_for_json(arguments_of(argc, argv)));
+  if (const auto ready = crypto::protect_process(); !ready)
+    return print_error(ready.error(), asks_for_json(arguments_of(argc, argv)));
   net::SystemRng rng;
   set_hash_key({rng.next_u64(), rng.next_u64()});
-  return run_program(argc, argv, add_drills);
+  return run_program(argc, argv, add_more);
 }
 
 }  // namespace zef::cli

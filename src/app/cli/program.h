@@ -3,23 +3,24 @@
 // Thread rule: the main thread, once per process (tests call it several times, with commands that start nothing).
 #pragma once
 
-#include "cli/drills_program.h"
+#include "terminal/command.h"
 #include "terminal/configuration.h"
 
 namespace zef::cli {
 
+// Registers the further commands of a program that extends `zef`.
+using AddCommands = void (*)(terminal::Program& program);
+
 // Registers every command. Parsing the arguments fills in the result.
-std::shared_ptr<const terminal::Configuration> add_commands(terminal::Program& program,
-                                                            AddDrills add_drills = add_drills_names);
+std::shared_ptr<const terminal::Configuration> add_commands(terminal::Program& program, AddCommands add_more = nullptr);
 
 // The value of "error" in the JSON of a failure.
 [[nodiscard]] std::string_view json_name_of(ErrorKind kind);
 
 // Parses, runs, prints what went wrong on stderr, and returns the exit status.
-[[nodiscard]] int run_program(int argc, const char* const* argv, AddDrills add_drills = add_drills_names);
+[[nodiscard]] int run_program(int argc, const char* const* argv, AddCommands add_more = nullptr);
 
-// The body of main(): hands the command line to `zef-drills` if this program lacks its command, or else prepares the
-// process and calls run_program().
-[[nodiscard]] int run_process(int argc, const char* const* argv, AddDrills add_drills = add_drills_names);
+// The body of main(): prepares the process and calls run_program().
+[[nodiscard]] int run_process(int argc, const char* const* argv, AddCommands add_more = nullptr);
 
 }  // namespace zef::cli

@@ -9,7 +9,6 @@
 #include "client/genesis_file.h"
 #include "codec/json.h"
 #include "crypto/sealed.h"
-#include "drills/commands.h"
 
 namespace zef::cli {
 
@@ -32,7 +31,7 @@ Outcome run(std::vector<std::string> words) {
   ::testing::internal::CaptureStdout();
   ::testing::internal::CaptureStderr();
   Outcome outcome;
-  outcome.status = run_program(static_cast<int>(arguments.size()), arguments.data(), drills::add_drills);
+  outcome.status = run_program(static_cast<int>(arguments.size()), arguments.data());
   outcome.out = ::testing::internal::GetCapturedStdout();
   outcome.err = ::testing::internal::GetCapturedStderr();
   return outcome;
@@ -100,7 +99,7 @@ TEST(Program, names_a_misspelt_word_and_suggests_the_nearest) {
       {"walet show --dir town", "unknown command 'walet'; did you mean 'zef wallet'?"},
       {"epcoh status --dir town", "unknown command 'epcoh'; did you mean 'zef epoch'?"},
       {"wallet swap acept 5/0 --yes", "unknown command 'acept'; did you mean 'zef wallet swap accept'?"},
-      {"bench cor --rounds 1", "unknown command 'cor'; did you mean 'zef bench core'?"},
+      {"bench cos --seconds 1", "unknown command 'cos'; did you mean 'zef bench cost'?"},
       {"keys cert tls", "unknown command 'cert'; did you mean 'zef keys certificates'?"},
       {"transfer 0 1 5 --dir town", "unknown command 'transfer'; did you mean 'zef wallet transfer'?"},
       {"help wallet shwo", "unknown command 'shwo'; did you mean 'zef wallet show'?"},
@@ -109,7 +108,7 @@ TEST(Program, names_a_misspelt_word_and_suggests_the_nearest) {
       {"wallet receipt --dri town x y", "unknown flag '--dri'; did you mean '--dir'?"},
       {"validator --store file:///none init v --name v --address 127.0.0.1:1",
        "the flag '--store' must come after 'zef validator init'"},
-      {"bench --accounts 100 core", "the flag '--accounts' must come after 'zef bench core'"},
+      {"bench --seconds 10 cost", "the flag '--seconds' must come after 'zef bench cost'"},
       {"wallet --dir town show", "the flag '--dir' must come after 'zef wallet show'"},
   };
   for (const auto& [words, message] : cases) {

@@ -2,7 +2,6 @@
 #include <csignal>
 
 #include "base/concurrent.h"
-#include "cli/drills_program.h"
 #include "daemon/process_usage.h"
 #include "demo/network_check.h"
 #include "drills/bench_load.h"
@@ -230,7 +229,8 @@ Result<ExitCode> bench(const BenchFlags& flags) {
 }  // namespace
 
 void add_bench_command(Program& program) {
-  auto [app, flags] = add_command(program, program.app, "bench", cli::bench_description, bench);
+  auto [app, flags] = add_command(program, program.app, "bench",
+                                  "Measure throughput, latency and CPU time on a temporary local network", bench);
   app.require_subcommand(0, 1);
   add_ranged(app, "--validators", flags.validators, 1, 32, "Number of validators");
   add_ranged(app, "--workers", flags.workers, 1, 64, "Number of workers per validator");
@@ -251,12 +251,7 @@ void add_bench_command(Program& program) {
                  "Time for which a worker batches WAL records, in milliseconds. 0: write at once. Default: 2")
       ->check(CLI::Range(0, 10'000));
   add_json_flag(app, flags.json);
-  add_bench_accounts_command(program, app);
-  add_bench_core_command(program, app);
   add_bench_cost_command(program, app);
-  add_bench_history_command(program, app);
-  add_bench_scale_command(program, app);
-  add_bench_wallets_command(program, app);
 }
 
 }  // namespace zef::drills

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <csignal>
 
-#include "cli/drills_program.h"
 #include "controller/process_driver.h"
 #include "drills/commands.h"
 #include "drills/drill_stage.h"
@@ -223,8 +222,6 @@ Task<> zombie(DrillStage& stage) {
 
 // ---- common to all drills
 
-using Scenario = Task<> (*)(DrillStage&);
-
 Task<Result<void>> play(DrillStage& stage, Scenario scenario) {
   ZEF_CO_TRY(co_await stage.start());
   stage.load->pace().start();
@@ -253,7 +250,7 @@ Result<ExitCode> drill(const std::string& name, const DrillFlags& flags, Scenari
     ZEF_TRY(stage.prepare(flags.workers, {}, {"--stall-ms", std::to_string(flags.stall_ms)}));
   }
   if (scenario == &zombie) stage.load->pace().leave_out_from(flags.accounts / 2);
-  if (scenario == &flood) stage.load->pace().leave_out_from(flags.accounts - 1);
+  if (flags.spares_last_account) stage.load->pace().leave_out_from(flags.accounts - 1);
   stage.load->pace().set_rate(flags.rate);
   const auto played = stage.run(play(stage, scenario));
   for (const int pid : flags.store_pids) (void)::kill(pid, SIGCONT);  // also after an error or an interrupt
@@ -261,9 +258,10 @@ Result<ExitCode> drill(const std::string& name, const DrillFlags& flags, Scenari
   return stage.report.print(name);
 }
 
+}  // namespace
+
 std::pair<DrillFlags&, CLI::App&> add_drill(Program& program, CLI::App& group, const std::string& name,
-                                            const std::string& what, Scenario scenario,
-                                            const DrillFlags& defaults = {}) {
+                                            const std::string& what, Scenario scenario, const DrillFlags& defaults) {
   const auto flags = std::make_shared<DrillFlags>(defaults);
   CLI::App& app = add_command(program, group, name, what, [=] { return drill(name, *flags, scenario); });
   add_store_option(app, flags->store);
@@ -279,10 +277,9 @@ std::pair<DrillFlags&, CLI::App&> add_drill(Program& program, CLI::App& group, c
   return {*flags, app};
 }
 
-}  // namespace
-
 void add_drill_commands(Program& program) {
-  CLI::App& group = add_group(program.app, "drill", cli::drill_description);
+  CLI::App& group = add_group(program.app, "drill",
+                              "Inject failures into a local network under load, and report what clients observe");
   auto [crashed, crash_app] = add_drill(
       program, group, "crash", "Kill workers with SIGKILL, one after another, and measure the failover", crash);
   add_ranged(crash_app, "--times", crashed.times, 1, 10'000, "Number of workers to kill");
@@ -296,20 +293,8 @@ void add_drill_commands(Program& program) {
                   "Process ID of the store's server, which is paused with SIGSTOP. Repeatable")
       ->required();
   add_ranged(outage_app, "--seconds", stopped.outage_s, 1, 25, "Duration of the outage, in seconds");
-  auto [flooded, flood_app] =
-      add_drill(program, group, "flood", "Flood the balancer, the gateway and the metrics ports from untrusted clients",
-                flood, {.checkpoint_every_ms = 5000, .gateway = true});
-  add_ranged(flood_app, "--bearable-ms", flooded.bearable_ms, 1, 60'000,
-             "Maximum p99 latency of ordinary payments and HTTP requests, in milliseconds");
   add_drill(program, group, "zombie", "Pause a worker until it is taken over, resume it, and check that it is fenced",
             zombie, {.accounts = 128});
-  add_epoch_drill(program, group);
-  add_hosted_drill(program, group);
-}
-
-void add_drills(Program& program) {
-  add_drill_commands(program);
-  add_bench_command(program);
 }
 
 }  // namespace zef::drills

@@ -29,6 +29,7 @@ struct DrillFlags {
   std::optional<std::uint64_t> flush_delay_ms;         // of the workers' WALs: 25 unless the store is a directory
   std::optional<std::uint64_t> checkpoint_every_ms{};  // short, where history must reach the books
   bool gateway = false;                                // the validator has one
+  bool spares_last_account = false;                    // the load leaves that account to the scenario
   bool json = false;
 };
 
@@ -71,16 +72,12 @@ class DrillStage : public Testbed {
   TaskScope scope_;                                   // last: its tasks use everything above
 };
 
-// Untrusted clients attack the validator's ports in turn, while ordinary clients measure their latency (flood.cpp).
-[[nodiscard]] Task<> flood(DrillStage& stage);
+// What a drill does while the load runs.
+using Scenario = Task<> (*)(DrillStage&);
 
-struct NamedQuery {
-  std::string name;
-  protocol::Query query;
-};
-
-// Stores large values in the last account, which the load must leave out (large_responses.cpp). Returns a query of
-// every kind, to be sent in this order.
-[[nodiscard]] Task<Result<std::vector<NamedQuery>>> prepare_large_responses(DrillStage& stage);
+// Registers a drill with the flags that all drills on this stage share. The references live as long as the program.
+std::pair<DrillFlags&, CLI::App&> add_drill(terminal::Program& program, CLI::App& group, const std::string& name,
+                                            const std::string& what, Scenario scenario,
+                                            const DrillFlags& defaults = {});
 
 }  // namespace zef::drills

@@ -34,7 +34,7 @@ Result<std::unique_ptr<ClockShift>> ClockShift::open(const std::filesystem::path
   struct stat status{};
   if (!file.valid() || ::fstat(file.get(), &status) != 0) return failed();
   if (status.st_size != sizeof(Offsets))
-    return fail(ErrorKind::invalid_input, path.string() + " was not written by 'zef drill hosted'");
+    return fail(ErrorKind::invalid_input, path.string() + " was not written by a drill");
   void* const mapped = ::mmap(nullptr, sizeof(Offsets), PROT_READ | PROT_WRITE, MAP_SHARED, file.get(), 0);
   if (mapped == MAP_FAILED) return failed();
   return std::unique_ptr<ClockShift>(new ClockShift(static_cast<Offsets*>(mapped)));

@@ -4,7 +4,7 @@
 // The measurements are the output of `zef bench cost --json`. Those in costs/data/measured.json are of one worker whose
 // WAL is written at most 40 times per second; scripts/measure-costs renews them. What an idle validator asks of its
 // store, with one worker, balancer and controller, is in costs/data/idle.json; IdleCost.* compares. That file also has
-// the billed requests of one wake, which `zef drill hosted` counts, with a tenth of the daily garbage pass.
+// the billed requests of one wake, which the drill `hosted` counts, with a tenth of the daily garbage pass.
 #pragma once
 
 #include <optional>

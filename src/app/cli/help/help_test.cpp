@@ -6,7 +6,6 @@
 #include <cctype>
 
 #include "cli/program.h"
-#include "drills/commands.h"
 
 namespace zef::cli {
 namespace {
@@ -28,7 +27,7 @@ bool is_fragment(const std::string& text) {
 class Help : public ::testing::Test {
  protected:
   void SetUp() override {
-    add_commands(program, drills::add_drills);
+    add_commands(program);
     collect_commands(program.app, commands);
   }
   [[nodiscard]] std::string flag_text(const std::string& command, std::string_view label) const {
@@ -63,7 +62,7 @@ TEST_F(Help, every_command_has_an_example_that_parses) {
     ASSERT_FALSE(example.empty()) << "add an example of '" << command_path(*command) << "' to tables.cpp";
     EXPECT_TRUE(help_of(*command).contains(example));
     terminal::Program fresh;
-    add_commands(fresh, drills::add_drills);
+    add_commands(fresh);
     EXPECT_NO_THROW(fresh.app.parse(example.substr(0, example.find(" > ")), /*program_name_included=*/true)) << example;
     const CLI::App* parsed = &fresh.app;
     while (!parsed->get_subcommands().empty()) parsed = parsed->get_subcommands().back();

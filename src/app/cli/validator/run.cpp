@@ -269,8 +269,7 @@ void add_validator_command(Program& program) {
   flags.add_to(app);
   flags.metrics.add_health_to(app);
   app.get_option("--store")->required(false);
-  app.add_option("--drill-clock", flags.drill_clock,
-                 "File through which 'zef drill hosted' shifts this process's clocks");
+  app.add_option("--drill-clock", flags.drill_clock, "File through which a drill shifts this process's clocks");
   for (const auto add : {add_validator_init, add_validator_join, add_validator_recover}) add(program, app);
   add_catch_up_command(program, app, "catch-up");
 }

@@ -1,0 +1,53 @@
+// Wallets that each have their own HTTPS connection to every gateway. A payment sends what the SDK sends: the epoch query
+// and two account reads in one request, the order, and the certificate. No response is verified.
+//
+// Thread rule: the loop's thread. The network outlives them.
+#pragma once
+
+#include <deque>
+
+#include "measurements/https_poster.h"
+#include "measurements/made_transfers.h"
+
+namespace zef::measurements {
+
+class HttpsWallets {
+ public:
+  struct Options {
+    std::vector<net::Address> gateways;  // of the first validators
+    MadeTransfers::Keys keys;            // with voters, certificates are prepared, and only validator 0 needs to run
+    std::size_t vote_batch = 1;          // of those
+  };
+  HttpsWallets(net::Loop& loop, const protocol::Network& network, const net::TlsContext& tls, Options options);
+
+  // One payment at a time for each wallet. Each step waits for all gateways.
+  [[nodiscard]] Task<Result<void>> pay(std::size_t wallet);
+  // Makes the reads of a payment, which connects.
+  [[nodiscard]] Task<Result<void>> read(std::size_t wallet);
+
+ private:
+  struct Prepared {
+    Bytes order;
+    Bytes proof;  // empty: it needs the validators' votes
+  };
+  struct Wallet {
+    std::vector<HttpsPoster> links;
+    TransferChain chain;
+    std::deque<Prepared> prepared{};
+  };
+  [[nodiscard]] Prepared next_payment(std::size_t wallet);
+  [[nodiscard]] protocol::Uid recipient_of(std::size_t wallet) const;
+  Task<Result<Bytes>> ask(HttpsPoster& link, const Bytes& query);
+  Task<Result<std::vector<Bytes>>> ask_all(std::size_t wallet, const Bytes& query);
+  Task<Result<bool>> read_from(HttpsPoster& link, const std::vector<Bytes>& queries);
+
+  net::Loop& loop_;
+  const protocol::Network& network_;
+  std::vector<crypto::SigningKey> keys_;
+  std::optional<MadeTransfers> made_;
+  std::size_t vote_batch_;
+  std::vector<Wallet> wallets_;
+  bool takes_batches_ = true;
+};
+
+}  // namespace zef::measurements
