@@ -1,4 +1,4 @@
-"""The image, the chart and the manifests as files, judged by Helm, the API server and the program."""
+"""The image and the chart as files, judged by Helm, the API server and the program."""
 import io
 import json
 import os
@@ -50,8 +50,9 @@ class Chart(unittest.TestCase):
     def setUpClass(cls):
         cls.folder = temporary_folder()
         cls.addClassCleanup(remove, cls.folder)
-        call("kubectl", "apply", "-f", os.path.join(source, "deploy/kubernetes/namespace.yaml"))
-        call("kubectl", "label", "namespace", "zef", "pod-security.kubernetes.io/warn=restricted")
+        call("kubectl", "create", "namespace", "zef")
+        for mode in ("enforce", "warn"):
+            call("kubectl", "label", "namespace", "zef", f"pod-security.kubernetes.io/{mode}=restricted")
 
     def assert_admitted(self, objects):
         """With no warning either, such as that of Pod Security. The cluster lacks the Prometheus Operator's kinds."""
@@ -161,68 +162,6 @@ class Chart(unittest.TestCase):
         self.assertEqual(set(pods) - labelled, {"zef-gateway"})
         self.assertEqual(annotated, labelled)
         self.assertNotIn(label, template(everything).stdout)
-
-    def test_the_manifests_say_what_the_chart_says(self):
-        copy = shutil.copytree(os.path.join(source, "deploy/kubernetes"), os.path.join(self.folder, "kubernetes"))
-        for signer in (False, True):
-            with open(os.path.join(copy, "kustomization.yaml"), "a") as file:
-                file.write("components: [signer]\n" if signer else "")
-            manifests = objects_in(call("kubectl", "kustomize", copy).stdout)
-            self.assert_admitted(manifests)
-            data = manifests["ConfigMap", "zef"]["data"]
-            store = {"url": data["store"], "credentialsSecret": "zef-store-credentials"}
-            reader = {"enabled": signer, "credentialsSecret": "zef-signer-store-credentials"}
-            charted = rendered({"store": store, "worker": {"min": 1}, "signer": reader})
-            settings = tomllib.loads(charted["ConfigMap", "zef-config"]["data"]["zef.toml"])
-            # The manifests own their whole namespace, and most of their pods use its default account.
-            del manifests["NetworkPolicy", "zef-nothing-by-default"]
-            keys = {key for key in {*manifests, *charted} if key[0] not in ("Namespace", "ConfigMap", "ServiceAccount")}
-            for key in sorted(keys):
-                with self.subTest(key, signer=signer):
-                    if key[0] in ("Deployment", "StatefulSet"):
-                        self.assert_same_settings(
-                            container_of(manifests[key]), data, container_of(charted[key]), settings
-                        )
-                    self.assertEqual(self.comparable(manifests[key]), self.comparable(charted[key]))
-
-    def assert_same_settings(self, manifest, data, charted, file):
-        """The manifests give as flags what the chart gives in the configuration file."""
-
-        def flags_of(container):
-            return {flag[2:]: value or "true" for flag, _, value in (one.partition("=") for one in container["args"])}
-
-        references = {one["name"]: one.get("valueFrom", {}).get("configMapKeyRef") for one in manifest["env"]}
-        self.assertEqual(references["ZEF_STORE_ID"]["key"], "store-id")
-        given = flags_of(manifest)
-        for name, value in given.items():
-            if reference := references.get(value[2:-1]):
-                given[name] = data[reference["key"]]
-        role = manifest["name"]
-        known = re.findall(r"^  --([a-z-]+)", done("help", role).out, re.M)
-        if "newcomer" in known:
-            self.assertEqual(data[references["ZEF_NEWCOMER"]["key"]], "false")
-        wanted = {name: value for name, value in file.items() if name in known and not isinstance(value, dict)}
-        wanted = {**wanted, **file.get(role, {}), **flags_of(charted)}
-        del wanted["store-id"]
-        wanted.pop("refuse-opaque-roots", None)  # it would shut out the old workers while the manifests are upgraded
-        self.assertEqual(given, {name: json.dumps(value).strip('"') for name, value in wanted.items()})
-
-    @staticmethod
-    def comparable(one):
-        """Without what delivers the settings and the secrets."""
-        one = json.loads(json.dumps(one))
-        del one["metadata"]
-        if pod := one.get("spec", {}).get("template"):
-            pod["metadata"].pop("annotations", None)
-            for name in ("volumes", "serviceAccountName"):
-                pod["spec"].pop(name, None)
-            container = container_of(one)
-            del container["args"], container["env"]
-            container.pop("imagePullPolicy", None)
-            container["volumeMounts"] = {mount["mountPath"] for mount in container["volumeMounts"]} - {
-                "/etc/zef/config"
-            }
-        return one
 
 
 class Image(unittest.TestCase):

@@ -1,7 +1,6 @@
 """What operators do to a validator on Kubernetes, while clients pay. Run by ./run."""
 import json
 import os
-import shutil
 import ssl
 import tomllib
 import unittest
@@ -9,7 +8,7 @@ import unittest
 import yaml
 from buckets import Objects
 from files import Chart, Image  # noqa: F401 (they are scenarios too)
-from harness import Scenario, call, eventually, guide_block, local, merged, payers, source
+from harness import Scenario, call, eventually, guide_block, local, merged, payers
 from support import done
 
 quick_controller = {"law-ms": 1000, "cool-down-ms": 1000, "down-window-ms": 3000, "down-every-ms": 1000}
@@ -174,51 +173,31 @@ class Pool(Scenario):
         self.finish_load()
 
 
-class Manifests(Scenario):
-    def write_overlay(self, settings):
-        shutil.copytree(os.path.join(source, "deploy/kubernetes"), self.path("base"))
-        settings = {"store": self.store, "workers-max": "2", **settings}
-        small = {
-            "op": "replace",
-            "path": "/spec/template/spec/containers/0/resources/requests",
-            "value": {"cpu": "10m"},
-        }
-        overlay = {
-            "resources": ["base"],
-            "namespace": self.namespace,
-            "images": [{"name": "registry.example.org/zef", "newName": "localhost/zef", "newTag": "test"}],
-            "patches": [
-                {"patch": json.dumps({"apiVersion": "v1", "kind": "ConfigMap", **self.named("zef"), "data": settings})},
-                {"target": {"kind": "Deployment|StatefulSet"}, "patch": json.dumps([small])},
-            ],
-        }
-        self.write("kustomization.yaml", json.dumps(overlay))
+class Rendered(Scenario):
+    """The output of `helm template`, applied with the guide's command."""
+
+    def initialise(self, anchor):
+        init = ("store", "init", "--genesis", self.path("genesis.json"), "--validator", 0, "--workers", 1)
+        done(*init, "--store", self.store, *(("--anchor", anchor) if anchor else ()))
+        store_id = done("store", "id", "--store", self.store).out.strip()
+        store = {"url": self.store, "anchor": anchor, "id": store_id, "credentialsSecret": "zef-store-credentials"}
+        self.write("values.yaml", json.dumps(merged(local, {"store": store, "worker": {"min": 1, "max": 2}})))
 
     def apply(self):
-        call("kubectl", "apply", "-k", self.folder)
+        self.shell(guide_block("Without a Helm release", "sh"))
         self.publish_names()
 
-    def initialise(self, *flags):
-        init = ("store", "init", "--genesis", self.path("genesis.json"), "--validator", 0, "--workers", 1)
-        done(*init, "--store", self.store, *flags)
-
     def test_a_restored_store_is_refused(self):
-        self.initialise("--anchor", self.anchor)
+        self.initialise(self.anchor)
         backup = Objects(self.store).backup()
-        self.write_overlay({"anchor": self.anchor, "store-id": done("store", "id", "--store", self.store).out.strip()})
         self.apply()
         self.settle()
         self.await_workers(1)
         self.assert_backup_is_refused(backup, self.apply)
 
-    def test_pods_wait_for_the_store_and_the_only_worker_is_updated_without_an_outage(self):
-        """With an overlay that names no anchor."""
-        self.write_overlay({})
+    def test_the_only_worker_is_updated_without_an_outage(self):
+        self.initialise(anchor="")
         self.apply()
-        for role in ("worker", "balancer", "controller"):
-            logs = ("logs", "-l", f"app.kubernetes.io/name=zef-{role}", "--tail=-1")
-            self.until(lambda: "waiting for the store" in self.kubectl(*logs, check=False).stdout, f"the {role} waits")
-        self.initialise()
         self.settle()
         self.await_workers(1)
         self.start_load(f"{self.address_of('zef')}:7000")
@@ -227,10 +206,6 @@ class Manifests(Scenario):
         self.settle()
         self.step("updated the only worker")
         self.finish_load()
-
-    @staticmethod
-    def named(name):
-        return {"metadata": {"name": name, "namespace": "zef"}}
 
 
 class Initialisation(Scenario):

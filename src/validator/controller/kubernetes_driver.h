@@ -2,7 +2,7 @@
 // through the scale subresource. Every write carries the resourceVersion that was read, so if two controllers retire
 // the same worker, one is refused.
 //
-// The pod's own service account must be allowed to `get` and `update` statefulsets/scale (deploy/kubernetes).
+// The pod's own service account must be allowed to `get` and `update` statefulsets/scale (deploy/helm/zef).
 //
 // Thread rule: one executor. Tasks end, or are dropped, before the driver.
 #pragma once
