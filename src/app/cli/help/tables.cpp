@@ -164,7 +164,7 @@ constexpr std::pair<std::string_view, std::string_view> main_flag_table[] = {
     {"zef controller",
      "config tls workers-min workers-max workers-file stateful-set pool genesis network store metrics"},
     {"zef signer", "config genesis key passphrase-file tls listen pool approver store store-id metrics"},
-    {"zef genesis create", "out name validator validators keys-dir account accounts wallet provider unit-price load"},
+    {"zef genesis create", "out name validator account accounts wallet provider unit-price load"},
     {"zef doctor", "config dir validator store tls genesis network url key passphrase-file signer bundle json"},
 };
 
