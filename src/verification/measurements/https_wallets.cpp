@@ -78,16 +78,11 @@ Task<Result<std::vector<Bytes>>> HttpsWallets::ask_all(std::size_t wallet, const
                                [this, &links, &query](std::size_t i) { return ask(links[i], query); });
 }
 
-// A gateway of an earlier release gets one read after the other.
 Task<Result<bool>> HttpsWallets::read_from(HttpsPoster& link, const std::vector<Bytes>& queries) {
-  EncodedBatch responses;
-  if (takes_batches_) {
-    EncodedBatch batch;
-    batch.items.assign(queries.begin(), queries.end());
-    ZEF_CO_TRY_ASSIGN(const auto& response, co_await link.post("/v1/batch", codec::encode(batch)));
-    takes_batches_ &= response.status != 404;
-    responses = codec::decode<EncodedBatch>(as_bytes(response.body)).value_or(EncodedBatch());
-  }
+  EncodedBatch batch;
+  batch.items.assign(queries.begin(), queries.end());
+  ZEF_CO_TRY_ASSIGN(const auto& response, co_await link.post("/v1/batch", codec::encode(batch)));
+  EncodedBatch responses = codec::decode<EncodedBatch>(as_bytes(response.body)).value_or(EncodedBatch());
   responses.items.resize(queries.size());
   for (std::size_t i = 0; i < queries.size(); ++i)
     if (is_refusal(responses.items[i])) ZEF_CO_TRY(co_await ask(link, queries[i]));

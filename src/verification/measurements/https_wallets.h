@@ -47,7 +47,6 @@ class HttpsWallets {
   std::optional<MadeTransfers> made_;
   std::size_t vote_batch_;
   std::vector<Wallet> wallets_;
-  bool takes_batches_ = true;
 };
 
 }  // namespace zef::measurements
