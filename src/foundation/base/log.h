@@ -35,20 +35,21 @@ void set_collector(Collector collector);
 void write(Level level, std::string_view component, std::string_view message, std::span<const Field> fields = {},
            std::uint64_t times = 1);
 
+// Not inlined, because that only makes their callers larger and slower to compile.
 template <class... Args>
-void debug(std::string_view component, fmt::format_string<Args...> format, Args&&... args) {
+[[gnu::noinline]] void debug(std::string_view component, fmt::format_string<Args...> format, Args&&... args) {
   if (enabled(Level::debug)) write(Level::debug, component, fmt::format(format, std::forward<Args>(args)...));
 }
 template <class... Args>
-void info(std::string_view component, fmt::format_string<Args...> format, Args&&... args) {
+[[gnu::noinline]] void info(std::string_view component, fmt::format_string<Args...> format, Args&&... args) {
   if (enabled(Level::info)) write(Level::info, component, fmt::format(format, std::forward<Args>(args)...));
 }
 template <class... Args>
-void warning(std::string_view component, fmt::format_string<Args...> format, Args&&... args) {
+[[gnu::noinline]] void warning(std::string_view component, fmt::format_string<Args...> format, Args&&... args) {
   if (enabled(Level::warning)) write(Level::warning, component, fmt::format(format, std::forward<Args>(args)...));
 }
 template <class... Args>
-void error(std::string_view component, fmt::format_string<Args...> format, Args&&... args) {
+[[gnu::noinline]] void error(std::string_view component, fmt::format_string<Args...> format, Args&&... args) {
   if (enabled(Level::error)) write(Level::error, component, fmt::format(format, std::forward<Args>(args)...));
 }
 

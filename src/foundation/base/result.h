@@ -44,18 +44,31 @@ struct Error {
 template <class T, class E = Error>
 using Result = std::expected<T, E>;
 
-[[nodiscard]] inline std::unexpected<Error> fail(ErrorKind kind, std::string message) {
+[[nodiscard, gnu::cold, gnu::noinline]] inline std::unexpected<Error> fail(ErrorKind kind, std::string message) {
   return std::unexpected(Error{kind, std::move(message)});
 }
-[[nodiscard]] inline std::unexpected<Error> fail(ErrorKind kind, ErrorCause cause, std::string message) {
+[[nodiscard, gnu::cold, gnu::noinline]] inline std::unexpected<Error> fail(ErrorKind kind, ErrorCause cause,
+                                                                           std::string message) {
   return std::unexpected(Error{kind, std::move(message), cause});
 }
 
 // Prefixes the message with "context: ", and keeps the kind, cause and object.
-[[nodiscard]] inline std::unexpected<Error> with_context(const std::string& context, Error error) {
+[[nodiscard, gnu::cold, gnu::noinline]] inline std::unexpected<Error> with_context(const std::string& context,
+                                                                                   Error error) {
   error.message.insert(0, context + ": ");
   return std::unexpected(std::move(error));
 }
+
+namespace detail {
+
+// Cold, like the functions above, so that the compiler inlines little on the paths of errors. They are a large part of
+// all code.
+template <class E>
+[[gnu::cold, gnu::noinline]] std::unexpected<E> take_error(E& error) {
+  return std::unexpected<E>(std::move(error));
+}
+
+}  // namespace detail
 
 }  // namespace zef
 
@@ -77,18 +90,18 @@ using Result = std::expected<T, E>;
 // NOLINTBEGIN(bugprone-macro-parentheses): the parameters are keywords, names and declarations
 #define ZEF_DETAIL_JOIN(prefix, number) prefix##number
 #define ZEF_DETAIL_UNIQUE(number) ZEF_DETAIL_JOIN(zef_result_, number)
-#define ZEF_DETAIL_TRY(leave, result, ...)                                                      \
-  do {                                                                                          \
-    if (auto result = (__VA_ARGS__); !result) leave std::unexpected(std::move(result).error()); \
+#define ZEF_DETAIL_TRY(leave, result, ...)                                                     \
+  do {                                                                                         \
+    if (auto result = (__VA_ARGS__); !result) leave ::zef::detail::take_error(result.error()); \
   } while (false)
-#define ZEF_DETAIL_TRY_ASSIGN(leave, result, target, ...)        \
-  auto result = (__VA_ARGS__);                                   \
-  if (!result) leave std::unexpected(std::move(result).error()); \
+#define ZEF_DETAIL_TRY_ASSIGN(leave, result, target, ...)       \
+  auto result = (__VA_ARGS__);                                  \
+  if (!result) leave ::zef::detail::take_error(result.error()); \
   target = *result
-#define ZEF_DETAIL_TRY_SET(leave, result, target, ...)             \
-  do {                                                             \
-    auto result = (__VA_ARGS__);                                   \
-    if (!result) leave std::unexpected(std::move(result).error()); \
-    target = std::move(*result);                                   \
+#define ZEF_DETAIL_TRY_SET(leave, result, target, ...)            \
+  do {                                                            \
+    auto result = (__VA_ARGS__);                                  \
+    if (!result) leave ::zef::detail::take_error(result.error()); \
+    target = std::move(*result);                                  \
   } while (false)
 // NOLINTEND(bugprone-macro-parentheses)

@@ -15,6 +15,7 @@
 #include <exception>
 #include <functional>
 #include <memory>
+#include <new>
 #include <optional>
 #include <unordered_set>
 #include <utility>
@@ -48,11 +49,24 @@ struct TaskPromiseBase {
 
 template <class T>
 struct TaskPromise : TaskPromiseBase {
-  std::optional<T> value;
+  // Not a std::optional, which is slow to instantiate for each of the hundreds of result types.
+  union {
+    T value;
+  };
+  bool has_value = false;
+
+  TaskPromise() {}  // the union would delete a defaulted one
+  TaskPromise(const TaskPromise&) = delete;
+  TaskPromise& operator=(const TaskPromise&) = delete;
+  ~TaskPromise() {
+    if (has_value) value.~T();
+  }
+
   Task<T> get_return_object();
   template <class U>
-  void return_value(U&& result) {
-    value.emplace(std::forward<U>(result));
+  [[gnu::noinline]] void return_value(U&& result) {  // not copied into every co_return
+    ::new (static_cast<void*>(std::addressof(value))) T(std::forward<U>(result));
+    has_value = true;
   }
 };
 
@@ -91,7 +105,7 @@ class [[nodiscard]] Task {
         return handle;
       }
       T await_resume() {
-        if constexpr (!std::is_void_v<T>) return std::move(*handle.promise().value);
+        if constexpr (!std::is_void_v<T>) return std::move(handle.promise().value);
       }
     };
     ZEF_CHECK(handle_);

@@ -7,7 +7,6 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
-#include <iterator>
 #include <string>
 
 #include "codec/json.h"
@@ -62,7 +61,7 @@ void write_json(std::string& out, const T& value) {
   } else if constexpr (std::same_as<T, std::string>) {
     write_text(out, value);
   } else if constexpr (std::same_as<T, __int128>) {
-    fmt::format_to(std::back_inserter(out), "\"{}\"", value);
+    out += fmt::format("\"{}\"", value);  // format_to() would compile all of fmt's formatting again
   } else if constexpr (StrongNumber<T>) {
     write_number(out, value.value());
   } else if constexpr (is_fixed_bytes<T>) {
