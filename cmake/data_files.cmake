@@ -43,7 +43,8 @@ function(zef_embed module names files)
     COMMAND "${CMAKE_COMMAND}" "-DMODULE=${module}" "-DFILES=${joined}" "-DNAMES=${names}" "-DOUT=${out}" -P "${CMAKE_CURRENT_FUNCTION_LIST_FILE}"
     DEPENDS ${files} "${CMAKE_CURRENT_FUNCTION_LIST_FILE}"
     COMMENT "Putting data files of ${module} into the program" VERBATIM)
-  target_sources(zef_${module} PRIVATE "${out}")
+  get_target_property(library zef_${module} ZEF_LIBRARY)
+  target_sources(${library} PRIVATE "${out}")
   set_source_files_properties("${out}" PROPERTIES SKIP_PRECOMPILE_HEADERS ON SKIP_UNITY_BUILD_INCLUSION ON)
 endfunction()
 

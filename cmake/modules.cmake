@@ -3,6 +3,7 @@
 # tests, benchmarks and fuzzers.
 #
 #   zef_layer(<name>)
+#   zef_bundle(<name> <modules that are compiled as one library, with the settings of the first>)
 #   zef_module(<name> USES <modules that it includes> LIBRARIES <external libraries>
 #              TEST_USES <further modules that only its tests include, of any layer> TEST_LIBRARIES <...>
 #              PARTS <its subdirectories from the bottom up, each as "name" or "name: parts that it includes">
@@ -18,6 +19,9 @@
 # whose top level may include every part. Tests, benchmarks, fuzzers and testing/ are exempt from PARTS.
 #
 # Each module is one unity build, and so are its tests: file-local names must be unique within a module.
+#
+# The modules of a bundle share one unity build, so that their common headers are parsed and instantiated once. Each keeps
+# its own target, tests and include rules. No module outside a bundle may lie between two of its modules.
 
 include(GoogleTest)
 include("${CMAKE_CURRENT_LIST_DIR}/edges.cmake")
@@ -39,6 +43,15 @@ function(zef_layer layer)
   file(WRITE "${PROJECT_BINARY_DIR}/layers/${layer}" "")  # its files that scripts/lint checks together
   set_property(GLOBAL APPEND PROPERTY ZEF_LAYERS ${layer})
   target_include_directories(zef_options INTERFACE "$<BUILD_INTERFACE:${CMAKE_CURRENT_SOURCE_DIR}/${layer}>")
+endfunction()
+
+function(zef_bundle name)
+  add_library(zef_${name}_bundle STATIC)
+  set_target_properties(zef_${name}_bundle PROPERTIES ZEF_MEMBERS "${ARGN}")
+  zef_unity(zef_${name}_bundle)
+  foreach(module IN LISTS ARGN)
+    set(ZEF_BUNDLE_OF_${module} zef_${name}_bundle PARENT_SCOPE)
+  endforeach()
 endfunction()
 
 # Sorts the files of a module into `<prefix>_headers`, `_sources`, `_mains` (main.cpp), `_tests`, `_benches` and `_fuzzers`.
@@ -100,6 +113,25 @@ function(zef_unity target)
   set_target_properties(${target} PROPERTIES UNITY_BUILD ${ZEF_UNITY} UNITY_BUILD_BATCH_SIZE 0)
 endfunction()
 
+# Sets the options of the library that holds a module. The other modules of a bundle must agree with its first.
+function(zef_compile_library library module members)
+  list(GET members 0 first)
+  if(module STREQUAL first)
+    zef_compile_as(${library} ${module} SHIPPED)
+    return()
+  elseif(NOT TARGET zef_${first})
+    message(FATAL_ERROR "module '${module}' is declared before '${first}', the first of its bundle")
+  endif()
+  foreach(one IN ITEMS ${module} ${first})
+    get_target_property(level zef_${one} ZEF_OPTIMIZE)
+    zef_is_sanitized(sanitized ${one} TRUE FALSE)
+    set(settings_${one} "${level} ${sanitized}")
+  endforeach()
+  if(NOT settings_${module} STREQUAL settings_${first})
+    message(FATAL_ERROR "modules '${first}' and '${module}' share a bundle, so optimise and sanitize them alike")
+  endif()
+endfunction()
+
 # Compiles some files of a module at another level. Further arguments go to zef_compile_as.
 function(zef_module_part module part level sources libraries)
   if(NOT sources)
@@ -109,7 +141,8 @@ function(zef_module_part module part level sources libraries)
   target_link_libraries(zef_${module}_${part} PRIVATE zef_options ${libraries})
   zef_unity(zef_${module}_${part})
   zef_compile_as(zef_${module}_${part} ${module} SHIPPED OPTIMIZE ${level} ${ARGN})
-  target_sources(zef_${module} PRIVATE $<TARGET_OBJECTS:zef_${module}_${part}>)
+  get_target_property(library zef_${module} ZEF_LIBRARY)
+  target_sources(${library} PRIVATE $<TARGET_OBJECTS:zef_${module}_${part}>)
 endfunction()
 
 function(zef_module module)
@@ -156,14 +189,26 @@ function(zef_module module)
     endif()
   endforeach()
 
-  list(TRANSFORM arg_USES PREPEND zef_ OUTPUT_VARIABLE below)
-  add_library(zef_${module} STATIC ${module_sources})
+  set(below ${arg_USES})
+  if(ZEF_BUNDLE_OF_${module})
+    set(library ${ZEF_BUNDLE_OF_${module}})
+    get_target_property(members ${library} ZEF_MEMBERS)
+    list(REMOVE_ITEM below ${members})
+    target_sources(${library} PRIVATE ${module_sources})
+    add_library(zef_${module} INTERFACE)
+    target_link_libraries(zef_${module} INTERFACE ${library})
+  else()
+    set(library zef_${module})
+    set(members ${module})
+    add_library(${library} STATIC ${module_sources})
+    zef_unity(${library})
+  endif()
+  list(TRANSFORM below PREPEND zef_)
   set_target_properties(zef_${module} PROPERTIES ZEF_LAYER ${ZEF_LAYER} ZEF_DIR "${dir}" ZEF_USES "${arg_USES}"
-    ZEF_OPTIMIZE "${arg_OPTIMIZE}")
-  target_link_libraries(zef_${module} PUBLIC zef_options ${below} ${arg_LIBRARIES})
-  add_dependencies(zef_${module} zef_${module}_edges)
-  zef_unity(zef_${module})
-  zef_compile_as(zef_${module} ${module} SHIPPED)
+    ZEF_OPTIMIZE "${arg_OPTIMIZE}" ZEF_LIBRARY ${library})
+  target_link_libraries(${library} PUBLIC zef_options ${below} ${arg_LIBRARIES})
+  add_dependencies(${library} zef_${module}_edges)
+  zef_compile_library(${library} ${module} "${members}")
   zef_module_part(${module} hot speed "${HOT_sources}" "${below};${arg_LIBRARIES}")
   zef_module_part(${module} cold none "${COLD_sources}" "${below};${arg_LIBRARIES}")
   zef_module_part(${module} fuzzed size "${FUZZED_sources}" "${below};${arg_LIBRARIES}" FUZZER)

@@ -1,6 +1,6 @@
 # Which version the program is (src/app/daemon/version.h): that of the project, and the commit that it is built from.
 #
-#   zef_version(<target>)    gives it a source that says so, written anew when that has changed since the last build
+#   zef_version(<module>)    gives it a source that says so, written anew when that has changed since the last build
 
 if(CMAKE_SCRIPT_MODE_FILE)
   # Nothing of it is known in a folder without git's files.
@@ -24,12 +24,13 @@ const Version version{\"${NUMBER}\", \"${commit}\"};
   return()
 endif()
 
-function(zef_version target)
+function(zef_version module)
   set(file "${PROJECT_BINARY_DIR}/generated/version.cpp")
   add_custom_target(zef_version_file BYPRODUCTS "${file}"
     COMMAND "${CMAKE_COMMAND}" "-DSOURCE=${PROJECT_SOURCE_DIR}" "-DNUMBER=${PROJECT_VERSION}" "-DFILE=${file}"
       -P "${CMAKE_CURRENT_FUNCTION_LIST_FILE}"
     COMMENT "Looking which commit this is" VERBATIM)
-  target_sources(${target} PRIVATE "${file}")
+  get_target_property(library zef_${module} ZEF_LIBRARY)
+  target_sources(${library} PRIVATE "${file}")
   set_source_files_properties("${file}" PROPERTIES SKIP_PRECOMPILE_HEADERS ON SKIP_UNITY_BUILD_INCLUSION ON)
 endfunction()

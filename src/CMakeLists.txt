@@ -1,6 +1,11 @@
 # The layers and their modules, from the bottom up. A module may include only the modules after USES (cmake/modules.cmake).
 # The module graph in docs/internals/architecture.md is generated from this file: run `make graph` after a change.
 
+# Unoptimised modules spend most of their compile time on the same headers and templates.
+zef_bundle(services signer shop costs reconfig health config)
+zef_bundle(servers logs metrics terminal daemon inspection)
+zef_bundle(commands wallet_app localnet setup demo drills cli)
+
 zef_layer(foundation)
 
 # Results, checks, strong number types, clock and executor interfaces, coroutines, service logs.
@@ -64,7 +69,7 @@ zef_module(books USES base codec crypto protocol shard store ledger)
 zef_module(signer OPTIMIZE none APART "/hsm_" USES base files codec crypto protocol net http store ledger books
   LIBRARIES PkgConfig::seccomp PkgConfig::p11kit OpenSSL::Crypto nlohmann_json::nlohmann_json)
 if(ZEF_SANITIZE MATCHES "address")
-  target_compile_definitions(zef_signer PRIVATE ZEF_ASAN)
+  target_compile_definitions(zef_services_bundle PRIVATE ZEF_ASAN)
 endif()
 
 # The tick: decode, verify in a batch, run the shards, log, release responses and effects. Cross-shard delivery.
@@ -136,7 +141,7 @@ zef_module(wallet_app OPTIMIZE none USES base files codec crypto protocol net cl
 # Start-up of server processes: event loop, signals, store, keys, TLS, metrics, log shipping.
 zef_module(daemon OPTIMIZE none USES base files codec crypto protocol net http rest store costs ledger books logs signer worker balancer
   gateway controller client health metrics terminal)
-zef_version(zef_daemon)
+zef_version(daemon)
 
 # Probes of a running validator, for `zef status`, `zef doctor` and the controller's pages.
 zef_module(inspection OPTIMIZE none USES base files codec net http store protocol ledger books signer worker controller

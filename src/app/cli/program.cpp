@@ -16,6 +16,7 @@
 #include "drills/commands.h"
 #include "net/descriptor_limit.h"
 #include "net/system_rng.h"
+#include "terminal/configuration.h"
 #include "wallet/cheque_link.h"
 
 // Has jemalloc, if it is linked, use huge pages, because a worker accesses a large state at random.

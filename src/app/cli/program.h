@@ -3,8 +3,15 @@
 // Thread rule: the main thread, once per process (tests call it several times, with commands that start nothing).
 #pragma once
 
-#include "terminal/command.h"
-#include "terminal/configuration.h"
+#include <memory>
+#include <string_view>
+
+#include "base/result.h"
+
+namespace zef::terminal {
+struct Configuration;
+struct Program;
+}  // namespace zef::terminal
 
 namespace zef::cli {
 

@@ -9,6 +9,7 @@
 #include "client/genesis_file.h"
 #include "codec/json.h"
 #include "crypto/sealed.h"
+#include "terminal/command.h"
 
 namespace zef::cli {
 

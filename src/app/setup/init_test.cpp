@@ -12,6 +12,7 @@
 #include "setup/epoch_votes.h"
 #include "setup/interim_validator.h"
 #include "setup/join.h"
+#include "terminal/command.h"
 
 namespace zef::setup {
 namespace {
