@@ -1,6 +1,11 @@
 # The layers and their modules, from the bottom up. A module may include only the modules after USES (cmake/modules.cmake).
 # The module graph in docs/internals/architecture.md is generated from this file: run `make graph` after a change.
 
+# Unoptimised modules spend most of their compile time on the same headers and templates.
+zef_bundle(services signer shop costs reconfig health config)
+zef_bundle(servers logs metrics terminal daemon inspection)
+zef_bundle(commands wallet_app localnet setup demo drills cli)
+
 zef_layer(foundation)
 
 # Results, checks, strong number types, clock and executor interfaces, coroutines, service logs.
@@ -70,7 +75,7 @@ endif()
 zef_module(signer OPTIMIZE none APART "/hsm_" USES base files codec crypto protocol net http store ledger books
   LIBRARIES PkgConfig::seccomp PkgConfig::p11kit OpenSSL::Crypto nlohmann_json::nlohmann_json)
 if(ZEF_SANITIZE MATCHES "address")
-  target_compile_definitions(zef_signer PRIVATE ZEF_ASAN)
+  target_compile_definitions(zef_services_bundle PRIVATE ZEF_ASAN)
 endif()
 
 # The tick: decode, verify in a batch, run the shards, log, release responses and effects. Cross-shard delivery.
@@ -142,7 +147,7 @@ zef_module(wallet_app OPTIMIZE none USES base files codec crypto protocol net cl
 # Start-up of server processes: event loop, signals, store, keys, TLS, metrics, log shipping.
 zef_module(daemon OPTIMIZE none USES base files codec crypto protocol net http rest store costs ledger books upgrade logs signer worker balancer
   gateway controller client health metrics terminal)
-zef_version(zef_daemon)
+zef_version(daemon)
 
 # Probes of a running validator, for `zef status`, `zef doctor` and the controller's pages.
 zef_module(inspection OPTIMIZE none USES base files codec net http store protocol ledger books signer worker controller
@@ -159,34 +164,32 @@ zef_module(setup OPTIMIZE none USES base files codec crypto protocol net store l
 # The demo, and what it shares with the drills: a temporary network, a steady load, and checks of the result.
 zef_module(demo OPTIMIZE none USES base files codec crypto protocol net http store ledger client wallet terminal daemon localnet)
 
+# `zef bench` and `zef drill`, which measure a machine and a store, and the in-memory S3 server that stands in for one.
+zef_module(drills OPTIMIZE none HOT "/bench_load\\.cpp$"
+  USES base files codec crypto protocol net rest store costs ledger worker controller client wallet terminal daemon localnet demo)
+
 # The commands of the program `zef`.
 zef_module(cli OPTIMIZE none USES base files codec crypto protocol net http rest store costs ledger logs books audit signer worker
   balancer gateway controller client health metrics wallet shop reconfig config terminal wallet_app daemon inspection localnet setup demo
-  TEST_USES drills)
+  drills)
 zef_program(zef NAME zef MODULE cli)
 target_link_options(zef PRIVATE "LINKER:-Map=${PROJECT_BINARY_DIR}/zef.map")  # for tests/build/inline_copies.py
 
-# `zef bench` and `zef drill`, with the S3 server and the untrusted clients that they need. They are a program of their own.
-zef_module(drills OPTIMIZE none HOT "/(bench_load|core_cost|large_state|made_transfers|scale_cost|scale_cluster|https_wallets)\\.cpp$"
-  USES base files codec crypto protocol shard net http rest store costs ledger tables books audit signer worker controller client wallet
-  terminal daemon localnet demo cli)
-zef_program(zef_run_drills NAME zef-drills MODULE drills)
-# `make run` builds only zef. Linking zef therefore leaves a script that builds zef-drills on first use, so that a benchmark
-# neither fails nor measures an older build. Its date makes it out of date.
-configure_file("${PROJECT_SOURCE_DIR}/cmake/zef-drills.sh.in" zef-drills.sh @ONLY)
-add_custom_command(TARGET zef POST_BUILD VERBATIM
-  COMMAND install "${CMAKE_CURRENT_BINARY_DIR}/zef-drills.sh" "${PROJECT_BINARY_DIR}/zef-drills"
-  COMMAND touch -t 200001010000 "${PROJECT_BINARY_DIR}/zef-drills")
-file(GLOB drills_files CONFIGURE_DEPENDS app/drills/*)
-set_property(TARGET zef PROPERTY LINK_DEPENDS ${drills_files})
-set_property(TARGET zef_run_drills PROPERTY LINK_DEPENDS "${PROJECT_BINARY_DIR}/zef")
-
 if(NOT ZEF_SANITIZE)  # a tenth less CPU time per transfer than glibc's malloc
   target_link_libraries(zef PRIVATE PkgConfig::jemalloc)
-  target_link_libraries(zef_run_drills PRIVATE PkgConfig::jemalloc)
 endif()
 
 zef_layer(verification)  # never shipped
+
+# The benchmarks and drills that measure the code, with the untrusted clients that they need (`make measure`).
+zef_module(measurements OPTIMIZE none
+  HOT "/(core_cost|large_state|made_transfers|scale_cost|scale_cluster|https_poster|https_wallets)\\.cpp$"
+  USES base files codec crypto protocol shard net http rest store costs ledger tables books audit signer worker controller client wallet
+  terminal daemon localnet demo drills cli)
+zef_program(zef_measure NAME zef_measure MODULE measurements)
+if(NOT ZEF_SANITIZE)
+  target_link_libraries(zef_measure PRIVATE PkgConfig::jemalloc)  # as in zef
+endif()
 
 # Exhaustive search of small state machines: the instance protocol (rules L3 to L6), log fencing and epochs. The models
 # are compiled apart, as each has its own State, Model and Steps.
