@@ -15,6 +15,7 @@ import ssl
 import subprocess
 import threading
 import unittest
+import urllib.parse
 from pathlib import Path
 
 from day_two import WALLET, Operators, config
@@ -23,7 +24,7 @@ from support import done, patience, run
 
 NETWORK = ("--genesis", "genesis.json", "--network", "network.json")
 PASSWORD = "Summer#27/a@b%41"
-IN_URL = "Summer#27/a@b%2541"  # only the percent sign is encoded
+IN_URL = urllib.parse.quote(PASSWORD, safe="")
 
 
 def proxied(address):
@@ -59,26 +60,14 @@ class Site(http.server.SimpleHTTPRequestHandler):
         self.server.paths.put(self.path)
 
 
-class LoginPage(Site):
-    """A proxy that responds itself."""
-
-    def do_POST(self):
-        self.rfile.read(int(self.headers["Content-Length"]))
-        self.server.paths.put(self.headers["webhook-id"])
-        self.send_response(self.server.statuses.pop(0) if self.server.statuses else 200)
-        self.send_header("Content-Type", "text/html")
-        self.end_headers()
-
-    def log_message(self, *_):
-        pass
-
-
 class Proxy(Operators):
     def setUp(self):
         super().setUp()
         self.found_all("alpha")
         issue = "openssl req -x509 -newkey ed25519 -nodes -keyout web.key -out web.pem -subj /CN=web"
-        subprocess.run([*issue.split(), "-addext", "subjectAltName=IP:0.0.0.0"], check=True, capture_output=True)
+        subprocess.run(
+            [*issue.split(), "-addext", "subjectAltName=IP:0.0.0.0,IP:127.0.0.1"], check=True, capture_output=True
+        )
         self.proxy = self.run_server(socketserver.ThreadingTCPServer(("127.0.0.1", 0), Tunnel))
         self.hidden = f"https://{proxied(self.new_address())}"  # only the proxy reaches it
 
@@ -103,7 +92,7 @@ class Proxy(Operators):
         self.proxy.target = site.server_address
         return self.run_server(site)
 
-    def test_wallets_and_status_take_whichever_route_reaches_the_validator(self):
+    def test_wallets_and_status_use_the_proxy_unless_the_validator_is_exempt(self):
         ready = self.start("alpha", "--https", "--certificate", "web.pem", "--certificate-key", "web.key").line
         self.proxy.target = ("127.0.0.1", int(ready["gateway"].rpartition(":")[2]))
         network, closed = Path("network.json").read_text(), self.new_address()
@@ -123,10 +112,11 @@ class Proxy(Operators):
             env=self.environment(),
         )
         self.assertEqual(status.json["state"], "serves")
-        without_proxy = self.environment() | {"HTTPS_PROXY": f"http://{closed}"}
-        pay(proxied(ready["gateway"]), without_proxy)
-        with self.assertRaisesRegex(AssertionError, "proxy is used only for validators with a URL"):
-            pay(closed, without_proxy)
+        broken = self.environment() | {"HTTPS_PROXY": f"http://{closed}"}
+        pay(proxied(ready["gateway"]), broken | {"NO_PROXY": "0.0.0.0"})
+        pay(ready["gateway"], broken)
+        with self.assertRaisesRegex(AssertionError, f"port {closed.rpartition(':')[2]}"):
+            pay(proxied(ready["gateway"]), broken)
 
     def test_an_audit_uses_the_proxy_and_its_errors_give_usable_advice(self):
         done(
@@ -150,9 +140,15 @@ class Proxy(Operators):
         self.start("alpha")
         site = self.hide_site()
         ask = ("wallet", "faucet", "--url", self.hidden, 0, *WALLET, *NETWORK)
-        refused = run(*ask, env=self.environment("Winter#26"))
-        self.assertRegex(refused.err, "through the proxy: .*407")
-        self.assertNotIn("Winter", refused.out + refused.err)
+        for proxy, cause in [
+            (self.environment("Winter26")["HTTPS_PROXY"], "407"),
+            (self.environment("Winter#26")["HTTPS_PROXY"], "percent-encode"),
+            (self.environment("Winter@26")["HTTPS_PROXY"], "percent-encode"),
+            (self.environment("Winter26")["HTTPS_PROXY"].replace("http:", "htp:"), "http://USER"),
+        ]:
+            refused = run(*ask, env=self.environment() | {"HTTPS_PROXY": proxy})
+            self.assertIn(cause, refused.err)
+            self.assertNotIn("Winter", refused.out + refused.err)
         run(*ask, env=self.environment())
         self.assertEqual(site.paths.get_nowait(), "/v1/challenge")
 
@@ -175,15 +171,6 @@ class Proxy(Operators):
             env=environment,
         )
         self.pay()
-
-    def test_a_proxys_own_response_does_not_count_as_the_receivers(self):
-        proxy = http.server.ThreadingHTTPServer(("127.0.0.1", 0), LoginPage)
-        proxy.paths, proxy.statuses = queue.Queue(), [200, 403]
-        port = self.run_server(proxy).server_address[1]
-        self.pay_a_shop(self.hidden.replace("https:", "http:"), {"http_proxy": f"http://127.0.0.1:{port}"})
-        sent = []
-        while not sent or sent.count(sent[0]) < 3:
-            sent.append(proxy.paths.get(timeout=patience))
 
     def test_webhooks_use_the_proxy(self):
         site = self.hide_site()

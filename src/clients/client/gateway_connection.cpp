@@ -7,7 +7,6 @@
 #include "client/retry.h"
 #include "client/transport.h"
 #include "http/client.h"
-#include "http/retry_after.h"
 #include "net/rpc_frame.h"
 #include "protocol/batch_request.h"
 #include "protocol/refusal_prefixes.h"
@@ -125,7 +124,7 @@ class HttpEnd final : public RelayedEnd {
       return complete(call, encoded(protocol::Unavailable{message}));
     }
     const protocol::Refusal why = refusal_for(outcome->status);
-    const Duration pause = http::retry_after(*outcome, executor().wall_now(), retry_after_max);
+    const Duration pause = std::min(outcome->retry_after, retry_after_max);
     if (executor().now() + pause > paused_until_) {
       paused_until_ = executor().now() + pause;
       pause_reason_ = why;
@@ -172,11 +171,12 @@ class HttpEnd final : public RelayedEnd {
 
 Result<std::unique_ptr<net::Connection>> connect_to_gateway(Executor& executor, const net::Address& address,
                                                             const net::Limits& limits) {
-  ZEF_TRY_ASSIGN(auto& http, http::Client::make(executor, {.ca_file = http::ca_file_for(address.host),
+  ZEF_TRY_ASSIGN(auto& http, http::Client::make(executor, {.ca_file = {},
                                                            .connect_timeout = limits.connect_time_max,
                                                            .total_timeout = std::chrono::seconds(45),
                                                            .body_max = limits.frame_bytes_max - net::request_id_bytes,
-                                                           .external_url = address.host}));
+                                                           .external_url = address.host,
+                                                           .also_system_cas = false}));
   return std::make_unique<net::MemoryConnection>(std::make_shared<HttpEnd>(executor, limits, address, std::move(http)));
 }
 

@@ -4,7 +4,6 @@
 #include "base/log_digest.h"
 #include "client/gateway_connection.h"
 #include "client/relayed_end.h"
-#include "http/environment.h"
 #include "net/asio_transport.h"
 #include "net/call_table.h"
 #include "net/http_address.h"
@@ -126,8 +125,6 @@ class ClientTransport final : public net::Transport {
                std::move_only_function<void(Connected)> done) override {
     dialler_->dial(address, limits,
                    [dialler = dialler_.get(), address, limits, done = std::move(done)](Connected made) mutable {
-                     if (!made && !net::is_http(address) && (http::proxy_for("https:") || http::proxy_for("http:")))
-                       made.error().message += " (the environment's proxy is used only for validators with a URL)";
                      if (!made) return done(std::move(made));
                      auto end = std::make_shared<ResumingEnd>(*dialler, limits, address);
                      end->use(std::move(*made));

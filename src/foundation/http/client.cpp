@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <fstream>
 #include <map>
 #include <mutex>
@@ -24,9 +25,10 @@ bool global_init() {
   return good;
 }
 
-bool was_not_sent(const TransferResult& outcome) {
-  return !outcome && (outcome.error().kind == TransferErrorKind::never_sent ||
-                      outcome.error().kind == TransferErrorKind::untrusted);
+// A proxy would take such a host for its own machine.
+bool is_loopback(std::string_view host) {
+  return host == "[::1]" || host == "localhost" || host.ends_with(".localhost") ||
+         (host.starts_with("127.") && host.find_first_not_of("0123456789.") == std::string_view::npos);
 }
 
 }  // namespace
@@ -42,6 +44,17 @@ std::string_view name_of(Method method) {
   return "";
 }
 
+std::string host_of(const std::string& url) {
+  const std::unique_ptr<CURLU, decltype(&curl_url_cleanup)> parsed(curl_url(), curl_url_cleanup);
+  char* host = nullptr;
+  if (curl_url_set(parsed.get(), CURLUPART_URL, url.c_str(), 0) != CURLUE_OK ||
+      curl_url_get(parsed.get(), CURLUPART_HOST, &host, 0) != CURLUE_OK)
+    return "";
+  std::string name = lower(host);
+  curl_free(host);
+  return name;
+}
+
 std::string_view Response::header(std::string_view name) const {
   const auto found = std::ranges::find_if(
       headers, [&](const Header& it) { return it.name.size() == name.size() && lower(it.name) == lower(name); });
@@ -52,7 +65,10 @@ std::string_view Response::header(std::string_view name) const {
 // does not look at that of a request which waits for a connection, and cannot put one off.
 class Client::Transfers {
  public:
-  explicit Transfers(ClientOptions options) : options_(std::move(options)), multi_(curl_multi_init()) {
+  explicit Transfers(ClientOptions options)
+      : options_(std::move(options)),
+        may_use_proxy_(!options_.external_url.empty() && !is_loopback(host_of(options_.external_url))),
+        multi_(curl_multi_init()) {
     if (multi_ == nullptr) return;
     curl_multi_setopt(multi_, CURLMOPT_MAX_TOTAL_CONNECTIONS, static_cast<long>(options_.connections_max));
     curl_multi_setopt(multi_, CURLMOPT_MAXCONNECTS, static_cast<long>(options_.connections_max));
@@ -146,7 +162,8 @@ class Client::Transfers {
       spare_.pop_back();
       curl_easy_reset(easy.get());
     }
-    if (!transfer->prepare(std::move(easy), options_) || curl_multi_add_handle(multi_, transfer->easy()) != CURLM_OK) {
+    if (!transfer->prepare(std::move(easy), options_, may_use_proxy_) ||
+        curl_multi_add_handle(multi_, transfer->easy()) != CURLM_OK) {
       transfer->fail(TransferErrorKind::never_sent, "no memory for another request");
       return;
     }
@@ -178,6 +195,7 @@ class Client::Transfers {
   }
 
   const ClientOptions options_;
+  const bool may_use_proxy_;
   CURLM* multi_;
   std::multimap<MonotonicTime, std::unique_ptr<CurlTransfer>> waiting_;  // by their deadlines: so they are begun
   std::unordered_map<CURL*, std::unique_ptr<CurlTransfer>> running_;
@@ -190,74 +208,38 @@ class Client::Transfers {
   std::thread thread_;  // last: it uses all of the above
 };
 
-Client::Client(Executor& executor, std::unique_ptr<Transfers> transfers, std::string_view external_url)
-    : executor_(executor),
-      external_(!external_url.empty()),
-      proxy_(external_ ? proxy_for(external_url) : std::nullopt),
-      prefers_proxy_(external_url.starts_with("https:")),
-      transfers_(std::move(transfers)) {}
+Client::Client(Executor& executor, std::unique_ptr<Transfers> transfers)
+    : executor_(executor), transfers_(std::move(transfers)) {}
 
 Client::~Client() { *alive_ = false; }
 
 Result<std::unique_ptr<Client>> Client::make(Executor& executor, ClientOptions options) {
-  const std::string external_url = std::move(options.external_url);
-  if (options.ca_file.empty()) {
-    options.ca_file = ca_file_for(external_url);
-    options.also_system_cas = true;
-  }
-  if (!options.ca_file.empty() && !std::ifstream(options.ca_file).good())
+  const char* const trusted = std::getenv("SSL_CERT_FILE");  // NOLINT(concurrency-mt-unsafe): nothing sets variables
+  if (!options.ca_file.empty())
+    options.also_system_cas = false;
+  else if (trusted != nullptr && !options.external_url.empty())
+    options.ca_file = trusted;
+  if (!options.ca_file.empty() && !options.external_url.starts_with("http:") && !std::ifstream(options.ca_file).good())
     return zef::fail(ErrorKind::invalid_input,
                      fmt::format("cannot read the file of trusted certificates {}", options.ca_file));
   if (!global_init()) return zef::fail(ErrorKind::io, "cannot initialise libcurl");
   auto transfers = std::make_unique<Transfers>(std::move(options));
   if (!transfers->works()) return zef::fail(ErrorKind::io, "cannot initialise libcurl");
-  return std::unique_ptr<Client>(new Client(executor, std::move(transfers), external_url));
+  return std::unique_ptr<Client>(new Client(executor, std::move(transfers)));
 }
 
 Task<TransferResult> Client::send(Request request) {
-  return proxy_ ? send_by_any_route(std::move(request)) : send_by(std::move(request), /*proxied=*/false);
-}
-
-// A proxy may be the only way out, or may not reach an internal server.
-Task<TransferResult> Client::send_by_any_route(Request request) {
-  const bool proxied = prefers_proxy_;
-  TransferResult first = co_await send_by(request, proxied);
-  if (first && first->may_be_from_proxy) prefers_proxy_ = false;
-  if (!was_not_sent(first)) co_return first;
-  TransferResult second = co_await send_by(std::move(request), !proxied);
-  if (was_not_sent(second)) {
-    const std::string& direct = (proxied ? second : first).error().message;
-    const std::string& through = (proxied ? first : second).error().message;
-    co_return std::unexpected(
-        TransferError{first.error().kind, fmt::format("{}; through the proxy: {}", direct, through)});
-  }
-  if (second && second->status / 100 == 2 && !second->may_be_from_proxy) prefers_proxy_ = !proxied;
-  co_return second;
-}
-
-Task<TransferResult> Client::send_by(Request request, bool proxied) {
-  const bool proxy_can_respond = proxied && !request.url.starts_with("https:");
-  TransferResult result = co_await from_callback<TransferResult>([this, &request, proxied](auto done) {
+  co_return co_await from_callback<TransferResult>([this, &request](auto done) {
     auto waiting = std::make_shared<decltype(done)>(std::move(done));
     const MonotonicTime deadline = transfers_->deadline_of(request);
-    transfers_->submit(
-        std::make_unique<CurlTransfer>(std::move(request), proxied ? proxy_ : std::nullopt, deadline,
-                                       [waiting, executor = &executor_, alive = alive_](TransferResult outcome) {
-                                         executor->post([waiting, outcome = std::move(outcome), alive]() mutable {
-                                           // No task may resume after the client is destroyed.
-                                           if (*alive) (*waiting)(std::move(outcome));
-                                         });
-                                       }));
+    transfers_->submit(std::make_unique<CurlTransfer>(
+        std::move(request), deadline, [waiting, executor = &executor_, alive = alive_](TransferResult outcome) {
+          executor->post([waiting, outcome = std::move(outcome), alive]() mutable {
+            // No task may resume after the client is destroyed.
+            if (*alive) (*waiting)(std::move(outcome));
+          });
+        }));
   });
-  if (result && proxy_can_respond) {
-    const int status = result->status;
-    const bool is_typical = status == 403 || status == 407 || (status >= 502 && status <= 504);
-    result->may_be_from_proxy = status / 100 == 2 ? lower(result->header("content-type")).starts_with("text/html")
-                                                  : is_typical && !prefers_proxy_;
-  }
-  if (external_ && !result && result.error().kind == TransferErrorKind::untrusted)
-    result.error().message += " (SSL_CERT_FILE names a file of CA certificates to trust)";
-  co_return result;
 }
 
 }  // namespace zef::http

@@ -23,13 +23,15 @@
 #include "base/executor.h"
 #include "base/result.h"
 #include "base/task.h"
-#include "http/environment.h"
 
 namespace zef::http {
 
 enum class Method { get, head, put, post, del };
 
 [[nodiscard]] std::string_view name_of(Method method);
+
+// The host that a request for `url` reaches, in lower case and with the brackets of IPv6; "" if the URL is invalid.
+[[nodiscard]] std::string host_of(const std::string& url);
 
 struct Header {
   std::string name;
@@ -57,10 +59,8 @@ struct Response {
   int status = 0;
   std::vector<Header> headers;
   Bytes body;
-  // A proxy responds to plain HTTP itself if it refuses or the server is down. Set for a 2xx web page that came through
-  // a proxy, and for 403, 407 and 502 to 504 until the proxy has relayed a success.
-  bool may_be_from_proxy = false;
-  Bytes beginning = {};  // the first 64 bytes that the server sent as its body, also outside the window
+  Duration retry_after = {};  // what the Retry-After header states, from zero to a year
+  Bytes beginning = {};       // the first 64 bytes that the server sent as its body, also outside the window
 
   // The first header of that name, in any case of letters; "" if there is none.
   [[nodiscard]] std::string_view header(std::string_view name) const;
@@ -91,11 +91,11 @@ struct ClientOptions {
   Duration idle_max = std::chrono::seconds(4);
   std::uint32_t connections_max = 64;  // more requests wait for their turn
   std::size_t body_max = std::size_t{64} << 20;
-  // The URL of the client's only server, if that may be outside the organisation. The client then also trusts SSL_CERT_FILE,
-  // unless `ca_file` is set, and honours the proxy variables. It tries the proxy first for https and second for http, and keeps the route that works.
+  // The URL of the client's only server, if that may be outside the organisation. The client then trusts SSL_CERT_FILE,
+  // unless `ca_file` is set, and libcurl applies the proxy variables, unless the URL names this machine.
   // Stores, credential services, KMSs and Kubernetes leave it empty, and are reached directly.
   std::string external_url = {};
-  bool also_system_cas = false;  // beside `ca_file`
+  bool also_system_cas = true;  // beside SSL_CERT_FILE
 };
 
 class Client {
@@ -109,14 +109,9 @@ class Client {
 
  private:
   class Transfers;
-  Client(Executor& executor, std::unique_ptr<Transfers> transfers, std::string_view external_url);
-  Task<TransferResult> send_by(Request request, bool proxied);
-  Task<TransferResult> send_by_any_route(Request request);
+  Client(Executor& executor, std::unique_ptr<Transfers> transfers);
 
   Executor& executor_;
-  bool external_;
-  std::optional<Proxy> proxy_;
-  bool prefers_proxy_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);  // read and written on the executor's thread only
   std::unique_ptr<Transfers> transfers_;
 };

@@ -49,6 +49,26 @@ TEST_F(HttpClient, sends_what_it_was_given_and_returns_what_came) {
   EXPECT_EQ(server.seen().front().header("expect"), "");
 }
 
+TEST_F(HttpClient, retry_after_is_seconds_or_a_date_and_is_bounded) {
+  FakeServer server([](const FakeRequest& request) {
+    return FakeReply{.status = 429, .headers = {{request.body.empty() ? "Other" : "Retry-After", request.body}}};
+  });
+  use();
+  const auto delay = [&](std::string_view stated) { return send(put(server.url(), stated)).value().retry_after; };
+  EXPECT_EQ(delay("120"), 120s);
+  EXPECT_EQ(delay(""), 0s);
+  for (const char* distant : {"999999999999999999", "Tue, 14 Nov 2400 22:14:20 GMT"})
+    EXPECT_EQ(delay(distant), std::chrono::days(365)) << distant;
+  for (const char* useless : {"-5", "soon", "Tue, 14 Nov 2000 22:14:20 GMT"}) EXPECT_EQ(delay(useless), 0s) << useless;
+}
+
+TEST(HostOf, is_the_host_that_a_request_reaches) {
+  EXPECT_EQ(host_of("https://u:p@LocalHost:80/a@b"), "localhost");
+  EXPECT_EQ(host_of("http://localhost:80@a.invalid?b"), "a.invalid");
+  EXPECT_EQ(host_of("http://[::1]:80"), "[::1]");
+  EXPECT_EQ(host_of("localhost"), "");
+}
+
 TEST_F(HttpClient, sends_each_method_and_empty_bodies) {
   FakeServer server([](const FakeRequest& request) {
     return FakeReply{.body = request.method == "HEAD" ? "123" : request.method + request.header("content-length")};

@@ -14,6 +14,7 @@ namespace {
 
 constexpr std::size_t error_body_max = 64U << 10;
 constexpr std::size_t beginning_bytes = 64;
+constexpr curl_off_t retry_after_seconds_max = 365L * 24 * 3600;
 
 long milliseconds(Duration duration) {
   return std::max<long>(1, static_cast<long>(std::chrono::duration_cast<std::chrono::milliseconds>(duration).count()));
@@ -25,16 +26,11 @@ std::string server_of(std::string_view url) {
   return parts.scheme.empty() ? std::string(url) : fmt::format("{}://{}", parts.scheme, parts.authority);
 }
 
-std::string without_escapes(std::string_view text) {
-  std::string encoded;
-  for (const char c : text) encoded += c == '%' ? "%25" : std::string(1, c);
-  return encoded;
-}
-
 }  // namespace
 
-bool CurlTransfer::prepare(Easy easy, const ClientOptions& options) {
+bool CurlTransfer::prepare(Easy easy, const ClientOptions& options, bool may_use_proxy) {
   easy_ = std::move(easy);
+  is_external_ = !options.external_url.empty();
   CURL* const handle = easy_.get();
   if (handle == nullptr || !set_headers()) return false;
   curl_easy_setopt(handle, CURLOPT_PRIVATE, this);
@@ -43,11 +39,7 @@ bool CurlTransfer::prepare(Easy easy, const ClientOptions& options) {
   curl_easy_setopt(handle, CURLOPT_PATH_AS_IS, 1L);
   curl_easy_setopt(handle, CURLOPT_PROTOCOLS_STR, "http,https");
   curl_easy_setopt(handle, CURLOPT_HTTP_VERSION, static_cast<long>(CURL_HTTP_VERSION_1_1));
-  curl_easy_setopt(handle, CURLOPT_PROXY, proxy_ ? proxy_->url.c_str() : "");
-  if (proxy_ && !proxy_->user.empty()) {  // libcurl decodes these once more
-    curl_easy_setopt(handle, CURLOPT_PROXYUSERNAME, without_escapes(proxy_->user).c_str());
-    curl_easy_setopt(handle, CURLOPT_PROXYPASSWORD, without_escapes(proxy_->password).c_str());
-  }
+  if (!may_use_proxy) curl_easy_setopt(handle, CURLOPT_PROXY, "");
   curl_easy_setopt(handle, CURLOPT_SUPPRESS_CONNECT_HEADERS, 1L);
   curl_easy_setopt(handle, CURLOPT_NOSIGNAL, 1L);
   curl_easy_setopt(handle, CURLOPT_TCP_NODELAY, 1L);
@@ -55,7 +47,7 @@ bool CurlTransfer::prepare(Easy easy, const ClientOptions& options) {
   if (!options.ca_file.empty()) {
     curl_easy_setopt(handle, CURLOPT_CAINFO, options.ca_file.c_str());
     if (!options.also_system_cas) curl_easy_setopt(handle, CURLOPT_CAPATH, nullptr);
-    if (proxy_) curl_easy_setopt(handle, CURLOPT_PROXY_CAINFO, options.ca_file.c_str());
+    curl_easy_setopt(handle, CURLOPT_PROXY_CAINFO, options.ca_file.c_str());
   }
   curl_easy_setopt(handle, CURLOPT_HTTPHEADER, headers_.get());
   curl_easy_setopt(handle, CURLOPT_HEADERFUNCTION, &CurlTransfer::on_header);
@@ -190,7 +182,12 @@ int CurlTransfer::on_connected(void* self, char* /*remote*/, char* /*local*/, in
 }
 
 TransferError CurlTransfer::failure_of(CURLcode code) const {
-  const char* const what = error_[0] != '\0' ? error_.data() : curl_easy_strerror(code);
+  std::string what = error_[0] != '\0' ? error_.data() : curl_easy_strerror(code);
+  if (code == CURLE_PEER_FAILED_VERIFICATION) {
+    if (is_external_) what += " (SSL_CERT_FILE names a file of CA certificates to trust)";
+  } else if (code == CURLE_COULDNT_RESOLVE_PROXY || what.contains('@')) {  // libcurl quotes the proxy's password
+    what = "the proxy is unknown: set it as http://USER:PASSWORD@HOST:PORT, and percent-encode the password";
+  }
   const std::string message = fmt::format("{}: {}", server_of(request_.url), what);
   if (too_large_)
     return {TransferErrorKind::too_large, fmt::format("{}: the response is too large", server_of(request_.url))};
@@ -209,6 +206,9 @@ void CurlTransfer::finish(CURLcode code) {
     return;
   }
   response_.status = status();
+  curl_off_t seconds = 0;
+  curl_easy_getinfo(easy_.get(), CURLINFO_RETRY_AFTER, &seconds);
+  response_.retry_after = std::chrono::seconds(std::clamp<curl_off_t>(seconds, 0, retry_after_seconds_max));
   done_(std::move(response_));
 }
 

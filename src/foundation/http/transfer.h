@@ -24,14 +24,14 @@ class CurlTransfer {
   using Done = std::move_only_function<void(TransferResult)>;
 
   // `deadline`: of all of it, the wait for its turn included; bodies that move put it off.
-  CurlTransfer(Request request, std::optional<Proxy> proxy, MonotonicTime deadline, Done done)
-      : request_(std::move(request)), proxy_(std::move(proxy)), deadline_(deadline), done_(std::move(done)) {}
+  CurlTransfer(Request request, MonotonicTime deadline, Done done)
+      : request_(std::move(request)), deadline_(deadline), done_(std::move(done)) {}
   CurlTransfer(const CurlTransfer&) = delete;
   CurlTransfer& operator=(const CurlTransfer&) = delete;
   ~CurlTransfer() = default;
 
   // Sets everything up on a fresh or reset handle, which the transfer owns until take_easy(). False: no memory.
-  [[nodiscard]] bool prepare(Easy easy, const ClientOptions& options);
+  [[nodiscard]] bool prepare(Easy easy, const ClientOptions& options, bool may_use_proxy);
   [[nodiscard]] CURL* easy() const { return easy_.get(); }
   [[nodiscard]] Easy take_easy() { return std::move(easy_); }
   [[nodiscard]] MonotonicTime deadline() const { return deadline_; }
@@ -61,7 +61,6 @@ class CurlTransfer {
   static int on_connected(void* self, char*, char*, int, int);
 
   Request request_;
-  std::optional<Proxy> proxy_;
   MonotonicTime deadline_;
   Done done_;
   Easy easy_;
@@ -72,6 +71,7 @@ class CurlTransfer {
   std::size_t body_sent_ = 0;
   std::uint64_t body_received_ = 0;
   std::size_t header_bytes_ = 0;  // received
+  bool is_external_ = false;
   bool may_be_sent_ = false;
   bool too_large_ = false;
   bool window_full_ = false;

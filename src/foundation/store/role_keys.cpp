@@ -43,13 +43,10 @@ TemporaryKeys keys_in_json(const std::string& text, std::string_view who) {
 }
 
 // Keys go over plain http only from this machine, or from the addresses that Amazon's agents have.
-bool is_trusted_without_tls(std::string_view url) {
-  const auto [scheme, server, path, query] = split_url(url);
-  if (scheme != "http") return scheme == "https";
-  if (server.contains('@')) return false;  // what precedes it is a user name, not the host
-  const std::string_view host =
-      server.substr(0, server.starts_with('[') ? server.find(']') + 1 : server.find_first_of(":#"));
-  return is_one_of(host, {"169.254.170.2", "169.254.170.23", "[fd00:ec2::23]", "[::1]", "localhost", "127.0.0.1"});
+bool is_trusted_without_tls(const std::string& url) {
+  if (!url.starts_with("http://")) return url.starts_with("https://");
+  return is_one_of(http::host_of(url),
+                   {"169.254.170.2", "169.254.170.23", "[fd00:ec2::23]", "[::1]", "localhost", "127.0.0.1"});
 }
 
 }  // namespace

@@ -4,11 +4,9 @@
 
 #include <algorithm>
 
-#include "http/retry_after.h"
-
 namespace zef::shop {
 
-WebhookAttempt judge_attempt(const http::TransferResult& outcome, WallTime now) {
+WebhookAttempt judge_attempt(const http::TransferResult& outcome) {
   using enum WebhookAttempt::Kind;
   if (!outcome) {
     const http::TransferErrorKind kind = outcome.error().kind;
@@ -16,14 +14,10 @@ WebhookAttempt judge_attempt(const http::TransferResult& outcome, WallTime now) 
     return {.kind = unsent ? unreachable : rejected, .error = outcome.error().message};
   }
   const int status = outcome->status;
-  if (outcome->may_be_from_proxy)
-    return {.kind = unreachable,
-            .error = fmt::format("status {}, possibly from the proxy: the receiver must respond with 2xx and no HTML",
-                                 status)};
   if (status / 100 == 2) return {};
   const bool is_busy = status == 429 || (status >= 502 && status <= 504);
   return {.kind = status == 410 ? gone : (is_busy ? busy : rejected),
-          .retry_after = http::retry_after(*outcome, now, retry_after_max),
+          .retry_after = std::min(outcome->retry_after, retry_after_max),
           .error = fmt::format("status {}{}", status, status / 100 == 3 ? "; redirects are not followed" : "")};
 }
 

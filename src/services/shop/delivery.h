@@ -21,7 +21,7 @@ struct WebhookAttempt {
     delivered,    // 2xx
     rejected,     // any other status, or no response: this event may be the cause
     busy,         // 429, 502, 503, 504
-    unreachable,  // nothing was sent, or possibly only to a proxy
+    unreachable,  // nothing was sent
     gone,         // 410
   };
   Kind kind = Kind::delivered;
@@ -31,7 +31,7 @@ struct WebhookAttempt {
 
 inline constexpr Duration retry_after_max = std::chrono::hours(24);
 
-[[nodiscard]] WebhookAttempt judge_attempt(const http::TransferResult& outcome, WallTime now);
+[[nodiscard]] WebhookAttempt judge_attempt(const http::TransferResult& outcome);
 // An unreachable or gone receiver uses up no attempt, so an outage of any length loses no event.
 void record_attempt(WebhookDelivery& delivery, const WebhookAttempt& attempt, const WebhookRetryPolicy& policy,
                     WallTime now);

@@ -9,11 +9,11 @@ using namespace std::chrono_literals;
 
 class DeliveryTest : public ::testing::Test {
  protected:
-  WebhookAttempt respond(int status, std::string retry_after = "") {
-    return record(http::Response{.status = status, .headers = {{"retry-after", std::move(retry_after)}}});
+  WebhookAttempt respond(int status, Duration retry_after = {}) {
+    return record(http::Response{.status = status, .retry_after = retry_after});
   }
   WebhookAttempt record(const http::TransferResult& outcome) {
-    WebhookAttempt attempt = judge_attempt(outcome, now_);
+    WebhookAttempt attempt = judge_attempt(outcome);
     record_attempt(delivery_, attempt, {}, now_);
     return attempt;
   }
@@ -48,13 +48,10 @@ TEST_F(DeliveryTest, an_absent_receiver_uses_no_attempt_but_a_hanging_one_does) 
   EXPECT_EQ(delivery_.status, DeliveryStatus::retrying);
 }
 
-TEST_F(DeliveryTest, retry_after_is_seconds_or_a_date_and_is_bounded) {
-  respond(500, "120");
+TEST_F(DeliveryTest, retry_after_delays_the_next_attempt_and_is_bounded) {
+  respond(500, 120s);
   EXPECT_EQ(delivery_.next_attempt, now_ + 120s);
-  EXPECT_EQ(respond(429, "Tue, 14 Nov 2023 22:14:20 GMT").retry_after, 60s);
-  EXPECT_EQ(respond(429, "99999999999999999999").retry_after, retry_after_max);
-  for (const char* useless : {"", "-5", "soon", "Tue, 14 Nov 2000 22:14:20 GMT"})
-    EXPECT_EQ(respond(429, useless).retry_after, 0s) << useless;
+  EXPECT_EQ(respond(429, 1000h).retry_after, retry_after_max);
 }
 
 }  // namespace

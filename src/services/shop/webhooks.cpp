@@ -84,7 +84,7 @@ Task<> Webhooks::retry_set_aside() {
 Task<bool> Webhooks::attempt(WebhookDelivery delivery) {
   const http::TransferResult outcome = co_await client_.send(request_for(delivery.event));
   const WallTime now = executor_.wall_now();
-  const WebhookAttempt result = judge_attempt(outcome, now);
+  const WebhookAttempt result = judge_attempt(outcome);
   record_attempt(delivery, result, options_.retries, now);
   Result<void> saved = file_.save(delivery);
   if (result.kind == WebhookAttempt::Kind::gone ||
