@@ -4,7 +4,7 @@
 zef_layer(foundation)
 
 # Results, checks, strong number types, clock and executor interfaces, coroutines, service logs.
-zef_module(base LIBRARIES fmt::fmt spdlog::spdlog nlohmann_json::nlohmann_json boost_url utf8proc PkgConfig::sodium)
+zef_module(base LIBRARIES fmt::fmt spdlog::spdlog nlohmann_json::nlohmann_json PkgConfig::sodium)
 # A program that links this evaluates ZEF_COSTLY_CHECK.
 add_library(zef_costly_checks OBJECT EXCLUDE_FROM_ALL foundation/base/testing/enable_costly_checks.cpp)
 target_link_libraries(zef_costly_checks PRIVATE zef_options)
@@ -13,7 +13,7 @@ target_link_libraries(zef_costly_checks PRIVATE zef_options)
 zef_module(files USES base)
 
 # Canonical bytes (BCS) and JSON for types that list their fields once.
-zef_module(codec USES base LIBRARIES nlohmann_json::nlohmann_json csv)
+zef_module(codec USES base LIBRARIES nlohmann_json::nlohmann_json Boost::headers)
 
 # Hashes, Merkle batches, Ed25519 signing and batch verification, encrypted keys, locked memory. The files that are
 # compiled apart target particular CPUs, define macros, or hold what the simulation replaces at link time.
@@ -31,7 +31,7 @@ zef_module(http OPTIMIZE size USES base LIBRARIES CURL::libcurl Threads::Threads
 
 # The object store interface, its providers, its wrappers (metering, retries, injected faults), the conformance probe.
 zef_module(store OPTIMIZE size USES base files codec crypto http
-  LIBRARIES Threads::Threads OpenSSL::Crypto pugixml::pugixml inih TEST_USES net)
+  LIBRARIES Threads::Threads OpenSSL::Crypto pugixml::pugixml TEST_USES net)
 if(ZEF_TESTS)  # for store/file_calls_test.cpp
   foreach(call IN ITEMS fchmod fdatasync fdopendir flock fstat fstatat fsync linkat mkdirat openat pread pwrite readdir
       renameat statx unlinkat write)
@@ -52,7 +52,7 @@ zef_layer(validator)
 # The worker's write-ahead log, fencing, takeover and failover, checkpoints, the shard map.
 # The cold files are coroutines that wait for the store, a few times per takeover or pass.
 zef_module(ledger COLD "/(anchor|ballot_store|copies|epochs|external_[a-z]+|failover|fencing|footprint|formats|garbage[a-z_]*|objects|ownership|public_urls|rollback|roster|seat|store_id|takeover|upgrade|voting)\\.cpp$"
-  USES base codec crypto protocol shard store LIBRARIES zstd::libzstd_shared Boost::headers isal TEST_USES net)
+  USES base codec crypto protocol shard store LIBRARIES zstd::libzstd_shared Boost::headers PkgConfig::isal TEST_USES net)
 
 # Idle accounts in the store: blocks, their cache, scans, compaction and repair.
 zef_module(tables USES base codec crypto protocol shard store ledger)

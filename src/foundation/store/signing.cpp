@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <ctime>
 #include <map>
 
 #include "base/check.h"
@@ -76,22 +77,14 @@ std::string compact_time(WallTime time) { return fmt::format("{:%Y%m%dT%H%M%S}Z"
 std::string http_time(WallTime time) { return fmt::format("{:%a, %d %b %Y %H:%M:%S} GMT", fmt::gmtime(time)); }
 
 std::optional<WallTime> parse_time(std::string_view text) {
-  if (text.size() < 20 || text[4] != '-' || text[7] != '-' || text[10] != 'T' || text[13] != ':' || text[16] != ':' ||
-      text.back() != 'Z')
+  const std::string terminated(text);
+  std::tm parts{};
+  if (text.size() < 20 || !text.ends_with('Z') ||
+      ::strptime(terminated.c_str(), "%Y-%m-%dT%H:%M:%S", &parts) != &terminated[19])
     return std::nullopt;
-  const auto number = [text](std::size_t from, std::size_t length) {
-    return parse_integer<int>(text.substr(from, length)).value_or(-1);
-  };
-  const int hour = number(11, 2);
-  const int minute = number(14, 2);
-  const int second = number(17, 2);
-  const std::chrono::year_month_day day(std::chrono::year(number(0, 4)),
-                                        std::chrono::month(static_cast<unsigned>(number(5, 2))),
-                                        std::chrono::day(static_cast<unsigned>(number(8, 2))));
-  if (!day.ok() || std::min({number(0, 4), hour, minute, second}) < 0 || hour > 23 || std::max(minute, second) > 59)
-    return std::nullopt;
-  return from_unix_time(std::chrono::sys_days(day).time_since_epoch() + std::chrono::hours(hour) +
-                        std::chrono::minutes(minute) + std::chrono::seconds(second));
+  const int day = parts.tm_mday;
+  const std::chrono::seconds time(::timegm(&parts));
+  return parts.tm_mday == day ? std::optional(from_unix_time(time)) : std::nullopt;  // timegm normalises 30 February
 }
 
 std::string canonical_query(QueryParameters query) {

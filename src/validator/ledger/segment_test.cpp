@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <boost/crc.hpp>
+
 #include "base/testing/seeded_rng.h"
 #include "crypto/sha256.h"
 #include "ledger/crc32c.h"
@@ -184,12 +186,12 @@ TEST(Crc32c, is_that_of_the_standard) {
   EXPECT_EQ(crc32c(Bytes(32, 0xff)), 0x62a8ab43U);        // RFC 3720, B.4
 }
 
-TEST(Crc32c, is_the_same_by_table_and_by_instruction) {
+TEST(Crc32c, is_the_same_as_by_table_for_every_size) {
   SeededRng rng(1);
-  for (std::size_t size = 0; size < 100; ++size) {
+  for (std::size_t size = 0; size < 2000; ++size) {
     Bytes bytes(size);
     rng.fill(bytes);
-    EXPECT_EQ(crc32c(bytes), crc32c_by_table(bytes));
+    EXPECT_EQ(crc32c(bytes), (boost::crc<32, 0x1EDC6F41, 0xFFFFFFFF, 0xFFFFFFFF, true, true>(bytes.data(), size)));
   }
 }
 
