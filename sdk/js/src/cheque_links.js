@@ -13,14 +13,14 @@ import { encode } from "./bcs.js";
 import { checkBytes, fromHex, join, toHex, utf8 } from "./bytes.js";
 import { childOf, Key, nodeOf } from "./keys.js";
 import { sha256 } from "./network.js";
-import { PastedLink } from "./pasted_link.js";
 import { Uid } from "./types.js";
 
 /** @typedef {import("./address.js").Identified} Identified */
 
 export const variantCount = 256;
 const purpose = 1;
-export const pastedLengthMax = 64 * 1024; // of a message that contains a link
+export const linkPattern = /cheque=([^&=]*)&key=([0-9a-f]{64})&network=([0-9a-f]{16})(?![0-9a-z])/g;
+const pastedLengthMax = 64 * 1024; // of a message that contains a link
 const networkDigits = 16;
 
 /** The branch of a recovery phrase from which its cheques' keys derive. It controls no other account. */
@@ -61,25 +61,15 @@ export async function readChequeLink(network, link) {
   if (typeof link !== "string") throw new TypeError(`a cheque link must be a string, not ${typeof link}`);
   if (link.length > pastedLengthMax)
     throw new RangeError(`this text has more than ${pastedLengthMax} characters; give only the cheque link`);
-  const pasted = new PastedLink(link);
-  /** @param {string} name @param {string[]} values @param {string} malformed */
-  const only = (name, values, malformed) => {
-    if (values.length === 0) throw damagedLink(pasted.has(name) ? malformed : `it has no “${name}”`);
-    if (values.length > 1)
-      throw new RangeError(`this text has more than one “${name}”; give one cheque link at a time`);
-    return values[0];
-  };
-  const cheque = only("cheque", pasted.accountValues("cheque"), "its ID is invalid");
-  const seed = only("key", pasted.hexValues("key", 64), "its key is not 64 hexadecimal digits");
-  const id = only(
-    "network",
-    pasted.hexValues("network", networkDigits),
-    `its network is not ${networkDigits} hexadecimal digits`,
-  );
+  const matches = [...link.toLowerCase().matchAll(linkPattern)];
+  if (matches.length === 0) throw damagedLink("a link has the form URL#cheque=…&key=…&network=…, on one line");
+  const links = new Set(matches.map(([whole]) => whole.replaceAll("%2f", "/")));
+  if (links.size > 1) throw new RangeError("this text has several cheque links; give one at a time");
+  const [, cheque, seed, id] = matches[0];
   const own = network.id.slice(0, networkDigits);
   if (id !== own)
     throw new RangeError(`this cheque is for network ${id}, not for ${own}; open it in a wallet of that network`);
-  const uid = await readAddress(network, cheque).catch((error) => {
+  const uid = await readAddress(network, cheque.replaceAll("%2f", "/")).catch((error) => {
     throw error instanceof InvalidAddress ? damagedLink("its ID is invalid") : error;
   });
   return { cheque: uid, key: await Key.fromSeed(fromHex(seed)) };

@@ -20,15 +20,15 @@ test("keys are those of zef wallet, and differ by network and UID", async () => 
 const seed = "ab".repeat(32);
 const link = writeChequeLink(network, "3/0/17", Buffer.from(seed, "hex"), "https://example.org/zef/#wallet");
 
-test("a link is read as mail programs and people pass it on", async () => {
+test("a link is read as people pass it on", async () => {
   const fragment = `cheque=3/0/17&key=${seed}&network=1111111111111111`;
   assert.equal(link, `https://example.org/zef/#${fragment}`);
   const { publicKey } = await Key.fromSeed(Buffer.from(seed, "hex"));
   for (const text of [
     `\ufeff ${link}\r\n`,
     `\ufeff${fragment}`,
-    ...[...link].map((_, at) => `> Order #12: ${link.slice(0, at)}\r\n> ${link.slice(at)}\nBest`),
-    fragment.split("&").reverse().join("&"),
+    `Order #12: “${link}”.`,
+    `[#cheque=3/0…](${link}) ${link}`,
     fragment.replaceAll("/", "%2F").replace(seed, seed.toUpperCase()),
     fragment.replace("3/0/17", await addressOf(network, "3/0/17")),
   ]) {
@@ -41,10 +41,12 @@ test("a bad link is refused with its cause, and is not quoted", async () => {
   const refuses = (at, text, cause) =>
     assert.rejects(readChequeLink(at, text), (it) => cause.test(it.message) && !it.message.includes("abab"));
   for (let length = 0; length < link.length; ++length) await refuses(network, link.slice(0, length), /damaged/);
-  await refuses(network, `${link} ${link.replace("3/0/17", "4/0")}`, /more than one “cheque”/);
-  await refuses(network, `${link}1`, /16 hexadecimal digits/);
+  for (let at = link.indexOf("#") + 2; at < link.length; ++at)
+    await refuses(network, `${link.slice(0, at)}\r\n> ${link.slice(at)}`, /damaged/);
+  await refuses(network, `${link} ${link.replace("3/0/17", "4/0")}`, /several cheque links/);
+  await refuses(network, `${link}1`, /damaged/);
   await refuses(network, link.replace("3/0/17", seed), /ID is invalid/);
-  await refuses(network, link.replace(seed, seed.slice(1)), /64 hexadecimal digits/);
+  await refuses(network, link.replace(seed, seed.slice(1)), /damaged/);
   await refuses(network, link + " ".repeat(65536), /more than 65536/);
   await refuses(other, link, /for network 1{16}, not for 2{16}/);
 });

@@ -3,9 +3,10 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <set>
 
+#include "base/text.h"
 #include "protocol/address.h"
-#include "wallet/pasted_link.h"
 
 namespace zef::wallet {
 namespace {
@@ -14,6 +15,8 @@ constexpr std::size_t link_seed_bytes = 32;
 constexpr std::size_t link_network_bytes = 8;
 constexpr std::size_t link_base_bytes_max = 2048;
 
+constexpr std::string_view link_word_characters = "0123456789abcdefghijklmnopqrstuvwxyz";
+
 std::unexpected<Error> damaged_link(std::string_view cause) {
   return fail(ErrorKind::invalid_input,
               fmt::format("the cheque link is cut or edited: {}; copy the whole link again, and put it in quotes in a "
@@ -21,20 +24,50 @@ std::unexpected<Error> damaged_link(std::string_view cause) {
                           cause));
 }
 
-Result<std::string> only_value(const PastedLink& link, const std::string& name, const std::set<std::string>& values,
-                               std::string_view form) {
-  if (!link.has(name)) return damaged_link(fmt::format("its part '{}' is missing", name));
-  if (values.empty()) return damaged_link(fmt::format("its part '{}' is not {}", name, form));
-  if (values.size() > 1)
-    return fail(ErrorKind::invalid_input,
-                fmt::format("the text has two parts named '{}'; give one cheque link at a time", name));
-  return *values.begin();
+// Removes `name` and its value from the start of `text`. Nothing unless the value is `size` bytes in hexadecimal.
+std::optional<Bytes> take_link_bytes(std::string_view& text, std::string_view name, std::size_t size) {
+  if (!text.starts_with(name)) return std::nullopt;
+  text.remove_prefix(name.size());
+  const std::string_view digits = text.substr(0, text.find_first_not_of(link_word_characters));
+  text.remove_prefix(digits.size());
+  return digits.size() == 2 * size ? from_hex(digits) : std::nullopt;
 }
 
-Result<Bytes> link_bytes(const PastedLink& link, const std::string& name, std::size_t size) {
-  ZEF_TRY_ASSIGN(const auto& digits, only_value(link, name, link.hex_values(name, 2 * size),
-                                                fmt::format("{} hexadecimal digits", 2 * size)));
-  return from_hex(digits).value();
+// The ID, seed and network of each whole link. sdk/js/src/cheque_links.js finds the same ones.
+std::set<std::tuple<std::string, Bytes, Bytes>> links_in(std::string_view text) {
+  constexpr std::string_view name = "cheque=";
+  std::set<std::tuple<std::string, Bytes, Bytes>> links;
+  while (text.contains(name)) {
+    text.remove_prefix(text.find(name) + name.size());
+    const std::string_view id = text.substr(0, text.find_first_of("&="));
+    std::string_view rest = text.substr(id.size());
+    const auto seed = take_link_bytes(rest, "&key=", link_seed_bytes);
+    const auto network = take_link_bytes(rest, "&network=", link_network_bytes);
+    if (seed && network) links.emplace(percent_decoded(id).value_or(""), *seed, *network);
+  }
+  return links;
+}
+
+// Replaces each run of at least `digits_min` hexadecimal digits after "key=".
+void hide_link_keys(std::string& text, std::size_t digits_min) {
+  constexpr std::string_view name = "key=";
+  for (std::size_t at = text.find(name); at != std::string::npos; at = text.find(name, at)) {
+    at += name.size();
+    const std::size_t digits = std::min(text.find_first_not_of("0123456789abcdefABCDEF", at), text.size()) - at;
+    if (digits >= digits_min) text.replace(at, digits, "(secret)");
+  }
+}
+
+// Whether a key is still readable in a link that was wrapped or encoded on its way.
+bool has_mangled_link_key(std::string_view original) {
+  std::string text = lower(original);
+  std::erase_if(text, [](char c) { return c <= ' ' || c > '~' || c == '>' || c == '\\'; });
+  for (const char* name : {"key=", "key%", "key-3d"})
+    for (std::size_t at = text.find(name); at != std::string::npos; at = text.find(name, at + 1))
+      if (std::min(text.find_first_not_of("0123456789abcdef=%-", at + 4), text.size()) - (at + 4) >=
+          2 * link_seed_bytes)
+        return true;
+  return false;
 }
 
 }  // namespace
@@ -58,14 +91,10 @@ Result<ChequeLink> parse_cheque_link(const protocol::NetworkId& network, std::st
   if (text.size() > cheque_text_bytes_max)
     return fail(ErrorKind::invalid_input,
                 fmt::format("the text is longer than {} bytes; give only the cheque link", cheque_text_bytes_max));
-  const PastedLink link(text);
-  if (!link.has("cheque") && !link.has("key"))
-    return fail(
-        ErrorKind::invalid_input,
-        "this is not a cheque link, or its end is cut off; a link has the form URL#cheque=...&key=...&network=...");
-  ZEF_TRY_ASSIGN(const auto& id, only_value(link, "cheque", link.account_values("cheque"), "the ID of a cheque"));
-  ZEF_TRY_ASSIGN(const auto& seed, link_bytes(link, "key", link_seed_bytes));
-  ZEF_TRY_ASSIGN(const auto& prefix, link_bytes(link, "network", link_network_bytes));
+  const auto links = links_in(lower(text));
+  if (links.empty()) return damaged_link("a link has the form URL#cheque=...&key=...&network=..., on one line");
+  if (links.size() > 1) return fail(ErrorKind::invalid_input, "the text has several cheque links; give one at a time");
+  const auto& [id, seed, prefix] = *links.begin();
   const ByteView ours = network.view().first(link_network_bytes);
   if (!std::ranges::equal(prefix, ours))
     return fail(ErrorKind::refused,
@@ -78,15 +107,11 @@ Result<ChequeLink> parse_cheque_link(const protocol::NetworkId& network, std::st
 }
 
 std::string without_link_keys(std::string text) {
-  constexpr std::string_view name = "key=";
   constexpr std::size_t harmless_digits_max = 8;
-  for (std::size_t at = text.find(name); at != std::string::npos; at = text.find(name, at)) {
-    at += name.size();
-    const std::size_t digits = std::min(text.find_first_not_of("0123456789abcdefABCDEF", at), text.size()) - at;
-    if (digits > harmless_digits_max) text.replace(at, digits, "(secret)");
-  }
-  if (PastedLink(text).hex_values("key", 2 * link_seed_bytes).empty()) return text;
-  return "a cheque link is not expected here; pass it to 'zef wallet cheque claim'";
+  hide_link_keys(text, 2 * link_seed_bytes);
+  if (has_mangled_link_key(text)) return "a cheque link is not expected here; pass it to 'zef wallet cheque claim'";
+  hide_link_keys(text, harmless_digits_max + 1);
+  return text;
 }
 
 }  // namespace zef::wallet

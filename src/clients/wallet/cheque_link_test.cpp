@@ -38,19 +38,20 @@ TEST_F(ChequeLinks, keep_their_format) {
 }
 
 TEST_F(ChequeLinks, are_read_as_people_pass_them_on) {
-  for (const std::string& text :
-       {link, " " + link + "\r\n", "#cheque=3/0/17" + rest, "cheque=3%2F0%2f17" + rest,
-        rest.substr(1) + "&cheque=3/0/17", "cheque=" + protocol::format_address(network, cheque) + rest})
+  for (const std::string& text : {link, " " + link + "\r\n", "#cheque=3/0/17" + rest, "cheque=3%2F0%2f17" + rest,
+                                  "Order #12: \u201c" + link + "\u201d.", "[#cheque=3/0\u2026](" + link + ") " + link,
+                                  "cheque=" + protocol::format_address(network, cheque) + rest})
     expect_read(text);
 }
 
-TEST_F(ChequeLinks, survive_a_line_wrap_anywhere_and_stay_secret) {
-  const std::string filtered = "?url=%2523cheque%3D3%2F0%2F17%26key%3D" + seed + "%26network%3D1111111111111111&key=7";
-  for (const std::string& whole : {link, filtered})
-    for (std::size_t at = 0; at <= whole.size(); ++at) {
+TEST_F(ChequeLinks, are_never_misread_and_stay_secret_when_wrapped_or_encoded) {
+  const std::string filtered = "?url=%2523cheque%3D3%2F0%2F17%26key%3D" + seed + "%26network%3D1111111111111111";
+  for (const std::string& whole : {link.substr(link.find('#') + 1), filtered, "cheque-3D3_0_17-26key-3D" + seed})
+    for (std::size_t at = 1; at < whole.size(); ++at) {
       const std::string text = "> Order #12: " + whole.substr(0, at) + "\r\n> " + whole.substr(at) + "\nBest";
-      expect_read(text);
-      EXPECT_FALSE(parse_cheque_link(network, without_link_keys(text)));
+      expect_refused(text, "cut or edited");
+      const std::string shown = without_link_keys(text);
+      EXPECT_FALSE(shown.contains(seed.substr(0, 9)) || shown.contains(seed.substr(55))) << shown;
     }
 }
 
@@ -60,8 +61,8 @@ TEST_F(ChequeLinks, are_refused_when_cut_anywhere) {
 
 TEST_F(ChequeLinks, name_what_is_wrong_and_quote_no_key) {
   expect_refused("cheque=3/0/17&key=" + seed + "&network=2222222222222222", "another network");
-  expect_refused(link + "&key=" + std::string(64, 'a'), "two parts named 'key'");
-  expect_refused(link + "1", "not 16 hexadecimal digits");
+  expect_refused(link + " #cheque=3/1" + rest, "several cheque links");
+  expect_refused(link + "1", "cut or edited");
   expect_refused("cheque=3" + rest, "not the ID of a cheque");
   expect_refused("cheque=3/0/17-0000" + rest, "not the ID of a cheque");
   expect_refused("cheque=" + seed + rest, "not the ID of a cheque");

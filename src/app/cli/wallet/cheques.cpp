@@ -8,7 +8,6 @@
 #include "crypto/secret_text.h"
 #include "files/files.h"
 #include "wallet/cheques.h"
-#include "wallet/pasted_link.h"
 #include "wallet_app/amounts.h"
 #include "wallet_app/signing.h"
 
@@ -167,7 +166,7 @@ Exit claim_cheque(const ChequeFlags& flags) {
 }
 
 Result<Uid> cheque_to_cancel(const ChequeFlags& flags, const protocol::NetworkId& network) {
-  if (flags.link.contains('=') || wallet::PastedLink(flags.link).has("key")) {
+  if (flags.link.contains('=') || wallet::without_link_keys(flags.link) != flags.link) {
     ZEF_TRY_ASSIGN(auto& link, wallet::parse_cheque_link(network, flags.link));
     return std::move(link.cheque);
   }
