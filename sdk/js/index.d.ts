@@ -229,6 +229,8 @@ export interface ClientOptions {
    * for closures and credits that the new committee lacks.
    */
   retired?: Record<number, string>;
+  /** Use Node's HTTP client in the place of `fetch`. It takes less CPU time, and ignores a proxy that is set for `fetch`. */
+  nodeHttp?: boolean;
 }
 
 export interface SigningOptions {

@@ -91,7 +91,7 @@ export class Client extends Reader {
    *   `tag`: set it if a key may also sign elsewhere
    */
   constructor(network, gateways, options = {}) {
-    checkOptions(options, ["timeout", "tries", "retired", "tag", "soleSigner"], ["feeMax", "dryRun"]);
+    checkOptions(options, ["timeout", "tries", "retired", "nodeHttp", "tag", "soleSigner"], ["feeMax", "dryRun"]);
     super(network, gateways, options);
     this.tag = options.tag ?? false;
     this.soleSigner = options.soleSigner ?? false;

@@ -46,7 +46,7 @@ function partsOf({ body }, count) {
 }
 
 export class GatewayLink {
-  #http = new Http();
+  #http;
   #singleUrl;
   #batchUrl;
   /** @type {Set<Call>} without a reply yet */
@@ -55,10 +55,10 @@ export class GatewayLink {
   #waiting = [];
   #batchesFrom = 0;
   #batchPauseMs = batchPauseMinMs;
-  #needsContentType = false; // as the gateways of earlier releases do
 
-  /** @param {string} gateway its URL */
-  constructor(gateway) {
+  /** @param {string} gateway its URL @param {boolean} nodeHttp */
+  constructor(gateway, nodeHttp) {
+    this.#http = new Http(nodeHttp);
     this.#singleUrl = urlAt(gateway, "v1/queries");
     this.#batchUrl = urlAt(gateway, "v1/batch");
   }
@@ -103,18 +103,13 @@ export class GatewayLink {
   /** @param {Call} call */
   #sendAlone(call) {
     if (!this.#open.has(call)) return;
-    const isTyped = this.#needsContentType;
-    this.#post([call], this.#singleUrl, call.query, isTyped).then((reply) => {
-      if (isTyped || reply.status !== 415) return call.resolve(reply);
-      this.#needsContentType = true;
-      this.#sendAlone(call);
-    }, call.reject);
+    this.#post([call], this.#singleUrl, call.query).then(call.resolve, call.reject);
   }
 
   /** An empty response means that the query must be sent alone. @param {Call[]} calls */
   async #sendTogether(calls) {
     const queries = calls.map((it) => it.query);
-    const reply = await this.#post(calls, this.#batchUrl, encode(Batch, queries), false).catch(() => null);
+    const reply = await this.#post(calls, this.#batchUrl, encode(Batch, queries)).catch(() => null);
     const parts = reply && partsOf(reply, calls.length);
     const isBusy = reply && !parts && isTransientStatus(reply.status);
     if (parts) this.#batchPauseMs = batchPauseMinMs;
@@ -135,10 +130,10 @@ export class GatewayLink {
 
   /**
    * The request is cancelled once none of its calls waits any longer.
-   * @param {Call[]} calls @param {URL} url @param {Uint8Array<ArrayBuffer>} body @param {boolean} isTyped
+   * @param {Call[]} calls @param {URL} url @param {Uint8Array<ArrayBuffer>} body
    */
-  async #post(calls, url, body, isTyped) {
-    const { reply, cancel } = this.#http.post(url, body, isTyped);
+  async #post(calls, url, body) {
+    const { reply, cancel } = this.#http.post(url, body);
     let waiting = calls.length;
     for (const call of calls) call.onEnd = () => --waiting === 0 && cancel();
     const received = await reply;

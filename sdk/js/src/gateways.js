@@ -34,7 +34,8 @@ function signal() {
 /**
  * `timeout`: milliseconds to wait for a response. `tries`: attempts to reach a quorum. `retired`: by validator index, the
  * gateways of replaced validators that still run; they are asked about their own epochs, and for hints (sources.js).
- * @typedef {{ timeout?: number, tries?: number, retired?: Record<number, string> }} Options
+ * `nodeHttp`: use Node's HTTP client in the place of fetch.
+ * @typedef {{ timeout?: number, tries?: number, retired?: Record<number, string>, nodeHttp?: boolean }} Options
  */
 
 export class Gateways {
@@ -52,7 +53,7 @@ export class Gateways {
    * @param {string[]} gateways URLs, in the order of the committee; "" for a validator that has none
    * @param {Options} [options]
    */
-  constructor(network, gateways, { timeout = 20_000, tries = 5, retired = {} } = {}) {
+  constructor(network, gateways, { timeout = 20_000, tries = 5, retired = {}, nodeHttp = false } = {}) {
     if (gateways.length < network.validators.length)
       throw new RangeError(`expected ${network.validators.length} gateway URLs, one for each validator`);
     this.network = network;
@@ -60,6 +61,7 @@ export class Gateways {
     this.timeout = timeout;
     this.tries = tries;
     this.retired = retired;
+    this.nodeHttp = nodeHttp;
   }
 
   /** Whose weights count. */
@@ -103,7 +105,7 @@ export class Gateways {
       busy.refused();
       throw new Unavailable(`the gateway of validator ${validator} has asked for a pause`);
     }
-    const link = this.#links.get(gateway) ?? new GatewayLink(gateway);
+    const link = this.#links.get(gateway) ?? new GatewayLink(gateway, this.nodeHttp);
     this.#links.set(gateway, link);
     const mayShare = sharedKinds.some((kind) => kind in query);
     const { status, retryAfter, body } = await link.send(encode(Query, query), mayShare, timeout);

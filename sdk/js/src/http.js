@@ -1,11 +1,13 @@
 // @ts-check
-// POST requests with binary bodies, through Node's HTTP client where it exists, and otherwise through fetch.
+// POST requests with binary bodies, through fetch, or on request through Node's HTTP client. They have no Content-Type,
+// which would cost a browser a CORS preflight.
 
 import { joinAll } from "./bytes.js";
 import { Unavailable } from "./errors.js";
 import { nodeModule } from "./node.js";
 
 const binary = "application/octet-stream";
+const headers = { Accept: binary };
 const bodyBytesMax = 4 << 20; // as in a frame of the protocol
 const idleMs = 25_000; // a gateway closes an idle connection after 30 s
 
@@ -17,24 +19,8 @@ const idleMs = 25_000; // a gateway closes an idle connection after 30 s
 
 const tooLong = () => new Unavailable("the gateway's response is too long");
 
-/** @param {any} dispatcher of Node's fetch */
-function isDefaultAgent(dispatcher) {
-  const options = Object.getOwnPropertySymbols(dispatcher).find((it) => it.description === "options");
-  const isPlain = options && Object.values(dispatcher[options]).every((it) => it === undefined);
-  return isPlain && dispatcher.constructor.name === "Agent";
-}
-
-/** Whether the program has replaced fetch or its dispatcher, for example to use a proxy or to record requests. */
-function isFetchCustomised() {
-  const { process, [Symbol.for("undici.globalDispatcher.1")]: dispatcher } = /** @type {any} */ (globalThis);
-  if (process.env.NODE_USE_ENV_PROXY || `${process.execArgv} ${process.env.NODE_OPTIONS}`.includes("--use-env-proxy"))
-    return true;
-  if (dispatcher && !isDefaultAgent(dispatcher)) return true;
-  return !String(fetch).includes("require('internal/deps/undici/undici')"); // only Node's own code can load that
-}
-
-/** @param {URL} url @param {Record<string, string>} headers @param {Uint8Array<ArrayBuffer>} body @returns {Post} */
-function postByFetch(url, headers, body) {
+/** @param {URL} url @param {Uint8Array<ArrayBuffer>} body @returns {Post} */
+function postByFetch(url, body) {
   const control = new AbortController();
   /** @returns {Promise<Reply>} */
   const exchange = async () => {
@@ -88,15 +74,17 @@ function replyOf(response) {
 export class Http {
   /** @type {any} */
   #agent;
+  #nodeHttp;
 
-  /**
-   * @param {URL} url @param {Uint8Array<ArrayBuffer>} body
-   * @param {boolean} isTyped whether to send a Content-Type, which costs a browser a CORS preflight @returns {Post}
-   */
-  post(url, body, isTyped) {
-    const headers = { Accept: binary, ...(isTyped && { "Content-Type": binary }) };
-    const http = nodeModule(url.protocol === "https:" ? "node:https" : "node:http");
-    if (!http || isFetchCustomised()) return postByFetch(url, headers, body);
+  /** @param {boolean} nodeHttp whether to use Node's client where it exists */
+  constructor(nodeHttp) {
+    this.#nodeHttp = nodeHttp;
+  }
+
+  /** @param {URL} url @param {Uint8Array<ArrayBuffer>} body @returns {Post} */
+  post(url, body) {
+    const http = this.#nodeHttp && nodeModule(url.protocol === "https:" ? "node:https" : "node:http");
+    if (!http) return postByFetch(url, body);
     const agent = (this.#agent ??= new http.Agent({ keepAlive: true, timeout: idleMs }));
     /** @type {any} */
     let request;

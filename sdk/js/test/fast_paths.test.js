@@ -1,5 +1,7 @@
 // What saving round trips must not cost: the claim's window, the limits of a sole signer, and distinct early payments.
 import assert from "node:assert/strict";
+import { once } from "node:events";
+import { createServer } from "node:http";
 import { test } from "node:test";
 
 import { fromHex } from "../src/bytes.js";
@@ -179,20 +181,21 @@ test("mistakes in soleSigner and wait are refused", async () => {
     await assert.rejects(client.pay({ ...basic, ...mistake }), TypeError);
 });
 
-test("only a gateway that has returned 415 gets a Content-Type", async (t) => {
-  const sent = [];
-  t.mock.method(globalThis, "fetch", async (url, options) => {
-    const { headers } = new Request(url, options);
-    sent.push(`${url.host}: ${[...headers.keys()]}`);
-    if (url.host === "v0" && !headers.has("content-type")) return new Response("", { status: 415 });
-    return new Response(encode(types.Answer, refuse({ NotFound: {} })), {
-      headers: { "Content-Type": headers.get("accept") },
-    });
-  });
+test("a client uses fetch unless nodeHttp is set", async (t) => {
+  const fetched = t.mock.method(globalThis, "fetch");
+  const server = createServer((request, response) =>
+    response
+      .writeHead(200, { "Content-Type": request.headers.accept })
+      .end(encode(types.Answer, refuse({ NotFound: {} }))),
+  );
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  t.after(() => server.close().closeAllConnections());
   const { network, gateways } = await Committee.make();
-  const client = new Client(network, gateways);
-  for (const validator of [0, 0, 1]) assert.ok((await client.ask(validator, { QueryNetwork: {} })).Refused);
-  assert.deepEqual(sent, ["v0: accept", "v0: accept,content-type", "v0: accept,content-type", "v1: accept"]);
+  const urls = gateways.map(() => `http://127.0.0.1:${server.address().port}`);
+  for (const options of [{}, { nodeHttp: true }]) {
+    assert.ok((await new Client(network, urls, options).ask(0, { QueryNetwork: {} })).Refused);
+    assert.equal(fetched.mock.callCount(), 1);
+  }
 });
 
 test("withoutTag strips all tags of a batch, and only the last one of any other transfer", () => {

@@ -12,14 +12,14 @@ const Batch = list(rawBytes);
 const binary = { "Content-Type": "application/octet-stream" };
 const echo = (_, body, response) => response.writeHead(200, binary).end(body);
 
-async function gatewayWith(t, respond) {
+async function gatewayWith(t, usesFetch, respond) {
   const requests = [];
   const server = createServer(async (request, response) => {
     requests.push(request);
     respond(request.url, Buffer.concat(await request.toArray()), response);
   });
   await once(server.listen(0, "127.0.0.1"), "listening");
-  const link = new GatewayLink(`http://127.0.0.1:${server.address().port}`);
+  const link = new GatewayLink(`http://127.0.0.1:${server.address().port}`, !usesFetch);
   t.after(() => (link.close(), server.close().closeAllConnections()));
   const ask = (count, timeout = 60_000) =>
     Promise.all(Array.from({ length: count }, (_, i) => link.send(Uint8Array.of(i), true, timeout)));
@@ -28,23 +28,20 @@ async function gatewayWith(t, respond) {
 }
 
 for (const usesFetch of [false, true]) {
-  const each = (name, body) =>
-    test(`${name} (${usesFetch ? "a wrapped fetch" : "Node's client"})`, async (t) => {
-      if (usesFetch) t.mock.method(globalThis, "fetch");
-      await body(t);
-    });
+  const each = (name, body) => test(`${name} (${usesFetch ? "fetch" : "Node's client"})`, body);
 
   each("concurrent queries share a request, and one without a response is sent alone", async (t) => {
-    const gateway = await gatewayWith(t, (path, body, response) =>
+    const gateway = await gatewayWith(t, usesFetch, (path, body, response) =>
       echo(path, path === "/v1/batch" ? encode(Batch, decode(Batch, body).with(1, new Uint8Array())) : body, response),
     );
     assert.deepEqual(await gateway.bodies(17), [...Array(17).keys()]);
     assert.deepEqual(gateway.paths(), ["batch", "queries", "queries"]);
     assert.equal("user-agent" in gateway.requests[0].headers, usesFetch);
+    assert.ok(gateway.requests.every((it) => !("content-type" in it.headers)));
   });
 
-  each("an earlier gateway gets one batch request only", async (t) => {
-    const gateway = await gatewayWith(t, (path, body, response) =>
+  each("a gateway that refuses a batch request gets no second one", async (t) => {
+    const gateway = await gatewayWith(t, usesFetch, (path, body, response) =>
       path === "/v1/batch" ? response.writeHead(404).end() : echo(path, body, response),
     );
     for (let round = 0; round < 2; ++round) assert.deepEqual(await gateway.bodies(2), [0, 1]);
@@ -52,7 +49,9 @@ for (const usesFetch of [false, true]) {
   });
 
   each("after a busy status, only the next attempt is sent alone", async (t) => {
-    const gateway = await gatewayWith(t, (_, __, response) => response.writeHead(503, { "Retry-After": "7" }).end());
+    const gateway = await gatewayWith(t, usesFetch, (_, __, response) =>
+      response.writeHead(503, { "Retry-After": "7" }).end(),
+    );
     assert.deepEqual(await gateway.ask(2), Array(2).fill({ status: 503, retryAfter: "7", body: null }));
     assert.deepEqual(gateway.paths(), ["batch"]);
     await gateway.ask(2);
@@ -64,7 +63,7 @@ for (const usesFetch of [false, true]) {
     drops: (response) => response.destroy(),
   }))
     each(`a proxy that ${how} batch requests fails no query`, async (t) => {
-      const gateway = await gatewayWith(t, (path, body, response) =>
+      const gateway = await gatewayWith(t, usesFetch, (path, body, response) =>
         path === "/v1/batch" ? block(response) : echo(path, body, response),
       );
       assert.deepEqual(await gateway.bodies(2), [0, 1]);
@@ -73,14 +72,14 @@ for (const usesFetch of [false, true]) {
   each("a request ends when its last query times out", async (t) => {
     let closed;
     const hasClosed = new Promise((resolve) => (closed = resolve));
-    const gateway = await gatewayWith(t, (_, __, response) => response.on("close", closed));
+    const gateway = await gatewayWith(t, usesFetch, (_, __, response) => response.on("close", closed));
     await assert.rejects(gateway.ask(2, 1000), { name: "TimeoutError" });
     if (gateway.requests.length > 0) await hasClosed;
   });
 }
 
 test("a query is repeated once if the server has closed an idle connection", async (t) => {
-  const gateway = await gatewayWith(t, (path, body, response) =>
+  const gateway = await gatewayWith(t, false, (path, body, response) =>
     gateway.requests.length === 1 ? echo(path, body, response) : response.destroy(),
   );
   assert.deepEqual(await gateway.bodies(1), [0]);
