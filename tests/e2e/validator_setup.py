@@ -294,12 +294,12 @@ class Configuration(Case):
         done("config", "check", "zef.toml", "--syntax-only")
 
     def test_files_saved_on_windows_read_like_clean_ones(self):
-        for encoding in ("utf-8-sig", "utf-16", "utf-16-be"):
+        for encoding in ("utf-8", "utf-16-le", "utf-16-be"):
             os.makedirs(self.root / encoding / "alpha")
             os.chdir(self.root / encoding)
 
             def save(path, encoding=encoding):
-                Path(path).write_bytes(Path(path).read_text().replace("\n", "\r\n").encode(encoding))
+                Path(path).write_text("\ufeff" + Path(path).read_text(), encoding, newline="\r\n")
 
             Path("alpha/zef.toml").write_text(f'# Größe\nstore = "file://{os.getcwd()}/bucket"\n[worker]\ncores = 2\n')
             save("alpha/zef.toml")

@@ -2,15 +2,12 @@
 // JSON files as people save them, read so that every program sees the same values.
 
 /**
- * The text of a file in UTF-8 or UTF-16, without its byte order mark. Throws RangeError for other bytes.
- * @param {string | Uint8Array} file JSON, which starts with an ASCII character
+ * The text of a file in UTF-8, or in UTF-16 with a byte order mark. Throws RangeError for other bytes.
+ * @param {string | Uint8Array} file
  */
 export function textOfFile(file) {
   if (typeof file === "string") return file.replace(/^\ufeff/, "");
-  const [first, second] = file;
-  const isBigEndian = (first === 0xfe && second === 0xff) || (first === 0 && second > 0);
-  const isLittleEndian = (first === 0xff && second === 0xfe) || (first > 0 && second === 0);
-  const encoding = isBigEndian ? "utf-16be" : isLittleEndian ? "utf-16le" : "utf-8";
+  const encoding = file[0] === 0xfe ? "utf-16be" : file[0] === 0xff ? "utf-16le" : "utf-8";
   try {
     return new TextDecoder(encoding, { fatal: true }).decode(file);
   } catch {
@@ -40,28 +37,12 @@ export function parseStrictly(text) {
   return value;
 }
 
-/** What mail, chat or an editor has done to a JSON object. @param {string} text */
+/** Names a character that an editor does not show, or shows like another. @param {string} text */
 function syntaxError(text) {
-  const strings = /"(?:[^"\\]|\\[^])*"?/g;
-  const outside = text.replace(strings, '""');
-  const [odd] = /[^ -~\t\r\n]/u.exec(outside) ?? [];
-  if (odd) {
-    /** @type {[RegExp, string][]} */
-    const kinds = [
-      [/\u00a0/, "no-break space"],
-      [/\p{Cf}/u, "invisible character"],
-      [/[\u2018-\u201f«»]/, "typographic quote"],
-    ];
-    const kind = kinds.find(([pattern]) => pattern.test(odd))?.[1] ?? "character";
-    return `unexpected ${kind} U+${odd.codePointAt(0)?.toString(16).toUpperCase().padStart(4, "0")}`;
-  }
-  const bare = outside.trim();
-  if (bare.indexOf("{") > 0) return `unexpected '${bare[0]}'; remove the text before the JSON`;
-  if (text.match(strings)?.some((it) => /[\r\n]/.test(it.trimEnd())))
-    return "unexpected line break, as from a program that wraps long lines";
-  const isClosed = bare.includes("{") && bare.split("{").length === bare.split("}").length;
-  const [after] = bare.slice(bare.lastIndexOf("}") + 1).trim();
-  return isClosed && after ? `unexpected '${after}'; remove the text after the JSON` : "it may have been cut or edited";
+  const code = /[^ -~\t\r\n]/u.exec(text.replace(/"(?:[^"\\]|\\[^])*"?/g, ""))?.[0].codePointAt(0);
+  if (code === undefined) return "it may have been cut or edited";
+  if (code === 0) return "it is in another encoding; save it as UTF-8";
+  return `unexpected character U+${code.toString(16).toUpperCase().padStart(4, "0")}`;
 }
 
 /**

@@ -62,7 +62,7 @@ test("a description is read only if it is whole", async () => {
 test("an order file reads the same with a byte order mark, CRLF or UTF-16", async () => {
   const saved = `\ufeff${file.replaceAll("\n", "\r\n")}`;
   const wide = Buffer.from(saved, "utf16le");
-  for (const form of [saved, Buffer.from(saved), wide, wide.subarray(2), Buffer.from(wide).swap16()])
+  for (const form of [saved, Buffer.from(saved), wide, Buffer.from(wide).swap16()])
     assert.equal(await mergeOrders(network, [form]), file);
 });
 
@@ -76,6 +76,7 @@ test("a bad order file gets a clear error, and nothing is signed", async () => {
     ["", /it is empty/],
     [file.slice(0, -20), /not valid JSON/],
     [Uint8Array.of(0x7b, 0xc0, 0x80), /neither UTF-8 nor UTF-16/],
+    [Buffer.from(file, "utf16le"), /save it as UTF-8/],
     [file + " ".repeat(65536), /larger than 64 KiB/],
     ["null", /not an order file/],
     [edited({ format: "zef-order-2" }), /newer release/],

@@ -51,24 +51,9 @@ void add_entries(const toml::table& table, const std::string& name, bool is_top,
   }
 }
 
-std::string_view line_of(std::string_view text, std::size_t number) {
-  for (; number > 1 && text.contains('\n'); --number) text.remove_prefix(text.find('\n') + 1);
-  return text.substr(0, text.find('\n'));
-}
-
-// What the author of a line that does not parse probably meant.
-std::string_view advice_for(std::string_view line, std::string_view cause) {
-  if (cause.contains("utf-8")) return "; save the file as UTF-8";
-  if (line.substr(0, line.size() - 1).contains('\r')) return "; save the file with LF or CRLF line ends";
-  if (cause.contains("redefine"))
-    return cause.contains("'signer'") ? "; beside a [signer] table, write the signer's address as signer-address" : "";
-  if (line.contains("\u201c") || line.contains("\u201d") || line.contains("\u2018") || line.contains("\u2019"))
-    return "; replace the typographic quotes with \"";
-  if (line.contains("\u00a0")) return "; replace the no-break space with a space";
-  if (cause.contains("escape")) return "; put text with backslashes in single quotes";
-  if (line.starts_with('[')) return "";
-  if (!line.contains('=')) return "; write each setting as key = value";
-  return line.contains('"') || line.contains('\'') ? "" : "; text needs quotes, as in key = \"text\"";
+std::string_view advice_for(std::string_view cause) {
+  if (!cause.contains("redefine")) return "; write each setting as key = 'text', in UTF-8";
+  return cause.contains("'signer'") ? "; beside a [signer] table, write the signer's address as signer-address" : "";
 }
 
 }  // namespace
@@ -79,10 +64,6 @@ Result<File> parse_file(std::filesystem::path path, std::string_view content) {
   auto text = codec::plain_text(content);
   if (!text) return fail(ErrorKind::invalid_input, fmt::format("{}: {}", path.string(), text.error()));
   File file{.path = std::move(path), .text = std::move(*text), .entries = {}};
-  const auto invalid = [&](std::size_t line, std::string_view cause) {
-    return fail(ErrorKind::invalid_input, fmt::format("{}:{}: not valid TOML: {}{}", file.path.string(), line, cause,
-                                                      advice_for(line_of(file.text, line), cause)));
-  };
   std::size_t line = 1;
   std::ptrdiff_t dots = 0;
   for (const char c : file.text) {
@@ -94,7 +75,10 @@ Result<File> parse_file(std::filesystem::path path, std::string_view content) {
   try {
     add_entries(toml::parse(file.text), "", true, file.entries);
   } catch (const toml::parse_error& error) {
-    return invalid(error.source().begin.line, error.description());
+    const toml::source_position at = error.source().begin;
+    return fail(ErrorKind::invalid_input,
+                fmt::format("{}:{}: not valid TOML in column {}: {}{}", file.path.string(), at.line, at.column,
+                            error.description(), advice_for(error.description())));
   }
   std::ranges::sort(file.entries, {}, &Entry::line);
   return file;

@@ -35,27 +35,6 @@ void print(std::FILE* out, std::string_view text) {
   if (!written && out == stdout && output_error == 0) output_error = errno != 0 ? errno : EIO;
 }
 
-struct Character {
-  std::uint32_t code = 0;
-  std::size_t size = 0;  // 0: no UTF-8
-};
-
-Character first_character(std::string_view text) {
-  const auto byte = [&](std::size_t i) { return static_cast<std::uint32_t>(static_cast<unsigned char>(text[i])); };
-  const std::uint32_t lead = byte(0);
-  if (lead < 0x80) return {lead, 1};
-  const std::size_t size = lead >= 0xf0 ? 4 : lead >= 0xe0 ? 3 : 2;
-  if (lead < 0xc2 || lead > 0xf4 || text.size() < size) return {};
-  std::uint32_t code = lead & (0x7fU >> size);
-  for (std::size_t i = 1; i < size; ++i) {
-    if ((byte(i) & 0xc0U) != 0x80) return {};
-    code = (code << 6U) | (byte(i) & 0x3fU);
-  }
-  constexpr std::array<std::uint32_t, 5> least{0, 0, 0x80, 0x800, 0x10000};
-  if (code < least[size] || code > 0x10ffff || (code >= 0xd800 && code < 0xe000)) return {};
-  return {code, size};
-}
-
 bool steers(std::uint32_t code) {
   return code < 0x20 || (code >= 0x7f && code < 0xa0) || code == 0x61c || code == 0x200e || code == 0x200f ||
          (code >= 0x2028 && code <= 0x202e) || (code >= 0x2066 && code <= 0x2069);
@@ -226,9 +205,8 @@ void print_err(std::string_view text) { print(stderr, text); }
 std::string visible(std::string_view text) {
   std::string out;
   while (!text.empty()) {
-    const Character character = first_character(text);
-    const std::size_t size = std::max<std::size_t>(character.size, 1);
-    if (character.size > 0 && !steers(character.code))
+    const auto [code, size, is_valid] = codec::first_character(as_bytes(text));
+    if (is_valid && !steers(code))
       out += text.substr(0, size);
     else
       for (const char c : text.substr(0, size)) out += fmt::format("\\x{:02x}", static_cast<unsigned char>(c));

@@ -70,9 +70,7 @@ class FilePayment {
     if (in_units)
       print_err("the amounts are in the smallest unit, because the header is not 'amount ({})': {}\n", currency.code,
                 units_line(plan_.amount, currency));
-    if (!file_.table.assumption.empty())
-      print_err("{}, so the rows total {}\n", file_.table.assumption, currency.format(plan_.amount));
-    return in_units || !file_.table.assumption.empty();
+    return in_units;
   }
 
   // For the next batch only, because the tags of a later one can be checked only once this one is executed.

@@ -57,37 +57,21 @@ void PayoutAmounts::observe(const Cells& row) {
   const auto with_comma = read_decimal(number, ',');
   has_point_ |= with_point && !with_comma;
   has_comma_ |= with_comma && !with_point;
-  has_ungrouped_ |= with_point && with_point == with_comma && with_point->whole.size() > 3;
-  for (std::size_t i = 0; i < row.size() && !has_comma_remark_; ++i) {
-    if (!layout_.is_ignored(i) || !row[i].contains(',')) continue;
-    const std::string_view remark = split_amount(row[i]).number;
-    has_comma_remark_ = read_decimal(remark, ',') && !read_decimal(remark, '.');
-  }
 }
 
 // For a number with one separator and three digits after it.
-Result<char> PayoutAmounts::decimal_mark_for(std::string_view number, const Currency& unit) {
+Result<char> PayoutAmounts::decimal_mark_for(std::string_view number, const Currency& unit) const {
   const char separator = number.contains('.') ? '.' : ',';
-  char mark = 0;
-  if (has_point_ != has_comma_) {
-    mark = has_point_ ? '.' : ',';
-  } else if (!has_point_ && !has_comma_remark_) {
-    // Release cdf46f1 reads a lone "250,000" between commas as thousands.
-    const bool is_thousands = separator == ',' && layout_.separator == ',' && unit.decimals == 0 && !has_ungrouped_;
-    if (is_thousands || (separator == '.' && has_ungrouped_)) mark = '.';
-  }
-  if (mark == 0 || (mark == separator && unit.decimals < 3))
+  const char mark = has_point_ ? '.' : ',';
+  if (has_point_ == has_comma_ || (mark == separator && unit.decimals < 3))
     return bad_table("the amount '{}' could be a fraction or thousands; {}", number,
                      unit.decimals == 0 ? std::string("write it without a separator")
                                         : fmt::format("format all amounts with {} decimals",
                                                       std::max(unit.decimals + (unit.decimals == 3 ? 1U : 0U), 2U)));
-  if (has_point_ == has_comma_ && assumption_.empty())
-    assumption_ = fmt::format("the '{}' in '{}' is read as a {}", separator, number,
-                              mark == separator ? "decimal point" : "thousands separator");
   return mark;
 }
 
-Result<protocol::Amount> PayoutAmounts::read(const Cells& row) {
+Result<protocol::Amount> PayoutAmounts::read(const Cells& row) const {
   const std::string_view cell = layout_.cell(row, amount_column);
   const std::string_view number = split_amount(cell).number;
   const auto with_point = read_decimal(number, '.');

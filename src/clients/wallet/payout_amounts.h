@@ -17,25 +17,20 @@ class PayoutAmounts {
 
   // ---- after all rows are observed
   [[nodiscard]] bool in_coins() const { return in_coins_; }
-  [[nodiscard]] Result<protocol::Amount> read(const Cells& row);
+  [[nodiscard]] Result<protocol::Amount> read(const Cells& row) const;
   // Whether a comma between these two cells could be inside one amount.
   [[nodiscard]] bool could_be_split(std::string_view amount, std::string_view next) const;
-  // How read() has taken the first amount that another reader could take differently; otherwise empty.
-  [[nodiscard]] const std::string& assumption() const { return assumption_; }
 
  private:
   // The code that the header, the currency column or the amount names; empty for base units.
   [[nodiscard]] Result<std::string_view> unit_of(const Cells& row) const;
-  [[nodiscard]] Result<char> decimal_mark_for(std::string_view number, const protocol::Currency& unit);
+  [[nodiscard]] Result<char> decimal_mark_for(std::string_view number, const protocol::Currency& unit) const;
 
   const protocol::Currency& currency_;
   const PayoutLayout& layout_;
   bool in_coins_ = false;
   bool has_point_ = false;  // an amount is well formed only with a decimal point
   bool has_comma_ = false;
-  bool has_ungrouped_ = false;     // thousands without a separator, or with one that is neither mark
-  bool has_comma_remark_ = false;  // a number in another column has a decimal comma
-  std::string assumption_;
 };
 
 }  // namespace zef::wallet

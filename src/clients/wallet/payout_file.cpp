@@ -56,12 +56,6 @@ Result<void> visit_records(std::string_view text, const PayoutLayout& layout,
   return {};
 }
 
-bool is_utf8(std::string_view text) {
-  using Handler = codec::Json::error_handler_t;
-  const codec::Json json = text;
-  return json.dump(-1, ' ', false, Handler::ignore) == json.dump(-1, ' ', false, Handler::replace);
-}
-
 // Whether a spreadsheet has rounded a long number, as in 1.23457E+15.
 bool is_scientific(std::string_view text) {
   return lower(text).contains("e+") && text.find_first_not_of("0123456789.,Ee+") == std::string_view::npos &&
@@ -99,7 +93,7 @@ Result<void> check_shape_of(const PayoutRecord& record, const PayoutLayout& layo
   return {};
 }
 
-Result<PayoutRow> row_of(const PayoutRecord& record, const PayoutLayout& layout, PayoutAmounts& amounts) {
+Result<PayoutRow> row_of(const PayoutRecord& record, const PayoutLayout& layout, const PayoutAmounts& amounts) {
   constexpr std::size_t memo_bytes_max = decltype(protocol::Payment::memo)::max_size_allowed;
   constexpr std::array<std::size_t, 4> bytes_max{700, 64, memo_bytes_max, payout_reference_bytes_max};
   ZEF_TRY(check_shape_of(record, layout));
@@ -108,7 +102,7 @@ Result<PayoutRow> row_of(const PayoutRecord& record, const PayoutLayout& layout,
     const std::string value = cell(column);
     const std::string_view name = column_names.at(column);
     if (value.empty() && column != memo_column) return bad_table("the {} is missing", name);
-    if (!is_utf8(value)) return bad_table("the {} is not UTF-8; save the file as 'CSV UTF-8'", name);
+    if (!codec::is_utf8(value)) return bad_table("the {} is not UTF-8; save the file as 'CSV UTF-8'", name);
     if (value.size() > bytes_max.at(column))
       return bad_table("the {} has {} bytes; the limit is {}", name, value.size(), bytes_max.at(column));
     if (is_scientific(value))
@@ -203,7 +197,6 @@ Result<PayoutTable> read_payout_table(std::string_view content, const protocol::
                                found->second)});
     return true;
   });
-  table.assumption = amounts.assumption();
   return table;
 }
 

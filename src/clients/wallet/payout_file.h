@@ -32,8 +32,7 @@ struct PayoutTable {
   std::vector<PayoutRow> rows;  // those without a problem; their references differ
   std::vector<RowProblem> problems;
   std::vector<std::string> ignored_columns;
-  bool in_coins = false;     // the file names the currency; the rows have base units all the same
-  std::string assumption{};  // how an ambiguous amount was read, for the user to check
+  bool in_coins = false;  // the file names the currency; the rows have base units all the same
 };
 
 // invalid_input: the file as a whole cannot be read.

@@ -20,7 +20,7 @@ TEST(PayoutFile, reads_the_same_row_however_it_was_saved) {
   std::string utf16 = "\xff\xfe";
   for (const char c : std::string_view("3/1\t1500\ta, b\t007\r\n")) utf16 += {c, '\0'};
   for (const std::string& content : std::vector<std::string>{
-           "recipient,amount,memo,reference\n3/1,1500,\"a, b\",007", "3/1,\"1,500\",\"a, b\",=\"007\",,\r,,,\r",
+           "recipient,amount,memo,reference\n3/1,1500,\"a, b\",007", "3/1,\"1,500.00\",\"a, b\",=\"007\",,\r,,,\r",
            "\ufeffsep=;\r\nPayroll, May;;;\r\n\r\nRef;Name;To;AMOUNT;Memo\r\n007;Ada; 3/1 ;1.500,00;a, b\r\n",
            "3/1|1\u00a0500|a, b|007\n", utf16})
     EXPECT_EQ(read_as_text(content), "[3/1|1500|a, b|007]") << content;
@@ -72,19 +72,18 @@ std::string amounts_of(const std::string& content, const protocol::Currency& cur
   if (!table->problems.empty()) return table->problems.front().message;
   std::string text;
   for (const PayoutRow& row : table->rows) text += fmt::format("{} ", row.amount);
-  return text + (table->assumption.empty() ? "" : "assumed");
+  return text;
 }
 
 using FileCases = std::vector<std::pair<std::string, std::string>>;
 
 TEST(PayoutFile, has_one_number_convention) {
-  for (const auto& [rows, result] : FileCases{{"1,\"250,000\",a\n2,900,b", "250000 900 assumed"},
-                                              {"1,\"1,500\",a\n2,\"1,250,000\",b\n3,2500,c", "1500 1250000 2500 "},
+  for (const auto& [rows, result] : FileCases{{"1,\"1,500\",a\n2,\"1,250,000\",b\n3,2500,c", "1500 1250000 2500 "},
                                               {"1,1.500,a\n2,1.250.000,b", "1500 1250000 "},
                                               {"1,1500.00,a\n2,\"1500,00\",b", "1500 1500 "}})
     EXPECT_EQ(amounts_of("to,amount,ref\n" + rows), result) << rows;
   for (const char* rows : {"1,\"187,125\",a\n2,1500,b", "1,\"187,125\",a\n2,1 500,b", "1,\"187,000\",a\n2,1.250.000,b",
-                           "1,\"187,125\",a,\"0,5 %\"", "1,187.125,a\n2,1500,b"})
+                           "1,\"187,125\",a,\"0,5 %\"", "1,187.125,a\n2,1500,b", "1,\"250,000\",a\n2,900,b"})
     EXPECT_TRUE(amounts_of(std::string("to,amount,ref,rate\n") + rows).contains("could be a fraction")) << rows;
 }
 

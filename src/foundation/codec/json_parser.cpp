@@ -57,9 +57,9 @@ class JsonBuilder {
     }
     return add(std::move(object));
   }
-  bool parse_error(std::size_t position, const std::string& /*token*/, const Json::exception& error) {
+  // The library's message quotes the text, which may be secret.
+  bool parse_error(std::size_t position, const std::string& /*token*/, const Json::exception& /*error*/) {
     error_at_ = position;
-    cause_ = error.what();
     return false;
   }
 
@@ -67,9 +67,6 @@ class JsonBuilder {
   [[nodiscard]] bool too_deep() const { return open_.size() > json_depth_max + 1; }
   [[nodiscard]] std::size_t error_at() const { return error_at_; }  // from 1
   [[nodiscard]] const std::optional<std::string>& repeated() const { return repeated_; }
-  [[nodiscard]] const std::string& cause() const { return cause_; }  // quotes the text, which may be secret
-  [[nodiscard]] bool has_ended() const { return !open_.front().values.empty(); }
-  [[nodiscard]] bool has_started() const { return open_.size() > 1 || has_ended(); }
 
  private:
   struct Container {
@@ -94,31 +91,16 @@ class JsonBuilder {
   std::optional<std::string> repeated_;  // the name that broke the rule
   std::vector<Container> open_{1};       // the first holds the result
   std::size_t error_at_ = 0;
-  std::string cause_;
 };
 
-std::string character_name(std::uint32_t code) {
-  if (code == '\n' || code == '\r') return "line break, as from a program that wraps long lines";
-  if (code >= ' ' && code <= '~') return {'\'', static_cast<char>(code), '\''};
-  const std::string number = fmt::format("U+{:04X}", code);
-  switch (decoration_of(code)) {
-    case Decoration::space: return (code == 0xa0 ? "no-break space " : "space character ") + number;
-    case Decoration::invisible: return "invisible character " + number;
-    case Decoration::quote: return "typographic quote " + number;
-    default: return "character " + number;
-  }
-}
-
-// `rest` starts where the parser stopped.
-std::string syntax_error(const JsonBuilder& builder, std::string_view rest) {
-  if (builder.cause().contains("ill-formed UTF-8")) return "the text is in another encoding: save it as UTF-8";
-  if (rest.empty()) return "the text is cut off";
-  const std::string found = "unexpected " + character_name(first_character(as_bytes(rest)).code);
-  if (builder.has_ended()) return found + ": remove the text after the JSON";
-  if (!builder.has_started() && rest.find_first_of("{[") != std::string_view::npos)
-    return found + ": remove the text before the JSON";
-  return builder.cause().contains("unexpected string literal") ? "a comma or a colon is missing before this string"
-                                                               : found;
+std::string syntax_error(std::string_view text, std::size_t at) {
+  if (!is_utf8(text) || text.contains('\0')) return "the text is in another encoding: save it as UTF-8";
+  if (at == text.size()) return "the text is cut off";
+  // The parser may stop inside a character.
+  while (!first_character(as_bytes(text.substr(at))).is_valid) --at;
+  const std::uint32_t code = first_character(as_bytes(text.substr(at))).code;
+  if (code >= ' ' && code <= '~') return fmt::format("unexpected '{}'", text[at]);
+  return fmt::format("unexpected character U+{:04X}", code);
 }
 
 std::expected<Json, std::string> parse_utf8_json(std::string_view text, RepeatedNames repeated) {
@@ -137,7 +119,7 @@ std::expected<Json, std::string> parse_utf8_json(std::string_view text, Repeated
   const auto line = 1 + std::ranges::count(before, '\n');
   const auto column = before.size() - (before.rfind('\n') + 1) + 1;  // npos + 1 is 0
   return std::unexpected("not valid JSON, from line " + std::to_string(line) + ", column " + std::to_string(column) +
-                         " on; " + syntax_error(builder, text.substr(before.size())));
+                         " on; " + syntax_error(text, before.size()));
 }
 
 }  // namespace
@@ -147,7 +129,7 @@ std::expected<Json, std::string> parse_json(std::string_view text) {
 }
 
 std::expected<Json, std::string> parse_json(std::string_view text, RepeatedNames repeated) {
-  if (!needs_decoding(text)) return parse_utf8_json(text, repeated);
+  if (marked_encoding(as_bytes(text)) == TextEncoding::unmarked) return parse_utf8_json(text, repeated);
   const auto plain = plain_text(text);
   if (!plain) return std::unexpected("not valid JSON: " + plain.error());
   return parse_utf8_json(*plain, repeated);

@@ -8,7 +8,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const std::string_view text = zef::as_text(zef::ByteView(data, size));
   const auto ours = zef::codec::parse_json(text);
   if (!ours && ours.error().contains("nested")) return 0;
-  const auto plain = zef::codec::plain_text(text);
+  const bool is_marked = zef::codec::marked_encoding(zef::as_bytes(text)) != zef::codec::TextEncoding::unmarked;
+  const auto plain = is_marked ? zef::codec::plain_text(text) : std::string(text);
   if (!plain && ours) std::abort();
   if (!plain) return 0;
   const auto theirs = zef::codec::Json::parse(*plain, nullptr, false);

@@ -20,17 +20,16 @@ TEST(JsonParser, refuses_repeated_names_on_request) {
   EXPECT_TRUE(parse_json(R"({"a":{"a":1},"b":{"a":2}})", RepeatedNames::refuse));
 }
 
-TEST(JsonParser, names_what_mail_and_editors_have_added) {
-  for (const auto& [text, cause] :
-       std::vector<std::pair<std::string, std::string>>{{"{\"a\": \"12\r\n34\"}", "line break"},
-                                                        {"Hello,\n{}", "'H': remove the text before"},
-                                                        {"{}\nRegards", "'R': remove the text after"},
-                                                        {"> {}", "'>'"},
-                                                        {"{\u00a0}", "no-break space U+00A0"},
-                                                        {"{}\u200b", "invisible character U+200B"},
-                                                        {"{\u201ca\u201d: 1}", "typographic quote U+201C"},
-                                                        {R"({"a": 1 "b": 2})", "a comma or a colon is missing"}})
-    EXPECT_TRUE(parse_json(text).error().contains(cause)) << parse_json(text).error();
+TEST(JsonParser, names_the_position_and_the_character) {
+  for (const auto& [text, cause] : std::vector<std::pair<std::string, std::string>>{
+           {"{\"a\": \"12\r\n34\"}", "line 1, column 10 on; unexpected character U+000D"},
+           {"Hello,\n{}", "line 1, column 1 on; unexpected 'H'"},
+           {"{}\nRegards", "line 2, column 1 on; unexpected 'R'"},
+           {"{\u00a0}", "column 2 on; unexpected character U+00A0"},
+           {"{}\u200b", "column 3 on; unexpected character U+200B"},
+           {"\uff5b}", "unexpected character U+FF5B"},
+           {"{\u201ca\u201d: 1}", "column 2 on; unexpected character U+201C"}})
+    EXPECT_TRUE(parse_json(text).error().ends_with(cause)) << parse_json(text).error();
 }
 
 TEST(JsonParser, limits_nesting) {

@@ -183,7 +183,7 @@ TEST(Json, refuses_what_is_no_json) {
   EXPECT_EQ(error(" \n"), "not valid JSON: the input is empty");
   EXPECT_EQ(error("{"), "not valid JSON, from line 1, column 2 on; the text is cut off");
   EXPECT_EQ(error("nul"), "not valid JSON, from line 1, column 4 on; the text is cut off");
-  EXPECT_EQ(error("{} {}"), "not valid JSON, from line 1, column 4 on; unexpected '{': remove the text after the JSON");
+  EXPECT_EQ(error("{} {}"), "not valid JSON, from line 1, column 4 on; unexpected '{'");
   EXPECT_EQ(error("{\n  \"a\": 1,\n  }"), "not valid JSON, from line 3, column 3 on; unexpected '}'");
   EXPECT_EQ(error("{\r\n  \"a\": 1 // one\r\n}"), "not valid JSON, from line 2, column 10 on; unexpected '/'");
   EXPECT_EQ(error(std::string(100'000, '[')), "JSON that is nested more than 64 levels deep") << "deep nesting";

@@ -1,54 +1,32 @@
 #include "codec/text.h"
 
 #include <algorithm>
+#include <boost/locale/utf.hpp>
+#include <ranges>
 
 #include "base/check.h"
 
 namespace zef::codec {
 namespace {
 
+namespace utf = boost::locale::utf;
 using DecodedSize = std::expected<std::size_t, std::string>;
 
-// Writes a character's UTF-8, and returns its size.
-std::size_t put_utf8(std::uint8_t* out, std::uint32_t character) {
-  if (character < 0x80) {
-    out[0] = static_cast<std::uint8_t>(character);
-    return 1;
-  }
-  const std::size_t size = character < 0x800 ? 2 : character < 0x10000 ? 3 : 4;
-  for (std::size_t i = size - 1; i > 0; --i, character >>= 6U)
-    out[i] = static_cast<std::uint8_t>(0x80U | (character & 0x3fU));
-  out[0] = static_cast<std::uint8_t>((0xf00U >> size) | character);
-  return size;
-}
-
-DecodedSize from_utf16(ByteView text, bool little, std::uint8_t* out) {
-  const auto broken = [] {
-    return std::unexpected("the text starts as UTF-16 and continues in another encoding: save it as UTF-8");
+// Not iconv, which loads modules at run time, and would leave a passphrase in its buffers.
+DecodedSize from_utf16(ByteView text, bool little, std::uint8_t* const out) {
+  constexpr const char* broken = "the text starts as UTF-16 and continues in another encoding: save it as UTF-8";
+  if (text.size() % 2 != 0) return std::unexpected(broken);
+  const auto unit = [&](std::size_t i) {
+    return static_cast<char16_t>(text[2 * i + (little ? 1 : 0)] << 8U | text[2 * i + (little ? 0 : 1)]);
   };
-  if (text.size() % 2 != 0) return broken();
-  const auto unit = [&](std::size_t at) {
-    const std::uint32_t first = text[at], second = text[at + 1];
-    return little ? first | (second << 8U) : (first << 8U) | second;
-  };
-  const auto is_low = [](std::uint32_t value) { return value >= 0xdc00 && value < 0xe000; };
-  std::size_t size = 0;
-  for (std::size_t at = 0; at < text.size(); at += 2) {
-    std::uint32_t character = unit(at);
-    if (character == 0 || is_low(character)) return broken();
-    if (character >= 0xd800 && character < 0xdc00) {  // the first half of a pair
-      at += 2;
-      if (at >= text.size() || !is_low(unit(at))) return broken();
-      character = 0x10000 + ((character - 0xd800) << 10U) + (unit(at) - 0xdc00);
-    }
-    size += put_utf8(out + size, character);
+  const auto units = std::views::iota(std::size_t{0}, text.size() / 2) | std::views::transform(unit);
+  std::uint8_t* end = out;
+  for (auto next = units.begin(); next != units.end();) {
+    const utf::code_point code = utf::utf_traits<char16_t>::decode(next, units.end());
+    if (code == 0 || !utf::is_valid_codepoint(code)) return std::unexpected(broken);
+    end = utf::utf_traits<std::uint8_t>::encode(code, end);
   }
-  return size;
-}
-
-bool is_unmarked_utf16(ByteView text) {
-  return text.size() >= 4 && text.size() % 2 == 0 && text[0] < 0x80 && text[1] < 0x80 &&
-         (text[0] == 0) != (text[1] == 0) && (text[0] == 0 ? text[2] : text[3]) == 0;
+  return static_cast<std::size_t>(end - out);
 }
 
 }  // namespace
@@ -77,31 +55,26 @@ DecodedSize decode_marked_text(ByteView text, std::span<std::uint8_t> out) {
   return text.size();
 }
 
-bool needs_decoding(std::string_view text) {
-  return marked_encoding(as_bytes(text)) != TextEncoding::unmarked || is_unmarked_utf16(as_bytes(text));
-}
-
 std::expected<std::string, std::string> plain_text(std::string_view text) {
-  const ByteView bytes = as_bytes(text);
-  Bytes out(2 * bytes.size());
-  const DecodedSize size =
-      is_unmarked_utf16(bytes) ? from_utf16(bytes, bytes[1] == 0, out.data()) : decode_marked_text(bytes, out);
+  Bytes out(2 * text.size());
+  const DecodedSize size = decode_marked_text(as_bytes(text), out);
   if (!size) return std::unexpected(size.error());
-  return std::string(as_text(ByteView(out).first(*size)));
+  const std::string_view plain = as_text(ByteView(out).first(*size));
+  if (plain.contains('\0')) return std::unexpected("the text has a zero byte: save it as UTF-8");
+  return std::string(plain);
 }
 
 Character first_character(ByteView text) {
-  const std::uint8_t lead = text[0];
-  const std::size_t size = lead < 0x80 ? 1 : lead >= 0xf0 ? 4 : lead >= 0xe0 ? 3 : 2;
-  if (size == 1) return {lead, 1};
-  constexpr std::uint32_t replacement = 0xfffd;
-  if (lead < 0xc0 || size > text.size()) return {replacement, 1};
-  std::uint32_t code = lead & (0x7fU >> size);
-  for (std::size_t i = 1; i < size; ++i) {
-    if ((text[i] & 0xc0U) != 0x80) return {replacement, 1};
-    code = (code << 6U) | (text[i] & 0x3fU);
-  }
-  return {code, size};
+  auto next = text.begin();
+  const utf::code_point code = utf::utf_traits<std::uint8_t>::decode(next, text.end());
+  if (!utf::is_valid_codepoint(code)) return {};
+  return {.code = code, .size = static_cast<std::size_t>(next - text.begin()), .is_valid = true};
+}
+
+bool is_utf8(std::string_view text) {
+  for (auto next = text.begin(); next != text.end();)
+    if (!utf::is_valid_codepoint(utf::utf_traits<char>::decode(next, text.end()))) return false;
+  return true;
 }
 
 Decoration decoration_of(std::uint32_t code) {

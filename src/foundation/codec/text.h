@@ -1,5 +1,5 @@
-// Text as editors save it. Some put a byte-order mark before UTF-8, and Windows tools also write UTF-16. Every reader
-// of text that a person may have saved gets its UTF-8 from here. Line ends are left as they are. Pure; any thread.
+// Text as editors save it. Some put a byte-order mark before UTF-8, and Windows tools write UTF-16 with one. Every
+// reader of text that a person may have saved gets its UTF-8 from here. Line ends are left as they are. Pure; any thread.
 #pragma once
 
 #include <expected>
@@ -20,19 +20,17 @@ enum class TextEncoding { unmarked, utf8, utf16_little, utf16_big, utf32 };
 // room for twice the size of `text`. Allocates only for an error, so secrets can stay in locked memory.
 [[nodiscard]] std::expected<std::size_t, std::string> decode_marked_text(ByteView text, std::span<std::uint8_t> out);
 
-// Whether plain_text() would change or reject `text`.
-[[nodiscard]] bool needs_decoding(std::string_view text);
-
-// The UTF-8 of a document that starts with an ASCII character, such as JSON or TOML. That start also reveals UTF-16
-// without a mark.
+// The same for text that is not secret. Refuses zero bytes, which no text file has.
 [[nodiscard]] std::expected<std::string, std::string> plain_text(std::string_view text);
 
 struct Character {
-  std::uint32_t code = 0;
+  std::uint32_t code = 0xfffd;
   std::size_t size = 1;  // in bytes
+  bool is_valid = false;
 };
 // The first character of UTF-8 text, which must not be empty. An invalid byte is U+FFFD.
 [[nodiscard]] Character first_character(ByteView text);
+[[nodiscard]] bool is_utf8(std::string_view text);
 
 // What chat programs, mail and word processors add to text.
 enum class Decoration { none, space, invisible, quote, punctuation };

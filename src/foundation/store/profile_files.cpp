@@ -11,7 +11,6 @@ namespace zef::store {
 namespace {
 
 constexpr std::string_view blanks = " \t";
-constexpr std::string_view byte_order_mark = "\xef\xbb\xbf";
 
 // A comment starts at the beginning of a line, or after a blank.
 std::string_view without_remark(std::string_view line) {
@@ -49,7 +48,6 @@ ProfileFiles profile_files(const VariableLookup& environment, const std::string&
 }
 
 std::optional<ProfileSettings> settings_of(std::string_view text, std::string_view section) {
-  if (text.starts_with(byte_order_mark)) text.remove_prefix(byte_order_mark.size());
   std::optional<ProfileSettings> settings;
   bool inside = false;
   while (!text.empty()) {

@@ -12,8 +12,8 @@ namespace {
 TEST(ProfileFiles, lines_end_as_on_any_system) {
   for (const std::string end : {"\n", "\r\n", "\r"}) {
     const auto settings =
-        settings_of("\xef\xbb\xbf[default]" + end + "aws_access_key_id = A" + end +
-                        "AWS_Secret_Access_Key=B/+=  " + end + "[other]" + end + "aws_access_key_id=C",
+        settings_of("[default]" + end + "aws_access_key_id = A" + end + "AWS_Secret_Access_Key=B/+=  " + end +
+                        "[other]" + end + "aws_access_key_id=C",
                     "default");
     ASSERT_TRUE(settings.has_value());
     EXPECT_EQ(*settings, (ProfileSettings{{"aws_access_key_id", "A"}, {"aws_secret_access_key", "B/+="}}));
@@ -36,7 +36,7 @@ TEST(ProfileFiles, the_credentials_file_goes_before_the_config_file) {
   EXPECT_EQ(read_profile(files, "default"), (ProfileSettings{{"k", "1"}, {"l", "2"}}));
   EXPECT_EQ(read_profile(files, "a b"), (ProfileSettings{{"k", "3"}}));
   EXPECT_FALSE(read_profile(files, "a").has_value());
-  std::ofstream(files.credentials) << "[default]\nk=5\n";
+  std::ofstream(files.credentials) << "\xef\xbb\xbf[default]\nk=5\n";
   EXPECT_EQ(read_profile(files, "default"), (ProfileSettings{{"k", "5"}, {"l", "2"}}));
 }
 

@@ -70,8 +70,6 @@ Result<PriceSheet> parse_price_sheet(const std::string& name, std::string_view t
   const auto fault = [&name](const std::string& what) {
     return fail(ErrorKind::invalid_input, fmt::format("price sheet {}: {}", name, what));
   };
-  if (text.starts_with("\xff\xfe") || text.starts_with("\xfe\xff"))
-    return fault("the file is encoded as UTF-16: save it as UTF-8");
   const auto json = codec::parse_json(text);
   if (!json) return fault(json.error());
   try {

@@ -19,16 +19,20 @@ test("a cheque link is found in the text", async () => {
     `[${link.slice(0, 29)}…](${link})`,
     `<a href="${link.replaceAll("&", "&amp;")}">${link}</a>`,
     `\u200e${link.toUpperCase()}\u200b`,
-    `${link.replace(/.{7}/g, "$&\r\n> ")}\nDear Ada`,
-    link.replaceAll("=", "=3D").replace(/.{40}/g, "$&=\r\n"),
-    link.replace(/[#&=]/g, "\\$&"),
-    `https://filter.example/?url=${encodeURIComponent(`https://other.example/?u=${encodeURIComponent(link)}`)}&data=05`,
-    `https://filter.example/v2/url?u=${encodeURIComponent(link).replaceAll("%2F", "_").replaceAll("%", "-")}&d=Dw`,
   ]) {
     const read = await readChequeLink(network, text);
     assert.deepEqual([read.cheque, read.key.publicKey], [cheque, clean.key.publicKey], text);
     await save(text);
     assert.match((await attempt(["cheque", "claim", "--file", file])).out, /already_claimed/, text);
+  }
+  for (const text of [
+    link.replace(/.{7}/g, "$&\r\n> "),
+    link.replaceAll("=", "=3D"),
+    `https://filter.example/?url=${encodeURIComponent(link)}`,
+  ]) {
+    await assert.rejects(readChequeLink(network, text), /damaged/);
+    await save(text);
+    assert.match((await attempt(["cheque", "claim", "--file", file])).err, /cut or edited/, text);
   }
 });
 
@@ -64,12 +68,10 @@ test("a passphrase file is not taken for a key", async () => {
 
 test("damaged JSON is refused with the offending character", async () => {
   for (const [text, cause] of [
-    ['{"format": "zef-\norder-1"}', /line break/],
-    ["> {}", /'>'.*text before/],
-    ["{}\nRegards", /'R'.*text after/],
-    ["{“format”: 1}", /typographic quote U\+201C/],
-    ["{\u00a0}", /no-break space U\+00A0/],
-    ["{}\u200b", /invisible character U\+200B/],
+    ["{“format”: 1}", /character U\+201C/],
+    ["{\u00a0}", /character U\+00A0/],
+    ["{}\u200b", /character U\+200B/],
+    ["{\0}\0", /save it as UTF-8/],
   ]) {
     await assert.rejects(readOrder(network, text), cause);
     await save(text);
