@@ -80,7 +80,7 @@ std::optional<WallTime> parse_time(std::string_view text) {
   const std::string terminated(text);
   std::tm parts{};
   if (text.size() < 20 || !text.ends_with('Z') ||
-      ::strptime(terminated.c_str(), "%Y-%m-%dT%H:%M:%S", &parts) != &terminated[19])
+      ::strptime(terminated.c_str(), "%Y-%m-%dT%H:%M:%S", &parts) != &terminated[19] || parts.tm_sec > 59)
     return std::nullopt;
   const int day = parts.tm_mday;
   const std::chrono::seconds time(::timegm(&parts));
