@@ -60,7 +60,7 @@ std::expected<std::string, std::string> plain_text(std::string_view text) {
   const DecodedSize size = decode_marked_text(as_bytes(text), out);
   if (!size) return std::unexpected(size.error());
   const std::string_view plain = as_text(ByteView(out).first(*size));
-  if (plain.contains('\0')) return std::unexpected("the text has a zero byte: save it as UTF-8");
+  if (plain.substr(0, 2).contains('\0')) return std::unexpected("the text is in another encoding: save it as UTF-8");
   return std::string(plain);
 }
 

@@ -20,7 +20,7 @@ enum class TextEncoding { unmarked, utf8, utf16_little, utf16_big, utf32 };
 // room for twice the size of `text`. Allocates only for an error, so secrets can stay in locked memory.
 [[nodiscard]] std::expected<std::size_t, std::string> decode_marked_text(ByteView text, std::span<std::uint8_t> out);
 
-// The same for text that is not secret. Refuses zero bytes, which no text file has.
+// The same for text that is not secret. UTF-16 without a mark is an error.
 [[nodiscard]] std::expected<std::string, std::string> plain_text(std::string_view text);
 
 struct Character {
