@@ -66,8 +66,6 @@ foreach(header IN LISTS headers)
   get_filename_component(directory "${header}" DIRECTORY)
   install(FILES "${path}" DESTINATION "${CMAKE_INSTALL_INCLUDEDIR}/zef/${directory}" COMPONENT development)
 endforeach()
-install(FILES "${PROJECT_BINARY_DIR}/generated/zef_mutants.h" DESTINATION "${CMAKE_INSTALL_INCLUDEDIR}/zef"
-  COMPONENT development)
 install(TARGETS zef_options ${installed} EXPORT zef ARCHIVE COMPONENT development)
 install(EXPORT zef NAMESPACE zef:: DESTINATION "${CMAKE_INSTALL_LIBDIR}/cmake/zef" COMPONENT development)
 include(CMakePackageConfigHelpers)

@@ -86,10 +86,8 @@ function(zef_compile_as target module)
   endif()
   target_compile_options(${target} PRIVATE ${options})
   if(arg_SHIPPED)
-    # Files named *_released.cpp only keep libzef-dev compatible. They stay in the archive, which links them on demand.
     get_target_property(library zef_${module} ZEF_LIBRARY)
-    set_property(TARGET ${library} APPEND PROPERTY ZEF_OBJECTS_${level}
-      "$<FILTER:$<TARGET_OBJECTS:${target}>,EXCLUDE,_released[.]cpp>")
+    set_property(TARGET ${library} APPEND PROPERTY ZEF_OBJECTS_${level} "$<TARGET_OBJECTS:${target}>")
   endif()
   if(NOT ZEF_PCH)
     return()

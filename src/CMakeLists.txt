@@ -24,7 +24,7 @@ zef_module(codec USES base LIBRARIES nlohmann_json::nlohmann_json Boost::headers
 # compiled apart target particular CPUs, define macros, or hold what the simulation replaces at link time.
 zef_module(crypto USES base files codec LIBRARIES OpenSSL::Crypto PkgConfig::sodium
   APART "/(ed25519/.*|merkle|sha256|sha256_many|verify_path|keys_test)\\.cpp$")
-zef_optimize_under_sanitizers(crypto "/(ed25519/(kernel/)?[a-z0-9_]*|sha256_many)\\.cpp$" "_(kernel|released)\\.cpp$")
+zef_optimize_under_sanitizers(crypto "/(ed25519/(kernel/)?[a-z0-9_]*|sha256_many)\\.cpp$" "_kernel\\.cpp$")
 
 # Event loop, length-prefixed frames, connections, mutual TLS, the HTTP server. The files with mutants are compiled apart,
 # so that the simulation reuses the rest.

@@ -329,10 +329,7 @@ export class Client {
 
   /** null for an unknown account. Operations and credits that only some validators have are delivered first. */
   account(account: Uid): Promise<Account | null>;
-  /**
-   * The open accounts of these keys, richest first; up to `limit` (256) per key. Throws Refused if the validators
-   * predate the search by key.
-   */
+  /** The open accounts of these keys, richest first; up to `limit` (256) per key. */
   accountsOf(publicKeys: Iterable<Hex>, options?: { limit?: number }): Promise<Uid[]>;
   /** Each validator's signed state, or null where it gave none. */
   states(account: Uid): Promise<(ProtocolValue | null)[]>;
@@ -386,7 +383,7 @@ export class Client {
 export function operations(client: Client, account: Uid, from: bigint, to: bigint): Promise<Request[]>;
 /** An account's newest credits, newest first. */
 export function credits(client: Client, account: Uid, limit: number): Promise<Credit[]>;
-/** Restores the accounts of these keys, also from validators without `accountsOf`; `named` are accounts to start from. */
+/** Restores the accounts of these keys; `named` are accounts to start from. */
 export function findAccounts(client: Client, publicKeys: Iterable<Hex>, named?: Iterable<Uid>): Promise<Uid[]>;
 /** A transfer's payments without its tag, or without all tags of a batch. */
 export function withoutTag(payments: Payment[]): Payment[];
@@ -555,9 +552,8 @@ export interface Shared extends Done {
 export class SharedAccounts {
   constructor(client: Client);
   /**
-   * Gives an account to a group, once every validator supports groups and the group is described on the ledger. Throws
-   * NotPossible for a validator without support, and Unavailable for a silent one. `save` is called for each of the two
-   * requests, and `fee`, `cost` and `feeMax` cover both.
+   * Describes a group on the ledger, and gives an account to it. `save` is called for each of the two requests, and
+   * `fee`, `cost` and `feeMax` cover both.
    */
   share(options: Authority & Members & { account: Uid }): Promise<Shared>;
   /** Opens a child account for a group, in the same way. */

@@ -8,11 +8,12 @@ import unittest
 TESTS = pathlib.Path(os.environ["ZEF_SOURCE"]) / "tests"
 # Not registered with zef_script_test. Each entry is a script and its arguments.
 RUN_ELSEWHERE = [
-    "stores/public_buckets.py",  # by stores/run
+    # By stores/run.
+    "stores/public_buckets.py",
+    "stores/upgrade.py",
     # By make thorough; .ci/stages gives the reasons.
     "deploy/hosted.py",
     "e2e/update.py Update",
-    "e2e/update_shared.py",
     "kubernetes/scenarios.py",
     "stores/s3_servers.py",
 ]

@@ -77,7 +77,7 @@ class Packages(unittest.TestCase):
         with open(os.path.join(source, "cmake", "installed_headers.txt")) as file:
             listed = {line.strip() for line in file if not line.startswith("#")}
         root = self.path("usr/include/zef")
-        self.assertEqual(set(glob.glob("**/*.*", root_dir=root, recursive=True)), listed | {"zef_mutants.h"})
+        self.assertEqual(set(glob.glob("**/*.*", root_dir=root, recursive=True)), listed)
         for header in listed:
             with open(os.path.join(root, header)) as file:
                 self.assertLessEqual(set(re.findall(r'^#include "([^"]+)"', file.read(), re.M)), listed, header)

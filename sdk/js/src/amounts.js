@@ -48,7 +48,7 @@ export function formatAmount(units, currency) {
   return `${value < 0n ? "-" : ""}${whole}${fraction && `.${fraction}`}${currency ? ` ${currency.code}` : ""}`;
 }
 
-/** An amount in an error message. Without a currency it has plain digits, as released. @param {bigint} units @param {Currency | null} currency */
+/** An amount in an error message. Without a currency it has plain digits. @param {bigint} units @param {Currency | null} currency */
 export const amountInMessage = (units, currency) => (currency ? formatAmount(units, currency) : String(units));
 
 /** @param {string} account @param {bigint} available @param {bigint} needed @param {Currency | null} currency */

@@ -448,10 +448,9 @@ export class Client extends Reader {
     const certificate = await this.#certify(order, { key, asker, soleSigner }).catch(async (error) => {
       if (error instanceof Refused && error.refusal.PreviousRequestPending)
         error.message = whyStuck(this, order, await this.latest(request.account).catch(() => null)) || error.message;
-      // An earlier release calls a group order malformed, and may vote for it after an upgrade.
       const isInvalid =
         error instanceof Refused &&
-        ("InvalidOperation" in error.refusal || ("Malformed" in error.refusal && !order.approved));
+        ("InvalidOperation" in error.refusal || "Malformed" in error.refusal);
       throw isInvalid ? new NotPossible(error.message) : error;
     });
     if (certificate?.value.kind.Lock) return { request, proof: null, lock: certificate };
@@ -557,13 +556,5 @@ export class Client extends Reader {
     if (!answer.Refused?.why.InvalidCertificate || epochOf(proof.certificate.value) >= this.network.epoch) return answer;
     await this.move(proof.account); // a narrower bound may admit it (E7)
     return submitProof(this, validator, proof);
-  }
-
-  /**
-   * The vote in an answer, if it is one of this validator for this order. Released; unused here.
-   * @param {number} validator @param {any} order @param {any} answer
-   */
-  async voteIn(validator, order, answer) {
-    return this.network.signatureOf(answer?.Voted?.vote, new Voting(this, order).value, validator);
   }
 }

@@ -87,16 +87,6 @@ export class Gateways {
     return this.post(this.gateways[validator], validator, query, timeout);
   }
 
-  /**
-   * As `ask`, for a query that an earlier release cannot decode. Its gateway then refuses as its validator would.
-   * @param {number} validator @param {any} query @returns {Promise<any>}
-   */
-  async askNewer(validator, query) {
-    return this.ask(validator, query).catch((error) =>
-      error?.status === 400 ? { Refused: { why: { Malformed: { why: "" } } } } : Promise.reject(error),
-    );
-  }
-
   /** @param {string} gateway @param {number} validator @param {any} query @param {number} timeout @returns {Promise<any>} */
   async post(gateway, validator, query, timeout) {
     if (this.#closed) throw closedError();

@@ -50,30 +50,8 @@ export async function moveAccount(client, account, epoch) {
       `copies of the key of account ${account} signed conflicting requests, and only ${missing.join(" or ")} ` +
         "can confirm which one may have been certified; retry when that validator responds",
     );
-  if (verdict !== "show") return;
-  const responses = await showStandings(client.in(epoch), account, standings, state.next);
-  if (!standings.some(namesGroupOrder) || !responses.some((it) => it === null || isUnsupported(it))) return;
-
-  // S5: validators without shared accounts refuse all standings if one names a group order, which a faulty member can invent.
-  const ordinary = () =>
-    assess(
-      client,
-      members,
-      account,
-      received.map((it) => (it && namesGroupOrder(it) ? null : it)),
-    );
-  found = await ordinary();
-  if (found.verdict !== "show" && responses.some(isUnsupported)) {
-    await within(client.timeout, Promise.all(asked));
-    found = await ordinary();
-  }
-  if (found.verdict === "show") await showStandings(client.in(epoch), account, found.standings, found.state.next);
+  if (verdict === "show") await showStandings(client.in(epoch), account, standings, state.next);
 }
-
-/** @param {any} signed a SignedStanding */
-const namesGroupOrder = (signed) => signed.standing.pending.some((/** @type {any} */ it) => it.approved);
-/** @param {any} response */
-const isUnsupported = (response) => !!response?.Refused?.why.NotSupportedYet;
 
 /**
  * The standings that can be shown, and whether to show them. "undecided": they would bind the account to two requests,
@@ -129,11 +107,11 @@ async function askStanding(client, validator, account, epoch, moveEarlier) {
 export const heldBy = (why) => why.AccountLocked?.order.request ?? why.PreviousRequestPending?.pending;
 
 /**
- * The responses, once a quorum has responded; validators that lag are served in the background.
+ * Ends once a quorum has responded; validators that lag are served in the background.
  * @param {Gateways} members @param {string} account @param {any[]} standings @param {bigint} next the highest among them
  */
 async function showStandings(members, account, standings, next) {
-  return members.survey(async (validator) => {
+  await members.survey(async (validator) => {
     for (let attempt = 0; attempt < attemptsMax; ++attempt) {
       const answer = await members.ask(validator, { ShowStandings: { account, standings } });
       const why = answer.Refused?.why ?? {};

@@ -3,11 +3,10 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 
 import { boundSize } from "../src/bound.js";
-import { sleep } from "../src/gateways.js";
 import { groupOrder } from "../src/group.js";
 import { AlreadyApproved, FeeTooHigh, groupKey, makeGroup, readOrder, Refused } from "../src/index.js";
 import { writeOrder } from "../src/order_file.js";
-import { alice, Committee, payment, refuse, transfer } from "./committee.js";
+import { alice, Committee, payment, transfer } from "./committee.js";
 import { abandon, approvedBlindly, memberWith, treasury, unshared } from "./shared.js";
 
 const unsigned = { save: () => assert.fail("it was signed") };
@@ -265,39 +264,3 @@ test("the bound counts group orders that have all their approvals", async () => 
   }
 });
 
-test("an invented group order does not keep an ordinary account from moving past validators with older stores", async () => {
-  const { group } = await treasury();
-  const invented = {
-    request: { epoch: 0n, account: "0", sequence_number: 0n, previous: "00".repeat(32), operation: { Skip: {} } },
-    owner: "00".repeat(32),
-    signature: { signature: "00".repeat(64), index: 0, size: 1, path: [] },
-    proof: null,
-    approved: { group, approvals: [{ member: 0, signature: "00".repeat(64) }] },
-  };
-  const move = async (delay) => {
-    const client = await Committee.make();
-    await client.adopt();
-    const moved = new Set();
-    const validator = (index) => async (query) => {
-      if (query.AskStanding) {
-        if (index === 3) await sleep(delay);
-        const pending = index === 0 ? [invented] : [];
-        const standing = { account: "0", epoch: 0n, ...(await client.position("0")), pending };
-        const signature = await client.sign(index, "Standing", standing);
-        return { SignedStanding: { standing, validator: index, signature } };
-      }
-      if (query.ShowStandings) {
-        const { standings } = query.ShowStandings;
-        if (standings.some((it) => it.standing.pending.length > 0)) return refuse({ NotSupportedYet: { what: "" } });
-        if (index > 0 && standings.length >= 3) moved.add(index);
-        return client.state(index, "0");
-      }
-      return query.SubmitOrder && !moved.has(index) ? refuse({ WrongEpoch: { current: 0n } }) : undefined;
-    };
-    client.faults = [0, 1, 2, 3].map(validator);
-    await client.meet();
-    await client.move("0");
-    assert.deepEqual([...moved].sort(), [1, 2, 3]);
-  };
-  await Promise.all([move(0), move(1500)]);
-});

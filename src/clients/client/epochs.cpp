@@ -203,8 +203,6 @@ Task<CatchUpResult> QuorumDriver::Impl::move_account(ValidatorConnection& valida
       co_await show_standings(validator, account, unrefuted(committee, query->standings), deadline);
   if (caught_up != CatchUpResult::impossible) co_return caught_up;
   co_await query->wait(deadline);
-  caught_up = co_await show_without_approvals(*this, validator, account, query->standings, deadline);
-  if (caught_up != CatchUpResult::impossible) co_return caught_up;
   co_return co_await show_fewer(*this, validator, account, query->standings, deadline);
 }
 

@@ -203,26 +203,6 @@ TEST_F(Members, have_an_open_vote_finished_by_a_sweep) {
   EXPECT_EQ(received(), 5);
 }
 
-// Validator 0 has missed the execution, and validator 1 is away, so the only quorum includes a standing with approvals.
-TEST_F(Members, move_to_a_validator_without_groups_although_a_lagging_member_names_an_old_order) {
-  share(2);
-  const RequestOrder order = approved(draft(0, 5));
-  vote(order, {0});
-  for (const std::size_t i : {1, 2, 3}) ASSERT_TRUE(net[i].answer(SubmitProof{net.network.proof(order.request)}));
-  next_epoch({1});
-  net.set_away(1, true);
-  net[4].set_early(true);
-  EXPECT_EQ(net.run(quorum->migrate_to_newest(shared)).value(), 4U);
-}
-
-TEST_F(Members, never_move_to_a_validator_without_groups_past_a_request_that_may_be_certified) {
-  share(2);
-  vote(approved(draft(0, 5)), {0, 1, 2});
-  next_epoch({3});
-  net[4].set_early(true);
-  EXPECT_EQ(net.run(quorum->migrate_to_newest(shared)).value(), 3U);
-}
-
 TEST_F(Members, find_the_description_in_the_history) {
   share(2);
   EXPECT_EQ(net.run(find_owning_group(*quorum, shared, SequenceNumber(2), group_key(group))).value(), group);

@@ -36,9 +36,5 @@ Task<bool> supply_signature(QuorumDriver::Impl& driver, RequestOrder order);
 // Leaves out the standings with the highest `next`, one by one: they may claim more than can be shown.
 Task<CatchUpResult> show_fewer(QuorumDriver::Impl& driver, ValidatorConnection& validator, Uid account,
                                Standings standings, MonotonicTime deadline);
-// S5: a validator without shared accounts refuses standings that name a group order, and a liar can put one into the
-// standing of any account. A quorum without such an order proves that none was certified.
-Task<CatchUpResult> show_without_approvals(QuorumDriver::Impl& driver, ValidatorConnection& validator, Uid account,
-                                           Standings standings, MonotonicTime deadline);
 
 }  // namespace zef::client

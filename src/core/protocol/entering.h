@@ -43,7 +43,6 @@ class VerifiedStandings {
   [[nodiscard]] const Uid& account() const { return account_; }
   [[nodiscard]] Epoch left() const { return epoch_; }
   [[nodiscard]] SequenceNumber highest() const;  // `next` of those that have executed most
-  [[nodiscard]] bool name_group_orders() const;  // S5
   // Whether more than f of the weight reports exactly this `next` and head. A validator that missed the old epoch needs
   // this, because its own history may rest on earlier committees, whose keys may have leaked.
   [[nodiscard]] bool vouch_for(const Network& network, SequenceNumber next, const Hash& head) const;

@@ -46,7 +46,7 @@ namespace zef::protocol {
 // InvalidSignature unless exactly `threshold` members are listed, in increasing order.
 [[nodiscard]] RuleResult<> check_approvals_form(const PublicKey& owner, const Approvals& approved);
 
-// Whether the standing names a group order, and so is refused by validators without shared accounts (S5).
+// Whether the standing names a group order.
 [[nodiscard]] bool has_approvals(const Standing& standing);
 
 // ---- pending orders (S4)

@@ -96,27 +96,6 @@ TEST_F(FleetTest, queries_count_as_load_where_they_are_scarcer_than_the_processo
   EXPECT_GT(highest, 0.1);
 }
 
-TEST_F(FleetTest, workers_say_what_is_wrong_with_their_store) {
-  const auto store_errors = [this] {
-    std::map<WorkerId, std::string> errors;
-    const Bytes query = codec::encode(peer::PeerRequest(peer::AskStore{}));
-    for (const FleetMember& member : fleet_.members()) {
-      if (member.head.worker != id(member.head.name)) continue;  // replaced by a restart
-      net::RpcClient client(validator_.executor(), *transport_,
-                            net::parse_address(member.head.internal_address).value());
-      const auto state = peer::decode_answer<peer::StoreState>(run(client.call(query, seconds(4)))).value();
-      if (!state.trouble.empty()) errors.emplace(member.head.worker, state.trouble);
-    }
-    return errors;
-  };
-  ASSERT_TRUE(run(fleet_.refresh()).has_value());
-  EXPECT_TRUE(store_errors().empty());
-  validator_.options().store_error = []() -> Task<std::string> { co_return "it is full"; };
-  validator_.start("w1");
-  ASSERT_TRUE(run(fleet_.refresh()).has_value());
-  EXPECT_EQ(store_errors(), (std::map<WorkerId, std::string>{{id("w1"), "it is full"}}));
-}
-
 TEST_F(FleetTest, others_are_told_the_address_that_a_worker_advertises) {
   validator_.options().client_advertised = {"worker.example", 0};
   validator_.options().internal_advertised = {"inside.example", 7002};

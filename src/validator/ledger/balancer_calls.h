@@ -15,7 +15,7 @@ namespace zef::ledger {
 // still name a dead worker whose port or IP address now belongs to a worker of another validator.
 //
 // Body: FF 7F, then the worker id. The prefix is a variant index that no query has, so balancers never forward it from
-// clients, and workers of earlier releases answer Malformed and keep the connection.
+// clients.
 inline constexpr std::array<std::uint8_t, 2> addressee_prefix = {0xFF, 0x7F};
 
 [[nodiscard]] inline Bytes encode_addressee(const WorkerId& worker) {
@@ -37,8 +37,7 @@ inline constexpr std::array<std::uint8_t, 2> addressee_prefix = {0xFF, 0x7F};
 // How a balancer asks a worker for its part of QueryTotals. The call lists the shards that the balancer expects there,
 // and a worker with any other set answers Moved. The sum therefore counts each shard once, even during moves.
 //
-// Body: FE 7F, then one bit per shard. Like the addressee, clients cannot send it, and workers of earlier releases
-// answer Malformed.
+// Body: FE 7F, then one bit per shard. Like the addressee, clients cannot send it.
 template <class Predicate>
 [[nodiscard]] Bytes encode_totals_call(Predicate includes) {
   Bytes body{0xFE, 0x7F};

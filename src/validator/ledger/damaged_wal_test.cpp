@@ -96,7 +96,7 @@ TEST_F(DamagedWalTest, a_range_that_ends_at_the_largest_slot_is_not_dropped_as_u
   const Owners owners;
   ASSERT_TRUE(run(mark_unused(executor, *store, rng, owners, {{first_shard, group.entries[0]}})).has_value());
   group.entries[0].lineage.back().from = LineageEntry::unused;
-  EXPECT_EQ(run(read_group(*store, 0)).value().value.entries[0], group.entries[0]);
+  EXPECT_EQ(testing::ranges_of(run(read_group(*store, 0)).value().value.entries[0]), group.entries[0].lineage);
 }
 
 TEST_F(DamagedWalTest, a_follower_of_an_unused_range_reads_no_slot) {
@@ -105,14 +105,14 @@ TEST_F(DamagedWalTest, a_follower_of_an_unused_range_reads_no_slot) {
   EXPECT_EQ(follower.next(), LineageEntry::unused);
 }
 
-TEST_F(DamagedWalTest, garbage_collection_skips_a_wal_that_is_sealed_at_the_largest_slot) {
+TEST_F(DamagedWalTest, garbage_collection_finishes_a_wal_that_is_sealed_at_the_largest_slot) {
   ASSERT_TRUE(run(initialise_store(*store, rng, StoreIdentity{}, {"w0"})).has_value());
   put(head_key(victim), encode_head({.worker = victim, .state = Sealed{slot_max}, .trim = slot_max - 1}));
   testing::WorkerActivation worker(executor, *store, rng, {.checkpoint_every = 1, .collect = true});
   worker.start();
   executor.run_while_not([&] { return worker.ended.has_value(); });
   EXPECT_TRUE(worker.ended->has_value());
-  EXPECT_EQ(run(read_head(*store, victim)).value().value.trim, slot_max - 1);
+  EXPECT_EQ(run(read_head(*store, victim)).value().value.trim, slot_max);
 }
 
 }  // namespace

@@ -163,19 +163,14 @@ struct LoadReport {
                     &LoadReport::store, &LoadReport::shards>;
 };
 
-// From an operator: tests whether the worker can write to its store.
-struct AskStore {  // -> StoreState
+// No process sends this. It holds a place in PeerRequest, where a position is a tag on the wire.
+struct Reserved {
   static constexpr auto fields = codec::fields<>;
-};
-struct StoreState {
-  std::string trouble;  // an error message; empty: no error, or an earlier release that does not know the query
-  static constexpr auto fields = codec::fields<&StoreState::trouble>;
 };
 
 // ---- health
 
-// Tests the store with a write and the key with a signature, and returns the faults that the worker knows of. A worker
-// of an earlier release responds with the single byte 0.
+// Tests the store with a write and the key with a signature, and returns the faults that the worker knows of.
 struct AskHealth {  // -> Health
   // Real work that succeeded within this time counts as the test. UINT64_MAX: test nothing.
   std::uint64_t fresh_ms = 0;
@@ -209,7 +204,7 @@ struct WorkerHealth {
                                                &WorkerHealth::leader_silent_ms, &WorkerHealth::faults>;
 };
 
-using PeerRequest = std::variant<DeliverEffects, Give, Take, HandedOver, AskReport, Retire, LookAtMap, AskStore,
+using PeerRequest = std::variant<DeliverEffects, Give, Take, HandedOver, AskReport, Retire, LookAtMap, Reserved,
                                  AskHealth, Scrub, Fence>;
 
 // Decodes the response to a call.

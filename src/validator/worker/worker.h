@@ -186,7 +186,6 @@ class Worker {
  private:
   // worker_commands.cpp
   void on_command(Caller caller, PeerRequest request);
-  Task<StoreState> state_of_store();
   template <class T>
   Task<> answer_when_done(Caller caller, Task<T> task);
   Task<> give_asked(std::vector<protocol::ShardId> ids, ledger::WorkerId to);

@@ -25,7 +25,7 @@ void Worker::on_command(Caller caller, PeerRequest request) {
   std::visit(
       Overload{[](DeliverEffects&) { ZEF_CHECK(false); },  // RequestServer keeps these
                [&](AskReport&) { answer(report()); },
-               [&](AskStore&) { scope_.spawn(answer_when_done(caller, state_of_store())); },
+               [&](Reserved&) { answer(CommandAnswer{"no such request"}); },
                [&](AskHealth& ask) {
                  if (ask.from_leader) leader_asked_ = world_.executor.now();
                  scope_.spawn(answer_when_done(caller, check_health(freshness_of(ask))));
@@ -63,12 +63,6 @@ void Worker::on_command(Caller caller, PeerRequest request) {
                  scope_.spawn(answer_when_done(caller, moves_->receive(std::move(handed))));
                }},
       request);
-}
-
-Task<StoreState> Worker::state_of_store() {
-  if (lost_votes_.confirmed()) co_return StoreState{lost_votes_detail};
-  if (!options_.store_error) co_return StoreState{};
-  co_return StoreState{co_await options_.store_error()};
 }
 
 Task<WorkerHealth> Worker::check_health(Duration fresh_for) {

@@ -14,15 +14,6 @@ using shard::Shard;
 using shard::VerifiedEffects;
 using shard::VoteToSign;
 
-namespace {
-
-void use_newest_format(Shard& shard) {
-  shard.keep_signatures();
-  shard.allow_revised_rules();
-}
-
-}  // namespace
-
 TestValidator::TestValidator(Executor& executor, net::Transport& transport, const TestNetwork& network,
                              std::size_t index, Epoch from)
     : executor_(executor),
@@ -71,14 +62,7 @@ Shard& TestValidator::shard_at(ShardId id) {
   if (found != shards_.end()) return found->second;
   Shard& added = shards_.emplace(id, Shard(id, rules_)).first->second;
   added.apply_genesis(network_->genesis(), genesis_[id.value()]);
-  if (!early_) use_newest_format(added);
   return added;
-}
-
-void TestValidator::set_early(bool early) {
-  early_ = early;
-  for (auto& [id, shard] : shards_)
-    if (!early) use_newest_format(shard);
 }
 
 std::optional<AccountState> TestValidator::account(const Uid& uid) { return shard_of_account(uid).account(uid); }
@@ -207,6 +191,10 @@ Answer TestValidator::on(const SubmitOrder& query) {
   const auto verified = batch.take_order(index);
   if (!verified) return Refused{verified.error()};
   Shard& shard = shard_of_account(request.account);
+  if (early_) {
+    ZEF_CHECK(shard.replay(shard::VoteMade{request}));
+    return Voted{make_vote(value_of(request))};
+  }
   const auto outcome = shard.handle(*verified);
   if (const auto* refusal = std::get_if<Refusal>(&outcome.answer)) return Refused{*refusal};
   if (const auto* vote = std::get_if<Vote>(&outcome.answer)) return Voted{make_vote(vote->value)};

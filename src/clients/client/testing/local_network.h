@@ -72,9 +72,8 @@ class TestValidator {
   void pretend(const Proof& proof) { took({shard::Executed{proof}}); }
   // From now on it tells this decision of the instance, and none of its locks.
   void pretend(const Certificate& decision) { decision_ = decision; }
-  // As on a store of format 1, until told otherwise: it does not keep the signatures of the requests that it votes for,
-  // and refuses group orders (S5).
-  void set_early(bool early);
+  // While set, its votes lack the owner's signature, like those that an upgraded store of format 1 holds.
+  void set_early(bool early) { early_ = early; }
 
   [[nodiscard]] std::optional<AccountState> account(const Uid& uid);
   [[nodiscard]] Totals totals() const;

@@ -32,7 +32,7 @@ Task<Result<void>> ask_internal_port(const Successor& successor, std::string add
   co_return Result<void>{};
 }
 
-// Its address may belong to a worker of another validator by now, which earlier releases show only in this response.
+// Its address may belong to a worker of another validator by now.
 bool is_worker_of(const Result<Bytes>& response, const ledger::StoreIdentity& validator) {
   if (!response) return false;
   const auto answer = codec::decode<protocol::Answer>(*response);

@@ -242,7 +242,7 @@ TEST_F(InternalAnchor, a_slow_enrolment_does_not_anchor_a_range_that_was_dropped
   pass(10);
   ASSERT_EQ(run(ledger::read_watermark(*plain, entry().owner))->value.slots, validator.find(home)->slots_confirmed());
   validator.crash(home);
-  lose(key);
+  put(key, to_bytes("damaged"));
   ASSERT_FALSE(validator.try_start(home));
   // The enrolment has copied the map's owners, and waits to mark the store. Its last worker is sealed.
   ASSERT_TRUE(run(ledger::seal_worker({&executor, *plain, rng, {}}, entry().owner)));
@@ -250,7 +250,8 @@ TEST_F(InternalAnchor, a_slow_enrolment_does_not_anchor_a_range_that_was_dropped
   std::optional<Result<void>> enrolled;
   TaskScope scope;
   scope.spawn(ledger::await_into(ledger::enrol({executor, *plain, slow, "s3://store"}, rng), enrolled));
-  executor.run_while_not([&] { return slow.holds; });
+  executor.run_while_not([&] { return slow.holds || enrolled.has_value(); });
+  ASSERT_TRUE(slow.holds) << enrolled->error().message;
   ASSERT_FALSE(validator.try_start(home));
   slow.released.set();
   executor.run_while_not([&] { return enrolled.has_value(); });
