@@ -263,4 +263,3 @@ test("the bound counts group orders that have all their approvals", async () => 
     assert.equal(await boundSize(network, standings, state), size);
   }
 });
-

@@ -72,8 +72,9 @@ void WorkerTuning::add_to(CLI::App& app) {
   add_duration(
       app, "--publish-every-ms", options.publication.every, 1'000, 86'400'000,
       "Interval in milliseconds between publications for auditors, if publishing is enabled (see 'zef store publish')");
-  add_duration(app, "--cool-after-s", options.tables.cool_after, 0, 86'400,
-               "Seconds without a change after which an account may move from memory into the store's tables. 0: never");
+  add_duration(
+      app, "--cool-after-s", options.tables.cool_after, 0, 86'400,
+      "Seconds without a change after which an account may move from memory into the store's tables. 0: never");
   add_ranged(app, "--account-memory-mib", account_memory_mib, 1, 1'000'000,
              "Memory in MiB for active accounts. At half of it they cool early, and at the limit orders of cold "
              "accounts must retry");

@@ -97,6 +97,7 @@ TEST(PayoutFile, has_one_unit) {
     EXPECT_EQ(amounts_of(content, euro), "150000 1250 ") << content;
   for (const auto& [content, cause] :
        FileCases{{"to,amount,ref\n1,12.00,a", "header 'amount (EUR)'"},
+                 {"to,amount,Amount (eur),ref\n1,2700,2500.00,a", "two columns name the amount"},
                  {"to,amount (USD),ref\n1,12,a", "currency is EUR"},
                  {"to,amount,ref\n1,12 €,a", "currency is EUR"},
                  {"to,amount,ref\n1,12 EUR,a\n2,13,b", "other rows are in EUR"},

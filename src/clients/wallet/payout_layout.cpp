@@ -37,13 +37,14 @@ bool is_header(const Cells& cells) {
   return std::ranges::count_if(cells, names_payment) >= 2;
 }
 
-Result<PayoutLayout> layout_of_header(const Cells& cells, char separator, std::size_t line) {
+Result<PayoutLayout> layout_of_header(const Cells& cells, char separator, std::size_t line, std::string_view currency) {
   PayoutLayout layout{.separator = separator, .header_line = line, .width = cells.size(), .columns = {}};
-  // Beside a plain "amount", other amounts are remarks.
+  // Beside a plain "amount", other amounts are remarks, but one in the currency could be the one to pay.
   const bool has_plain_amount = std::ranges::count(cells, amount_column, column_named) > 0;
   for (std::size_t i = 0; i < cells.size(); ++i) {
     auto column = column_named(cells[i]);
-    if (const auto unit = has_plain_amount ? std::nullopt : unit_in_header(cells[i])) {
+    const auto unit = unit_in_header(cells[i]);
+    if (unit && (!has_plain_amount || (!unit->empty() && lower(*unit) == lower(currency)))) {
       column = amount_column;
       layout.unit = *unit;
     }
@@ -73,7 +74,7 @@ std::size_t filled_width(const Cells& cells) {
                                   std::find_if_not(cells.rbegin(), cells.rend(), std::mem_fn(&std::string::empty)));
 }
 
-Result<PayoutLayout> find_layout(std::string_view text) {
+Result<PayoutLayout> find_layout(std::string_view text, std::string_view currency) {
   PayoutLayout headerless;
   std::size_t most = 0;
   for (const char separator : {'\t', ';', '|', ','}) {
@@ -82,7 +83,7 @@ Result<PayoutLayout> find_layout(std::string_view text) {
     while (!reader.at_end() && reader.line() <= title_rows_max) {
       const std::size_t line = reader.line();
       const Cells cells = reader.next().value_or(Cells());
-      if (is_header(cells)) return layout_of_header(cells, separator, line);
+      if (is_header(cells)) return layout_of_header(cells, separator, line, currency);
       if (filled_width(cells) == headerless.width) ++fitting;
     }
     if (fitting > most) headerless.separator = separator;

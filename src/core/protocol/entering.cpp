@@ -95,7 +95,6 @@ SequenceNumber VerifiedStandings::highest() const {
   return std::ranges::max(all_, {}, [](const One& one) { return one.standing.next; }).standing.next;
 }
 
-
 bool VerifiedStandings::vouch_for(const Network& network, SequenceNumber next, const Hash& head) const {
   unsigned __int128 weight = 0;
   for (const One& one : all_)

@@ -196,7 +196,6 @@ template <class Agreement>
   return std::get<Commit>(commit.value.kind).proposal.decision;
 }
 
-
 // Whether the certified request itself starts the instance that this request locks its account into.
 [[nodiscard]] bool certifies_start_of(const Certificate& certificate, const Request& lock);
 

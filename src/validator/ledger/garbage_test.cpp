@@ -162,8 +162,7 @@ TEST(Garbage, a_log_is_listed_once_however_much_goes) {
     ASSERT_TRUE(world.state->put_if_absent(key, store::content({})).has_value());
   }
   CountingLists counting(*world.store);
-  GarbageCollector collector({world.executor, counting, world.rng, life->id},
-                             Duration::zero());
+  GarbageCollector collector({world.executor, counting, world.rng, life->id}, Duration::zero());
   ASSERT_TRUE(world.executor.run_until(collector.collect(life->log()->slots_confirmed())).has_value());
   EXPECT_EQ(collector.metrics().slots, 9000U + world.head(life->id).trim);
   EXPECT_EQ(world.slots_of(life->id), 200U - world.head(life->id).trim);

@@ -130,7 +130,8 @@ TEST(BeginWorker, keeps_the_empty_range_of_a_predecessor_that_wrote_nothing) {
   World world;
   const auto first = world.live({.rounds = 0});
   const auto second = world.live();
-  EXPECT_EQ(testing::ranges_of(second->owned[0].entry), (std::vector<LineageEntry>{{first->id, 1, 0, Slot{0}}, {second->id, 2, 0, std::nullopt}}));
+  EXPECT_EQ(testing::ranges_of(second->owned[0].entry),
+            (std::vector<LineageEntry>{{first->id, 1, 0, Slot{0}}, {second->id, 2, 0, std::nullopt}}));
   EXPECT_EQ(std::get<Sealed>(world.head(first->id).state).at, 0U);
 }
 

@@ -24,8 +24,7 @@ void Worker::on_command(Caller caller, PeerRequest request) {
   constexpr const char* not_serving = "the worker is starting or draining";
   std::visit(
       Overload{[](DeliverEffects&) { ZEF_CHECK(false); },  // RequestServer keeps these
-               [&](AskReport&) { answer(report()); },
-               [&](Reserved&) { answer(CommandAnswer{"no such request"}); },
+               [&](AskReport&) { answer(report()); }, [&](Reserved&) { answer(CommandAnswer{"no such request"}); },
                [&](AskHealth& ask) {
                  if (ask.from_leader) leader_asked_ = world_.executor.now();
                  scope_.spawn(answer_when_done(caller, check_health(freshness_of(ask))));
