@@ -539,7 +539,7 @@ class Outdated(Stored):
                     pathlib.Path(self.path, marker).touch()
             self.assertEqual(os.path.isfile(self.path + "/~new"), has_new_layout)
             tls, before = ("--tls", self.file("validator-0/tls")), self.files()
-            for command in (("worker", "--name", "w0", *self.key, *tls), ("controller", *tls, "--wait-for-store"),
+            for command in (("worker", "--name", "w0", *self.key, *tls), ("controller", *tls, "--pool", "--wait-for-store"),
                             ("balancer", "--listen", "127.0.0.1:0"), ("status", *tls),
                             ("validator", *self.key, "--listen", "127.0.0.1:0", "--http-listen", "127.0.0.1:0"),
                             ("store", "publish", "--off")):
