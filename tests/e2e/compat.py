@@ -437,7 +437,7 @@ class Anchored(Stored):
             self.assertEqual(server.stop(), 0)
 
 
-class Upgrade(WithShop):
+class Upgraded(WithShop):
     flags = ("--public", "--garbage-grace-s", "1")
 
     def crash(self, server):
@@ -500,6 +500,8 @@ class Upgrade(WithShop):
         self.compare_history()
         self.compare_with_old_wallet()
 
+
+class Upgrade(Upgraded):
     def test_version_1(self):
         for name in ("clean", "killed", "archived", "converting"):
             with self.subTest(name):

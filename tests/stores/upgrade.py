@@ -12,7 +12,7 @@ import threading
 import unittest
 import urllib.parse
 
-import compat
+from compat import Upgraded
 from public_buckets import below
 from support import done, patience, zef
 
@@ -35,9 +35,7 @@ class Relay(socketserver.BaseRequestHandler):
                 pass  # the client was killed
 
 
-class UpgradeInBucket(compat.Upgrade):
-    test_version_1 = test_later_versions = None
-
+class UpgradeInBucket(Upgraded):
     def upload(self, directory, url):
         """The store of format 1 has each object at its key's path."""
         location = urllib.parse.urlsplit(url)

@@ -54,11 +54,11 @@ TEST_F(SnapshotTest, whole_state_loads_and_goes_on) {
   EXPECT_EQ(other.take_whole().bytes, bytes);
   EXPECT_FALSE(other.changed());
   EXPECT_EQ(other.outgoing(shard_of(net.uid(1)), 0, 9).size(), 2U);
-  const Request request = alice.next(pay(net.uid(1), 30));
-  const auto again =
-      other.look_up(RequestOrder{.request = request, .owner = alice.key().public_key(), .signature = {}, .proof = {}});
-  ASSERT_TRUE(again.has_value());  // the vote that was pending
-  EXPECT_TRUE(std::holds_alternative<VoteToSign>(*again));
+  const Request pending = Chain(alice).next(pay(net.uid(1), 30));
+  const Request rival = alice.next(pay(net.uid(1), 31));
+  const auto answer =
+      other.look_up(RequestOrder{.request = rival, .owner = alice.key().public_key(), .signature = {}, .proof = {}});
+  EXPECT_EQ(std::get<Refusal>(answer.value()), Refusal(PreviousRequestPending{pending}));
 }
 
 TEST_F(SnapshotTest, changes_hold_what_changed_and_no_more) {

@@ -200,14 +200,15 @@ TEST_F(FileFreezes, a_writer_that_is_always_revoked_gives_up_and_changes_nothing
 
 TEST_F(FileFreezes, a_stage_of_another_user_is_replaced) {
   const auto directory = scene.set_up(KeyState::file);
-  bool foreign = false;  // from the lock file's flock until the stage is removed
+  const std::string path = scene.path() + "/~lock";
+  const files::Descriptor locks(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   int removals = 0;
   const FileCallHook hook([&](const FileCall& call) {
     removals += call.name == "unlinkat";
-    foreign = removals == 0 && (foreign || call.name == "flock");
-    return foreign && call.name == "openat" ? EACCES : 0;
+    return removals == 0 && call.name == "openat" ? EACCES : 0;
   });
-  EXPECT_TRUE(directory->del(FileScene::key).has_value());
+  EXPECT_TRUE(FileStage::acquire(locks, path, FileScene::key, std::chrono::seconds(1)).has_value());
+  EXPECT_EQ(removals, 1);
 }
 
 }  // namespace

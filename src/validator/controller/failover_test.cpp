@@ -179,13 +179,14 @@ TEST(Failover, takes_few_round_trips) {
 }
 
 TEST(Failover, blocked_shards_are_not_planned_to_move_but_leave_a_dead_owner) {
-  Site site(3);
+  Site site(3, /*pool=*/false, /*controlled=*/false);
   const std::string group = ledger::group_key(0);
   const Bytes old = site.validator.bucket()->get(group, std::nullopt).value()->bytes;
   site.validator.start("w0");
   site.executor.advance(2min);
   site.validator.bucket()->damage(group, old);
   site.validator.start("w0");
+  site.control(false);
   site.executor.advance(1min);
   const WorkerId owner = site.fleet.map().entries[0].owner;
   EXPECT_EQ(site.served(), protocol::shard_count - ledger::group_size);

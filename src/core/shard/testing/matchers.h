@@ -15,10 +15,12 @@ inline bool refused(const ShardOutput& outcome, const Refusal& expected) {
   const auto* refusal = std::get_if<Refusal>(&outcome.answer);
   return refusal != nullptr && *refusal == expected && outcome.records.empty();
 }
-// A new vote, with its record.
+// A new vote, with its record. A vote for a lock may also keep the start of its instance.
 inline bool voted(const ShardOutput& outcome) {
-  return std::holds_alternative<VoteToSign>(outcome.answer) && outcome.records.size() == 1 &&
-         std::holds_alternative<OrderVoted>(outcome.records[0]);
+  const auto& records = outcome.records;
+  if (!std::holds_alternative<VoteToSign>(outcome.answer) || records.empty()) return false;
+  return std::holds_alternative<OrderVoted>(records.front()) &&
+         (records.size() == 1 || std::holds_alternative<StartKept>(records.back()));
 }
 // Something new was executed, with its record.
 inline bool executed(const ShardOutput& outcome) {
