@@ -56,9 +56,8 @@ TEST_F(SnapshotTest, whole_state_loads_and_goes_on) {
   EXPECT_EQ(other.outgoing(shard_of(net.uid(1)), 0, 9).size(), 2U);
   const Request pending = Chain(alice).next(pay(net.uid(1), 30));
   const Request rival = alice.next(pay(net.uid(1), 31));
-  const auto answer =
-      other.look_up(RequestOrder{.request = rival, .owner = alice.key().public_key(), .signature = {}, .proof = {}});
-  EXPECT_EQ(std::get<Refusal>(answer.value()), Refusal(PreviousRequestPending{pending}));
+  const ShardOutput outcome = other.handle(net.verified(net.order(rival, alice.key())));
+  EXPECT_EQ(std::get<Refusal>(outcome.answer), Refusal(PreviousRequestPending{pending}));
 }
 
 TEST_F(SnapshotTest, changes_hold_what_changed_and_no_more) {

@@ -125,7 +125,6 @@ struct Validator::WorkerProcess {
     options.moves.cancel_after = std::chrono::seconds(1);
     options.moves.failover_after = std::chrono::seconds(1);
     options.drain_time_max = std::chrono::seconds(2);
-    options.segment_cache_bytes = 4U << 20;
     options.history = {.queries_max = 8,  // so that a few queries overload it
                        .wait_max = std::chrono::seconds(1),
                        .reads_max = 3,
