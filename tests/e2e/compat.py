@@ -565,11 +565,23 @@ class Outdated(Stored):
         self.addCleanup(server.kill)
         self.assertEqual(history_of(server.ready()["gateway"], "0"), recorded_histories(self.archive)["0"][0])
 
-    def test_an_enrolment_upgrades(self):
-        self.unpack_validator(1, "archived")
-        anchor = "file://" + self.file("anchor")
+    def test_an_enrolment_converts_nothing(self):
+        """A conversion seals the WALs, which would hide from the anchor that the store is an old copy."""
+        self.unpack_validator(4, "killed")
+        anchor, before = "file://" + self.file("anchor"), self.files()
+        self.assertIn("zef store upgrade", run("store", "anchor", anchor, *self.store).err)
+        self.assertEqual(self.files(), before)
+        done("store", "upgrade", *self.store)
         done("store", "anchor", anchor, *self.store)
         self.assertIn(INTACT, run("doctor", "--json", *self.store, "--anchor", anchor).out)
+
+    def test_a_directory_that_is_no_store_stays_unchanged(self):
+        kept = pathlib.Path(temporary_folder(), "~tmp", "notes")
+        self.addCleanup(remove, kept.parent.parent)
+        kept.parent.mkdir()
+        kept.touch()
+        self.assertNotEqual(run("store", "upgrade", "--store", f"file://{kept.parent.parent}").status, 0)
+        self.assertTrue(kept.exists())
 
 
 if __name__ == "__main__":

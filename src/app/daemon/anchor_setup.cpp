@@ -4,6 +4,7 @@
 #include "daemon/store_access.h"
 #include "daemon/store_location.h"
 #include "health/finding.h"
+#include "ledger/formats.h"
 #include "ledger/objects.h"
 #include "ledger/rollback.h"
 #include "store/conformance_probe.h"
@@ -96,6 +97,7 @@ Result<void> enrol_store(const std::string& store_url, const std::string& anchor
   ZEF_TRY(attach_anchor(loop, rng, *server, anchor_url));
   ZEF_TRY(access.run(server->reach()));
   ZEF_TRY(access.run(ledger::check_initialised(server->store())));
+  ZEF_TRY(access.run(ledger::check_not_newer(loop, server->store())));
   auto usable = access.run(server->companion()->check_readable());
   if (usable) usable = access.run(store::probe(server->companion()->store(), loop, rng, ledger::probe_prefix));
   if (!usable) return with_context("the anchor cannot be used; check its URL and credentials", usable.error());

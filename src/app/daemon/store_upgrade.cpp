@@ -2,6 +2,7 @@
 
 #include "daemon/anchor_setup.h"
 #include "daemon/store_access.h"
+#include "ledger/shard_map.h"
 #include "store/file_markers.h"
 #include "store/open_store.h"
 #include "store/public_store.h"
@@ -10,13 +11,14 @@
 namespace zef::daemon {
 namespace {
 
-// A new layout stops the processes that use the directory, so the pin is checked first, by reading files alone.
+// A new layout stops the processes that use the directory, so the store is identified first, by reading files alone.
 Result<void> upgrade_layout(StoreAccess& access, const std::string& url, const StoreGuard& guard) {
   const auto directory = store::directory_of_store(url);
   if (!directory) return {};
   const auto files = store::open_public_store(access.loop, access.rng, *directory, "");
   if (!files) return {};  // opening the store reports why
   ZEF_TRY(access.run(guard.check_pin(**files)));
+  ZEF_TRY(access.run(ledger::check_initialised(**files)));
   return store::upgrade_directory(url);
 }
 

@@ -58,10 +58,9 @@ Task<Result<Anchored<Owners>>> read_owners_or_marker(store::ObjectStore& store) 
 
 Task<Result<Anchored<Owners>>> read_owners(store::ObjectStore& store) {
   auto owners = co_await read_owners_or_marker(store);
-  if (!owners || !owners->value.is_marker()) co_return owners;
-  Error error{ErrorKind::refused, "this store has an external anchor: pass its URL as --anchor or ZEF_ANCHOR"};
-  error.object = owners_key;
-  co_return std::unexpected(std::move(error));
+  if (owners && owners->value.is_marker())
+    co_return fail(ErrorKind::refused, "this store has an external anchor: pass its URL as --anchor or ZEF_ANCHOR");
+  co_return owners;
 }
 
 Task<Result<Anchored<Watermark>>> read_watermark(store::ObjectStore& store, WorkerId worker) {

@@ -74,10 +74,6 @@ struct Anchored {
 
 // Errors: refused (the store is enrolled, and this is not its external anchor), and those of the store.
 Task<Result<Anchored<Owners>>> read_owners(store::ObjectStore& store);
-// Whether an error is that refusal.
-[[nodiscard]] inline bool lacks_anchor(const Error& error) {
-  return error.kind == ErrorKind::refused && error.object == owners_key;
-}
 Task<Result<Anchored<Owners>>> read_owners_or_marker(store::ObjectStore& store);
 Task<Result<Anchored<Watermark>>> read_watermark(store::ObjectStore& store, WorkerId worker);
 // Compare-and-set under a new nonce. False: the object has changed.

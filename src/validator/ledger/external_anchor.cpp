@@ -55,20 +55,22 @@ Task<Result<void>> check_stopped(Executor& executor, store::ObjectStore& store, 
   co_return Result<void>{};
 }
 
-// An anchor that has lost only `owners` can still expose a restored store.
-Task<Result<void>> check_watermarks(const AnchorPair& pair, Rng& rng, const MapSnapshot& map) {
+// Exposes a restored store even if the anchor has lost `owners`, or a process without the anchor has sealed the WALs.
+Task<Result<void>> check_watermarks(const AnchorPair& pair, Rng& rng) {
   const auto lacks = [](const std::string& key) {
     return refuse_anchor(fmt::format("the store is older than {} in the anchor, so it must not be enrolled", key));
   };
   ZEF_CO_TRY_ASSIGN(const auto& keys,
                     co_await list_objects(pair.anchor, directory_of(watermark_key({})), "", anchor_keys_max));
   ZEF_CO_TRY_ASSIGN(const auto& workers, co_await list_workers(pair.store));
-  for (const std::string& key : keys)
-    if (!std::ranges::binary_search(workers, key, {}, watermark_key)) co_return lacks(key);
-  for (const WorkerHead& head : map.workers) {
-    ZEF_CO_TRY_ASSIGN(const auto& watermark, co_await read_watermark(pair.anchor, head.worker));
-    ZEF_CO_TRY_ASSIGN(const Slot end, co_await measure_log({&pair.executor, pair.store, rng, {}}, head));
-    if (watermark.value.slots > end) co_return lacks(watermark_key(head.worker));
+  for (const std::string& key : keys) {
+    const auto worker = std::ranges::lower_bound(workers, key, {}, watermark_key);
+    if (worker == workers.end() || watermark_key(*worker) != key) co_return lacks(key);
+    ZEF_CO_TRY_ASSIGN(const auto& watermark, co_await read_watermark(pair.anchor, *worker));
+    ZEF_CO_TRY_ASSIGN(auto& head, co_await read_head(pair.store, *worker));
+    ZEF_CO_TRY_ASSIGN(const Slot end,
+                      co_await measure_log({&pair.executor, pair.store, rng, {}}, std::move(head.value)));
+    if (watermark.value.slots > end) co_return lacks(key);
   }
   co_return Result<void>{};
 }
@@ -76,7 +78,7 @@ Task<Result<void>> check_watermarks(const AnchorPair& pair, Rng& rng, const MapS
 // Copies what the store holds now into the anchor. It seals the owners, which cannot stop cleanly without their anchor.
 Task<Result<void>> fill_anchor(const AnchorPair& pair, Rng& rng, Owners& owners) {
   ZEF_CO_TRY_ASSIGN(const auto& map, co_await read_map(pair.executor, pair.store));
-  ZEF_CO_TRY(co_await check_watermarks(pair, rng, map));
+  ZEF_CO_TRY(co_await check_watermarks(pair, rng));
   for (const WorkerHead& head : map.workers) {
     ZEF_CO_TRY_ASSIGN(const Slot end,
                       co_await seal_worker({&pair.executor, pair.store, rng, random_id<WorkerId>(rng)}, head.worker));

@@ -8,6 +8,7 @@
 #include "ledger/checkpoint_header.h"
 #include "ledger/checksummed.h"
 #include "ledger/objects.h"
+#include "ledger/takeover.h"
 
 namespace zef::ledger {
 namespace {
@@ -22,12 +23,16 @@ Result<bool> names_this_format(ByteView bytes) {
                                               format, store_format));
 }
 
-Task<Result<bool>> holds_this_format(store::ObjectStore& store, std::string key) {
+// Empty if the object is missing or lacks a valid checksum.
+Task<Result<std::optional<bool>>> holds_this_format(store::ObjectStore& store, std::string key) {
   ZEF_CO_TRY_ASSIGN(const auto& got, co_await allowing_damage(get_object(store, std::move(key))));
-  co_return got && *got ? names_this_format((*got)->bytes) : false;
+  if (!got || !*got) co_return std::nullopt;
+  ZEF_CO_TRY_ASSIGN(const bool is_current, names_this_format((*got)->bytes));
+  co_return is_current || decode_checksummed<std::uint32_t>((*got)->bytes) ? std::optional(is_current) : std::nullopt;
 }
 
-Task<Result<bool>> is_marked(Executor& executor, store::ObjectStore& store) {
+// Whether `upgraded` names today's format. Empty if it is missing or damaged.
+Task<Result<std::optional<bool>>> is_marked(Executor& executor, store::ObjectStore& store) {
   ZEF_CO_TRY_ASSIGN(const auto& read, co_await both(&executor, holds_this_format(store, format_key()),
                                                     holds_this_format(store, upgraded_key)));
   co_return read.second;
@@ -44,12 +49,6 @@ Task<Result<bool>> has_outdated_part(store::ObjectStore& store, const ShardGroup
   });
 }
 
-FormatSurvey combine(std::span<const Result<bool>> outdated) {
-  if (std::ranges::any_of(outdated, [](const auto& it) { return it.value_or(false); })) return FormatSurvey::outdated;
-  return std::ranges::all_of(outdated, [](const auto& it) { return it.has_value(); }) ? FormatSurvey::current
-                                                                                      : FormatSurvey::damaged;
-}
-
 Task<Result<bool>> is_group_outdated(Executor& executor, store::ObjectStore& store, std::size_t number) {
   ZEF_CO_TRY_ASSIGN(const auto& got, co_await get_object(store, group_key(number)));
   if (!got) co_return corrupt_object(group_key(number), "missing");
@@ -57,19 +56,28 @@ Task<Result<bool>> is_group_outdated(Executor& executor, store::ObjectStore& sto
   ZEF_CO_TRY_ASSIGN(const auto& group, decode_group(number, got->bytes));
   if (mutant("format_check_skips_checkpoints")) co_return false;
   const std::vector<CheckpointName> names = checkpoints_of(group);
-  const auto check = [&](std::size_t i) { return allowing_damage(has_outdated_part(store, group, names[i])); };
-  ZEF_CO_TRY_ASSIGN(const auto& objects, co_await gather<Result<bool>>(executor, names.size(), 4, check));
-  const FormatSurvey found = combine(objects);
-  if (found == FormatSurvey::damaged) co_return corrupt_object(group_key(number), "a checkpoint cannot be read");
-  co_return found == FormatSurvey::outdated;
+  const auto check = [&](std::size_t i) { return has_outdated_part(store, group, names[i]); };
+  ZEF_CO_TRY_ASSIGN(const auto& outdated, co_await gather<bool>(executor, names.size(), 4, check));
+  co_return std::ranges::any_of(outdated, std::identity());
+}
+
+// Release 0.5.0 can raise the format beside a worker of format 1, whose history index may be in no checkpoint yet.
+Task<Result<bool>> runs_in_format_1(store::ObjectStore& store, const WorkerHead& owner) {
+  if (std::holds_alternative<Sealed>(owner.state)) co_return false;
+  ZEF_CO_TRY_ASSIGN(const auto& got, co_await get_object(store, "formats/" + owner.worker.hex()));
+  using ReadsAndStartedIn = std::pair<std::uint32_t, std::uint32_t>;
+  co_return got&& codec::decode<ReadsAndStartedIn>(got->bytes).value_or(ReadsAndStartedIn()).second == 1;
 }
 
 // Returns whether `upgraded` is due.
 Task<Result<bool>> check_unless_marked(Executor& executor, store::ObjectStore& store) {
-  ZEF_CO_TRY_ASSIGN(const bool marked, co_await is_marked(executor, store));
-  if (marked) co_return false;
-  ZEF_CO_TRY_ASSIGN(const FormatSurvey found, co_await survey_format(executor, store));
-  if (found != FormatSurvey::outdated) co_return found == FormatSurvey::current;
+  ZEF_CO_TRY_ASSIGN(const auto& marked, co_await is_marked(executor, store));
+  if (marked == true) co_return false;
+  if (!marked.has_value() || mutant("unfinished_upgrade_surveyed")) {
+    const auto outdated = co_await holds_outdated_objects(executor, store);
+    if (!outdated) co_return with_context("cannot verify the store's format", outdated.error());
+    if (!*outdated) co_return true;
+  }
   Error error{ErrorKind::refused,
               "this store has the format of an earlier release: stop all processes of the validator, run 'zef store "
               "upgrade', then start them again. Nothing was changed"};
@@ -84,10 +92,14 @@ Task<Result<void>> check_not_newer(Executor& executor, store::ObjectStore& store
   co_return Result<void>{};
 }
 
-Task<Result<FormatSurvey>> survey_format(Executor& executor, store::ObjectStore& store) {
-  const auto check = [&](std::size_t group) { return allowing_damage(is_group_outdated(executor, store, group)); };
-  ZEF_CO_TRY_ASSIGN(const auto& groups, co_await gather<Result<bool>>(executor, group_count, group_count, check));
-  co_return combine(groups);
+Task<Result<bool>> holds_outdated_objects(Executor& executor, store::ObjectStore& store) {
+  const auto check = [&](std::size_t group) { return is_group_outdated(executor, store, group); };
+  ZEF_CO_TRY_ASSIGN(const auto& groups, co_await gather<bool>(executor, group_count, group_count, check));
+  if (std::ranges::any_of(groups, std::identity())) co_return true;
+  ZEF_CO_TRY_ASSIGN(const auto& map, co_await survey_map(executor, store));
+  const auto check_owner = [&](std::size_t i) { return runs_in_format_1(store, map.owners[i]); };
+  ZEF_CO_TRY_ASSIGN(const auto& owners, co_await gather<bool>(executor, map.owners.size(), group_count, check_owner));
+  co_return std::ranges::any_of(owners, std::identity());
 }
 
 Task<Result<void>> check_format(Executor& executor, store::ObjectStore& store) {
@@ -106,6 +118,13 @@ Task<Result<void>> write_format(store::ObjectStore& store) {
 
 Task<Result<void>> mark_upgraded(store::ObjectStore& store) {
   return put_unless(store, upgraded_key, encode_checksummed(store_format), names_this_format);
+}
+
+Task<Result<void>> mark_upgrade_begun(store::ObjectStore& store) {
+  return put_unless(store, upgraded_key, encode_checksummed(std::uint32_t{0}), [](ByteView present) -> Result<bool> {
+    ZEF_TRY(names_this_format(present));
+    return decode_checksummed<std::uint32_t>(present) == 0U;
+  });
 }
 
 Task<Result<void>> prepare_format(store::ObjectStore& store, Rng& rng) {

@@ -2,7 +2,7 @@
 // (docs/internals/store-upgrade.md).
 //
 // The object `format` keeps earlier releases out, but it does not show that the conversion is complete. The object
-// `upgraded` does. Without it, the map and the headers of its checkpoints decide.
+// `upgraded` does, and an upgrade lowers it before any other write. Without it, a survey of the store decides.
 //
 // Thread rule: that of the store.
 #pragma once
@@ -20,16 +20,13 @@ inline constexpr const char* upgraded_key = "upgraded";
 // Errors: refused (a later release has written the store), and those of the store.
 Task<Result<void>> check_not_newer(Executor& executor, store::ObjectStore& store);
 
-// What the shard map and its checkpoints show of the format.
-enum class FormatSurvey {
-  current,
-  outdated,
-  damaged,  // nothing is outdated, but an object could not be read
-};
-Task<Result<FormatSurvey>> survey_format(Executor& executor, store::ObjectStore& store);
+// The survey: whether the map, one of its checkpoints or one of its owners has an earlier format.
+// Errors: corrupt (an object cannot be read, so its format is unknown), and those of the store.
+Task<Result<bool>> holds_outdated_objects(Executor& executor, store::ObjectStore& store);
 
-// Call before a process first writes to the store. Damage passes, because it blocks only the shards that it affects.
-// Errors: refused (the store is outdated, or a later release has written it), and those of the store.
+// Call before a process first writes to the store. An unknown format never passes, because garbage collection would
+// delete the WAL slots that hold the history of an outdated checkpoint.
+// Errors: refused (the store is outdated, or a later release has written it), and those of the survey.
 Task<Result<void>> check_format(Executor& executor, store::ObjectStore& store);
 // The same, but it also creates `upgraded` if the survey has shown the store to be current.
 Task<Result<void>> check_and_mark_format(Executor& executor, store::ObjectStore& store);
@@ -41,6 +38,8 @@ Task<Result<void>> check_and_mark_format(Executor& executor, store::ObjectStore&
 // Each writes its object, if that is missing, damaged or lower. Errors: as for check_not_newer().
 Task<Result<void>> write_format(store::ObjectStore& store);
 Task<Result<void>> mark_upgraded(store::ObjectStore& store);
+// Lowers `upgraded`, so that check_format() refuses the store until mark_upgraded(). Errors: as for check_not_newer().
+Task<Result<void>> mark_upgrade_begun(store::ObjectStore& store);
 
 // Creates what a store needs before its map has today's version: the anchor, both ballots and `format`. Idempotent.
 Task<Result<void>> prepare_format(store::ObjectStore& store, Rng& rng);

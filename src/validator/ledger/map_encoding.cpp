@@ -115,11 +115,12 @@ Result<ShardGroup> decode_group(std::size_t group, ByteView bytes) {
     return fail(ErrorKind::corrupt, key +
                                         ": an earlier release wrote this part of the shard map: stop all processes of "
                                         "the validator, and run 'zef store upgrade'");
-  ZEF_TRY(check_version(key, "shard map", bytes, map_version, map_version));
+  ZEF_TRY(check_version(key, "shard map", bytes, outdated_map_version, map_version));
   codec::Reader reader(bytes);
   auto decoded = codec::read<ShardGroup>(reader);
   visit_extension(decoded, [&](std::uint64_t& number) { number = reader.fixed<std::uint64_t>(); });
   ZEF_TRY(check_fully_read(key, reader));
+  if (decoded.version != map_version) return corrupt_object(key, "its version does not match its length");
   ZEF_TRY(check_group(group, decoded, bytes));
   return decoded;
 }

@@ -2,6 +2,7 @@
 // has the bytes of the old one, with books in place of the index. It acts as a worker that has taken over all shards,
 // so the rules of takeover protect it from earlier workers, from later ones, and from their garbage collection. One
 // compare-and-set of a map group replaces its chains, after their books were read back and compared with their states.
+// From its first write to its last, `upgraded` keeps servers out, and makes a repeated upgrade take every step again.
 #include "upgrade/upgrade.h"
 
 #include "base/log.h"
@@ -104,15 +105,6 @@ Task<Result<std::vector<WorkerHead>>> take_over(Upgrade& run) {
   co_return sealed;
 }
 
-// Completes an upgrade that was killed after its last conversion. Only the heads of upgrades have no address.
-Task<Result<void>> seal_killed_upgrades(Upgrade& run) {
-  ZEF_CO_TRY_ASSIGN(const auto& survey, co_await allowing_damage(survey_map(run.executor, run.store)));
-  for (const WorkerHead& head : survey ? survey->owners : std::vector<WorkerHead>())
-    if (head.name == worker_name && head.client_address.empty() && !std::holds_alternative<Sealed>(head.state))
-      ZEF_CO_TRY(co_await seal(run, head.worker));
-  co_return Result<void>{};
-}
-
 // ---- checkpoints
 
 Task<Result<void>> write_book(Upgrade& run, std::size_t group, std::vector<books::AccountSegment> segments,
@@ -188,35 +180,45 @@ Task<Result<void>> upgrade_checkpoints(Upgrade& run, std::size_t group) {
 
 Task<Result<void>> upgrade_as_worker(Upgrade& run) {
   ZEF_CO_TRY_ASSIGN(auto& sealed, co_await take_over(run));
-  ZEF_CO_TRY_ASSIGN(const FormatSurvey found, co_await survey_format(run.executor, run.store));
-  if (found != FormatSurvey::outdated) co_return Result<void>{};
+  ZEF_CO_TRY_ASSIGN(const bool outdated, co_await holds_outdated_objects(run.executor, run.store));
+  if (!outdated) co_return Result<void>{};
   ZEF_CO_TRY_SET(run.evidence, co_await find_evidence(run.executor, run.store, std::move(sealed)));
   co_return co_await run_until_error(run.executor, group_count, groups_at_a_time,
                                      [&](std::size_t group) { return upgrade_checkpoints(run, group); });
+}
+
+// A store that is marked as upgraded may have got an outdated object since, from a copy or from an earlier release.
+Task<Result<bool>> is_upgrade_due(Executor& executor, store::ObjectStore& store) {
+  const auto current = co_await check_and_mark_format(executor, store);
+  if (!current && needs_upgrade(current.error())) co_return true;
+  ZEF_CO_TRY(current);
+  ZEF_CO_TRY_ASSIGN(const auto& outdated, co_await allowing_damage(holds_outdated_objects(executor, store)));
+  co_return outdated.value_or(false);
 }
 
 }  // namespace
 
 Task<Result<bool>> upgrade_store(Executor& executor, store::ObjectStore& store, Rng& rng, UpgradeOptions options) {
   ZEF_CO_TRY_ASSIGN(const auto& identity, co_await read_identity(store));
-  ZEF_CO_TRY(co_await check_not_newer(executor, store));
-  ZEF_CO_TRY_ASSIGN(const FormatSurvey found, co_await survey_format(executor, store));
+  ZEF_CO_TRY_ASSIGN(const bool due, co_await is_upgrade_due(executor, store));
+  if (!due) co_return false;
   Upgrade run{executor, store, rng, options, identity};
-  if (found != FormatSurvey::outdated) {
-    ZEF_CO_TRY(co_await seal_killed_upgrades(run));
-  } else {
-    ZEF_CO_TRY(co_await check_map(run));
-    ZEF_CO_TRY(co_await prepare_format(store, rng));
-    for (const char* key : {newcomer_key, public_urls_key}) ZEF_CO_TRY(co_await ensure_copy(store, key));
-    ZEF_CO_TRY(co_await run_until_error(executor, group_count, group_count,
-                                        [&](std::size_t group) { return upgrade_group(run, group); }));
-    const auto upgraded = co_await upgrade_as_worker(run);
-    const auto sealed = co_await seal_self(store, rng, run.self);
-    ZEF_CO_TRY(upgraded);
-    ZEF_CO_TRY(sealed);
-  }
-  ZEF_CO_TRY(co_await check_and_mark_format(executor, store));
-  co_return found == FormatSurvey::outdated;
+  ZEF_CO_TRY(co_await check_map(run));
+  ZEF_CO_TRY(co_await mark_upgrade_begun(store));
+  ZEF_CO_TRY(co_await prepare_format(store, rng));
+  for (const char* key : {newcomer_key, public_urls_key}) ZEF_CO_TRY(co_await ensure_copy(store, key));
+  ZEF_CO_TRY(co_await run_until_error(executor, group_count, group_count,
+                                      [&](std::size_t group) { return upgrade_group(run, group); }));
+  // A damaged checkpoint ends the upgrade before a takeover, which would lengthen every lineage at each attempt.
+  ZEF_CO_TRY(co_await holds_outdated_objects(executor, store));
+  const auto upgraded = co_await upgrade_as_worker(run);
+  const auto sealed = co_await seal_self(store, rng, run.self);
+  ZEF_CO_TRY(upgraded);
+  ZEF_CO_TRY(sealed);
+  ZEF_CO_TRY_ASSIGN(const bool outdated, co_await holds_outdated_objects(executor, store));
+  if (outdated) co_return interrupted_by_worker();
+  ZEF_CO_TRY(co_await mark_upgraded(store));
+  co_return true;
 }
 
 }  // namespace zef::upgrade

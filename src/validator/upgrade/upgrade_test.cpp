@@ -15,6 +15,7 @@
 #include "ledger/fencing.h"
 #include "ledger/formats.h"
 #include "ledger/objects.h"
+#include "ledger/roster.h"
 #include "protocol/testing/fixture.h"
 #include "shard/records.h"
 #include "store/faulty_store.h"
@@ -136,6 +137,13 @@ struct StoredValidator : ::testing::Test {
     }
   }
 
+  void expect_all_fenced() {
+    for (const WorkerId& worker : run(list_workers(*store)).value()) {
+      const auto active = run(check_active(*store, worker));
+      EXPECT_TRUE(!active && active.error().kind == ErrorKind::fenced) << worker.hex();
+    }
+  }
+
   // Calls `interrupt` on a fresh copy of the store after each number of writes, while the upgrade waits for the next.
   // It returns whether the upgrade resumes, or is killed. Another upgrade must then give the usual result.
   void interrupt_at_every_write(const Contents& stored, const std::function<bool()>& interrupt) {
@@ -186,9 +194,7 @@ TEST_P(EachRelease, all_earlier_workers_are_fenced_and_no_immutable_object_chang
   EXPECT_TRUE(needs_upgrade(check().error()));
   EXPECT_EQ(upgrade(), true);
   const Contents after = contents();
-  for (const auto& [key, bytes] : after)
-    if (key.ends_with("/head"))
-      EXPECT_EQ(run(check_active(*store, *WorkerId::parse_hex(key.substr(8, 32)))).error().kind, ErrorKind::fenced);
+  expect_all_fenced();
   for (const auto& [key, bytes] : stored)
     if (!key.ends_with("/head") && !key.starts_with("shards/") && !key.starts_with(anchor_prefix) &&
         key != format_key() && key != ballot_key())
@@ -202,6 +208,53 @@ TEST_F(StoredValidator, a_worker_that_starts_during_the_upgrade_loses_nothing) {
     start_worker();
     return true;
   });
+}
+
+// This store has no checkpoint that could show its age, once its map is raised.
+TEST_F(StoredValidator, servers_refuse_an_interrupted_upgrade_and_its_repetition_fences) {
+  interrupt_at_every_write(read_stored("1", "killed"), [this] {
+    EXPECT_FALSE(check());
+    EXPECT_EQ(upgrade(), true);
+    expect_all_fenced();
+    return false;
+  });
+}
+
+TEST_F(StoredValidator, a_worker_of_format_1_makes_a_raised_store_outdated) {
+  Contents stored = read_stored("0.5.0", "killed");
+  for (auto& [key, bytes] : stored)
+    if (key.starts_with("formats/")) bytes = codec::encode(std::pair(store_format, std::uint32_t{1}));
+  load(stored);
+  EXPECT_FALSE(check());
+  EXPECT_EQ(upgrade(), true);
+  expect_all_fenced();
+}
+
+TEST_F(StoredValidator, a_lost_checkpoint_stops_servers_and_every_upgrade_until_it_is_back) {
+  for (const auto& [version, name] : {std::pair("1", "clean"), {"1", "converting"}, {"0.5.0", "clean"}}) {
+    const Contents stored = read_stored(version, name);
+    load(stored);
+    ASSERT_TRUE(upgrade());
+    const auto expected = recover();
+    std::size_t needed = 0;
+    for (const auto& [key, bytes] : stored) {
+      if (!key.starts_with("checkpoints/")) continue;
+      load(stored);
+      ASSERT_TRUE(bucket->del(key));
+      if (!upgrade()) {
+        ++needed;
+        const Contents before = contents();
+        const auto repeated = upgrade();
+        EXPECT_TRUE(!repeated && repeated.error().message.contains(key)) << key;
+        EXPECT_FALSE(check());
+        EXPECT_TRUE(contents() == before);
+        put(key, bytes);
+        ASSERT_TRUE(upgrade());
+      }
+      EXPECT_TRUE(recover() == expected) << key;
+    }
+    EXPECT_GT(needed, 0U);
+  }
 }
 
 TEST_F(StoredValidator, small_books_and_a_faulty_store_give_the_same_history) {

@@ -227,10 +227,9 @@ struct EnrolFlags : PinnedStoreFlags {
 };
 
 Result<void> run_enrol(const EnrolFlags& flags) {
-  ZEF_TRY(check_anchor_url(flags.url, flags.store.url));
-  // An enrolled store is upgraded with the anchor that it has, which may not list this store URL yet.
-  if (auto upgraded = upgrade_store(flags.store, flags.guard, ""); !upgraded && !ledger::lacks_anchor(upgraded.error()))
-    return std::unexpected(std::move(upgraded.error()));
+  StoreAccess access;
+  ZEF_TRY(access.reach(flags.store.url, flags.store.threads));
+  ZEF_TRY(access.run(flags.guard.check_pin(*access.server)));
   ZEF_TRY(enrol_store(flags.store.url, flags.url, flags.confirmed));
   print_out("the store is enrolled: pass the anchor's URL as --anchor or ZEF_ANCHOR, and never back the anchor up\n");
   if (!flags.accept_rollback_risk) warn_of_shared_volume(flags.url, flags.store.url);
@@ -325,8 +324,7 @@ void add_store_commands(Program& program) {
 
   auto [enrolling, enrol] = add_command(
       program, group, "anchor",
-      "Upgrade a stopped validator's store and enrol it in an external anchor. Never run this on a restored store",
-      run_enrol);
+      "Enrol a stopped validator's store in an external anchor. Never run this on a restored store", run_enrol);
   enrolling
       .add_option("url", enrol.url,
                   "URL of the anchor: a directory, or a bucket under another account, that is never backed up")

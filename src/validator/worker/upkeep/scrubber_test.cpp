@@ -262,6 +262,21 @@ TEST_F(InternalAnchor, a_slow_enrolment_does_not_anchor_a_range_that_was_dropped
   expect_vote_remembered();
 }
 
+TEST_F(InternalAnchor, a_copy_from_before_the_enrolment_is_refused_although_its_wal_was_sealed) {
+  validator.start(home);
+  pay_times(1);
+  const auto copy = back_up();
+  pay_times(3);
+  stop(home);
+  ASSERT_TRUE(run(ledger::enrol(pair(), rng)));
+  restore(copy);
+  validator.start(home);  // without the anchor
+  stop(home);
+  const auto enrolled = run(ledger::enrol(pair(), rng));
+  ASSERT_FALSE(enrolled);
+  EXPECT_THAT(enrolled.error().message, ::testing::HasSubstr("must not be enrolled"));
+}
+
 TEST_F(InternalAnchor, is_rebuilt_by_running_workers) {
   const auto anchored = [&] {
     const auto owners = executor.run_until(ledger::read_owners(*plain));
