@@ -93,11 +93,14 @@ TEST(PayoutFile, has_one_unit) {
        {"to,Amount (EUR),ref\n1,1500,a\n2,12.5,b", "to;amount_eur;ref\n1;1.500;a\n2;12,50;b",
         "to,amount,currency,ref\n1,1'500.00,EUR,a\n2,12.50,eur,b", "to,amount,ref\n1,\"1,500.00 EUR\",a\n2,EUR 12.50,b",
         "to,amount,ref\n1,150000,a\n2,1250,b", "to;amount (EUR);ref\n1;1.500,00\u00a0€;a\n2;€12,50;b",
-        "to,amount (units),ref\n1,150000,a\n2,1250,b", "to,amount,amount (USD),ref\n1,150000,1.5,a\n2,1250,7,b"})
+        "to,amount (units),ref\n1,150000,a\n2,1250,b"})
     EXPECT_EQ(amounts_of(content, euro), "150000 1250 ") << content;
   for (const auto& [content, cause] :
        FileCases{{"to,amount,ref\n1,12.00,a", "header 'amount (EUR)'"},
                  {"to,amount,Amount (eur),ref\n1,2700,2500.00,a", "two columns name the amount"},
+                 {"to,amount,amount due (€),ref\n1,2700,2500.00,a", "two columns name the amount"},
+                 {"to,amount,ref\n1,\u25b225.00 EUR,a", "not a positive"},
+                 {"to,amount (EUR),ref\n1,\u2043 €25.00,a", "not a positive"},
                  {"to,amount (USD),ref\n1,12,a", "currency is EUR"},
                  {"to,amount,ref\n1,12 €,a", "currency is EUR"},
                  {"to,amount,ref\n1,12 EUR,a\n2,13,b", "other rows are in EUR"},
@@ -109,6 +112,7 @@ TEST(PayoutFile, has_one_unit) {
                  {"to,amount (EUR),ref,memo\n1,12,49,a\n2,30,50,b", "split"},
                  {"to,amount (EUR),ref,memo\n1,€1,500.00,a", "split"}})
     EXPECT_TRUE(amounts_of(content, euro).contains(cause)) << amounts_of(content, euro);
+  EXPECT_EQ(amounts_of("to,amount,amount (USD),ref\n1,150000,1.5,a"), "150000 ");
   EXPECT_TRUE(amounts_of("to,amount,currency,ref\n1,25.00,USD,a").contains("no currency"));
   EXPECT_TRUE(amounts_of("1,25.00,USD,a").contains("looks like a currency"));
 }

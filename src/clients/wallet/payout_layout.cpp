@@ -37,20 +37,20 @@ bool is_header(const Cells& cells) {
   return std::ranges::count_if(cells, names_payment) >= 2;
 }
 
-Result<PayoutLayout> layout_of_header(const Cells& cells, char separator, std::size_t line, std::string_view currency) {
+Result<PayoutLayout> layout_of_header(const Cells& cells, char separator, std::size_t line, bool has_currency) {
   PayoutLayout layout{.separator = separator, .header_line = line, .width = cells.size(), .columns = {}};
-  // Beside a plain "amount", other amounts are remarks, but one in the currency could be the one to pay.
+  // Beside a plain "amount", other amounts are remarks. With a currency, they could be the ones to pay.
   const bool has_plain_amount = std::ranges::count(cells, amount_column, column_named) > 0;
   for (std::size_t i = 0; i < cells.size(); ++i) {
     auto column = column_named(cells[i]);
     const auto unit = unit_in_header(cells[i]);
-    if (unit && (!has_plain_amount || (!unit->empty() && lower(*unit) == lower(currency)))) {
+    if (unit && (!has_plain_amount || has_currency)) {
       column = amount_column;
       layout.unit = *unit;
     }
     if (!column && !cells[i].empty()) layout.ignored.push_back(cells[i]);
     if (column && std::exchange(layout.columns.at(*column), i))
-      return bad_table("line {}: two columns name the {}; remove one", line, column_names.at(*column));
+      return bad_table("line {}: two columns name the {}; remove or rename one", line, column_names.at(*column));
   }
   for (const Column needed : {recipient_column, amount_column, reference_column})
     if (!layout.columns.at(needed))
@@ -74,7 +74,7 @@ std::size_t filled_width(const Cells& cells) {
                                   std::find_if_not(cells.rbegin(), cells.rend(), std::mem_fn(&std::string::empty)));
 }
 
-Result<PayoutLayout> find_layout(std::string_view text, std::string_view currency) {
+Result<PayoutLayout> find_layout(std::string_view text, bool has_currency) {
   PayoutLayout headerless;
   std::size_t most = 0;
   for (const char separator : {'\t', ';', '|', ','}) {
@@ -83,7 +83,7 @@ Result<PayoutLayout> find_layout(std::string_view text, std::string_view currenc
     while (!reader.at_end() && reader.line() <= title_rows_max) {
       const std::size_t line = reader.line();
       const Cells cells = reader.next().value_or(Cells());
-      if (is_header(cells)) return layout_of_header(cells, separator, line, currency);
+      if (is_header(cells)) return layout_of_header(cells, separator, line, has_currency);
       if (filled_width(cells) == headerless.width) ++fitting;
     }
     if (fitting > most) headerless.separator = separator;

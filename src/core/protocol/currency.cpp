@@ -55,9 +55,12 @@ WrittenAmount split_amount(std::string_view text) {
   const auto first = static_cast<std::size_t>(std::ranges::find_if(text, is_number_character) - text.begin());
   const std::size_t last = text.find_last_of("0123456789.,");
   if (last == std::string_view::npos || last < first) return {text, {}};
-  // Word processors write a minus as a dash, which trim_pasted() would drop.
-  for (const char* dash : {"\u2010", "\u2011", "\u2012", "\u2013", "\u2014", "\u2015"})
-    if (text.contains(dash)) return {text, {}};
+  // A dash or a triangle can mark a negative amount, and trim_pasted() would drop it.
+  for (std::size_t at = 0; at < text.size();) {
+    const codec::Character next = codec::first_character(as_bytes(text.substr(at)));
+    if (codec::decoration_of(next.code) == codec::Decoration::punctuation) return {text, {}};
+    at += next.size;
+  }
   const std::string_view before = codec::trim_pasted(text.substr(0, first));
   const std::string_view after = codec::trim_pasted(text.substr(last + 1));
   if (before.empty() == after.empty()) return {text, {}};
