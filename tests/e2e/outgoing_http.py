@@ -177,6 +177,14 @@ class Proxy(Operators):
         self.pay_a_shop(f"{self.hidden}/hook", self.environment())
         self.assertEqual(site.paths.get(timeout=patience), "/hook")
 
+    def test_webhooks_over_plain_http_go_directly(self):
+        site = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Site)
+        site.paths = queue.Queue()
+        self.run_server(site)
+        receiver = proxied(f"http://127.0.0.1:{site.server_address[1]}/hook")
+        self.pay_a_shop(receiver, {"http_proxy": self.environment()["HTTPS_PROXY"]})
+        self.assertEqual(site.paths.get(timeout=patience), "/hook")
+
 
 if __name__ == "__main__":
     unittest.main(verbosity=2)

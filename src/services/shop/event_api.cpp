@@ -37,7 +37,9 @@ std::unexpected<Problem> no_receiver() {
 }  // namespace
 
 Result<void> EventApi::start_webhooks(Rng& rng, Webhooks::Options options) {
-  ZEF_TRY_SET(http_, http::Client::make(executor_, {.external_url = options.url}));
+  // Plain HTTP goes directly, because a proxy could acknowledge an event that the receiver never gets.
+  const bool is_https = options.url.starts_with("https://");
+  ZEF_TRY_SET(http_, http::Client::make(executor_, {.external_url = is_https ? options.url : ""}));
   webhooks_ = std::make_unique<Webhooks>(executor_, rng, file_, *http_, std::move(options));
   return webhooks_->start();
 }
