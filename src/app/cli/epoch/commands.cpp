@@ -271,7 +271,7 @@ void add_draft(Program& program, CLI::App& group) {
                  "Add a validator, as NAME=KEY@HOST:PORT or as the descriptor file of 'zef validator init'. Needs "
                  "--reward for the same name, unless the descriptor's reward key owns a genesis account");
   app.add_option("--remove", changes.remove, "Remove the validator with this name from the committee");
-  app.add_option("--address", changes.address, "Change a validator's public address, as NAME=HOST:PORT");
+  app.add_option("--address", changes.address, "Change a validator's public address, as NAME=HOST:PORT or NAME=URL");
   app.add_option("--reward", changes.reward,
                  "Set the genesis account that receives a validator's fees, as NAME=ACCOUNT");
   app.add_option("--rename", changes.rename, "Rename a validator, as NAME=NEW_NAME");
