@@ -129,8 +129,7 @@ Task<Result<std::uint64_t>> LargeState::write(Target target) const {
   std::uint64_t bytes = 0;
   for (const std::string& name : names) {
     const WorkerIdentity self{.id = random_id<WorkerId>(target.rng), .name = name};
-    ZEF_CO_TRY_ASSIGN(const auto& owned,
-                      co_await begin_worker(target.executor, target.store, target.rng, self));
+    ZEF_CO_TRY_ASSIGN(const auto& owned, co_await begin_worker(target.executor, target.store, target.rng, self));
     for (std::size_t first = 0; first < owned.size(); first += group_size) {
       const auto write_one = [&](std::size_t i) { return write_shard(target, owned[first + i].shard, bytes); };
       ZEF_CO_TRY_ASSIGN(auto& snapshots, co_await gather<Bytes>(target.executor, group_size, 4, write_one));
