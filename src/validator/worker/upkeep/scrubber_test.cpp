@@ -7,6 +7,7 @@
 #include "ledger/objects.h"
 #include "ledger/ownership.h"
 #include "ledger/seat.h"
+#include "ledger/store_id.h"
 #include "worker/testing/anchored_workers.h"
 
 namespace zef::worker {
@@ -263,6 +264,7 @@ TEST_F(InternalAnchor, a_slow_enrolment_does_not_anchor_a_range_that_was_dropped
 }
 
 TEST_F(InternalAnchor, a_copy_from_before_the_enrolment_is_refused_although_its_wal_was_sealed) {
+  ASSERT_TRUE(run(ledger::assign_store_id(*plain, rng)));
   validator.start(home);
   pay_times(1);
   const auto copy = back_up();
