@@ -44,9 +44,9 @@ Result<PayoutLayout> layout_of_header(const Cells& cells, char separator, std::s
   for (std::size_t i = 0; i < cells.size(); ++i) {
     auto column = column_named(cells[i]);
     const auto unit = unit_in_header(cells[i]);
-    if (unit && (!has_plain_amount || has_currency)) {
+    if (has_plain_amount ? has_currency && !column && lower(cells[i]).contains("amount") : unit.has_value()) {
       column = amount_column;
-      layout.unit = *unit;
+      layout.unit = unit.value_or("");
     }
     if (!column && !cells[i].empty()) layout.ignored.push_back(cells[i]);
     if (column && std::exchange(layout.columns.at(*column), i))
