@@ -2,7 +2,7 @@
 
 #include "daemon/anchor_setup.h"
 #include "daemon/store_access.h"
-#include "ledger/shard_map.h"
+#include "ledger/objects.h"
 #include "store/file_markers.h"
 #include "store/open_store.h"
 #include "store/public_store.h"
@@ -18,7 +18,8 @@ Result<void> upgrade_layout(StoreAccess& access, const std::string& url, const S
   const auto files = store::open_public_store(access.loop, access.rng, *directory, "");
   if (!files) return {};  // opening the store reports why
   ZEF_TRY(access.run(guard.check_pin(**files)));
-  ZEF_TRY(access.run(ledger::check_initialised(**files)));
+  ZEF_TRY_ASSIGN(const auto& identity, access.run(ledger::get_object(**files, ledger::network_key())));
+  if (!identity) return {};  // the upgrade reports that
   return store::upgrade_directory(url);
 }
 

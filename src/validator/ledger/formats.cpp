@@ -8,6 +8,7 @@
 #include "ledger/checkpoint_header.h"
 #include "ledger/checksummed.h"
 #include "ledger/objects.h"
+#include "ledger/store_id.h"
 #include "ledger/takeover.h"
 
 namespace zef::ledger {
@@ -61,12 +62,12 @@ Task<Result<bool>> is_group_outdated(Executor& executor, store::ObjectStore& sto
   co_return std::ranges::any_of(outdated, std::identity());
 }
 
-// Release 0.5.0 can raise the format beside a worker of format 1, whose history index may be in no checkpoint yet.
-Task<Result<bool>> runs_in_format_1(store::ObjectStore& store, const WorkerHead& owner) {
+// Release 0.5.0 can raise the format beside a worker of format 1, whose history index may be in no checkpoint yet. Its
+// workers declare the format that they read and the one in which they began. Ours declare nothing.
+Task<Result<bool>> runs_in_earlier_format(store::ObjectStore& store, const WorkerHead& owner) {
   if (std::holds_alternative<Sealed>(owner.state)) co_return false;
   ZEF_CO_TRY_ASSIGN(const auto& got, co_await get_object(store, "formats/" + owner.worker.hex()));
-  using ReadsAndStartedIn = std::pair<std::uint32_t, std::uint32_t>;
-  co_return got&& codec::decode<ReadsAndStartedIn>(got->bytes).value_or(ReadsAndStartedIn()).second == 1;
+  co_return got && got->bytes != codec::encode(std::pair(store_format, store_format));
 }
 
 // Returns whether `upgraded` is due.
@@ -74,6 +75,8 @@ Task<Result<bool>> check_unless_marked(Executor& executor, store::ObjectStore& s
   ZEF_CO_TRY_ASSIGN(const auto& marked, co_await is_marked(executor, store));
   if (marked == true) co_return false;
   if (!marked.has_value() || mutant("unfinished_upgrade_surveyed")) {
+    ZEF_CO_TRY_ASSIGN(const bool initialised, co_await is_initialised(store));
+    if (!initialised) co_return false;
     const auto outdated = co_await holds_outdated_objects(executor, store);
     if (!outdated) co_return with_context("cannot verify the store's format", outdated.error());
     if (!*outdated) co_return true;
@@ -93,13 +96,14 @@ Task<Result<void>> check_not_newer(Executor& executor, store::ObjectStore& store
 }
 
 Task<Result<bool>> holds_outdated_objects(Executor& executor, store::ObjectStore& store) {
+  // The owners come first: one that is found to be sealed has published its last checkpoint.
+  ZEF_CO_TRY_ASSIGN(const auto& map, co_await allowing_damage(survey_map(executor, store)));
+  const std::vector<WorkerHead> owners = map ? map->owners : std::vector<WorkerHead>();
+  const auto check_owner = [&](std::size_t i) { return runs_in_earlier_format(store, owners[i]); };
+  ZEF_CO_TRY_ASSIGN(const auto& earlier, co_await gather<bool>(executor, owners.size(), group_count, check_owner));
   const auto check = [&](std::size_t group) { return is_group_outdated(executor, store, group); };
   ZEF_CO_TRY_ASSIGN(const auto& groups, co_await gather<bool>(executor, group_count, group_count, check));
-  if (std::ranges::any_of(groups, std::identity())) co_return true;
-  ZEF_CO_TRY_ASSIGN(const auto& map, co_await survey_map(executor, store));
-  const auto check_owner = [&](std::size_t i) { return runs_in_format_1(store, map.owners[i]); };
-  ZEF_CO_TRY_ASSIGN(const auto& owners, co_await gather<bool>(executor, map.owners.size(), group_count, check_owner));
-  co_return std::ranges::any_of(owners, std::identity());
+  co_return std::ranges::any_of(earlier, std::identity()) || std::ranges::any_of(groups, std::identity());
 }
 
 Task<Result<void>> check_format(Executor& executor, store::ObjectStore& store) {

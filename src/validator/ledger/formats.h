@@ -25,7 +25,7 @@ Task<Result<void>> check_not_newer(Executor& executor, store::ObjectStore& store
 Task<Result<bool>> holds_outdated_objects(Executor& executor, store::ObjectStore& store);
 
 // Call before a process first writes to the store. An unknown format never passes, because garbage collection would
-// delete the WAL slots that hold the history of an outdated checkpoint.
+// delete the WAL slots that hold the history of an outdated checkpoint. An uninitialised store has no format, and passes.
 // Errors: refused (the store is outdated, or a later release has written it), and those of the survey.
 Task<Result<void>> check_format(Executor& executor, store::ObjectStore& store);
 // The same, but it also creates `upgraded` if the survey has shown the store to be current.

@@ -58,13 +58,16 @@ Task<Result<Versioned<ShardGroup>>> read_any_group(store::ObjectStore& store, st
   co_return Versioned<ShardGroup>{std::move(group), std::move(got->tag)};
 }
 
-// An outdated group may also be a stale one, in a store that was upgraded long ago.
+// Finds what it can before the first write. An outdated group may also be a stale one, in a store that was upgraded
+// long ago.
 Task<Result<void>> check_map(Upgrade& run) {
   ZEF_CO_TRY_ASSIGN(const auto& owners, co_await read_owners(run.store));  // A1: first, or it may lead the map
   for (std::size_t number = 0; number < group_count; ++number) {
     ZEF_CO_TRY_ASSIGN(const auto& group, co_await read_any_group(run.store, number));
     for (std::size_t i = 0; i < group_size && !mutant("upgrade_accepts_stale_map"); ++i)
       ZEF_CO_TRY(check_follows(owners.value, shard_in(number, i), group.value.entries[i]));
+    for (const CheckpointName& name : checkpoints_of(group.value))
+      ZEF_CO_TRY(co_await read_checkpoint_header(run.store, number, name));
   }
   co_return Result<void>{};
 }
@@ -187,6 +190,27 @@ Task<Result<void>> upgrade_as_worker(Upgrade& run) {
                                      [&](std::size_t group) { return upgrade_checkpoints(run, group); });
 }
 
+Task<Result<void>> convert_store(Upgrade& run) {
+  ZEF_CO_TRY(co_await prepare_format(run.store, run.rng));
+  for (const char* key : {newcomer_key, public_urls_key}) ZEF_CO_TRY(co_await ensure_copy(run.store, key));
+  ZEF_CO_TRY(co_await run_until_error(run.executor, group_count, group_count,
+                                      [&](std::size_t group) { return upgrade_group(run, group); }));
+  const auto upgraded = co_await upgrade_as_worker(run);
+  const auto sealed = co_await seal_self(run.store, run.rng, run.self);
+  ZEF_CO_TRY(upgraded);
+  ZEF_CO_TRY(sealed);
+  ZEF_CO_TRY_ASSIGN(const bool outdated, co_await holds_outdated_objects(run.executor, run.store));
+  co_return outdated ? interrupted_by_worker() : Result<void>{};
+}
+
+// The readers of damaged objects say that nothing was changed, which holds only for the object.
+std::unexpected<Error> unfinished(Error error) {
+  constexpr std::string_view unchanged = "Nothing was changed";
+  if (const auto at = error.message.find(unchanged); at != std::string::npos)
+    error.message.replace(at, unchanged.size(), "Nothing was deleted");
+  return with_context("the upgrade is unfinished, and servers refuse the store until you repeat it", std::move(error));
+}
+
 // A store that is marked as upgraded may have got an outdated object since, from a copy or from an earlier release.
 Task<Result<bool>> is_upgrade_due(Executor& executor, store::ObjectStore& store) {
   const auto current = co_await check_and_mark_format(executor, store);
@@ -205,18 +229,7 @@ Task<Result<bool>> upgrade_store(Executor& executor, store::ObjectStore& store, 
   Upgrade run{executor, store, rng, options, identity};
   ZEF_CO_TRY(co_await check_map(run));
   ZEF_CO_TRY(co_await mark_upgrade_begun(store));
-  ZEF_CO_TRY(co_await prepare_format(store, rng));
-  for (const char* key : {newcomer_key, public_urls_key}) ZEF_CO_TRY(co_await ensure_copy(store, key));
-  ZEF_CO_TRY(co_await run_until_error(executor, group_count, group_count,
-                                      [&](std::size_t group) { return upgrade_group(run, group); }));
-  // A damaged checkpoint ends the upgrade before a takeover, which would lengthen every lineage at each attempt.
-  ZEF_CO_TRY(co_await holds_outdated_objects(executor, store));
-  const auto upgraded = co_await upgrade_as_worker(run);
-  const auto sealed = co_await seal_self(store, rng, run.self);
-  ZEF_CO_TRY(upgraded);
-  ZEF_CO_TRY(sealed);
-  ZEF_CO_TRY_ASSIGN(const bool outdated, co_await holds_outdated_objects(executor, store));
-  if (outdated) co_return interrupted_by_worker();
+  if (auto converted = co_await convert_store(run); !converted) co_return unfinished(std::move(converted.error()));
   ZEF_CO_TRY(co_await mark_upgraded(store));
   co_return true;
 }

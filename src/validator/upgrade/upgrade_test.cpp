@@ -222,12 +222,14 @@ TEST_F(StoredValidator, servers_refuse_an_interrupted_upgrade_and_its_repetition
 
 TEST_F(StoredValidator, a_worker_of_format_1_makes_a_raised_store_outdated) {
   Contents stored = read_stored("0.5.0", "killed");
-  for (auto& [key, bytes] : stored)
-    if (key.starts_with("formats/")) bytes = codec::encode(std::pair(store_format, std::uint32_t{1}));
-  load(stored);
-  EXPECT_FALSE(check());
-  EXPECT_EQ(upgrade(), true);
-  expect_all_fenced();
+  for (const Bytes& declared : {codec::encode(std::pair(store_format, std::uint32_t{1})), to_bytes("damaged")}) {
+    for (auto& [key, bytes] : stored)
+      if (key.starts_with("formats/")) bytes = declared;
+    load(stored);
+    EXPECT_FALSE(check());
+    EXPECT_EQ(upgrade(), true);
+    expect_all_fenced();
+  }
 }
 
 TEST_F(StoredValidator, a_lost_checkpoint_stops_servers_and_every_upgrade_until_it_is_back) {
@@ -243,12 +245,11 @@ TEST_F(StoredValidator, a_lost_checkpoint_stops_servers_and_every_upgrade_until_
       ASSERT_TRUE(bucket->del(key));
       if (!upgrade()) {
         ++needed;
-        const Contents before = contents();
         const auto repeated = upgrade();
         EXPECT_TRUE(!repeated && repeated.error().message.contains(key)) << key;
         EXPECT_FALSE(check());
-        EXPECT_TRUE(contents() == before);
         put(key, bytes);
+        EXPECT_TRUE(contents() == stored);
         ASSERT_TRUE(upgrade());
       }
       EXPECT_TRUE(recover() == expected) << key;
@@ -306,6 +307,8 @@ TEST_F(StoredValidator, a_missing_archive_or_piece_is_named_and_the_upgrade_cont
     if (const auto upgraded = upgrade(); !upgraded) {
       ++needed[key.front()];
       EXPECT_THAT(upgraded.error().message, HasSubstr(key));
+      EXPECT_THAT(upgraded.error().message, HasSubstr("the upgrade is unfinished"));
+      EXPECT_FALSE(upgraded.error().message.contains("Nothing was changed"));
       EXPECT_FALSE(check());
       put(key, bytes);
       ASSERT_TRUE(upgrade());
