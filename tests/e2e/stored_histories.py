@@ -1,4 +1,4 @@
-"""Digests of each account's history at each validator, which tests/compat/histories.json records for the stored networks."""
+"""Digests of each account's history at each validator, as tests/compat/histories.json records them."""
 import hashlib
 import json
 import pathlib

@@ -1,4 +1,4 @@
-"""Upgrades a stored network in Ceph's gateway. One validator's upgrade is killed after its first write, its second, and so on.
+"""Upgrades a stored network in Ceph's gateway. One validator's upgrade is killed after each of its writes.
 
 Run by ./run, with the environment of scripts/object-stores."""
 import json

@@ -6,7 +6,7 @@ import { boundSize } from "../src/bound.js";
 import { groupOrder } from "../src/group.js";
 import { AlreadyApproved, FeeTooHigh, groupKey, makeGroup, readOrder, Refused } from "../src/index.js";
 import { writeOrder } from "../src/order_file.js";
-import { alice, Committee, payment, transfer } from "./committee.js";
+import { alice, payment, transfer } from "./committee.js";
 import { abandon, approvedBlindly, memberWith, treasury, unshared } from "./shared.js";
 
 const unsigned = { save: () => assert.fail("it was signed") };

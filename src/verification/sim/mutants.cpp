@@ -280,7 +280,7 @@ constexpr Mutant mutant_table[] = {
      {"storage", 9, "healing", "still runs"}},
     {"zombie_reports_damage",
      "a replaced worker takes its successor's work for damage",
-     {"storage", 235, "rollback", "a false alarm"}},
+     {"storage", 217, "rollback", "a false alarm"}},
     {"later_epoch_suffices",
      "an entry passes with any epoch from the anchored one on",
      {"storage", 34, "votes", "signed two requests"}},
