@@ -168,7 +168,7 @@ Result<PayoutTable> read_payout_table(std::string_view content, const protocol::
     return bad_table("this is a workbook or an archive; save the sheet as 'CSV UTF-8'");
   const auto text = codec::plain_text(content);
   if (!text) return bad_table("{}", text.error());
-  ZEF_TRY_ASSIGN(const auto& layout, find_layout(*text, static_cast<bool>(currency)));
+  ZEF_TRY_ASSIGN(const auto& layout, find_layout(*text, currency.code));
   PayoutAmounts amounts(currency, layout);
   ZEF_TRY(visit_records(*text, layout, [&](const PayoutRecord& record) {
     if (record.cells) amounts.observe(*record.cells);

@@ -99,6 +99,7 @@ TEST(PayoutFile, has_one_unit) {
        FileCases{{"to,amount,ref\n1,12.00,a", "header 'amount (EUR)'"},
                  {"to,amount,Amount (eur),ref\n1,2700,2500.00,a", "two columns name the amount"},
                  {"to,amount,EUR-Amount,ref\n1,2700,2500.00,a", "two columns name the amount"},
+                 {"to,amount,Betrag (EUR),ref\n1,2700,2500.00,a", "two columns name the amount"},
                  {"to,amount,amount due (€),ref\n1,2700,2500.00,a", "two columns name the amount"},
                  {"to,amount,ref\n1,\u25b225.00 EUR,a", "not a positive"},
                  {"to,amount (EUR),ref\n1,\u2043 €25.00,a", "not a positive"},

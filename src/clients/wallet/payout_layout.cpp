@@ -37,14 +37,17 @@ bool is_header(const Cells& cells) {
   return std::ranges::count_if(cells, names_payment) >= 2;
 }
 
-Result<PayoutLayout> layout_of_header(const Cells& cells, char separator, std::size_t line, bool has_currency) {
+Result<PayoutLayout> layout_of_header(const Cells& cells, char separator, std::size_t line, std::string_view currency) {
   PayoutLayout layout{.separator = separator, .header_line = line, .width = cells.size(), .columns = {}};
   // Beside a plain "amount", other amounts are remarks. With a currency, they could be the ones to pay.
   const bool has_plain_amount = std::ranges::count(cells, amount_column, column_named) > 0;
+  const auto may_be_due = [&](const std::string& header) {
+    return !currency.empty() && (lower(header).contains("amount") || header.contains(currency));
+  };
   for (std::size_t i = 0; i < cells.size(); ++i) {
     auto column = column_named(cells[i]);
     const auto unit = unit_in_header(cells[i]);
-    if (has_plain_amount ? has_currency && !column && lower(cells[i]).contains("amount") : unit.has_value()) {
+    if (has_plain_amount ? !column && may_be_due(cells[i]) : unit.has_value()) {
       column = amount_column;
       layout.unit = unit.value_or("");
     }
@@ -74,7 +77,7 @@ std::size_t filled_width(const Cells& cells) {
                                   std::find_if_not(cells.rbegin(), cells.rend(), std::mem_fn(&std::string::empty)));
 }
 
-Result<PayoutLayout> find_layout(std::string_view text, bool has_currency) {
+Result<PayoutLayout> find_layout(std::string_view text, std::string_view currency) {
   PayoutLayout headerless;
   std::size_t most = 0;
   for (const char separator : {'\t', ';', '|', ','}) {
@@ -83,7 +86,7 @@ Result<PayoutLayout> find_layout(std::string_view text, bool has_currency) {
     while (!reader.at_end() && reader.line() <= title_rows_max) {
       const std::size_t line = reader.line();
       const Cells cells = reader.next().value_or(Cells());
-      if (is_header(cells)) return layout_of_header(cells, separator, line, has_currency);
+      if (is_header(cells)) return layout_of_header(cells, separator, line, currency);
       if (filled_width(cells) == headerless.width) ++fitting;
     }
     if (fitting > most) headerless.separator = separator;

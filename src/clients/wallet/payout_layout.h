@@ -39,8 +39,8 @@ struct PayoutLayout {
   [[nodiscard]] bool is_ignored(std::size_t position) const;
 };
 
-// The separator is the one that yields a header, or else the most rows of four cells.
-[[nodiscard]] Result<PayoutLayout> find_layout(std::string_view text, bool has_currency);
+// The separator is the one that yields a header, or else the most rows of four cells. `currency` is the network's code.
+[[nodiscard]] Result<PayoutLayout> find_layout(std::string_view text, std::string_view currency);
 
 // Up to the last cell that is not empty.
 [[nodiscard]] std::size_t filled_width(const Cells& cells);
