@@ -575,6 +575,11 @@ class Outdated(Stored):
         done("store", "anchor", anchor, *self.store)
         self.assertIn(INTACT, run("doctor", "--json", *self.store, "--anchor", anchor).out)
 
+    def test_a_lost_identity_is_named(self):
+        self.unpack_validator(3, "clean")
+        os.remove(self.path + "/network")
+        self.assertIn("network: missing", run("store", "upgrade", *self.store).err)
+
     def test_a_directory_that_is_no_store_stays_unchanged(self):
         kept = pathlib.Path(temporary_folder(), "~tmp", "notes")
         self.addCleanup(remove, kept.parent.parent)

@@ -19,7 +19,8 @@ Result<void> upgrade_layout(StoreAccess& access, const std::string& url, const S
   if (!files) return {};  // opening the store reports why
   ZEF_TRY(access.run(guard.check_pin(**files)));
   ZEF_TRY_ASSIGN(const auto& identity, access.run(ledger::get_object(**files, ledger::network_key())));
-  if (!identity) return {};  // the upgrade reports that
+  ZEF_TRY_ASSIGN(const auto& map, access.run(ledger::get_object(**files, ledger::group_key(0))));
+  if (!identity && !map) return {};  // the upgrade reports that this is no store
   return store::upgrade_directory(url);
 }
 
