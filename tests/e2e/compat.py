@@ -13,6 +13,7 @@ import unittest
 import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 
+from docs_shell import free_port
 from epochs import Newcomer
 from stored_histories import assert_recorded_histories, history_of, recorded_histories
 from stored_objects import COOL_AT_ONCE, INTACT, assert_intact, format_of, working_rows
@@ -34,6 +35,16 @@ class Stored(unittest.TestCase):
         for suffix in ("", "-wal"):
             if os.path.exists(self.file("wallet.sqlite" + suffix)):
                 shutil.copy(self.file("wallet.sqlite" + suffix), self.old_wallet + suffix)
+        if version == 1:  # later networks have signed their addresses into an epoch
+            self.move_to_free_ports()
+
+    def move_to_free_ports(self):
+        path, ports = pathlib.Path(self.file("network.json")), []
+        network = json.loads(path.read_text())
+        for validator in network["validators"]:
+            ports.append(free_port(ports))
+            validator["address"] = f"127.0.0.1:{ports[-1]}"
+        path.write_text(json.dumps(network))
 
     def file(self, name):
         return os.path.join(self.dir, name)
@@ -41,7 +52,7 @@ class Stored(unittest.TestCase):
     def serve(self, *flags):
         server = Server("net", "up", "--dir", self.dir, "--json", *flags)
         self.addCleanup(server.kill)
-        server.ready()
+        self.assertIn("validators", server.ready())
         return server
 
     def accounts(self, *wallet):

@@ -82,6 +82,7 @@ class UpgradeInBucket(Upgraded):
         self.assertGreater(kills, 20)
         for store in stores[1:]:
             done("store", "upgrade", "--store", store)
+        self.move_to_free_ports()  # again, because the upgrade takes minutes
         self.assert_whole(self.serve(*self.flags))
         self.pay()
 
