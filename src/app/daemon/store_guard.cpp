@@ -80,7 +80,9 @@ Task<Result<void>> StoreGuard::admit(Executor& executor, store::ObjectStore& sto
       admitted = fail(ErrorKind::refused, std::string(advice));
     }
     const bool empty = !admitted && id.empty() && admitted.error().kind == ErrorKind::refused;
-    if (admitted) admitted = co_await ledger::check_format(executor, store);
+    if (admitted)
+      if (const auto format = co_await ledger::check_format(executor, store); !format)
+        admitted = std::unexpected(format.error());
     if (admitted) co_return admitted;
     const bool waits =
         wait_for_store ? empty || store::is_store_outage(admitted.error()) : empty && executor.now() < give_up;

@@ -209,7 +209,8 @@ bool Doctor::check_store_reads() {
   if (!*initialised)
     return report_.add(
         health::failure(Cause::store_not_initialised, flags_.store + " is not initialised for any network"));
-  if (const auto current = run_within(loop(), step_time_max, ledger::check_format(loop(), server.store())); !current) {
+  const auto current = run_within(loop(), step_time_max, ledger::check_format(loop(), server.store()));
+  if (!current) {
     if (!ledger::needs_upgrade(current.error()))
       return failed(current.error(), refusal_means(current.error(), Cause::store_damaged));
     return report_.add(health::failure(Cause::upgrade_unfinished, "it has the format of an earlier release"));
@@ -219,6 +220,9 @@ bool Doctor::check_store_reads() {
     if (const auto seat = run_within(loop(), step_time_max, ledger::key_of_store(server.store(), network)); !seat)
       return failed(seat.error(), refusal_means(seat.error(), Cause::store_foreign));
   }
+  if (*current < ledger::store_format)
+    return report_.add(health::warning(
+        Cause::upgrade_due, fmt::format("it has format {}, so current wallets get no votes from it", *current)));
   return report_.add(health::passed(Check::store, fmt::format("it has format {}", ledger::store_format)));
 }
 

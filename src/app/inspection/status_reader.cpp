@@ -258,8 +258,7 @@ Task<Result<StatusView>> StatusReader::read(Depth depth) {
   StatusView view{.title = health::Redactor().text(access_.title), .seen = {.shards = protocol::shard_count}};
   if (!leak_) leak_ = co_await access_.store->leak();
   view.seen.leak = *leak_;
-  ZEF_CO_TRY(co_await ledger::check_format(access_.loop, store_));
-  view.store_format = ledger::store_format;
+  ZEF_CO_TRY_SET(view.store_format, co_await ledger::check_format(access_.loop, store_));
   ZEF_CO_TRY(co_await read_rollback_risk(view));
   if (network_ != nullptr) ZEF_CO_TRY(co_await network_->follow(store_));
   ZEF_CO_TRY(co_await read_processes(view));

@@ -115,7 +115,7 @@ RequestOrder AccountDriver::approve_alone(Request request, std::optional<Proof> 
   const NetworkId& network = quorum_.network().id;
   std::vector<MemberApproval> approvals;
   for (const crypto::SigningKey& key : membership_->keys)
-    approvals.push_back(approve(network, membership_->group, request, key).value());
+    approvals.push_back(approve(network, membership_->group, hash_of(network, request), key).value());
   return group_order(network, std::move(request), membership_->group, std::move(approvals), std::move(start)).value();
 }
 

@@ -47,7 +47,8 @@ struct Members : ::testing::Test {
   [[nodiscard]] RequestOrder approved(const Request& request) const {
     const NetworkId& id = net.network.id();
     return group_order(id, request, group,
-                       {*approve(id, group, request, test_key(0)), *approve(id, group, request, test_key(1))})
+                       {*approve(id, group, hash_of(id, request), test_key(0)),
+                        *approve(id, group, hash_of(id, request), test_key(1))})
         .value();
   }
   void vote(const RequestOrder& order, const std::vector<std::size_t>& validators) {

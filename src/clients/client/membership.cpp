@@ -41,7 +41,7 @@ Outcome<std::vector<MemberApproval>> approve_once(const NetworkId& network, cons
   if (const auto saved = storage.save_approval(request); !saved) return std::unexpected(as_failure(saved.error()));
   std::vector<MemberApproval> approvals;
   for (const crypto::SigningKey& key : membership.keys)
-    approvals.push_back(approve(network, membership.group, request, key).value());
+    approvals.push_back(approve(network, membership.group, hash_of(network, request), key).value());
   return approvals;
 }
 

@@ -61,7 +61,7 @@ Result<void> read_signers(const codec::Json& object, DraftOrder& order, const Ne
   if (!object.contains("owner")) {
     ZEF_TRY_SET(order.group, group_member(object, "group"));
     ZEF_TRY_ASSIGN(const auto& approvals, approvals_member(object));
-    if (const auto valid = check_approvals(network, order.group, order.request, approvals); !valid)
+    if (const auto valid = check_approvals(network, order.group, hash_of(network, order.request), approvals); !valid)
       return bad_order(valid.error());
     order.add(approvals);
     return {};
@@ -110,7 +110,7 @@ bool DraftOrder::merge(const DraftOrder& other) {
 Group sole_owner(const PublicKey& key) { return {.threshold = 1, .keys = {key}, .salt = 0}; }
 
 MemberApproval approval_of(const DraftOrder& order, const crypto::SigningKey& key, const NetworkId& network) {
-  if (order.is_shared()) return approve(network, order.group, order.request, key).value();
+  if (order.is_shared()) return approve(network, order.group, hash_of(network, order.request), key).value();
   const std::array<Hash, 1> leaves{signing_leaf(network, order.request)};
   return {0, crypto::sign_batch(key, leaves, batch_root_prefix(network)).front().signature};
 }

@@ -11,7 +11,11 @@ namespace {
 
 struct OrderFile : ::testing::Test {
   [[nodiscard]] DraftOrder approved_by(std::uint64_t member) const {
-    return {request, group, {*approve(net.id(), group, request, protocol::testing::test_key(member))}, {}, group};
+    return {request,
+            group,
+            {*approve(net.id(), group, hash_of(net.id(), request), protocol::testing::test_key(member))},
+            {},
+            group};
   }
   // The error for the file of member 0 after this edit.
   [[nodiscard]] std::string refusal(const std::function<void(codec::Json&)>& edit) const {

@@ -39,6 +39,7 @@ struct KindOf {
   FailureKind operator()(const InstanceRefused&) const { return FailureKind::other_pending; }
   FailureKind operator()(const AccountLocked&) const { return FailureKind::other_pending; }
   FailureKind operator()(const TestimonyNeeded&) const { return FailureKind::unavailable; }
+  FailureKind operator()(const Contended&) const { return FailureKind::other_pending; }
 };
 
 }  // namespace

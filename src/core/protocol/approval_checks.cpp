@@ -16,7 +16,7 @@ std::vector<std::size_t> unknown_approvals(const NetworkId& network, RootChecks&
   if (check.result && order.signature != zero_signature()) check.result = refuse(InvalidSignature{});
   std::vector<std::size_t> unknown;
   if (!check.result || mutant("skip_approval_signatures")) return unknown;
-  const Hash root = signing_leaf(network, GroupApproval{order.owner, check.request});  // of a batch of one
+  const Hash root = signing_leaf(network, GroupApproval{order.owner, check.approved});  // of a batch of one
   for (const auto& [member, signature] : order.approved->approvals) {
     const std::size_t index = roots.index_of(cache, {order.approved->group.keys[member], root, signature});
     if (index != RootChecks::known) unknown.push_back(index);

@@ -10,7 +10,7 @@ namespace zef::protocol {
 
 struct ApprovalCheck {
   const RequestOrder* order = nullptr;  // with `approved`
-  Hash request;                         // its request's hash
+  Hash approved;                        // the hash of its request, or of its attempt
   RuleResult<> result{};                // InvalidOwner, InvalidSignature
 };
 

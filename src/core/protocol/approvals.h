@@ -20,7 +20,7 @@ struct Group {
 // What a member signs to approve a request. Its signing domain is "Approval".
 struct GroupApproval {
   PublicKey group;  // the group key
-  Hash request;
+  Hash request;     // the hash of the attempt, or of the request in a fast order
   friend bool operator==(const GroupApproval&, const GroupApproval&) = default;
   static constexpr auto fields = codec::fields<&GroupApproval::group, &GroupApproval::request>;
 };

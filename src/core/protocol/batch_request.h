@@ -22,7 +22,8 @@ struct EncodedBatch {
     return query.front() == index;
   };
   return !query.empty() && query.size() <= bytes_max &&
-         (is(std::in_place_type<SubmitOrder>) || is(std::in_place_type<SubmitProof>) ||
+         (is(std::in_place_type<SubmitOrder>) || is(std::in_place_type<SubmitAttempt>) ||
+          is(std::in_place_type<SubmitRelease>) || is(std::in_place_type<SubmitProof>) ||
           is(std::in_place_type<QueryAccount>) || is(std::in_place_type<AskEpochs>));
 }
 

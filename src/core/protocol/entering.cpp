@@ -62,33 +62,76 @@ Candidate& candidate_for(std::vector<Candidate>& candidates, const RequestOrder&
 
 }  // namespace
 
+Hash ShownStanding::leaf(const NetworkId& network) const {
+  const Standing& standing = signed_standing.standing;
+  return lock ? signing_leaf(network, LockedStanding{standing, *lock}) : signing_leaf(network, standing);
+}
+
+// A proof would be stored and passed on, although a late LockInto needs none.
+bool fits_standing(const Release& lock, const Standing& standing) {
+  const Request& request = lock.request();
+  return request.account == standing.account && request.sequence_number == standing.next &&
+         request.previous == standing.head && request.epoch <= lock.rank().epoch &&
+         lock.rank().epoch <= standing.epoch && !lock.order.order.proof && check_shape(request);
+}
+
 RuleResult<VerifiedStandings> VerifiedStandings::check(const Network& network, RootCaches& caches, const Uid& account,
                                                        const std::vector<SignedStanding>& standings) {
+  std::vector<ShownStanding> shown;
+  shown.reserve(standings.size());
+  for (const SignedStanding& standing : standings) shown.push_back({standing, {}});
+  return check(network, caches, account, shown, {});
+}
+
+RuleResult<VerifiedStandings> VerifiedStandings::check(const Network& network, RootCaches& caches, const Uid& account,
+                                                       std::span<const ShownStanding> standings,
+                                                       const codec::Rare<Release>& highest) {
   VerifiedStandings result;
   result.account_ = account;
   if (standings.empty()) return invalid("the list of standings is empty");
-  result.epoch_ = standings.front().standing.epoch;
+  result.epoch_ = standings.front().signed_standing.standing.epoch;
   const Network* old = network.find(result.epoch_);
   if (old == nullptr || network.newest().epoch <= result.epoch_) return refuse(WrongEpoch{network.newest().epoch});
   unsigned __int128 weight = 0;
   std::optional<ValidatorIndex> before;
   Hash leaf;
   result.all_.reserve(standings.size());
-  for (const SignedStanding& it : standings) {
+  for (const ShownStanding& shown : standings) {
+    const SignedStanding& it = shown.signed_standing;
     if (it.standing.account != account || it.standing.epoch != result.epoch_)
       return invalid("the standings are for different accounts or epochs");
     const ValidatorInfo* validator = old->committee.find(it.validator);
     if (validator == nullptr || validator->weight == 0 || (before && it.validator <= *before))
       return invalid("the standings must be signed by committee members, in ascending order");
     before = it.validator;
-    if (result.all_.empty() || it.standing != result.all_.back().standing) leaf = signing_leaf(old->id, it.standing);
+    if (result.all_.empty() || it.standing != result.all_.back().standing || shown.lock != result.all_.back().lock)
+      leaf = shown.leaf(old->id);
     if (!verify_leaf(old->id, caches.validators, validator->public_key, leaf, it.signature))
       return refuse(InvalidSignature{});
     weight += validator->weight;
-    result.all_.push_back({it.standing, validator->weight});
+    result.all_.push_back({it.standing, shown.lock, validator->weight});
   }
   if (weight < old->committee.quorum()) return invalid("the standings do not form a quorum");
+  if (highest && (highest->order.order.proof || !verify_release(network, caches, *highest)))
+    return invalid("the attached lock is not valid");
+  result.attached_ = highest;
   return result;
+}
+
+RuleResult<const Release*> VerifiedStandings::lock(SequenceNumber next, const Hash& head,
+                                                   const PublicKey& owner) const {
+  std::optional<Rank> named;
+  for (const One& one : all_) {
+    // A member that has executed less names a lock for a number that is used, however high it ranks.
+    if (!one.lock || (one.standing.next != next && !mutant("lagging_lock_counts"))) continue;
+    const bool is_higher = !named || (one.lock->rank() > *named) != mutant("lowest_lock_inherited");
+    if (is_higher) named = one.lock->rank();
+  }
+  if (!named) return nullptr;
+  if (!attached_ || attached_->rank() < *named || attached_->order.order.owner != owner ||
+      !fits_standing(*attached_, {.account = account_, .epoch = epoch_, .next = next, .head = head, .pending = {}}))
+    return invalid("the highest lock that the standings name is not attached");
+  return &*attached_;
 }
 
 SequenceNumber VerifiedStandings::highest() const {

@@ -1,4 +1,4 @@
-// How an account enters the next epoch (docs/reference/epoch-rules.md, E3 to E5). The old committee's members sign
+// How an account enters the next epoch (docs/reference/epoch-rules.md, E3 to E5, P6 and P7). The old committee's members sign
 // standings, from which a validator derives what that committee may have certified. Pure.
 #pragma once
 
@@ -33,6 +33,35 @@ struct SignedStanding {
       codec::fields<&SignedStanding::standing, &SignedStanding::validator, &SignedStanding::signature>;
 };
 
+// What a member with a lock signs instead (P6). `standing.pending` omits what the lock voids.
+struct LockedStanding {
+  Standing standing;
+  RoundVote lock;
+  friend bool operator==(const LockedStanding&, const LockedStanding&) = default;
+  static constexpr auto fields = codec::fields<&LockedStanding::standing, &LockedStanding::lock>;
+};
+template <>
+inline constexpr std::string_view signing_domain<LockedStanding> = "LockedStanding";
+
+// A standing of either kind. With `lock`, the signature covers the LockedStanding.
+struct ShownStanding {
+  SignedStanding signed_standing;
+  std::optional<RoundVote> lock;
+  [[nodiscard]] Hash leaf(const NetworkId& network) const;
+  static constexpr auto fields = codec::fields<&ShownStanding::signed_standing, &ShownStanding::lock>;
+};
+
+// A member's standing, and the lock that it names.
+struct StandingWithLock {
+  SignedStanding signed_standing;
+  Release lock;
+  [[nodiscard]] ShownStanding shown() const { return {signed_standing, lock.certificate.vote}; }
+  static constexpr auto fields = codec::fields<&StandingWithLock::signed_standing, &StandingWithLock::lock>;
+};
+
+// Whether a member may name this lock in its standing. Checks no signature.
+[[nodiscard]] bool fits_standing(const Release& lock, const Standing& standing);
+
 // Standings of one account in one epoch, by a quorum of its committee, with valid signatures.
 class VerifiedStandings {
  public:
@@ -40,6 +69,10 @@ class VerifiedStandings {
   [[nodiscard]] static RuleResult<VerifiedStandings> check(const Network& network, RootCaches& caches,
                                                            const Uid& account,
                                                            const std::vector<SignedStanding>& standings);
+  // The same for standings of both kinds. It also verifies the lock `highest`.
+  [[nodiscard]] static RuleResult<VerifiedStandings> check(const Network& network, RootCaches& caches,
+                                                           const Uid& account, std::span<const ShownStanding> standings,
+                                                           const codec::Rare<Release>& highest);
   [[nodiscard]] const Uid& account() const { return account_; }
   [[nodiscard]] Epoch left() const { return epoch_; }
   [[nodiscard]] SequenceNumber highest() const;  // `next` of those that have executed most
@@ -52,14 +85,20 @@ class VerifiedStandings {
   [[nodiscard]] std::vector<RequestOrder> bound(const Network& network, SequenceNumber next, const Hash& head,
                                                 const PublicKey& owner) const;
 
+  // P7: the highest lock that the standings at the account's `next` name, or null if they name none. Fails with
+  // InvalidCertificate if that lock was not attached, or is not the owner's at this position.
+  [[nodiscard]] RuleResult<const Release*> lock(SequenceNumber next, const Hash& head, const PublicKey& owner) const;
+
  private:
   struct One {
     Standing standing;
+    std::optional<RoundVote> lock;
     std::uint64_t weight = 0;
   };
   Uid account_;
   Epoch epoch_;
   std::vector<One> all_;
+  codec::Rare<Release> attached_;
 };
 
 // E12: what two bounds for the same number both allow. A pair allows any request, also one that it does not list; of two

@@ -46,8 +46,24 @@ bool verify_single_leaf(const NetworkId& network, crypto::RootCache& cache, cons
   return verify_leaf(network, cache, key, leaf, BatchSignature{.signature = signature});
 }
 
-Hash approval_leaf(const NetworkId& network, const PublicKey& group, const Request& request) {
-  return signing_leaf(network, GroupApproval{group, hash_of(network, request)});
+Hash approval_leaf(const NetworkId& network, const PublicKey& group, const Hash& approved) {
+  return signing_leaf(network, GroupApproval{group, approved});
+}
+
+// Gives the order the approvals of the first `threshold` members.
+std::expected<RequestOrder, std::string> with_approvals(const NetworkId& network, RequestOrder order,
+                                                        const Hash& approved, Group group,
+                                                        std::vector<MemberApproval> approvals) {
+  ZEF_TRY(check_group(group));
+  ZEF_TRY(check_approvals(network, group, approved, approvals));
+  if (approvals.size() < group.threshold)
+    return std::unexpected(
+        fmt::format("the order has {} of the {} approvals that it needs", approvals.size(), group.threshold));
+  std::ranges::sort(approvals, {}, &MemberApproval::member);
+  order.owner = group_key(group);
+  order.approved.emplace().approvals.assign(approvals.begin(), approvals.begin() + group.threshold);
+  order.approved->group = std::move(group);
+  return order;
 }
 
 // The group whose description starts with the first of these payments.
@@ -96,16 +112,16 @@ std::optional<std::uint8_t> member_index(const Group& group, const PublicKey& ke
   return static_cast<std::uint8_t>(found - group.keys.begin());
 }
 
-std::optional<MemberApproval> approve(const NetworkId& network, const Group& group, const Request& request,
+std::optional<MemberApproval> approve(const NetworkId& network, const Group& group, const Hash& approved,
                                       const crypto::SigningKey& key) {
   const auto member = member_index(group, key.public_key());
   if (!member) return std::nullopt;
-  return MemberApproval{*member, sign_single_leaf(network, key, approval_leaf(network, group_key(group), request))};
+  return MemberApproval{*member, sign_single_leaf(network, key, approval_leaf(network, group_key(group), approved))};
 }
 
-std::expected<void, std::string> check_approvals(const NetworkId& network, const Group& group, const Request& request,
+std::expected<void, std::string> check_approvals(const NetworkId& network, const Group& group, const Hash& approved,
                                                  std::span<const MemberApproval> approvals) {
-  const Hash leaf = approval_leaf(network, group_key(group), request);
+  const Hash leaf = approval_leaf(network, group_key(group), approved);
   crypto::RootCache cache(1);
   std::bitset<UINT8_MAX + 1> seen;
   for (const auto& [member, signature] : approvals) {
@@ -123,16 +139,17 @@ std::expected<void, std::string> check_approvals(const NetworkId& network, const
 
 std::expected<RequestOrder, std::string> group_order(const NetworkId& network, Request request, Group group,
                                                      std::vector<MemberApproval> approvals, codec::Rare<Proof> start) {
-  ZEF_TRY(check_group(group));
-  ZEF_TRY(check_approvals(network, group, request, approvals));
-  if (approvals.size() < group.threshold)
-    return std::unexpected(
-        fmt::format("the order has {} of the {} approvals that it needs", approvals.size(), group.threshold));
-  std::ranges::sort(approvals, {}, &MemberApproval::member);
-  const PublicKey owner = group_key(group);
-  Approvals approved{.group = std::move(group), .approvals = {}};
-  approved.approvals.assign(approvals.begin(), approvals.begin() + approved.group.threshold);
-  return RequestOrder{std::move(request), owner, zero_signature(), std::move(start), std::move(approved)};
+  const Hash approved = hash_of(network, request);
+  return with_approvals(network, {std::move(request), {}, zero_signature(), std::move(start)}, approved,
+                        std::move(group), std::move(approvals));
+}
+
+std::expected<RoundOrder, std::string> group_order(const NetworkId& network, Request request, const Attempt& attempt,
+                                                   Group group, std::vector<MemberApproval> approvals,
+                                                   codec::Rare<Proof> start) {
+  ZEF_TRY_ASSIGN(auto& order, with_approvals(network, {std::move(request), {}, zero_signature(), std::move(start)},
+                                             hash_of(network, attempt), std::move(group), std::move(approvals)));
+  return RoundOrder{std::move(order), attempt};
 }
 
 RuleResult<> check_approvals_form(const PublicKey& owner, const Approvals& approved) {
@@ -153,7 +170,7 @@ bool is_authorised(const NetworkId& network, crypto::RootCache& cache, const Req
     return verify_leaf(network, cache, order.owner, signing_leaf(network, order.request), order.signature);
   if (!check_approvals_form(order.owner, *order.approved) || order.signature != zero_signature()) return false;
   const Group& group = order.approved->group;
-  const Hash leaf = approval_leaf(network, order.owner, order.request);
+  const Hash leaf = approval_leaf(network, order.owner, hash_of(network, order.request));
   for (const auto& [member, signature] : order.approved->approvals)
     if (!verify_single_leaf(network, cache, group.keys[member], leaf, signature)) return false;
   return check_group(group).has_value();

@@ -26,18 +26,23 @@ namespace zef::protocol {
 
 // ---- approvals and orders (S2)
 
-// Returns nothing if the key is not a member. The caller must save the approval before releasing it (S6).
-[[nodiscard]] std::optional<MemberApproval> approve(const NetworkId& network, const Group& group,
-                                                    const Request& request, const crypto::SigningKey& key);
+// `approved` is the hash of an attempt, or of a fast order's request. Returns nothing if the key is not a member.
+[[nodiscard]] std::optional<MemberApproval> approve(const NetworkId& network, const Group& group, const Hash& approved,
+                                                    const crypto::SigningKey& key);
 // Checks any number of approvals, in any order. Fails on the first that is foreign, repeated or invalid.
 [[nodiscard]] std::expected<void, std::string> check_approvals(const NetworkId& network, const Group& group,
-                                                               const Request& request,
+                                                               const Hash& approved,
                                                                std::span<const MemberApproval> approvals);
-// The order to submit, with the approvals of the first `threshold` members. Fails if check_group() or
+// The fast order to submit, with the approvals of the first `threshold` members. Fails if check_group() or
 // check_approvals() does, or if approvals are missing. `start`: for LockInto, as RequestOrder::proof.
 [[nodiscard]] std::expected<RequestOrder, std::string> group_order(const NetworkId& network, Request request,
                                                                    Group group, std::vector<MemberApproval> approvals,
                                                                    codec::Rare<Proof> start = {});
+// The same for approvals of an attempt at the request.
+[[nodiscard]] std::expected<RoundOrder, std::string> group_order(const NetworkId& network, Request request,
+                                                                 const Attempt& attempt, Group group,
+                                                                 std::vector<MemberApproval> approvals,
+                                                                 codec::Rare<Proof> start = {});
 // Whether `order.owner` authorised the request: by its signature (R3), or by its members' approvals (S2). The attached
 // proof is not checked, nor whether that key owns the account.
 [[nodiscard]] bool is_authorised(const NetworkId& network, crypto::RootCache& cache, const RequestOrder& order);

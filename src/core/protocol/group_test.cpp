@@ -118,11 +118,11 @@ TEST_F(Groups, an_approval_counts_for_one_request_group_and_network) {
   const crypto::SigningKey& key = board.keys[1];
   const Request other_request = testing::Chain(net, 0).peek(Skip{});
   for (const Signature& foreign :
-       {approve(net.id(), board.group, other_request, key)->signature,
-        approve(net.id(), testing::TestGroup(net, 3, 3).group, request, key)->signature,
-        approve(other_net.id(), board.group, request, key)->signature,
-        approve(net.id(), board.group, request, board.keys[2])->signature, net.sign(request, key).signature,
-        board.ask(request.account, request.sequence_number, 1).signature}) {
+       {approve(net.id(), board.group, hash_of(net.id(), other_request), key)->signature,
+        approve(net.id(), testing::TestGroup(net, 3, 3).group, hash_of(net.id(), request), key)->signature,
+        approve(other_net.id(), board.group, hash_of(other_net.id(), request), key)->signature,
+        approve(net.id(), board.group, hash_of(net.id(), request), board.keys[2])->signature,
+        net.sign(request, key).signature, board.ask(request.account, request.sequence_number, 1).signature}) {
     RequestOrder order = board.order(request);
     order.approved->approvals[1].signature = foreign;
     EXPECT_EQ(verdict(order), invalid_signature);
@@ -131,7 +131,8 @@ TEST_F(Groups, an_approval_counts_for_one_request_group_and_network) {
 
 TEST_F(Groups, signatures_and_approvals_never_replace_each_other) {
   const crypto::SigningKey& key = board.keys[0];
-  const BatchSignature approval{.signature = approve(net.id(), board.group, request, key)->signature};
+  const BatchSignature approval{.signature =
+                                    approve(net.id(), board.group, hash_of(net.id(), request), key)->signature};
   EXPECT_EQ(verdict({request, key.public_key(), approval, {}}), invalid_signature) << "for the member's own account";
   EXPECT_EQ(verdict({request, board.owner, net.sign(request, key), {}}), invalid_signature);
   EXPECT_EQ(verdict({request, board.owner, zero_signature(), {}}), invalid_signature) << "approvals stripped";
@@ -190,7 +191,9 @@ TEST_F(Groups, orders_of_one_batch_get_the_results_that_they_get_alone) {
 }
 
 TEST_F(Groups, group_order_takes_the_first_members_and_names_what_is_wrong) {
-  const auto by = [&](std::size_t member) { return *approve(net.id(), board.group, request, board.keys[member]); };
+  const auto by = [&](std::size_t member) {
+    return *approve(net.id(), board.group, hash_of(net.id(), request), board.keys[member]);
+  };
   const auto order_of = [&](std::vector<MemberApproval> approvals) {
     return group_order(net.id(), request, board.group, std::move(approvals));
   };
@@ -199,7 +202,7 @@ TEST_F(Groups, group_order_takes_the_first_members_and_names_what_is_wrong) {
   EXPECT_EQ(order_of({by(2), by(2)}).error(), "the approval of member 2 is listed twice");
   EXPECT_TRUE(order_of({by(0), {3, by(1).signature}}).error().contains("only 3 members"));
   EXPECT_TRUE(order_of({by(0), by(1), {2, by(1).signature}}).error().contains("member 2 is not valid"));
-  EXPECT_FALSE(approve(net.id(), board.group, request, net.account_key(0)).has_value());
+  EXPECT_FALSE(approve(net.id(), board.group, hash_of(net.id(), request), net.account_key(0)).has_value());
 }
 
 TEST_F(Groups, a_query_for_the_pending_order_is_bound_to_its_member_and_number) {

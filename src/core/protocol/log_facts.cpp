@@ -27,6 +27,12 @@ struct Facts {
     return true;
   }
 
+  bool add_attempt(const RoundOrder& order) {
+    add_request(order.order.request);
+    found.emplace_back("round", std::uint64_t{order.attempt.round.value()});
+    return true;
+  }
+
   // The last request that it proves.
   bool add_proof(const Proof& proof) {
     const Value& value = proof.certificate.value;
@@ -42,6 +48,8 @@ struct Facts {
   }
 
   bool operator()(const SubmitOrder& query) { return add_request(query.order.request); }
+  bool operator()(const SubmitAttempt& query) { return add_attempt(query.order); }
+  bool operator()(const SubmitRelease& query) { return add_attempt(query.release.order); }
   bool operator()(const OneOf<SubmitProof, SubmitTestified> auto& query) { return add_proof(query.proof); }
   bool operator()(const OneOf<SubmitProposal, EndInstance> auto& query) {
     return about("instance", query.proposal.instance);
@@ -50,8 +58,9 @@ struct Facts {
       const OneOf<SubmitInstanceCertificate, AskTimeout, QueryInstance, QueryTimeout, ShowLocks> auto& query) {
     return about("instance", query.instance);
   }
-  template <
-      OneOf<QueryAccount, QueryExecuted, QueryReceived, AwaitReceived, AskStanding, ShowStandings, AskTestimony> T>
+  template <OneOf<QueryAccount, QueryExecuted, QueryReceived, AwaitReceived, AskStanding, ShowStandings,
+                  ShowLockedStandings, AskTestimony>
+                T>
   bool operator()(const T& query) {
     return about("account", query.account);
   }
@@ -87,6 +96,9 @@ LogFacts facts_of_answer(const NetworkId& network, const Answer& answer) {
     if (const auto* lock = std::get_if<PreCommit>(&value)) facts.add("instance", lock->proposal.instance);
     if (const auto* commit = std::get_if<Commit>(&value)) facts.add("instance", commit->proposal.instance);
     if (const auto* timeout = std::get_if<Timeout>(&value)) facts.add("instance", timeout->instance);
+  } else if (const auto* round = std::get_if<SignedRoundVote>(&answer)) {
+    facts.found.emplace_back("request", log_id(round->vote.attempt.request));
+    facts.found.emplace_back("round", std::uint64_t{round->vote.attempt.round.value()});
   } else if (const auto* executed = std::get_if<SignedAccountState>(&answer)) {
     const AccountState& state = executed->state;
     facts.add("account", state.account);

@@ -1,5 +1,5 @@
 // The queries that clients send to validators, and the responses. docs/reference/protocol.md specifies them in section
-// 8, and defines the rules R, C, L and S and the invariants I. Rules E are in docs/reference/epoch-rules.md. Any query
+// 8, and defines the rules R, P, C, L and S and the invariants I. Rules E are in docs/reference/epoch-rules.md. Any query
 // may get Refused instead of the response named here.
 //
 // A frame (net/rpc.h) holds a u64 request id and BCS(Query). The response has the same id and BCS(Answer). The order of
@@ -15,7 +15,7 @@ namespace zef::protocol {
 
 // ---- Queries
 
-// Asks for a vote on a signed request (rules R). The response is Voted.
+// Asks for a vote on a *fast order*, whose signature covers the request itself (rules R, P5). The response is Voted.
 struct SubmitOrder {
   RequestOrder order;
   static constexpr auto fields = codec::fields<&SubmitOrder::order>;
@@ -53,6 +53,20 @@ struct QueryNetwork {
 // Reads the validator's Totals, summed over all its workers.
 struct QueryTotals {
   static constexpr auto fields = codec::fields<>;
+};
+
+// ---- Queries of an account's rounds (rules P)
+
+// Asks for a Prepare vote (P3). The response is a SignedRoundVote.
+struct SubmitAttempt {
+  RoundOrder order;
+  codec::Rare<RoundCertificate> carried;  // an earlier certificate for the same request, which overrides lower locks
+  static constexpr auto fields = codec::fields<&SubmitAttempt::order, &SubmitAttempt::carried>;
+};
+// Has the validator take a lock (P4). The response is Voted if earns_final_vote(), and otherwise a SignedRoundVote.
+struct SubmitRelease {
+  Release release;
+  static constexpr auto fields = codec::fields<&SubmitRelease::release>;
 };
 
 // ---- Queries to an instance (rules L). `start` proves the request that started the instance, for a validator that
@@ -128,7 +142,7 @@ struct ShowEpochs {
   static constexpr auto fields = codec::fields<&ShowEpochs::decisions>;
 };
 // Asks for the account's standing: its signed status at the end of `epoch`. The validator then gives the account no new
-// vote in that epoch (E3). The response is a SignedStanding.
+// vote in that epoch (E3). The response is a SignedStanding or a StandingWithLock.
 struct AskStanding {
   Uid account;
   Epoch epoch;
@@ -142,6 +156,14 @@ struct ShowStandings {
   codec::Bounded<SignedStanding, 1, committee_size_max> standings;
   static constexpr auto fields = codec::fields<&ShowStandings::account, &ShowStandings::standings>;
 };
+// Works like ShowStandings, for standings of which some name a lock (P7).
+struct ShowLockedStandings {
+  Uid account;
+  codec::Bounded<ShownStanding, 1, committee_size_max> standings;
+  codec::Rare<Release> highest;  // the highest lock among the standings with the highest `next`
+  static constexpr auto fields =
+      codec::fields<&ShowLockedStandings::account, &ShowLockedStandings::standings, &ShowLockedStandings::highest>;
+};
 // Lists the open accounts of a shard that are still in an epoch before `epoch`. The response is Behind.
 struct QueryBehind {
   ShardId shard;
@@ -149,7 +171,7 @@ struct QueryBehind {
   std::optional<Uid> after;  // the last account of the previous page
   static constexpr auto fields = codec::fields<&QueryBehind::shard, &QueryBehind::epoch, &QueryBehind::after>;
 };
-// Lists the accounts of a shard that have a bound (E5) or a disclosed transfer (E12) in `epoch`. A bound is the set of
+// Lists the accounts of a shard that have a bound (E5) or an inherited lock (P7) in `epoch`. A bound is the set of
 // requests that the previous committee may have certified. The response is Behind.
 struct QueryBound {
   ShardId shard;
@@ -193,7 +215,7 @@ struct QueryOwned {
 };
 
 // The owner, or a member of a shared account, asks for the order that the validator voted for or is bound to (S4). The
-// response is a PendingOrder.
+// response is a PendingLock if the validator has a lock, and otherwise a PendingOrder.
 struct AskPending {
   Asking asking;
   std::uint8_t member = 0;
@@ -259,11 +281,11 @@ struct QueryHistories {
   static constexpr auto fields = codec::fields<&QueryHistories::shard, &QueryHistories::accounts>;
 };
 
-using Query =
-    std::variant<SubmitOrder, SubmitProof, QueryAccount, QueryExecuted, QueryReceived, QueryNetwork, QueryTotals,
-                 SubmitProposal, SubmitInstanceCertificate, AskTimeout, QueryInstance, ShowLocks, AskEpochs, ShowEpochs,
-                 AskStanding, ShowStandings, QueryBehind, EndInstance, AskTestimony, SubmitTestified, QueryBound,
-                 QueryOwned, AskPending, QueryTimeout, AwaitReceived, QueryBatch, QueryListing, QueryHistories>;
+using Query = std::variant<SubmitOrder, SubmitProof, QueryAccount, QueryExecuted, QueryReceived, QueryNetwork,
+                           QueryTotals, SubmitProposal, SubmitInstanceCertificate, AskTimeout, QueryInstance, ShowLocks,
+                           AskEpochs, ShowEpochs, AskStanding, ShowStandings, QueryBehind, EndInstance, AskTestimony,
+                           SubmitTestified, QueryBound, QueryOwned, AskPending, QueryTimeout, AwaitReceived, QueryBatch,
+                           QueryListing, QueryHistories, SubmitAttempt, SubmitRelease, ShowLockedStandings>;
 
 // The queries that can change an instance, and accessors for their common fields.
 using InstanceMessage = std::variant<SubmitProposal, SubmitInstanceCertificate, AskTimeout, ShowLocks, EndInstance>;
@@ -275,6 +297,14 @@ using InstanceMessage = std::variant<SubmitProposal, SubmitInstanceCertificate, 
 struct Voted {
   Vote vote;
   static constexpr auto fields = codec::fields<&Voted::vote>;
+};
+
+struct SignedRoundVote {
+  RoundVote vote;
+  ValidatorIndex validator;
+  BatchSignature signature;  // by the validator, over `vote`
+  static constexpr auto fields =
+      codec::fields<&SignedRoundVote::vote, &SignedRoundVote::validator, &SignedRoundVote::signature>;
 };
 
 // An account's state at one validator.
@@ -389,6 +419,11 @@ struct PendingOrder {
   static constexpr auto fields = codec::fields<&PendingOrder::order>;
 };
 
+struct PendingLock {
+  Release lock;  // The client must verify it.
+  static constexpr auto fields = codec::fields<&PendingLock::lock>;
+};
+
 struct LastTimeout {
   Certificate certificate;
   static constexpr auto fields = codec::fields<&LastTimeout::certificate>;
@@ -410,9 +445,10 @@ struct Histories {
   static constexpr auto fields = codec::fields<&Histories::proofs>;
 };
 
-using Answer = std::variant<Refused, Voted, SignedAccountState, ExecutedPage, ReceivedPage, NetworkInfo, Totals,
-                            InstanceState, KnownEpochs, SignedStanding, Behind, SignedTestimony, OwnedPages,
-                            PendingOrder, LastTimeout, BatchAnswers, ListingPage, Histories>;
+using Answer =
+    std::variant<Refused, Voted, SignedAccountState, ExecutedPage, ReceivedPage, NetworkInfo, Totals, InstanceState,
+                 KnownEpochs, SignedStanding, Behind, SignedTestimony, OwnedPages, PendingOrder, LastTimeout,
+                 BatchAnswers, ListingPage, Histories, SignedRoundVote, StandingWithLock, PendingLock>;
 
 // These functions convert between the batched and the plain variants. An Answer that no batch may contain becomes a
 // refusal.

@@ -179,6 +179,12 @@ TEST_F(PageTest, writes_every_type_as_it_is_on_the_wire) {
   expect(definition_of<Vote>());
   expect(definition_of<Certificate>());
   expect(definition_of<Proof>());
+  expect(definition_of<Attempt>());
+  expect(definition_of<RoundOrder>());
+  expect(definition_of<RoundCertificate>());
+  expect(definition_of<Release>());
+  expect(definition_of<LockedStanding>());
+  expect(definition_of<ShownStanding>());
   expect(definition_of<Proposal>());
   expect("Decision = " + alternatives_of(type<Decision>));
   expect(definition_of<AskedTimeout>());
@@ -284,9 +290,9 @@ TEST_F(PageTest, goes_through_a_group_order_as_the_program_makes_it) {
   const GroupApproval approval{group_key(group), hash_of(network, request)};
   expect_listing("approval", signed_message(network, approval));
   expect_listing("approval-leaf", signing_leaf(network, approval).view());
-  const auto order = group_order(
-      network, request, group,
-      {approve(network, group, request, key_of(4)).value(), approve(network, group, request, key_of(6)).value()});
+  const auto order = group_order(network, request, group,
+                                 {approve(network, group, hash_of(network, request), key_of(4)).value(),
+                                  approve(network, group, hash_of(network, request), key_of(6)).value()});
   expect_listing("group-order", codec::encode(order.value()));
 
   const Asking asking{request.account, request.sequence_number};

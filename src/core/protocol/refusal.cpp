@@ -42,6 +42,10 @@ struct Describe {
     return fmt::format("another request is pending at operation {} of account {}: complete the pending request first",
                        r.pending.sequence_number.value(), r.pending.account.text());
   }
+  std::string operator()(const Contended& r) const {
+    return fmt::format("another order competes for this sequence number in round {}: retry in a later round",
+                       r.round.value());
+  }
   std::string operator()(const InsufficientFunds& r) const {
     return fmt::format("the account holds {}, but the operation needs {} including its fee: fund the account first",
                        codec::to_decimal(r.balance), codec::to_decimal(r.needed));

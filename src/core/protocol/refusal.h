@@ -2,7 +2,7 @@
 // rules in docs/reference/protocol.md and epoch-rules.md. The order of the alternatives is part of the wire format.
 #pragma once
 
-#include "protocol/certificate.h"
+#include "protocol/attempts.h"
 
 namespace zef::protocol {
 
@@ -128,11 +128,21 @@ struct TestimonyNeeded {
   static constexpr auto fields = codec::fields<&TestimonyNeeded::from>;
 };
 
+// P3, P4: another attempt has this round or a later one, or the validator is committed to another request. In response
+// to AskStanding, `lock` holds the account as in AccountLocked (P6).
+struct Contended {
+  Round round;  // the validator's
+  codec::Rare<Release> lock;
+  codec::Bounded<RequestOrder, 0, 2> orders;  // the fast vote or the bound, unless the lock voids it
+  friend bool operator==(const Contended&, const Contended&) = default;
+  static constexpr auto fields = codec::fields<&Contended::round, &Contended::lock, &Contended::orders>;
+};
+
 using Refusal =
     std::variant<Malformed, WrongEpoch, InactiveAccount, AccountClosed, InvalidOwner, InvalidSignature,
                  UnexpectedSequenceNumber, UnexpectedPrevious, PreviousRequestPending, InsufficientFunds,
                  InvalidOperation, InvalidCertificate, MissingOperations, ConflictingCertificate, NotSupportedYet,
-                 NotFound, Overloaded, Unavailable, Moved, InstanceRefused, AccountLocked, TestimonyNeeded>;
+                 NotFound, Overloaded, Unavailable, Moved, InstanceRefused, AccountLocked, TestimonyNeeded, Contended>;
 
 // Returns one human-readable sentence with the cause and the remedy.
 [[nodiscard]] std::string describe(const Refusal& refusal);

@@ -101,7 +101,6 @@ RuleResult<> check_operation(const Network& known, const AccountFacts& account, 
 }
 
 RuleResult<> check_apart_from_funds(const Network& known, const Request& request) {
-  constexpr Balance covers_any_request = Balance{1} << 96;
   return check_operation(known, {.balance = covers_any_request}, request);
 }
 

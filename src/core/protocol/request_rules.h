@@ -16,6 +16,8 @@ struct AccountFacts {
   Hash head;
 };
 
+inline constexpr Balance covers_any_request = Balance{1} << 96;
+
 [[nodiscard]] RuleResult<> check_shape(const Request& request);  // R1, but for its epoch
 [[nodiscard]] RuleResult<> check_owner(const AccountFacts& account, const RequestOrder& order);  // R3, the key only
 [[nodiscard]] RuleResult<> check_position(const AccountFacts& account, const Request& request);  // R4

@@ -22,14 +22,23 @@
 namespace zef::protocol {
 namespace {
 
+// The votes of either kind of certificate, and the epoch whose committee has cast them.
+struct Signatures {
+  Signatures(const Certificate& certificate) : votes(&certificate.votes), epoch(epoch_of(certificate.value)) {}
+  Signatures(const RoundCertificate& certificate) : votes(&certificate.votes), epoch(certificate.vote.epoch) {}
+  const decltype(Certificate::votes)* votes;
+  Epoch epoch;
+};
+
 // C1: distinct known signers and a quorum of weight.
-RuleResult<> check_quorum(const Network& network, const Certificate& certificate) {
-  const Network* of = network.find(epoch_of(certificate.value));
+RuleResult<> check_quorum(const Network& network, const Signatures& signatures) {
+  if (!signatures.votes->in_bounds()) return invalid("too many votes");
+  const Network* of = network.find(signatures.epoch);
   if (of == nullptr) return refuse(WrongEpoch{network.newest().epoch});
   const Committee& committee = of->committee;
   unsigned __int128 weight = 0;
   std::optional<ValidatorIndex> before;
-  for (const auto& [index, signature] : certificate.votes) {
+  for (const auto& [index, signature] : *signatures.votes) {
     if (before && index == *before && !mutant("repeated_signer"))
       return invalid(fmt::format("validator {} signed twice", index.value()));
     if (before && index < *before) return invalid("the signers are not in ascending order");
@@ -82,6 +91,15 @@ struct QueuedOrder : Pending {
   TickHashes::Index hash = 0;
   TickHashes::Index vote_leaf = 0;
 };
+struct QueuedAttempt : Pending {
+  SubmitAttempt attempt;
+  TickHashes::Index hash = 0;
+};
+struct QueuedRelease : Pending {
+  Release release;
+  TickHashes::Index hash = 0;
+  TickHashes::Index vote_leaf = 0;
+};
 struct PendingProof : Pending {
   std::shared_ptr<const Proof> held;
 };
@@ -104,8 +122,13 @@ crypto::KeyTables make_key_tables(const Committee& committee, std::size_t busy_k
 
 struct VerificationBatch::State {
   struct WantedCertificate {
-    const Certificate* certificate;
+    Signatures signatures;
     TickHashes::Index leaf;
+  };
+  struct GroupOrder {
+    Pending* pending;
+    const RequestOrder* order;
+    std::variant<TickHashes::Index, Hash> approved;  // the hash of its request, or of its attempt
   };
   struct Vote {
     std::size_t root;  // index in the root checks
@@ -123,10 +146,40 @@ struct VerificationBatch::State {
     pending.hash = hashes.add_request_hash();
     pending.vote_leaf = hashes.add_vote_leaf();
     if (order.approved) [[unlikely]]
-      group_orders.push_back(&pending);
+      group_orders.push_back({&pending, &order, pending.hash});
     else
       signed_by(pending, order.owner, order.signature, hashes.add_request_leaf());
     if (order.proof && pending.proof_too) want(pending, *order.proof);
+  }
+  void read(QueuedAttempt& pending) {
+    const auto& [order, carried] = pending.attempt;
+    hashes.set(order.order.request);
+    pending.hash = hashes.add_request_hash();
+    want_round_order(pending, order);
+    if (!carried || pending.problem) return;
+    if (carried->vote.attempt.request != order.attempt.request && !mutant("any_certificate_unlocks"))
+      return pending.fail(InvalidCertificate{"the carried certificate is for another request"});
+    want(pending, *carried);
+  }
+  void read(QueuedRelease& pending) {
+    const auto& [order, secret, certificate] = pending.release;
+    hashes.set(order.order.request);
+    pending.hash = hashes.add_request_hash();
+    pending.vote_leaf = hashes.add_vote_leaf();
+    if (commitment_to(secret) != order.attempt.commitment && !mutant("no_secret"))
+      return pending.fail(InvalidSignature{});
+    if (certificate.vote.attempt != order.attempt && !mutant("release_of_other_attempt"))
+      return pending.fail(InvalidCertificate{"the certificate is for another attempt"});
+    want_round_order(pending, order);
+    if (!pending.problem) want(pending, certificate);
+  }
+  void want_round_order(Pending& pending, const RoundOrder& round_order) {
+    const auto& [order, attempt] = round_order;
+    if (order.approved) [[unlikely]]
+      group_orders.push_back({&pending, &order, hash_of(network.id, attempt)});
+    else
+      signed_by(pending, order.owner, order.signature, hashes.add_leaf(attempt));
+    if (order.proof) want(pending, *order.proof);
   }
   void read(PendingProof& pending) { want(pending, *pending.held); }
   void read(PendingMessage& pending) {
@@ -162,16 +215,18 @@ struct VerificationBatch::State {
   void want(Pending& pending, const Certificate& certificate) {
     if (signed_by_quorum(pending, certificate)) add(pending, certificate, hashes.add_leaf(certificate.value));
   }
+  void want(Pending& pending, const RoundCertificate& certificate) {
+    if (signed_by_quorum(pending, certificate)) add(pending, certificate, hashes.add_leaf(certificate.vote));
+  }
   // Before anything is hashed.
-  bool signed_by_quorum(Pending& pending, const Certificate& certificate) {
-    RuleResult<> ok = invalid("too many votes");
-    if (certificate.votes.in_bounds()) ok = check_quorum(network, certificate);
+  bool signed_by_quorum(Pending& pending, const Signatures& signatures) {
+    RuleResult<> ok = check_quorum(network, signatures);
     if (!ok) pending.fail(std::move(ok.error()));
     return ok.has_value();
   }
-  void add(Pending& pending, const Certificate& certificate, TickHashes::Index leaf) {
+  void add(Pending& pending, const Signatures& signatures, TickHashes::Index leaf) {
     if (pending.certificates.count++ == 0) pending.certificates.first = certificates.size();
-    certificates.push_back({&certificate, leaf});
+    certificates.push_back({signatures, leaf});
   }
 
   // Messages to instances: the signature and the certificates that each kind carries.
@@ -216,10 +271,13 @@ struct VerificationBatch::State {
   // S2. An order that fails is done, so its proof costs nothing.
   void verify_approvals() {
     std::vector<ApprovalCheck> checks;
-    for (const QueuedOrder* pending : group_orders) checks.push_back({&pending->order, hashes[pending->hash]});
+    for (const auto& [pending, order, approved] : group_orders) {
+      const auto* index = std::get_if<TickHashes::Index>(&approved);
+      checks.push_back({order, index != nullptr ? hashes[*index] : std::get<Hash>(approved)});
+    }
     run_approval_checks(network.id, roots, caches.clients, checks);
     for (std::size_t i = 0; i < checks.size(); ++i)
-      if (!checks[i].result) group_orders[i]->fail(std::move(checks[i].result.error()));
+      if (!checks[i].result) group_orders[i].pending->fail(std::move(checks[i].result.error()));
     group_orders.clear();
   }
 
@@ -231,7 +289,7 @@ struct VerificationBatch::State {
         return pending.fail(std::move(ok.error()));
     }
     for (const WantedCertificate& wanted : pending.certificates.of(certificates))
-      for (const auto& [index, signature] : wanted.certificate->votes)
+      for (const auto& [index, signature] : *wanted.signatures.votes)
         climbs.push_back({hashes[wanted.leaf], &signature});
   }
 
@@ -246,7 +304,7 @@ struct VerificationBatch::State {
     if (pending.problem) return;
     const std::size_t begin = next;
     for (const WantedCertificate& wanted : pending.certificates.of(certificates)) {
-      for (const auto& [index, signature] : wanted.certificate->votes)
+      for (const auto& [index, signature] : *wanted.signatures.votes)
         if (!reached[next++] && !pending.problem)
           pending.fail(
               InvalidCertificate{fmt::format("the batch signature of validator {} is malformed", index.value())});
@@ -255,8 +313,8 @@ struct VerificationBatch::State {
     next = begin;
     pending.votes.first = votes.size();
     for (const WantedCertificate& wanted : pending.certificates.of(certificates)) {
-      const Committee& committee = network.find(epoch_of(wanted.certificate->value))->committee;
-      for (const auto& [index, signature] : wanted.certificate->votes)
+      const Committee& committee = network.find(wanted.signatures.epoch)->committee;
+      for (const auto& [index, signature] : *wanted.signatures.votes)
         votes.push_back({roots.index_of(caches.validators, {.key = committee.find(index)->public_key,
                                                             .root = *reached[next++],
                                                             .signature = signature.signature}),
@@ -308,9 +366,18 @@ struct VerificationBatch::State {
     return {};
   }
 
+  // P1: the signature covers the request only through its hash.
+  RuleResult<> verdict(const Pending& pending, const RoundOrder& order, TickHashes::Index hash) const {
+    ZEF_TRY(verdict(pending));
+    if (hashes[hash] != order.attempt.request && !mutant("attempt_of_other_request")) return refuse(InvalidSignature{});
+    return {};
+  }
+
   template <class Each>
   void for_all(Each each) {
     for (QueuedOrder& order : orders) each(order);
+    for (QueuedAttempt& attempt : attempts) each(attempt);
+    for (QueuedRelease& release : releases) each(release);
     for (PendingProof& proof : proofs) each(proof);
     for (PendingMessage& message : messages) each(message);
   }
@@ -344,7 +411,9 @@ struct VerificationBatch::State {
   TickHashes hashes;
   RootChecks roots;
   std::vector<QueuedOrder> orders;
-  std::vector<QueuedOrder*> group_orders;  // of `orders`, during run()
+  std::vector<QueuedAttempt> attempts;
+  std::vector<QueuedRelease> releases;
+  std::vector<GroupOrder> group_orders;  // of those three lists, during run()
   std::vector<PendingProof> proofs;
   std::vector<PendingMessage> messages;
   std::unordered_map<Uid, std::size_t> newest_proofs;  // of those that were added shared: by account
@@ -366,6 +435,18 @@ std::size_t VerificationBatch::add(RequestOrder order, bool proof_too) {
   added.order = std::move(order);
   added.proof_too = proof_too;
   return state_->orders.size() - 1;
+}
+
+std::size_t VerificationBatch::add(SubmitAttempt attempt) {
+  ZEF_CHECK(!state_->ran);
+  state_->attempts.emplace_back().attempt = std::move(attempt);
+  return state_->attempts.size() - 1;
+}
+
+std::size_t VerificationBatch::add(Release release) {
+  ZEF_CHECK(!state_->ran);
+  state_->releases.emplace_back().release = std::move(release);
+  return state_->releases.size() - 1;
 }
 
 std::size_t VerificationBatch::add(Proof proof) {
@@ -404,6 +485,8 @@ void VerificationBatch::clear() {
   state_->hashes.clear();
   state_->roots.clear();
   empty_for_reuse(state_->orders);
+  empty_for_reuse(state_->attempts);
+  empty_for_reuse(state_->releases);
   empty_for_reuse(state_->proofs);
   empty_for_reuse(state_->messages);
   state_->newest_proofs.clear();
@@ -427,6 +510,21 @@ RuleResult<VerifiedOrder> VerificationBatch::take_order(std::size_t index) {
                        std::move(start));
 }
 
+RuleResult<VerifiedAttempt> VerificationBatch::take_attempt(std::size_t index) {
+  ZEF_CHECK(state_->ran);
+  QueuedAttempt& pending = State::take(state_->attempts, index);
+  auto& [order, carried] = pending.attempt;
+  ZEF_TRY(state_->verdict(pending, order, pending.hash));
+  return VerifiedAttempt(std::move(order), carried ? std::optional(carried->vote) : std::nullopt);
+}
+
+RuleResult<VerifiedRelease> VerificationBatch::take_release(std::size_t index) {
+  ZEF_CHECK(state_->ran);
+  QueuedRelease& pending = State::take(state_->releases, index);
+  ZEF_TRY(state_->verdict(pending, pending.release.order, pending.hash));
+  return VerifiedRelease(std::move(pending.release), state_->hashes[pending.vote_leaf]);
+}
+
 RuleResult<VerifiedProof> VerificationBatch::take_proof(std::size_t index) {
   ZEF_CHECK(state_->ran);
   PendingProof& pending = State::take(state_->proofs, index);
@@ -444,13 +542,20 @@ RuleResult<VerifiedInstanceMessage> VerificationBatch::take_instance_message(std
 }
 
 bool verify_certificate(const Network& network, RootCaches& caches, const Certificate& certificate) {
-  if (!certificate.votes.in_bounds() || !check_quorum(network, certificate)) return false;
+  if (!check_quorum(network, certificate)) return false;
   const Committee& committee = network.find(epoch_of(certificate.value))->committee;
   const Hash leaf = signing_leaf(network.id, certificate.value);
   return std::ranges::all_of(certificate.votes, [&](const auto& vote) {
     const ValidatorInfo* validator = committee.find(vote.first);
     return verify_leaf(network.id, caches.validators, validator->public_key, leaf, vote.second);
   });
+}
+
+bool verify_release(const Network& network, RootCaches& caches, Release release) {
+  VerificationBatch batch(network, caches);
+  const std::size_t index = batch.add(std::move(release));
+  batch.run();
+  return batch.take_release(index).has_value();
 }
 
 bool verify_vote(const Network& network, RootCaches& caches, const Vote& vote) {

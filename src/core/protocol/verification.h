@@ -64,6 +64,36 @@ class VerifiedOrder {
   std::optional<Request> start_;
 };
 
+// An attempt that the key `order().order.owner` has authorised, for the request that it comes with (P1). Its carried
+// certificate is valid and for that request, and so is the proof of a LockInto's start.
+class VerifiedAttempt {
+ public:
+  [[nodiscard]] const RoundOrder& order() const { return order_; }
+  [[nodiscard]] const std::optional<RoundVote>& carried() const { return carried_; }
+
+ private:
+  friend class VerificationBatch;
+  VerifiedAttempt(RoundOrder order, const std::optional<RoundVote>& carried)
+      : order_(std::move(order)), carried_(carried) {}
+  RoundOrder order_;
+  std::optional<RoundVote> carried_;
+};
+
+// A release whose order is valid as in VerifiedAttempt, and whose secret and certificate are those of its attempt (P4).
+class VerifiedRelease {
+ public:
+  [[nodiscard]] const std::shared_ptr<const Release>& release() const { return release_; }
+  // Returns the Merkle leaf of the final vote in the request's own epoch.
+  [[nodiscard]] const Hash& vote_leaf() const { return vote_leaf_; }
+
+ private:
+  friend class VerificationBatch;
+  VerifiedRelease(Release release, const Hash& vote_leaf)
+      : release_(std::make_shared<const Release>(std::move(release))), vote_leaf_(vote_leaf) {}
+  std::shared_ptr<const Release> release_;  // shared with the account's lock
+  Hash vote_leaf_;
+};
+
 // A proof whose hash chain and certificates are valid (C1), so every request that it vouches for is certified.
 class VerifiedProof {
  public:
@@ -141,6 +171,8 @@ class VerificationBatch {
   // carries is verified only if `proof_too` is set and the order's own signature is valid, because it is the costlier
   // check.
   std::size_t add(RequestOrder order, bool proof_too = true);
+  std::size_t add(SubmitAttempt attempt);
+  std::size_t add(Release release);
   std::size_t add(Proof proof);
   // A proof may arrive once for each shard that it credits. Equal proofs may share an index, which is then taken once
   // for each add().
@@ -155,11 +187,13 @@ class VerificationBatch {
   void clear();
 
   // After run(), each of these returns the result of a message, once for each time that it was added. They fail with:
-  // - InvalidSignature if the sender's signature is not valid;
+  // - InvalidSignature if the sender's signature is not valid, or its attempt names another request or secret;
   // - InvalidCertificate if a certificate or proof is not valid;
   // - WrongEpoch if a certificate's epoch is unknown;
   // - InvalidOwner if a group is invalid or does not hash to the order's owner.
   [[nodiscard]] RuleResult<VerifiedOrder> take_order(std::size_t index);
+  [[nodiscard]] RuleResult<VerifiedAttempt> take_attempt(std::size_t index);
+  [[nodiscard]] RuleResult<VerifiedRelease> take_release(std::size_t index);
   [[nodiscard]] RuleResult<VerifiedProof> take_proof(std::size_t index);
   [[nodiscard]] RuleResult<VerifiedInstanceMessage> take_instance_message(std::size_t index);
 
@@ -176,6 +210,8 @@ class VerificationBatch {
 // Returns whether a quorum of the value's epoch, which must be known, has validly signed the certificate. Clients use
 // it for Lock, PreCommit, Commit and Timeout values, whose content it does not check.
 [[nodiscard]] bool verify_certificate(const Network& network, RootCaches& caches, const Certificate& certificate);
+// Returns whether the release passes VerificationBatch::take_release(). Whose account it concerns is not checked.
+[[nodiscard]] bool verify_release(const Network& network, RootCaches& caches, Release release);
 // Returns whether a single vote is validly signed by the validator that it names, who must have weight in its epoch.
 [[nodiscard]] bool verify_vote(const Network& network, RootCaches& caches, const Vote& vote);
 // Returns whether `key` has signed `value`, such as an AccountState, as part of a batch.

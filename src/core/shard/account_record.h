@@ -27,7 +27,7 @@ struct ReceivedSet {
   static ReceivedSet decode(codec::Reader& reader);
 };
 
-// The one request that this validator voted on at `next`. After a replay the vote is unsigned again.
+// The fast order that this validator voted for at `next` (P5). After a replay the vote is unsigned again.
 struct Pending {
   Request request;
   Hash hash;
@@ -62,11 +62,28 @@ struct EpochEntry {
   static constexpr auto fields = codec::fields<&EpochEntry::at, &EpochEntry::bound, &EpochEntry::named>;
 };
 
+// An account's rounds at `next` (P2). An execution ends them, and a new epoch restarts them.
+struct Rounds {
+  using Lock = std::optional<codec::Shared<Release>>;
+  std::optional<Attempt> prepared;  // in this validator's round; empty in round 0, until an attempt arrives
+  std::uint32_t entered = 0;        // the number of rounds entered
+  std::uint64_t entered_ms = 0;     // the Unix time at which the last one was entered
+  Lock lock;                        // of the account's epoch
+  Lock inherited;                   // of an earlier epoch; it stays on record beside `lock` (P7)
+
+  [[nodiscard]] Round round() const { return prepared ? prepared->round : Round(0); }
+  [[nodiscard]] const Release* highest_lock() const { return lock ? &**lock : inherited ? &**inherited : nullptr; }
+  // Whether an account with this UID, owner and position can have reached this state.
+  [[nodiscard]] bool is_possible(const Uid& uid, const AccountFacts& account, Epoch epoch) const;
+  static constexpr auto fields =
+      codec::fields<&Rounds::prepared, &Rounds::entered, &Rounds::entered_ms, &Rounds::lock, &Rounds::inherited>;
+};
+
 // The links of the owner index (shard/account_table.h): three pointers.
 using OwnerLinks = boost::intrusive::set_base_hook<boost::intrusive::link_mode<boost::intrusive::normal_link>,
                                                    boost::intrusive::optimize_size<true>>;
 
-// An account's record: 224 bytes, as there may be millions that do nothing.
+// An account's record: 232 bytes, as there may be millions that do nothing.
 //   no owner, not closed   credited before it was opened (C4)
 //   owner                  active
 //   closed                 tombstone: keeps next and head, has neither owner nor balance, and is never removed
@@ -85,6 +102,7 @@ struct AccountRecord : OwnerLinks {
   Hash head;
   ReceivedSet received;
   std::unique_ptr<Pending> pending;
+  std::unique_ptr<Rounds> rounds;
   std::unique_ptr<EpochEntry> epoch_entry;
   std::vector<Fingerprint> executed;  // of the newest requests; the last one is that before `next`
 
@@ -111,6 +129,14 @@ struct AccountRecord : OwnerLinks {
     return epoch_entry && epoch_entry->at == next ? std::span<const RequestOrder>(epoch_entry->bound)
                                                   : std::span<const RequestOrder>();
   }
+  [[nodiscard]] const Release* highest_lock() const { return rounds ? rounds->highest_lock() : nullptr; }
+  [[nodiscard]] const Release* inherited_lock() const {
+    return rounds && rounds->inherited ? &**rounds->inherited : nullptr;
+  }
+  // P2: the bound, unless a lock outranks it.
+  [[nodiscard]] std::span<const RequestOrder> bound_in_force() const;
+  // Whether a fast vote or a lock of this epoch may be part of a certificate that is not executed here.
+  [[nodiscard]] bool has_open_vote() const { return !left && (pending || (rounds && rounds->lock)); }
   // E3: the orders that a standing names now. Empty if the vote lacks its owner's signature: a standing can neither
   // name nor omit such a vote.
   [[nodiscard]] std::optional<std::vector<RequestOrder>> named() const;

@@ -44,14 +44,23 @@ std::size_t heap_bytes_of(const Approvals& approved) {
   return approved.group.keys.size() * sizeof(PublicKey) + approved.approvals.size() * sizeof(MemberApproval);
 }
 
+std::size_t heap_bytes_of(const RequestOrder& order) {
+  std::size_t bytes = heap_bytes_of(order.request) + signature_path_bytes;
+  if (order.proof) bytes += sizeof(Proof) + heap_bytes_of(order.proof->certificate);
+  if (order.approved) bytes += sizeof(Approvals) + heap_bytes_of(*order.approved);
+  return bytes;
+}
+
 std::size_t heap_bytes_of(const std::vector<RequestOrder>& orders) {
   std::size_t bytes = 0;
-  for (const RequestOrder& order : orders) {
-    bytes += sizeof(RequestOrder) + heap_bytes_of(order.request) + signature_path_bytes;
-    if (order.proof) bytes += sizeof(Proof) + heap_bytes_of(order.proof->certificate);
-    if (order.approved) bytes += sizeof(Approvals) + heap_bytes_of(*order.approved);
-  }
+  for (const RequestOrder& order : orders) bytes += sizeof(RequestOrder) + heap_bytes_of(order);
   return bytes;
+}
+
+std::size_t heap_bytes_of(const Rounds::Lock& lock) {
+  if (!lock) return 0;
+  return sizeof(Release) + heap_bytes_of((*lock)->order.order) +
+         (*lock)->certificate.votes.size() * (sizeof(BatchSignature) + signature_path_bytes);
 }
 
 }  // namespace
@@ -63,6 +72,8 @@ std::size_t AccountTable::order_bytes_of(const AccountRecord& account) {
     if (pending->start) bytes += sizeof(Certificate) + heap_bytes_of(*pending->start);
     if (pending->approved) bytes += sizeof(Approvals) + heap_bytes_of(*pending->approved);
   }
+  if (const Rounds* rounds = account.rounds.get())
+    bytes += sizeof(Rounds) + heap_bytes_of(rounds->lock) + heap_bytes_of(rounds->inherited);
   if (const EpochEntry* entry = account.epoch_entry.get()) {
     bytes += heap_bytes_of(entry->bound);
     if (entry->named) bytes += heap_bytes_of(*entry->named);

@@ -54,7 +54,7 @@ class AccountTable {
 
   // The memory of all pending orders and bounds. No fee covers these until they are executed.
   [[nodiscard]] std::size_t order_bytes() const { return order_bytes_; }
-  // Runs `change`, which may alter the orders in the account's `pending` and `epoch_entry`.
+  // Runs `change`, which may alter the orders in the account's `pending`, `rounds` and `epoch_entry`.
   void change_orders(AccountRecord& account, const auto& change) {
     order_bytes_ -= order_bytes_of(account);
     change();

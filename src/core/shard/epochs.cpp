@@ -1,4 +1,4 @@
-// Accounts between epochs: rules E3 to E6 and E12 (docs/reference/epoch-rules.md). E7 is in proofs.cpp.
+// Accounts between epochs: rules E3 to E6, E12, P6 and P7 (docs/reference/epoch-rules.md). E7 is in proofs.cpp.
 #include <algorithm>
 
 #include "base/mutant.h"
@@ -8,29 +8,24 @@
 
 namespace zef::shard {
 
-// E5, E6: a new vote needs an account that has not left its epoch, a request of that epoch or within the late window,
-// and a bound that allows the request. An earlier vote is repeated without this check.
-RuleResult<> Shard::State::check_epoch(const AccountRecord& account, const Request& request) const {
+RuleResult<> check_epoch(const AccountRecord& account, const Request& request, bool is_certified) {
   const Epoch here(account.epoch);
-  const bool is_late = request.epoch < here && account.epoch_entry &&
-                       request.sequence_number.value() <= account.epoch_entry->at.value() + 1;
+  const bool in_window = account.epoch_entry && request.sequence_number.value() <= account.epoch_entry->at.value() + 1;
+  const bool is_late = request.epoch < here && (in_window || is_certified);
   if ((account.left && !mutant("leaving_binds_not")) ||
       (request.epoch != here && (!is_late || mutant("old_requests_refused"))))
     return refuse(WrongEpoch{Epoch(account.epoch + (account.left ? 1U : 0U))});
-  const auto bound = account.bound();
-  if (bound.empty()) return {};
-  if (bound.size() == 1 && bound[0].request == request) return {};
-  return refuse(PreviousRequestPending{bound[0].request});
+  return {};
 }
 
 namespace {
 
 // E9: an account that is locked in its epoch stays there until it is certain what becomes of the lock.
-bool is_held(const Pending& pending, const AccountRecord& account, const Commit* aborted) {
-  const auto* lock = std::get_if<LockInto>(&pending.request.operation);
-  if (lock == nullptr || account.left || pending.request.epoch.value() != account.epoch) return false;
-  return aborted == nullptr || aborted->epoch != pending.request.epoch ||
-         aborted->proposal.instance != lock->instance || !std::holds_alternative<Aborted>(aborted->proposal.decision);
+bool is_held(const Request& voted, const AccountRecord& account, const Commit* aborted) {
+  const auto* lock = std::get_if<LockInto>(&voted.operation);
+  if (lock == nullptr || account.left || voted.epoch.value() != account.epoch || mutant("locked_leaves")) return false;
+  return aborted == nullptr || aborted->epoch != voted.epoch || aborted->proposal.instance != lock->instance ||
+         !std::holds_alternative<Aborted>(aborted->proposal.decision);
 }
 
 // E9: with the proof of the instance's start, if that was kept.
@@ -55,14 +50,24 @@ std::optional<std::vector<RequestOrder>> named_for(const AccountRecord& account,
   return std::vector(account.bound().begin(), account.bound().end());
 }
 
-// Whether this validator's standing for the epoch before `epoch` discloses an order that a sweep completes. At a
-// validator that has lost its seat, the account leaves its epoch but never enters the next.
-bool has_disclosed_order(const AccountRecord& account, Epoch epoch) {
-  if (account.left && account.epoch + 1 == epoch.value())
-    return account.pending && completes_when_abandoned(account.pending->request);
-  const auto* kept = kept_standing(account);
-  return account.epoch == epoch.value() && kept != nullptr &&
-         std::ranges::any_of(*kept, completes_when_abandoned, &RequestOrder::request);
+// P6: the highest lock, in the form in which the next epoch inherits it. A late LockInto needs no start.
+Rounds::Lock lock_to_pass_on(const AccountRecord& account) {
+  if (!account.rounds) return std::nullopt;
+  const Rounds::Lock& lock = account.rounds->lock ? account.rounds->lock : account.rounds->inherited;
+  if (!lock || !(*lock)->order.order.proof) return lock;
+  Release without_start = **lock;
+  without_start.order.order.proof.reset();
+  return without_start;
+}
+
+// P7: a past standing names the inherited lock, which ranks at least as high as the one that this member had then. If
+// that lock is of a later epoch, a quorum has left the epoch that the standing could bind.
+Rounds::Lock lock_named_for(const AccountRecord& account, Epoch epoch) {
+  if (account.epoch == epoch.value()) return lock_to_pass_on(account);
+  const Release* inherited = account.inherited_lock();
+  if (inherited == nullptr || inherited->rank().epoch > epoch || mutant("past_standing_without_lock"))
+    return std::nullopt;
+  return account.rounds->inherited;
 }
 
 // The first open accounts after that one which are wanted, ascending.
@@ -81,7 +86,7 @@ std::vector<Uid> page_of(const AccountTable& accounts, const std::optional<Uid>&
 }  // namespace
 
 std::optional<std::vector<RequestOrder>> AccountRecord::named() const {
-  if (!pending || mutant("pending_unsaid")) return std::vector(bound().begin(), bound().end());
+  if (!pending || mutant("pending_unsaid")) return std::vector(bound_in_force().begin(), bound_in_force().end());
   if (!pending->by_owner) return std::nullopt;
   return std::vector{RequestOrder{.request = pending->request,
                                   .owner = *owner,
@@ -91,22 +96,25 @@ std::optional<std::vector<RequestOrder>> AccountRecord::named() const {
 }
 
 bool AccountRecord::is_bound_in(Epoch asked) const {
-  return (epoch == asked.value() && !bound().empty()) || has_disclosed_order(*this, asked);
+  return epoch == asked.value() && (!bound().empty() || inherited_lock() != nullptr);
 }
 
 // S4: only the owner or a member may see the order. For a pair, returns the first order, whose hash AccountState shows.
-RuleResult<RequestOrder> Shard::pending_order(const AskPending& query, crypto::RootCache& cache) const {
+Answer Shard::pending_order(const AskPending& query, crypto::RootCache& cache) const {
   const AccountRecord* account = state_->find(query.asking.account);
-  if (account == nullptr || account->next != query.asking.sequence_number) return refuse(NotFound{});
+  if (account == nullptr || account->next != query.asking.sequence_number) return Refused{NotFound{}};
+  const auto is_authorised = [&](const RequestOrder& order) {
+    const NetworkId& network = state_->network->id;
+    return (order.approved ? is_from_member(network, cache, order.approved->group, query)
+                           : is_from_owner(network, cache, order.owner, query)) ||
+           mutant("pending_to_strangers");
+  };
+  if (const Release* lock = account->highest_lock())
+    return is_authorised(lock->order.order) ? Answer(PendingLock{*lock}) : Refused{NotFound{}};
   auto named = account->named();
-  if (!named || named->empty()) return refuse(NotFound{});
+  if (!named || named->empty() || !is_authorised(named->front())) return Refused{NotFound{}};
   RequestOrder& order = named->front();
-  const NetworkId& network = state_->network->id;
-  const bool authorised = order.approved ? is_from_member(network, cache, order.approved->group, query)
-                                         : is_from_owner(network, cache, order.owner, query);
-  if (!authorised && !mutant("pending_to_strangers")) return refuse(NotFound{});
-  if (account->pending) return with_kept_start(std::move(order), *account->pending);
-  return std::move(order);
+  return PendingOrder{account->pending ? with_kept_start(std::move(order), *account->pending) : std::move(order)};
 }
 
 ShardOutput Shard::leave(const Uid& uid, Epoch epoch, const Commit* aborted) {
@@ -121,8 +129,12 @@ ShardOutput Shard::leave(const Uid& uid, Epoch epoch, const Commit* aborted) {
   if (!named) return {.answer = Refusal(PreviousRequestPending{account->pending->request})};
   if (const Pending* pending = account->pending.get(); pending != nullptr && !named->empty() &&
                                                        account->epoch == epoch.value() &&
-                                                       is_held(*pending, *account, aborted) && !mutant("locked_leaves"))
+                                                       is_held(pending->request, *account, aborted))
     return {.answer = Refusal(AccountLocked{with_kept_start(std::move(named->front()), *pending)})};
+  if (const Release* lock = account->highest_lock(); lock != nullptr && account->epoch == epoch.value() &&
+                                                     is_held(lock->request(), *account, aborted) &&
+                                                     !mutant("contended_lock_leaves"))
+    return {.answer = Refusal(contention_at(*account))};
 
   ShardOutput outcome;
   Standing standing{.account = uid, .epoch = epoch, .next = account->next, .head = account->head, .pending = {}};
@@ -133,7 +145,10 @@ ShardOutput Shard::leave(const Uid& uid, Epoch epoch, const Commit* aborted) {
     state_->apply_leaving(*account);
     outcome.records.emplace_back(Left{uid});
   }
-  outcome.answer = std::move(standing);
+  if (auto lock = lock_named_for(*account, epoch); lock && !mutant("standing_without_lock"))
+    outcome.answer = StandingToSign{std::move(standing), std::move(*lock)};
+  else
+    outcome.answer = std::move(standing);
   return outcome;
 }
 
@@ -150,6 +165,8 @@ ShardOutput Shard::enter(const VerifiedStandings& standings) {
     return {.answer =
                 Refusal(Unavailable{"the members of the previous epoch do not yet agree on this account's history"})};
 
+  const auto lock = standings.lock(account->next, account->head, *account->owner);
+  if (!lock) return {.answer = lock.error()};
   std::vector<RequestOrder> bound = standings.bound(*state_->network, account->next, account->head, *account->owner);
   // E5: E7 executes a bound request without comparing its `previous` again.
   for (const RequestOrder& order : bound) ZEF_CHECK(order.request.previous == account->head);
@@ -158,13 +175,20 @@ ShardOutput Shard::enter(const VerifiedStandings& standings) {
   state_->revise_rules(outcome);
   Entered record{.account = uid, .epoch = next, .bound = {}};
   record.bound.assign(bound.begin(), bound.end());
-  state_->apply_epoch_entry(*account, next, std::move(bound));
-  outcome.records.emplace_back(std::move(record));
+  if (*lock != nullptr) {
+    LockInherited inheritance{std::move(record), **lock};
+    state_->apply_inheritance(*account, inheritance);
+    outcome.records.emplace_back(std::move(inheritance));
+  } else {
+    state_->apply_epoch_entry(*account, next, std::move(bound));
+    outcome.records.emplace_back(std::move(record));
+  }
   outcome.answer = state_->account_state(*account);
   return outcome;
 }
 
 // E12: every valid bound contains the request that was certified, if any was, and so does their intersection.
+// Standings omit the fast votes that a lock voids, so their lock is inherited too (P7).
 ShardOutput Shard::State::narrow(AccountRecord& account, const VerifiedStandings& standings) {
   const Uid& uid = standings.account();
   ShardOutput outcome;
@@ -173,7 +197,16 @@ ShardOutput Shard::State::narrow(AccountRecord& account, const VerifiedStandings
     if (standings.highest() > account.next) return {.answer = Refusal(MissingOperations{account.next})};
     const auto narrower =
         intersect_bounds(account.bound(), standings.bound(*network, account.next, account.head, *account.owner));
-    if (narrower.size() < account.bound().size()) {
+    const auto lock = standings.lock(account.next, account.head, *account.owner);
+    if (!lock) return {.answer = lock.error()};
+    const Release* inherited = account.inherited_lock();
+    if (*lock != nullptr && (inherited == nullptr || (*lock)->rank() > inherited->rank()) &&
+        !mutant("narrowing_drops_lock")) {
+      LockInherited record{{.account = uid, .epoch = Epoch(account.epoch), .bound = {}}, **lock};
+      record.entry.bound.assign(narrower.begin(), narrower.end());
+      apply_inheritance(account, record);
+      outcome.records.emplace_back(std::move(record));
+    } else if (narrower.size() < account.bound().size()) {
       revise_rules(outcome);
       Narrowed record{.account = uid, .bound = {}};
       record.bound.assign(narrower.begin(), narrower.end());
@@ -197,17 +230,20 @@ void Shard::State::apply_leaving(AccountRecord& account) {
   account.left = true;
 }
 
-// The vote of the old epoch is no longer pending; the standing that names it is kept (E3).
+// The vote of the old epoch is no longer pending; the standing that names it is kept (E3). The rounds restart, and
+// the lock is inherited (P2).
 void Shard::State::apply_epoch_entry(AccountRecord& account, Epoch epoch, std::vector<RequestOrder> bound) {
   ZEF_CHECK(account.owner.has_value());               // a tombstone must never get a bound
   ZEF_CHECK(epoch.value() > account.epoch);           // E4: entering clears the vote, so no epoch may be entered twice
   ZEF_CHECK(bound.size() <= EpochEntry::orders_max);  // E5: Entered cannot hold more
   touch(account);
   auto named = revised && account.epoch + 1 == epoch.value() ? account.named() : std::nullopt;
+  Rounds::Lock lock = lock_to_pass_on(account);
   account.epoch = static_cast<std::uint32_t>(epoch.value());
   account.left = false;
   accounts.change_orders(account, [&] {
     account.pending.reset();
+    account.rounds = lock ? std::make_unique<Rounds>(Rounds{.inherited = std::move(lock)}) : nullptr;
     account.epoch_entry = std::make_unique<EpochEntry>(EpochEntry{account.next, std::move(bound), std::move(named)});
   });
 }

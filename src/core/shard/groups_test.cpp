@@ -28,7 +28,10 @@ struct ShardGroups : ::testing::Test, FourValidators {
     return std::holds_alternative<VoteToSign>(submit(at, order).answer);
   }
   [[nodiscard]] RuleResult<RequestOrder> pending(const Shard& shard, std::size_t member = 2) {
-    return shard.pending_order(board.ask(alice.account(), alice.sequence_number(), member), caches.clients);
+    const Answer answer =
+        shard.pending_order(board.ask(alice.account(), alice.sequence_number(), member), caches.clients);
+    if (const auto* refused = std::get_if<Refused>(&answer)) return refuse(refused->why);
+    return std::get<PendingOrder>(answer).order;
   }
   [[nodiscard]] SignedStanding naming(std::size_t at, const RequestOrder& order) const {
     const Standing standing{alice.account(), Epoch(0), alice.sequence_number(), alice.head(), {order}};
@@ -71,7 +74,7 @@ TEST_F(ShardGroups, only_a_member_sees_the_pending_order_also_after_a_restart) {
   for (const AskPending& query :
        {TestGroup(net, 2, 3, 900).ask(alice.account(), at, 0), board.ask(alice.account(), SequenceNumber(0), 0),
         board.ask(Uid({7, 7}), at, 0), AskPending{{alice.account(), at}, 200, {}}})
-    EXPECT_EQ(shards[0].pending_order(query, caches.clients).error(), Refusal(NotFound{}));
+    EXPECT_EQ(std::get<Refused>(shards[0].pending_order(query, caches.clients)).why, Refusal(NotFound{}));
 }
 
 TEST_F(ShardGroups, an_open_vote_binds_the_next_epoch_and_a_member_finishes_it) {

@@ -1,6 +1,7 @@
-// Rules R: from a request to a vote. The first failed check, in the order of docs/reference/protocol.md, is the
+// Rules R and P5: from a fast order to a vote. The first failed check, in the order of docs/reference/protocol.md, is the
 // refusal.
 #include "base/mutant.h"
+#include "protocol/refusal_prefixes.h"
 #include "protocol/votes.h"
 #include "shard/state.h"
 
@@ -19,7 +20,7 @@ std::variant<VoteToSign, Vote> repeated_vote(const AccountRecord& account) {
 
 }  // namespace
 
-RuleResult<AccountRecord*> Shard::State::check_order(const RequestOrder& order) {
+RuleResult<AccountRecord*> Shard::State::check_at_next(const RequestOrder& order) {
   const Request& request = order.request;
   if (auto ok = check_shape(request); !ok) return refuse(std::move(ok.error()));  // R1: size limits
   if (network->find(request.epoch) == nullptr) return refuse(WrongEpoch{network->newest().epoch});
@@ -33,9 +34,42 @@ RuleResult<AccountRecord*> Shard::State::check_order(const RequestOrder& order) 
   const AccountFacts facts = account->facts();
   if (auto ok = check_owner(facts, order); !ok) return refuse(std::move(ok.error()));       // R3: the owner's key
   if (auto ok = check_position(facts, request); !ok) return refuse(std::move(ok.error()));  // R4: extends the head
+  return account;
+}
+
+// Clients of earlier releases send fast orders, so only the refusals that they know are used.
+RuleResult<> Shard::State::check_fast_vote(const AccountRecord& account, const Request& request) {
+  ZEF_TRY(check_epoch(account, request));
+  if (const Release* lock = account.highest_lock(); lock != nullptr && !mutant("fast_vote_beside_lock"))
+    return refuse(PreviousRequestPending{lock->request()});
+  if (const auto bound = account.bound(); bound.size() > 1 || (bound.size() == 1 && bound[0].request != request))
+    return refuse(PreviousRequestPending{bound[0].request});
+  if (account.rounds && account.rounds->prepared && !mutant("fast_vote_after_prepare"))
+    return refuse(Unavailable{std::string(permanent_refusal_prefix) +
+                              "a newer wallet has used this sequence number for an attempt: upgrade this wallet"});
+  return {};
+}
+
+RuleResult<> Shard::State::check_content(const AccountRecord& account, const RequestOrder& order,
+                                         Balance balance) const {
+  const Request& request = order.request;
+  AccountFacts facts = account.facts();
+  facts.balance = balance;
+  ZEF_TRY(check_operation(*network, facts, request));  // R6: funds and limits
+  const auto* lock = std::get_if<LockInto>(&request.operation);
+  if (lock == nullptr) return {};
+  if (request.epoch.value() == account.epoch)  // L2: the instance must list this request
+    return check_lock(*network, facts, request, order.proof ? find_start(*order.proof, lock->instance) : nullptr);
+  // E6: a lock of an earlier epoch is executed as a Skip (protocol::Late), whose fee needs funds. Not in
+  // check_operation, which also judges old logs.
+  return mutant("late_lock_unfunded") ? RuleResult<>() : check_operation(*network, facts, aborted_request(request));
+}
+
+RuleResult<AccountRecord*> Shard::State::check_order(const RequestOrder& order) {
+  const Request& request = order.request;
+  ZEF_TRY_ASSIGN(AccountRecord* const account, check_at_next(order));
   const bool repeats = account->pending && account->pending->request == request;
-  if (!repeats)
-    if (auto ok = check_epoch(*account, request); !ok) return refuse(std::move(ok.error()));  // E5, E6: bound, epoch
+  if (!repeats) ZEF_TRY(check_fast_vote(*account, request));
   // R5 prevents equivocation: a second request at this sequence number gets no vote.
   if (account->pending && !repeats && !mutant("skip_pending_check"))
     return refuse(PreviousRequestPending{account->pending->request});
@@ -83,22 +117,11 @@ ShardOutput Shard::handle(const VerifiedOrder& order) {
     }
     return outcome;
   }
-  if (auto ok = check_operation(*state_->network, account.facts(), request); !ok)  // R6: funds and limits
+  if (auto ok = state_->check_content(account, order.order(), account.balance); !ok)
     return {.answer = std::move(ok.error())};
-  const auto* lock = std::get_if<LockInto>(&request.operation);
-  const bool locks = lock != nullptr && request.epoch.value() == account.epoch;
-  // E6: a lock of an earlier epoch is executed as a Skip (protocol::Late), whose fee needs funds. Not in
-  // check_operation, which also judges old logs.
-  if (lock != nullptr && !locks && !mutant("late_lock_unfunded"))
-    if (auto ok = check_operation(*state_->network, account.facts(), aborted_request(request)); !ok)
-      return {.answer = std::move(ok.error())};
-  if (locks) {  // L2: the instance must list this request; the proof is checked last
-    const Request* claimed = order.order().proof ? find_start(*order.order().proof, lock->instance) : nullptr;
-    if (auto ok = check_lock(*state_->network, account.facts(), request, claimed); !ok)
-      return {.answer = std::move(ok.error())};
-    // Funds have arrived since affordable() returned false, so the proof was not verified. The client must retry.
-    if (order.start() == nullptr) return {.answer = Refusal(Overloaded{1})};
-  }
+  const bool locks = std::holds_alternative<LockInto>(request.operation) && request.epoch.value() == account.epoch;
+  // Funds have arrived since affordable() returned false, so the proof was not verified. The client must retry.
+  if (locks && order.start() == nullptr) return {.answer = Refusal(Overloaded{1})};
 
   // Nothing below can fail. The vote leaves only once its record is durable (R7).
   Value value = value_of(request, Epoch(account.epoch));
@@ -146,6 +169,7 @@ void Shard::State::apply_vote(AccountRecord& account, const Request& request, co
   const auto bound = account.bound();
   ZEF_CHECK(bound.size() < 2);  // E5: either request of a pair may be certified, so neither gets a vote
   ZEF_CHECK(bound.empty() || bound[0].request == request);  // E5: the bound request may be certified
+  ZEF_CHECK(!account.rounds);                               // P5: round 0 is unused, and there is no lock
   touch(account);
   accounts.change_orders(account, [&] {
     account.pending = std::make_unique<Pending>(Pending{request, hash, std::nullopt, std::move(by_owner)});

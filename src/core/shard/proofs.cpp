@@ -71,7 +71,7 @@ Admissibility Shard::State::judge(const Uid& uid, std::span<const VerifiedProof:
 }
 
 // E7: the account has left this committee's epoch, so its keys are not trusted. The only new request that it can
-// certify is one that the bound allows.
+// certify is one that the bound allows, or that of the inherited lock (P7).
 Admissibility Shard::State::judge_old(AccountRecord& account, std::span<const VerifiedProof::Item> items) {
   const auto none = [] {
     return Refusal(
@@ -86,11 +86,13 @@ Admissibility Shard::State::judge_old(AccountRecord& account, std::span<const Ve
   }
   if (from == items.size()) return AlreadyDone{};
   const Request& request = *items[from].request;
+  const auto executes = [&](const Request& voted) {
+    return request == (std::holds_alternative<LockInto>(voted.operation) ? aborted_request(voted) : voted);
+  };
+  const Release* inherited = mutant("inherited_lock_unlisted") ? nullptr : account.inherited_lock();
   const bool allowed = from + 1 == items.size() && request.sequence_number == account.next &&
-                       std::ranges::any_of(account.bound(), [&](const RequestOrder& order) {
-                         const bool is_lock = std::holds_alternative<LockInto>(order.request.operation);
-                         return request == (is_lock ? aborted_request(order.request) : order.request);
-                       });
+                       (std::ranges::any_of(account.bound(), executes, &RequestOrder::request) ||
+                        (inherited != nullptr && executes(inherited->request())));
   if (!allowed) return none();
   if (auto ok = check_new_uid(request); !ok) return std::move(ok.error());
   return Executable{&account, from};
@@ -178,13 +180,15 @@ OpeningPosition earliest_position(const OpeningPosition& before, const Request& 
 
 }  // namespace
 
-// E8. Only a request that the bound allows can have been certified in an earlier epoch, unnoticed by the child's owner.
+// E8. Only a request that the bound or the inherited lock allows can have been certified in an earlier epoch, unnoticed by the child's owner.
 // No other child gets a late window, or each could open the next one at the prices of any earlier epoch.
 OpeningPosition Shard::State::position_of_child(const AccountRecord& parent, const Request& request) const {
   OpeningPosition position = parent.position();
   if (!revised || parent.epoch == 0 || mutant("children_get_old_prices")) return position;
   const auto bound = parent.bound();
-  position.window = bound.size() == 2 || (bound.size() == 1 && bound[0].request == request);
+  const Release* inherited = parent.inherited_lock();
+  position.window = bound.size() == 2 || (bound.size() == 1 && bound[0].request == request) ||
+                    (inherited != nullptr && inherited->request() == request);
   return position;
 }
 
@@ -213,6 +217,7 @@ void Shard::State::apply_execution(AccountRecord& account, const std::shared_ptr
     if (moved && !account.closed) account.epoch_entry = std::make_unique<EpochEntry>(EpochEntry{account.next, {}});
     if (account.epoch_entry && account.next.value() > account.epoch_entry->at.value() + 1) account.epoch_entry.reset();
     if (!mutant("pending_not_cleared")) account.pending.reset();
+    account.rounds.reset();
   });
   ZEF_CHECK(conserved_sum() == conserved);  // I4: each debit becomes an effect, a fee or a burn
 }

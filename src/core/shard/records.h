@@ -175,10 +175,35 @@ struct ListingsReceived {
       codec::fields<&ListingsReceived::source, &ListingsReceived::first, &ListingsReceived::listings>;
 };
 
-using Record = std::variant<Adopted, VoteMade, Executed, EffectsReceived, EffectsAcknowledged, FeeTotalsQueued,
-                            ConflictSeen, InstanceShown, InstanceChanged, InstanceConflictSeen, HandedOff,
-                            NewestHandedOff, OldConflictSeen, OrderVoted, Left, Entered, RulesRevised, Narrowed,
-                            StartKept, GroupVoted, Fetched, Cooled, OwnersIndexed, ListingsReceived>;
+// ---- store format 6
+
+// P3: the attempt got a Prepare vote. `at_ms` is the Unix time, from which P8's wait is counted.
+struct AttemptPrepared {
+  Uid account;
+  Attempt attempt;
+  std::uint64_t at_ms = 0;
+  static constexpr auto fields =
+      codec::fields<&AttemptPrepared::account, &AttemptPrepared::attempt, &AttemptPrepared::at_ms>;
+};
+// P4: the release is the account's lock, and got an Accept vote or a final one.
+struct LockTaken {
+  codec::Shared<Release> lock;
+  std::uint64_t at_ms = 0;
+  static constexpr auto fields = codec::fields<&LockTaken::lock, &LockTaken::at_ms>;
+};
+// P7: replaces Entered or Narrowed if the standings name a lock. It is one record, because a crash must not leave the
+// account in the new epoch, or with the narrower bound, but without the lock.
+struct LockInherited {
+  Entered entry;
+  codec::Shared<Release> lock;
+  static constexpr auto fields = codec::fields<&LockInherited::entry, &LockInherited::lock>;
+};
+
+using Record =
+    std::variant<Adopted, VoteMade, Executed, EffectsReceived, EffectsAcknowledged, FeeTotalsQueued, ConflictSeen,
+                 InstanceShown, InstanceChanged, InstanceConflictSeen, HandedOff, NewestHandedOff, OldConflictSeen,
+                 OrderVoted, Left, Entered, RulesRevised, Narrowed, StartKept, GroupVoted, Fetched, Cooled,
+                 OwnersIndexed, ListingsReceived, AttemptPrepared, LockTaken, LockInherited>;
 
 // Whether it is the last one of its epoch.
 [[nodiscard]] inline bool is_hand_over(const Record& record) {

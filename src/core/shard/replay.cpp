@@ -71,9 +71,42 @@ struct Shard::Replay {
   Result<void> check_new_vote(const AccountRecord& account, const Request& request) const {
     if (account.pending) return corrupt_log("second vote for one sequence number");
     const AccountFacts facts = account.facts();
-    if (!check_shape(request) || !check_position(facts, request) || !state.check_epoch(account, request) ||
+    if (!check_shape(request) || !check_position(facts, request) || !State::check_fast_vote(account, request) ||
         !check_operation(*state.network, facts, request))
       return corrupt_log("vote that violates the voting rules");
+    return {};
+  }
+
+  Result<void> operator()(const AttemptPrepared& record) const {
+    AccountRecord* account = state.find(record.account);
+    if (account == nullptr || !account->owner || account->left) return corrupt_log("attempt for an inactive account");
+    if (!is_round_free(*account, record.attempt)) return corrupt_log("second Prepare vote in one round");
+    state.apply_preparation(*account, record);
+    return {};
+  }
+
+  Result<void> operator()(const LockTaken& record) const {
+    const Release& lock = *record.lock;
+    AccountRecord* account = state.find(lock.request().account);
+    if (account == nullptr || account->left) return corrupt_log("lock for an inactive account");
+    const Rounds alone{.prepared = lock.attempt(), .entered = 1, .lock = record.lock};
+    if (!alone.is_possible(account->uid, account->facts(), Epoch(account->epoch)) ||
+        !replaces_lock(*account, lock.certificate.vote))
+      return corrupt_log("lock that violates the voting rules");
+    state.apply_lock(*account, record);
+    return {};
+  }
+
+  Result<void> operator()(const LockInherited& record) const {
+    const Entered& entry = record.entry;
+    AccountRecord* account = state.find(entry.account);
+    if (account == nullptr ||
+        !Rounds{.inherited = record.lock}.is_possible(account->uid, account->facts(), entry.epoch))
+      return corrupt_log("inherited lock for another position");
+    const bool narrows = entry.epoch.value() == account->epoch && !account->bound().empty() &&
+                         entry.bound.size() <= account->bound().size();
+    if (!narrows) ZEF_TRY(check_entry(*account, entry));
+    state.apply_inheritance(*account, record);
     return {};
   }
 
@@ -86,11 +119,16 @@ struct Shard::Replay {
 
   Result<void> operator()(const Entered& record) const {
     AccountRecord* account = state.find(record.account);
-    if (account == nullptr || !account->owner || record.epoch.value() <= account->epoch)
+    if (account == nullptr) return corrupt_log("unknown account enters an epoch");
+    ZEF_TRY(check_entry(*account, record));
+    state.apply_epoch_entry(*account, record.epoch, {record.bound.begin(), record.bound.end()});
+    return {};
+  }
+  Result<void> check_entry(const AccountRecord& account, const Entered& record) const {
+    if (!account.owner || record.epoch.value() <= account.epoch)
       return corrupt_log("account enters an epoch that it cannot enter");
     if (state.network->find(record.epoch) == nullptr)
       return corrupt_log("account enters an unknown epoch", ErrorCause::unknown_epoch);
-    state.apply_epoch_entry(*account, record.epoch, {record.bound.begin(), record.bound.end()});
     return {};
   }
 

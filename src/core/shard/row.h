@@ -2,8 +2,9 @@
 //
 //   key     = 00 uid (an account) | 01 uid (an instance) | 02 owner, 255 - magnitude, uid (an owner entry)
 //   uid     = for each part: its length in bytes, then those bytes, big-endian
-//   value   = summary (ULEB128), then BCS of the account or instance; empty for an owner entry that was removed
-//   summary = 0, or for an open account: 4 * (epoch + 1) + 2 * (open vote, or bound in the next epoch) + (bound in its epoch)
+//   value   = summary (ULEB128), then BCS of the account or instance; empty for an owner entry that was removed.
+//             An account with rounds (P2) ends with them.
+//   summary = 0, or for an open account: 4 * (epoch + 1) + 2 * (open vote) + (bound or inherited lock)
 //
 // Keys compare bytewise in the order of UIDs, and owner entries in the order of protocol::listed_before().
 #pragma once
@@ -62,17 +63,14 @@ struct RowSummary {
   [[nodiscard]] static RowSummary of(ByteView value) { return {codec::Reader(value).uleb()}; }
   [[nodiscard]] bool is_behind(protocol::Epoch epoch) const { return bits != 0 && bits / 4 <= epoch.value(); }
   [[nodiscard]] bool is_bound() const { return bits % 4 != 0; }
-  [[nodiscard]] bool is_bound_in(protocol::Epoch epoch) const {  // for a single row only; see has_open_vote()
-    return ((bits & 1U) != 0 && bits / 4 - 1 == epoch.value()) || ((bits & 2U) != 0 && bits / 4 == epoch.value());
+  [[nodiscard]] bool is_bound_in(protocol::Epoch epoch) const {  // for a single row only
+    return (bits & 1U) != 0 && bits / 4 - 1 == epoch.value();
   }
   // Keeps the lowest epoch, and every bound.
   void add(RowSummary row) {
     if (row.bits != 0) bits = bits == 0 ? row.bits : std::min(bits, row.bits) | ((bits | row.bits) % 4);
   }
 };
-
-// Whether the account has a vote and has not left its epoch. It is not bound in the next one yet, whatever its summary.
-[[nodiscard]] bool has_open_vote(ByteView value);
 
 // The state in an account's row, without `pending`. Errors: corrupt.
 [[nodiscard]] Result<protocol::AccountState> account_in(std::string_view key, ByteView value);

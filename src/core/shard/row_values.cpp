@@ -32,6 +32,21 @@ struct StoredAccount {
                     &StoredAccount::vote, &StoredAccount::epoch_entry>;
 };
 
+// Store format 5 has no rounds, so they follow the account only if it has any.
+struct AccountValue {
+  StoredAccount account;
+  codec::Rare<Rounds> rounds;
+  void encode(codec::Writer& writer) const {
+    codec::write(writer, account);
+    if (rounds) codec::write(writer, *rounds);
+  }
+  static AccountValue decode(codec::Reader& reader) {
+    AccountValue value{codec::read<StoredAccount>(reader), {}};
+    if (!reader.error() && !reader.rest().empty()) value.rounds = codec::read<Rounds>(reader);
+    return value;
+  }
+};
+
 template <class Stored>
 struct RowValue {
   RowSummary summary;
@@ -45,11 +60,15 @@ struct RowValue {
 
 RowSummary summary_of(const AccountRecord& account) {
   if (!account.owner) return {};
-  const bool bound_next = (account.pending && !account.left) || account.is_bound_in(Epoch(account.epoch + 1));
-  return {4 * (account.epoch + 1) + (bound_next ? 2U : 0U) + (account.is_bound_in(Epoch(account.epoch)) ? 1U : 0U)};
+  return {4 * (account.epoch + 1) + (account.has_open_vote() ? 2U : 0U) +
+          (account.is_bound_in(Epoch(account.epoch)) ? 1U : 0U)};
 }
 
-bool is_possible(const Uid& uid, const StoredAccount& it) {
+bool is_possible(const Uid& uid, const AccountValue& value) {
+  const auto& [it, rounds] = value;
+  if (rounds && (!rounds->is_possible(uid, {it.owner, it.balance, it.next, it.head}, Epoch(it.epoch)) ||
+                 (rounds->lock && it.vote)))
+    return false;
   if (it.closed ? it.owner || it.balance != 0 : !it.owner && it.next.value() != 0) return false;
   if (const auto& entry = it.epoch_entry) {
     if (!EpochEntry::is_possible(it.owner.has_value(), it.next, entry->at, entry->bound.size())) return false;
@@ -65,20 +84,13 @@ bool is_possible(const Uid& uid, const StoredAccount& it) {
 
 Row row_of(const AccountRecord& account) {
   account.check_invariants();
-  RowValue<StoredAccount> value{summary_of(account),
-                                {account.owner,
-                                 account.closed,
-                                 account.balance,
-                                 account.next,
-                                 account.head,
-                                 account.received,
-                                 account.epoch,
-                                 account.left,
-                                 {},
-                                 {}}};
+  StoredAccount stored{account.owner,    account.closed, account.balance, account.next, account.head,
+                       account.received, account.epoch,  account.left,    {},           {}};
   if (const Pending* vote = account.pending.get(); vote != nullptr && !mutant("row_without_vote"))
-    value.stored.vote = StoredVote{vote->request, vote->by_owner, vote->start, vote->approved};
-  if (account.epoch_entry) value.stored.epoch_entry = *account.epoch_entry;
+    stored.vote = StoredVote{vote->request, vote->by_owner, vote->start, vote->approved};
+  if (account.epoch_entry) stored.epoch_entry = *account.epoch_entry;
+  RowValue<AccountValue> value{summary_of(account), {std::move(stored), {}}};
+  if (account.rounds && !mutant("row_without_rounds")) value.stored.rounds = *account.rounds;
   return {row_key({RowKind::account, &account.uid}), codec::encode(value)};
 }
 
@@ -88,10 +100,10 @@ Row row_of(const InstanceRecord& instance) {
 }
 
 std::optional<AccountRecord> decode_account(const Network& network, const Uid& uid, ByteView value) {
-  const auto decoded = codec::decode<RowValue<StoredAccount>>(value);
-  if (!decoded || !is_possible(uid, decoded->stored) || network.find(Epoch(decoded->stored.epoch)) == nullptr)
+  const auto decoded = codec::decode<RowValue<AccountValue>>(value);
+  if (!decoded || !is_possible(uid, decoded->stored) || network.find(Epoch(decoded->stored.account.epoch)) == nullptr)
     return std::nullopt;
-  const StoredAccount& it = decoded->stored;
+  const auto& [it, rounds] = decoded->stored;
   AccountRecord account;
   account.uid = uid;
   account.owner = it.owner;
@@ -108,6 +120,7 @@ std::optional<AccountRecord> decode_account(const Network& network, const Uid& u
     account.pending =
         std::make_unique<Pending>(Pending{it.vote->request, hash_of(network.id, it.vote->request), std::nullopt,
                                           it.vote->by_owner, it.vote->start, it.vote->approved});
+  if (rounds) account.rounds = std::make_unique<Rounds>(*rounds);
   if (it.epoch_entry) account.epoch_entry = std::make_unique<EpochEntry>(*it.epoch_entry);
   account.check_invariants();
   return account;
@@ -120,24 +133,19 @@ std::optional<InstanceRecord> decode_instance(const Uid& uid, ByteView value) {
   return instance;
 }
 
-bool has_open_vote(ByteView value) {
-  if (!RowSummary::of(value).is_bound()) return false;
-  const auto decoded = codec::decode<RowValue<StoredAccount>>(value);
-  return decoded && decoded->stored.vote && !decoded->stored.left;
-}
-
 Result<AccountState> account_in(std::string_view key, ByteView value) {
   auto uid = uid_in(key);
-  const auto decoded = codec::decode<RowValue<StoredAccount>>(value);
+  const auto decoded = codec::decode<RowValue<AccountValue>>(value);
   if (!uid || !decoded) return fail(ErrorKind::corrupt, "a table has an invalid account row");
+  const StoredAccount& stored = decoded->stored.account;
   AccountState state;
   state.account = std::move(*uid);
-  state.owner = decoded->stored.owner;
-  state.closed = decoded->stored.closed;
-  state.balance = decoded->stored.balance;
-  state.next = decoded->stored.next;
-  state.head = decoded->stored.head;
-  state.received = decoded->stored.received.count;
+  state.owner = stored.owner;
+  state.closed = stored.closed;
+  state.balance = stored.balance;
+  state.next = stored.next;
+  state.head = stored.head;
+  state.received = stored.received.count;
   return state;
 }
 

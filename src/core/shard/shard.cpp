@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/mutant.h"
 #include "shard/state.h"
 
 namespace zef::shard {
@@ -53,7 +54,15 @@ SequenceNumber Shard::next(const Uid& account) const {
 bool Shard::may_have_voted(const Uid& account, SequenceNumber number, const Hash& request) const {
   const AccountRecord* record = state_->find(account);
   if (record == nullptr || record->next < number) return false;
+  if (record->rounds && record->rounds->lock && !mutant("lost_votes_checked_beside_lock")) return true;
   return record->next > number || (record->pending && record->pending->hash == request);
+}
+
+bool Shard::may_have_voted(const Request& request, const RoundVote& vote) const {
+  const AccountRecord* record = state_->find(request.account);
+  if (record == nullptr || record->next < request.sequence_number || record->epoch < vote.epoch.value()) return false;
+  if (record->next > request.sequence_number || record->epoch > vote.epoch.value()) return true;
+  return record->rounds && record->rounds->prepared && record->rounds->round() >= vote.attempt.round;
 }
 
 std::uint64_t Shard::received_count(const Uid& account) const {

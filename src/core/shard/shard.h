@@ -27,6 +27,13 @@ struct VoteToSign {
   Hash request = {};              // of Confirm and Lock: the request's hash
 };
 
+// A standing and the lock that it names (P6).
+struct StandingToSign {
+  Standing standing;
+  codec::Shared<Release> lock;
+  [[nodiscard]] LockedStanding to_sign() const { return {standing, lock->certificate.vote}; }
+};
+
 struct ShardOutput {
   // monostate      The call is complete, and needs no response (effects, acknowledgements).
   // Refusal        The message was refused. Only two refusals have records: ConflictingCertificate logs the evidence
@@ -35,8 +42,12 @@ struct ShardOutput {
   // Vote           An earlier vote, with its signature.
   // AccountState   The account after an execution, whether new or repeated. The worker signs it.
   // InstanceState  The instance after it has accepted a certificate.
-  // Standing       The standing of an account that has left its epoch. The worker signs it.
-  std::variant<std::monostate, Refusal, VoteToSign, Vote, AccountState, InstanceState, Standing> answer;
+  // Standing       The standing of an account that has left its epoch. The worker signs it, like the next two.
+  // StandingToSign The standing of an account with a lock.
+  // RoundVote      A Prepare or Accept vote.
+  std::variant<std::monostate, Refusal, VoteToSign, Vote, AccountState, InstanceState, Standing, StandingToSign,
+               RoundVote>
+      answer;
   std::vector<Record> records;
   SequenceNumber executed_from = {};  // of an Executed record: the first request that was new
   bool forgotten = false;             // the proof is of old requests that this shard cannot compare (C5)
@@ -118,6 +129,9 @@ class Shard {
   [[nodiscard]] std::optional<std::variant<Refusal, VoteToSign, Vote>> look_up(const RequestOrder& order) const;
   [[nodiscard]] std::optional<std::variant<Refusal, AccountState>> look_up(const Proof& proof) const;
 
+  // The same for an attempt or a release (R1 to R4).
+  [[nodiscard]] std::optional<Refusal> look_up(const RoundOrder& order) const;
+
   // Whether the order could get a vote if its proof is valid, as far as what is pending and the funds go: else the
   // proof need not be verified (R6: it is checked last).
   [[nodiscard]] bool affordable(const RequestOrder& order) const;
@@ -126,6 +140,9 @@ class Shard {
 
   [[nodiscard]] ShardOutput handle(const VerifiedOrder& order);                                  // rules R
   [[nodiscard]] ShardOutput execute(const VerifiedProof& proof, const Reliance& reliance = {});  // rules C, E11
+  // Rules P. `now` only limits the rate of rounds (P8).
+  [[nodiscard]] ShardOutput handle(const VerifiedAttempt& attempt, WallTime now);
+  [[nodiscard]] ShardOutput handle(const VerifiedRelease& release, WallTime now);
   // Rules L. `now` only times rounds (L5).
   [[nodiscard]] ShardOutput handle(const VerifiedInstanceMessage& message, MonotonicTime now);
   // E3: ends the account's voting in this epoch, and returns its standing. Only the first call makes a record.
@@ -134,14 +151,14 @@ class Shard {
   // E4, E5: moves the account into the epoch after that of the standings, unless it is further. E12: if it is already
   // there with a bound, the standings narrow that bound.
   [[nodiscard]] ShardOutput enter(const VerifiedStandings& standings);
-  // S4: the order that the account's vote or bound is for, with the start of its instance if that was kept.
-  // NotFound: there is none at that number, or the query is not signed by the owner or a member.
-  [[nodiscard]] RuleResult<RequestOrder> pending_order(const AskPending& query, crypto::RootCache& cache) const;
+  // The response to AskPending (S4): the account's lock, or else the order of its fast vote or bound. It includes the
+  // start of a LockInto's instance if that was kept. NotFound: there is none at that number, or the query is not signed
+  // by the owner or a member.
+  [[nodiscard]] protocol::Answer pending_order(const AskPending& query, crypto::RootCache& cache) const;
   [[nodiscard]] Epoch votes_in(const Uid& account) const;  // the epoch of its next vote; 0 if unknown
   // Up to `limit` open accounts that are in an earlier epoch, ascending.
   [[nodiscard]] std::vector<Uid> behind(Epoch epoch, const std::optional<Uid>& after, std::size_t limit) const;
-  // Accounts that are in this epoch with a bound, or whose standing disclosed an abandoned order; ascending, at most so
-  // many.
+  // Up to `limit` accounts that are in this epoch with a bound or an inherited lock; ascending.
   [[nodiscard]] std::vector<Uid> bound_in(Epoch epoch, const std::optional<Uid>& after, std::size_t limit) const;
   // Applies the new effects. Indexes below the watermark are skipped. A batch after a gap is ignored, and will be
   // resent. Makes at most one record, so a batch that mixes owner entries with other effects takes several calls.
@@ -216,9 +233,11 @@ class Shard {
   // The owner's first account after `after`, in the order of protocol::listed_before(). Costs one index lookup.
   [[nodiscard]] std::optional<OwnedAccount> next_owned(const PublicKey& owner,
                                                        const std::optional<OwnedAccount>& after) const;
-  // Whether this validator may have voted for the request with this number and hash: it did, or has executed others
-  // since.
+  // Whether this validator may have cast a final vote for the request with this number and hash: it remembers that
+  // vote, has a lock that may have replaced it (P9), or has executed that number.
   [[nodiscard]] bool may_have_voted(const Uid& account, SequenceNumber number, const Hash& request) const;
+  // Whether this validator may have cast this vote for the request: it has entered the vote's round, or has moved on.
+  [[nodiscard]] bool may_have_voted(const Request& request, const RoundVote& vote) const;
   [[nodiscard]] std::uint64_t received_count(const Uid& account) const;       // as in account(); 0 if unknown
   [[nodiscard]] Balance fee_share() const;                                    // of one validator in all fees so far
   [[nodiscard]] std::map<Uid, Balance> fees_received() const;                 // by reward account

@@ -71,6 +71,7 @@ void add_account(VersionedSnapshot& snapshot, const AccountRecord& account, std:
   if (revised.named || revised.start) snapshot.revised.push_back(std::move(revised));
   if (snapshot.shard.accounts.back().pending && account.pending->approved)
     snapshot.groups.push_back({index, *account.pending->approved});
+  if (account.rounds && !mutant("checkpoint_without_rounds")) snapshot.rounds.push_back({index, *account.rounds});
 }
 
 void pack_counters(ShardSnapshot& snapshot, TablePart& part) {
@@ -108,17 +109,19 @@ Bytes finish_snapshot(VersionedSnapshot parts, const auto& state, const Totals& 
   if (state.revised) snapshot.version = snapshot_version_of_revised_rules;
   if (!parts.groups.empty()) snapshot.version = snapshot_version_of_groups;  // implies `revised`
   if (state.uses_tables) snapshot.version = snapshot_version_of_tables;
+  if (!parts.rounds.empty()) snapshot.version = snapshot_version_of_rounds;  // implies `uses_tables`
   return codec::encode(parts);
 }
 
 void for_each_part(auto& snapshot, auto visit) {
   visit(snapshot.shard);
   const std::uint16_t version = snapshot.shard.version;
-  if (version > snapshot_version_of_tables) return;  // the loader refuses it
+  if (version > snapshot_version_of_rounds) return;  // the loader refuses it
   if (version >= snapshot_version_of_epochs) visit(snapshot.epochs);
   if (version >= snapshot_version_of_revised_rules) visit(snapshot.revised);
   if (version >= snapshot_version_of_groups) visit(snapshot.groups);
   if (version >= snapshot_version_of_tables) visit(snapshot.tables);
+  if (version >= snapshot_version_of_rounds) visit(snapshot.rounds);
 }
 
 }  // namespace

@@ -20,6 +20,8 @@ inline constexpr std::uint16_t snapshot_version_of_revised_rules = 4;
 inline constexpr std::uint16_t snapshot_version_of_groups = 5;
 // Followed by those three and TablePart: the shard has logged a record of store format 5.
 inline constexpr std::uint16_t snapshot_version_of_tables = 6;
+// Followed by those four and RoundsPart: an account in it has rounds.
+inline constexpr std::uint16_t snapshot_version_of_rounds = 7;
 
 struct AccountSnapshot {
   Uid uid;
@@ -132,6 +134,14 @@ struct TablePart {
                     &TablePart::tables, &TablePart::watermarks, &TablePart::idle_outboxes>;
 };
 
+// AccountRecord::rounds, for the accounts that have any.
+struct AccountRounds {
+  std::uint32_t account = 0;  // its index in ShardSnapshot::accounts
+  Rounds rounds;
+  static constexpr auto fields = codec::fields<&AccountRounds::account, &AccountRounds::rounds>;
+};
+using RoundsPart = std::vector<AccountRounds>;  // ascending
+
 // A snapshot of any version. Only the parts that `shard.version` has are encoded.
 struct VersionedSnapshot {
   ShardSnapshot shard;
@@ -139,6 +149,7 @@ struct VersionedSnapshot {
   RevisedPart revised;
   GroupPart groups;
   TablePart tables;
+  RoundsPart rounds;
   void encode(codec::Writer& writer) const;
   static VersionedSnapshot decode(codec::Reader& reader);
 };

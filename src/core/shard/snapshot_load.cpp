@@ -68,12 +68,13 @@ struct Shard::Loader {
   RevisedPart& revised;
   GroupPart& groups;
   TablePart& part;
+  RoundsPart& rounds;
   Tables tables = state.tables;
   bool of_newest = false;
   std::vector<InstanceRecord> instances{};
 
   [[nodiscard]] Result<void> check() {
-    if (snapshot.version < snapshot_version || snapshot.version > snapshot_version_of_tables)
+    if (snapshot.version < snapshot_version || snapshot.version > snapshot_version_of_rounds)
       return corrupt_snapshot("unsupported format version");
     of_newest = snapshot.version == snapshot_version_of_newest || epochs.of_newest;
     if (!of_newest && state.forgets)
@@ -85,7 +86,8 @@ struct Shard::Loader {
                        !state.uses_tables;
     if (snapshot.whole && !fresh) return corrupt_snapshot("full snapshot applied to existing state");
     for (auto step : {&Loader::check_tables, &Loader::check_accounts, &Loader::check_instances, &Loader::check_outboxes,
-                      &Loader::check_rest, &Loader::check_epochs, &Loader::check_revised, &Loader::check_groups})
+                      &Loader::check_rest, &Loader::check_epochs, &Loader::check_revised, &Loader::check_groups,
+                      &Loader::check_rounds})
       ZEF_TRY((this->*step)());
     return {};
   }
@@ -273,6 +275,22 @@ struct Shard::Loader {
     return {};
   }
 
+  Result<void> check_rounds() {
+    if (!ascends(rounds, [](const auto& it) { return it.account; }))
+      return corrupt_snapshot("accounts with rounds are not in ascending order");
+    for (const AccountRounds& it : rounds) {
+      if (it.account >= snapshot.accounts.size()) return corrupt_snapshot("reference to an unlisted account");
+      const AccountSnapshot& account = snapshot.accounts[it.account];
+      const auto its = std::ranges::lower_bound(epochs.accounts, it.account, {}, &AccountInEpoch::account);
+      const Epoch epoch =
+          its != epochs.accounts.end() && its->account == it.account ? its->position.epoch : first_epoch;
+      if (!it.rounds.is_possible(account.uid, {account.owner, account.balance, account.next, account.head}, epoch) ||
+          (it.rounds.lock && account.pending))
+        return corrupt_snapshot("an account has impossible rounds");
+    }
+    return {};
+  }
+
   void apply_revised() {
     state.revised = part.revised;
     for (RevisedAccount& it : revised) {
@@ -319,6 +337,7 @@ struct Shard::Loader {
       account.epoch = 0;
       account.left = false;
       account.epoch_entry.reset();
+      account.rounds.reset();
     }
     for (AccountInEpoch& it : epochs.accounts) {
       AccountRecord& account = *state.find(snapshot.accounts[it.account].uid);
@@ -330,6 +349,8 @@ struct Shard::Loader {
             std::make_unique<EpochEntry>(EpochEntry{it.epoch_entry->first, std::move(it.epoch_entry->second)});
     }
     apply_revised();
+    for (AccountRounds& it : rounds)
+      state.find(snapshot.accounts[it.account].uid)->rounds = std::make_unique<Rounds>(std::move(it.rounds));
     state.accounts.recount_orders();
     state.later_fees = epochs.fees;
     for (InstanceRecord& instance : instances) {
@@ -376,7 +397,8 @@ struct Shard::Loader {
 Result<void> Shard::load(ByteView bytes) {
   ZEF_TRY_ASSIGN(auto& snapshot, decode_snapshot(bytes));
   if (state_->changes.any) return corrupt_snapshot("cannot load a snapshot into a shard that has since changed");
-  Loader loader{*state_, snapshot.shard, snapshot.epochs, snapshot.revised, snapshot.groups, snapshot.tables};
+  Loader loader{*state_,         snapshot.shard,  snapshot.epochs, snapshot.revised,
+                snapshot.groups, snapshot.tables, snapshot.rounds};
   ZEF_TRY(loader.check());
   loader.apply();
   loader.check_applied();
@@ -384,7 +406,7 @@ Result<void> Shard::load(ByteView bytes) {
 }
 
 Result<Tables> tables_in_snapshot(ByteView snapshot) {
-  if (codec::Reader(snapshot).fixed<std::uint16_t>() != snapshot_version_of_tables) return nullptr;
+  if (codec::Reader(snapshot).fixed<std::uint16_t>() < snapshot_version_of_tables) return nullptr;
   ZEF_TRY_ASSIGN(const auto& decoded, decode_snapshot(snapshot));
   return decoded.tables.tables.empty() ? Tables() : decode_tables(decoded.tables.tables);
 }

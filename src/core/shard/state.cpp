@@ -126,6 +126,10 @@ void AccountRecord::check_invariants() const {
     ZEF_CHECK(pending->request.account == uid);
     ZEF_CHECK(pending->request.sequence_number == next);  // R4: an execution clears the vote
   }
+  if (rounds) {
+    ZEF_CHECK(rounds->is_possible(uid, facts(), Epoch(epoch)));
+    ZEF_CHECK(!pending || !rounds->lock);  // P2: a lock of this epoch voids the fast vote
+  }
   if (epoch_entry) {
     ZEF_CHECK(epoch_entry->at <= next);   // a bound applies from the account's entry, never from a later request
     ZEF_CHECK(owner || bound().empty());  // E7 would execute a bound request on a tombstone
@@ -155,10 +159,13 @@ AccountState Shard::State::account_state(const AccountRecord& account) const {
   result.next = account.next;
   result.head = account.head;
   result.closed = account.closed;
+  // The commitment with the highest rank (P2).
   if (account.pending)
     result.pending = account.pending->hash;
-  else if (const auto bound = account.bound(); !bound.empty())  // E5: no other request can get a vote
+  else if (const auto bound = account.bound_in_force(); !bound.empty())
     result.pending = hash_of(network->id, bound[0].request);
+  else if (const Release* lock = account.highest_lock())
+    result.pending = lock->attempt().request;
   result.received = account.received.count;
   return result;
 }
@@ -197,6 +204,7 @@ Hash Shard::digest() const {
       if (account.epoch_entry->named) codec::write(writer, account.epoch_entry->named);
     }
     if (account.pending && account.pending->start) codec::write(writer, *account.pending->start);
+    if (account.rounds) codec::write(writer, *account.rounds);
     codec::write(writer, account.executed);
     if (state.uses_tables) writer.fixed(account.listed);
   }

@@ -104,7 +104,7 @@ struct Shard::State {
   std::vector<Balance> later_fees;                        // of totals.fees, those of the epochs from 1 on (E10)
   Totals totals;                                          // of this shard; effects_waiting is outboxes.waiting()
   Changes changes;
-  bool uses_tables = false;  // it has logged a record of store format 5
+  bool uses_tables = false;  // it has logged a record of store format 5 or later
   Tables tables;
   ColdTotals cold;
   OwnerEntries owner_entries;  // the working ones
@@ -125,11 +125,17 @@ struct Shard::State {
   // Asserts that the running totals match the working and cold accounts.
   void check_totals() const;
 
+  // Rules R1 to R4, apart from the signature and the account's epoch. On success, the account.
+  [[nodiscard]] RuleResult<AccountRecord*> check_at_next(const RequestOrder& order);
   // Rules R1 to R5, R3 for the key only. On success the account, whose pending request, if there is one, is this very
   // request.
   [[nodiscard]] RuleResult<AccountRecord*> check_order(const RequestOrder& order);
-  [[nodiscard]] RuleResult<> check_epoch(const AccountRecord& account, const Request& request) const;  // E5, E6
-  [[nodiscard]] ShardOutput narrow(AccountRecord& account, const VerifiedStandings& standings);        // E12
+  // Whether a fast order for this request may get a new vote (E3, E5, E6, P5).
+  [[nodiscard]] static RuleResult<> check_fast_vote(const AccountRecord& account, const Request& request);
+  // R6 and L2 with this balance. The caller verifies the order's proof.
+  [[nodiscard]] RuleResult<> check_content(const AccountRecord& account, const RequestOrder& order,
+                                           Balance balance) const;
+  [[nodiscard]] ShardOutput narrow(AccountRecord& account, const VerifiedStandings& standings);  // E12
   // E7: certificates of earlier epochs than this one are judged as old ones.
   [[nodiscard]] Epoch trusted_from(const AccountRecord& account) const;
   // Applies C1, C2, C5 and E7 to a proof's requests. `certified` is the epoch of the committee that certified them.
@@ -141,6 +147,9 @@ struct Shard::State {
   void apply_group_vote(AccountRecord& account, const GroupVoted& record, const Hash& hash);
   // Logs and applies a new vote, with the signature or the approvals of its order.
   void record_vote(AccountRecord& account, const VerifiedOrder& order, ShardOutput& outcome);
+  void apply_preparation(AccountRecord& account, const AttemptPrepared& record);
+  void apply_lock(AccountRecord& account, const LockTaken& record);
+  void apply_inheritance(AccountRecord& account, const LockInherited& record);
   // Logs and applies RulesRevised before the first record that needs those rules.
   void revise_rules(ShardOutput& outcome);
   void apply_revision();
@@ -195,6 +204,17 @@ template <class Agreement>
 [[nodiscard]] inline const Decision& committed_decision(const Certificate& commit) {
   return std::get<Commit>(commit.value.kind).proposal.decision;
 }
+
+// E3, E6: fails with WrongEpoch unless the account has not left its epoch, and the request is of that epoch or within
+// the late window. Another validator's window may differ, so a certificate of this epoch sets `is_certified`.
+[[nodiscard]] RuleResult<> check_epoch(const AccountRecord& account, const Request& request, bool is_certified = false);
+
+// P3, condition 2: whether the attempt may get this validator's one Prepare vote of its round.
+[[nodiscard]] bool is_round_free(const AccountRecord& account, const Attempt& attempt);
+// P4: whether a release with this certificate changes the account's lock.
+[[nodiscard]] bool replaces_lock(const AccountRecord& account, const RoundVote& certified);
+// The refusal that shows an owner what this validator is committed to.
+[[nodiscard]] Contended contention_at(const AccountRecord& account);
 
 // Whether the certified request itself starts the instance that this request locks its account into.
 [[nodiscard]] bool certifies_start_of(const Certificate& certificate, const Request& lock);

@@ -49,6 +49,9 @@ CauseInfo info_of(Cause cause) {
       return {"bucket_rule", store, "Change the bucket's settings (docs/operate/object-stores.md)"};
     case Cause::upgrade_unfinished:
       return {"upgrade_unfinished", store, "Stop the validator, and run 'zef store upgrade'"};
+    case Cause::upgrade_due:
+      return {"upgrade_due", store,
+              "Upgrade all processes of the validator, then run 'zef store upgrade' while it serves"};
     case Cause::credentials_refused:
       return {"credentials_refused", credentials,
               "Supply credentials that may read, write, list and delete (docs/operate/object-stores.md)"};

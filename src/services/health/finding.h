@@ -42,6 +42,7 @@ enum class Cause {
   store_open,
   bucket_rule,
   upgrade_unfinished,
+  upgrade_due,
   credentials_refused,
   credentials_expire,
   key_retired,

@@ -41,13 +41,14 @@ std::expected<Route, codec::DecodeError> route_of(ByteView query) {
     return ToShard{
         .shard = shard, .is_history = is_kind<QueryHistories>(index), .is_batch = is_kind<QueryBatch>(index)};
   }
-  // All other queries start with a UID, which follows the epoch in these three.
-  if (is_kind<SubmitOrder, SubmitProposal, EndInstance>(index)) codec::read<Epoch>(reader);
+  // All other queries start with a UID, which follows the epoch in these five.
+  if (is_kind<SubmitOrder, SubmitAttempt, SubmitRelease, SubmitProposal, EndInstance>(index))
+    codec::read<Epoch>(reader);
   const Uid uid = Uid::decode(reader);
   if (reader.error()) return std::unexpected(*reader.error());
   return ToShard{.shard = shard_of(uid),
                  .is_history = is_kind<QueryExecuted, QueryReceived, AskTestimony>(index),
-                 .begins = index == index_in<SubmitOrder, Query>()};
+                 .begins = is_kind<SubmitOrder, SubmitAttempt>(index)};
 }
 
 Queueing queueing_of(std::size_t kind) {

@@ -13,7 +13,7 @@ namespace zef::balancer {
 struct ToShard {
   protocol::ShardId shard;  // the account's or instance's
   bool is_history = false;  // a page of history: much work for a short query
-  bool begins = false;      // an order, which starts a new operation
+  bool begins = false;      // a fast order or an attempt, which starts a new operation
   bool is_batch = false;
 };
 struct ToAnyWorker {};   // QueryNetwork, and about epochs

@@ -173,7 +173,8 @@ Task<Result<void>> enrol(AnchorPair pair, Rng& rng, OperatorConfirmation confirm
   }
   if (!marked && (internal.intact || !external.intact)) {  // the validator has run on its internal anchor
     ZEF_CO_TRY(co_await check_stopped(pair.executor, pair.store, after_crash_without_anchor));
-    ZEF_CO_TRY(co_await prepare_format(pair.store, rng));  // restores a lost ballot or internal anchor
+    ZEF_CO_TRY(
+        co_await prepare_format(pair.store, rng, served_format_min));  // restores a lost ballot or internal anchor
     ZEF_CO_TRY_SET(internal, co_await read_owners(pair.store));
     ZEF_CO_TRY(co_await check_not_rolled_back(pair.executor, pair.store));
     ZEF_CO_TRY(co_await fill_anchor(pair, rng, external.value));

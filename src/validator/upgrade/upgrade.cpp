@@ -3,6 +3,8 @@
 // so the rules of takeover protect it from earlier workers, from later ones, and from their garbage collection. One
 // compare-and-set of a map group replaces its chains, after their books were read back and compared with their states.
 // From its first write to its last, `upgraded` keeps servers out, and makes a repeated upgrade take every step again.
+//
+// A store of format 5 needs no conversion, and keeps serving: the upgrade only fences the workers of earlier releases.
 #include "upgrade/upgrade.h"
 
 #include "base/log.h"
@@ -211,22 +213,48 @@ std::unexpected<Error> unfinished(Error error) {
   return with_context("the upgrade is unfinished, and servers refuse the store until you repeat it", std::move(error));
 }
 
-// A store that is marked as upgraded may have got an outdated object since, from a copy or from an earlier release.
-Task<Result<bool>> is_upgrade_due(Executor& executor, store::ObjectStore& store) {
-  const auto current = co_await check_and_mark_format(executor, store);
-  if (!current && needs_upgrade(current.error())) co_return true;
-  ZEF_CO_TRY(current);
+// The store's format, or 0 if it needs a conversion. A store that is marked as upgraded may have got an outdated object
+// since, from a copy or from an earlier release.
+Task<Result<std::uint32_t>> find_format(Executor& executor, store::ObjectStore& store) {
+  const auto format = co_await check_and_mark_format(executor, store);
+  if (!format && needs_upgrade(format.error())) co_return 0;
+  ZEF_CO_TRY(format);
   ZEF_CO_TRY_ASSIGN(const auto& outdated, co_await allowing_damage(holds_outdated_objects(executor, store)));
-  co_return outdated.value_or(false);
+  co_return outdated.value_or(false) ? 0 : *format;
+}
+
+// `format` keeps earlier workers from starting, and the seals stop those that run. Only then may a record be written
+// that they cannot replay.
+Task<Result<void>> raise_served_store(Upgrade& run) {
+  ZEF_CO_TRY(co_await write_format(run.store, store_format));
+  ZEF_CO_TRY_ASSIGN(const auto& workers, co_await list_workers(run.store));
+  bool is_served = false;
+  const auto seal_if_earlier = [&](WorkerId worker) -> Task<Result<void>> {
+    ZEF_CO_TRY_ASSIGN(const auto& head, co_await read_head(run.store, worker));
+    if (std::holds_alternative<Sealed>(head.value.state)) co_return Result<void>{};
+    ZEF_CO_TRY_ASSIGN(const bool is_current, co_await reads_this_format(run.store, worker));
+    is_served |= is_current;
+    if (!is_current && !mutant("upgrade_spares_earlier_workers")) ZEF_CO_TRY(co_await seal(run, worker));
+    co_return Result<void>{};
+  };
+  ZEF_CO_TRY(co_await run_until_error(run.executor, workers.size(), requests_in_flight,
+                                      [&](std::size_t i) { return seal_if_earlier(workers[i]); }));
+  ZEF_CO_TRY(co_await mark_upgraded(run.store));
+  if (is_served) co_await sleep_for(run.executor, 2 * format_poll_period);  // until the workers have noticed
+  co_return Result<void>{};
 }
 
 }  // namespace
 
 Task<Result<bool>> upgrade_store(Executor& executor, store::ObjectStore& store, Rng& rng, UpgradeOptions options) {
   ZEF_CO_TRY_ASSIGN(const auto& identity, co_await read_identity(store));
-  ZEF_CO_TRY_ASSIGN(const bool due, co_await is_upgrade_due(executor, store));
-  if (!due) co_return false;
+  ZEF_CO_TRY_ASSIGN(const std::uint32_t format, co_await find_format(executor, store));
+  if (format == store_format) co_return false;
   Upgrade run{executor, store, rng, options, identity};
+  if (format == served_format_min) {
+    ZEF_CO_TRY(co_await raise_served_store(run));
+    co_return true;
+  }
   ZEF_CO_TRY(co_await check_map(run));
   ZEF_CO_TRY(co_await mark_upgrade_begun(store));
   if (auto converted = co_await convert_store(run); !converted) co_return unfinished(std::move(converted.error()));

@@ -95,7 +95,7 @@ struct StoredValidator : ::testing::Test {
     return executor.run_until(std::move(task));
   }
   Result<bool> upgrade(UpgradeOptions options = {}) { return run(upgrade_store(executor, *store, rng, options)); }
-  Result<void> check() { return run(check_format(executor, *store)); }
+  Result<std::uint32_t> check() { return run(check_format(executor, *store)); }
   std::vector<OwnedShard> start_worker() {
     return run(begin_worker(executor, *store, rng, {random_id<WorkerId>(rng), "w0", "a:1", "a:2"},
                             {.all_shards = true}))

@@ -94,6 +94,7 @@ RequestServer Worker::make_request_server() {
            .tables = tables_,
            .books = books_,
            .lost_votes = lost_votes_,
+           .format = format_,
            .epochs = epochs_,
            .serving = serving_,
            .stopped = stopped_},
@@ -124,6 +125,7 @@ Takeover Worker::make_takeover() {
            .self = self_,
            .blocked = shards_.blocked(),
            .lost_votes = lost_votes_,
+           .format = format_,
            .successor = {.executor = world_.executor,
                          .client_transport = world_.client_transport,
                          .internal_transport = world_.internal_transport,
@@ -308,6 +310,7 @@ void Worker::start_background_work(ValidatorIndex index) {
   checkpointer_->start();
   cooler_->start();
   lost_votes_.start();
+  format_.start();
   health_.start();
   publication_->start(index);
   if (options_.garbage_grace > Duration::zero()) {

@@ -224,6 +224,7 @@ class Worker {
   ledger::Directory directory_;
   Bookkeeper books_;
   LostVotes lost_votes_;
+  FormatWatch format_{world_.executor, world_.store};
   HealthWatch health_;  // signatures go through it
   EpochKeeper epochs_;
   tables::TableReader tables_{world_.executor, world_.store, options_.tables.cache_bytes,

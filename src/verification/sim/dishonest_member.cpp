@@ -62,7 +62,7 @@ Request DishonestMember::theft_from(const Uid& account) {
 Approvals DishonestMember::tricked(const NetworkId& network, const Group& group, const Request& request) const {
   Approvals approved{.group = group, .approvals = {}};
   for (std::size_t member = 0; member <= Members::dishonest && approved.approvals.size() < group.threshold; ++member)
-    if (const auto approval = approve(network, group, request, world_.members.key(member)))
+    if (const auto approval = approve(network, group, hash_of(network, request), world_.members.key(member)))
       approved.approvals.push_back(*approval);
   std::ranges::sort(approved.approvals, {}, &MemberApproval::member);
   return approved;

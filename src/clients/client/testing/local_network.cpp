@@ -173,9 +173,7 @@ std::optional<Answer> TestValidator::answer(const Query& query) {
   return std::visit([this](const auto& one) { return on(one); }, query);
 }
 
-Answer TestValidator::on(const SubmitOrder& query) {
-  const Request& request = query.order.request;
-  seen_[{request.account, request.sequence_number}].insert(hash_of(network_->id(), request));
+std::optional<Answer> TestValidator::before_voting(const Request& request) {
   if (fault_ == Fault::busy) return Refused{Overloaded{10}};
   if (fault_ == Fault::poor) return Refused{InsufficientFunds{0, 1}};
   if (fault_ == Fault::wrong_value) {
@@ -185,6 +183,47 @@ Answer TestValidator::on(const SubmitOrder& query) {
   }
   if (const Epoch epoch = shard_of_account(request.account).votes_in(request.account); !has_seat(epoch))
     return Refused{WrongEpoch{rules_.newest().epoch}};
+  return std::nullopt;
+}
+
+Answer TestValidator::round_answer(const shard::ShardOutput& outcome) {
+  if (const auto* refusal = std::get_if<Refusal>(&outcome.answer)) return Refused{*refusal};
+  if (const auto* vote = std::get_if<shard::VoteToSign>(&outcome.answer)) return Voted{make_vote(vote->value)};
+  const auto& vote = std::get<RoundVote>(outcome.answer);
+  const std::size_t claimed =
+      fault_ == Fault::other_validator ? (index_ + 1) % network_->genesis().validators.size() : index_;
+  SignedRoundVote signed_vote{vote, ValidatorIndex(static_cast<std::uint16_t>(claimed)), network_->sign(vote, key())};
+  spoil(signed_vote.signature);
+  return signed_vote;
+}
+
+Answer TestValidator::on(const SubmitAttempt& query) {
+  const Request& request = query.order.order.request;
+  if (auto early = before_voting(request)) return std::move(*early);
+  VerificationBatch batch(rules_, caches_);
+  const std::size_t index = batch.add(query);
+  batch.run();
+  const auto verified = batch.take_attempt(index);
+  if (!verified) return Refused{verified.error()};
+  return round_answer(shard_of_account(request.account).handle(*verified, executor_.wall_now()));
+}
+
+Answer TestValidator::on(const SubmitRelease& query) {
+  const Request& request = query.release.request();
+  seen_[{request.account, request.sequence_number}].insert(hash_of(network_->id(), request));
+  if (auto early = before_voting(request)) return std::move(*early);
+  VerificationBatch batch(rules_, caches_);
+  const std::size_t index = batch.add(query.release);
+  batch.run();
+  const auto verified = batch.take_release(index);
+  if (!verified) return Refused{verified.error()};
+  return round_answer(shard_of_account(request.account).handle(*verified, executor_.wall_now()));
+}
+
+Answer TestValidator::on(const SubmitOrder& query) {
+  const Request& request = query.order.request;
+  seen_[{request.account, request.sequence_number}].insert(hash_of(network_->id(), request));
+  if (auto early = before_voting(request)) return std::move(*early);
   VerificationBatch batch(rules_, caches_);
   const std::size_t index = batch.add(query.order);
   batch.run();
@@ -290,19 +329,30 @@ Answer TestValidator::on(const AskStanding& query) {
   const auto* aborted = query.aborted ? std::get_if<Commit>(&query.aborted->value.kind) : nullptr;
   const auto outcome = shard_of_account(query.account).leave(query.account, query.epoch, aborted);
   if (const auto* refusal = std::get_if<Refusal>(&outcome.answer)) return Refused{*refusal};
+  const ValidatorIndex index(static_cast<std::uint16_t>(index_));
+  if (const auto* locked = std::get_if<shard::StandingToSign>(&outcome.answer))
+    return StandingWithLock{{locked->standing, index, network_->sign(locked->to_sign(), key())}, *locked->lock};
   Standing standing = std::get<Standing>(outcome.answer);
   if (fault_ == Fault::ahead) standing.next = SequenceNumber(standing.next.value() + 1);
-  return SignedStanding{standing, ValidatorIndex(static_cast<std::uint16_t>(index_)), network_->sign(standing, key())};
+  return SignedStanding{standing, index, network_->sign(standing, key())};
+}
+
+Answer TestValidator::enter(Epoch left, const RuleResult<VerifiedStandings>& standings) {
+  if (!has_seat(Epoch(left.value() + 1))) return Refused{WrongEpoch{rules_.newest().epoch}};
+  if (!standings) return Refused{standings.error()};
+  const auto outcome = shard_of_account(standings->account()).enter(*standings);
+  if (const auto* refusal = std::get_if<Refusal>(&outcome.answer)) return Refused{*refusal};
+  return signed_state(std::get<AccountState>(outcome.answer));
 }
 
 Answer TestValidator::on(const ShowStandings& query) {
-  const Epoch next(query.standings.front().standing.epoch.value() + 1);
-  if (!has_seat(next)) return Refused{WrongEpoch{rules_.newest().epoch}};
-  const auto verified = VerifiedStandings::check(rules_, caches_, query.account, query.standings);
-  if (!verified) return Refused{verified.error()};
-  const auto outcome = shard_of_account(query.account).enter(*verified);
-  if (const auto* refusal = std::get_if<Refusal>(&outcome.answer)) return Refused{*refusal};
-  return signed_state(std::get<AccountState>(outcome.answer));
+  return enter(query.standings.front().standing.epoch,
+               VerifiedStandings::check(rules_, caches_, query.account, query.standings));
+}
+
+Answer TestValidator::on(const ShowLockedStandings& query) {
+  return enter(query.standings.front().signed_standing.standing.epoch,
+               VerifiedStandings::check(rules_, caches_, query.account, query.standings, query.highest));
 }
 
 Answer TestValidator::on(const AskTestimony& query) {
@@ -353,9 +403,7 @@ Answer TestValidator::on(const QueryHistories& query) {
 
 Answer TestValidator::on(const AskPending& query) {
   crypto::RootCache cache(1);
-  auto order = shard_of_account(query.asking.account).pending_order(query, cache);
-  if (!order) return Refused{std::move(order.error())};
-  return PendingOrder{std::move(*order)};
+  return shard_of_account(query.asking.account).pending_order(query, cache);
 }
 
 Answer TestValidator::on(const QueryOwned& query) {

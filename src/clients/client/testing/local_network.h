@@ -81,7 +81,7 @@ class TestValidator {
   [[nodiscard]] std::map<Uid, Hash> digests();
   // Every value that it signed a vote for, by account and sequence number: at most one each, whatever happens.
   [[nodiscard]] const std::map<std::pair<Uid, SequenceNumber>, std::set<Hash>>& voted() const { return voted_; }
-  // The requests whose orders it was shown, likewise: what an owner has signed.
+  // The requests whose fast orders or releases it was shown, likewise: what an owner cannot take back.
   [[nodiscard]] const std::map<std::pair<Uid, SequenceNumber>, std::set<Hash>>& seen_orders() const { return seen_; }
   [[nodiscard]] std::uint64_t answered() const { return answered_; }
   [[nodiscard]] std::optional<InstanceState> instance(const Uid& uid);
@@ -95,6 +95,11 @@ class TestValidator {
 
  private:
   Answer on(const SubmitOrder& query);
+  Answer on(const SubmitAttempt& query);
+  Answer on(const SubmitRelease& query);
+  // What a fault or a missing seat makes of any query for a vote on this request.
+  std::optional<Answer> before_voting(const Request& request);
+  Answer round_answer(const shard::ShardOutput& outcome);
   Answer on(const SubmitProof& query) { return execute(query.proof, nullptr); }
   Answer on(const SubmitTestified& query) { return execute(query.proof, &query.testimonies); }
   Answer execute(const Proof& proof, const Testimonies* testimonies);
@@ -111,6 +116,8 @@ class TestValidator {
   Answer on(const ShowEpochs& query);
   Answer on(const AskStanding& query);
   Answer on(const ShowStandings& query);
+  Answer on(const ShowLockedStandings& query);
+  Answer enter(Epoch left, const RuleResult<VerifiedStandings>& standings);
   Answer on(const QueryBehind& query);
   Answer on(const QueryBound& query);
   Answer on(const QueryBatch& query);

@@ -30,11 +30,15 @@ struct TestGroup {
 
   // With the approvals of these members as they are listed, valid or not. Default: the first `threshold` members.
   [[nodiscard]] RequestOrder order(const Request& request, std::vector<std::uint8_t> members = {}) const {
+    return order(request, hash_of(network, request), std::move(members));
+  }
+  // The same with approvals of this hash, such as an attempt's.
+  [[nodiscard]] RequestOrder order(const Request& request, const Hash& hash, std::vector<std::uint8_t> members) const {
     if (members.empty())
       for (std::uint8_t member = 0; member < group.threshold; ++member) members.push_back(member);
     Approvals approved{group, {}};
     for (const std::uint8_t member : members)
-      approved.approvals.push_back({member, approve(network, group, request, keys.at(member)).value().signature});
+      approved.approvals.push_back({member, approve(network, group, hash, keys.at(member)).value().signature});
     return {request, group_key(group), zero_signature(), {}, std::move(approved)};
   }
 

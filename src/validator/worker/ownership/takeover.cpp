@@ -7,7 +7,6 @@
 #include "base/parallel.h"
 #include "ledger/anchor.h"
 #include "ledger/fencing.h"
-#include "ledger/formats.h"
 #include "ledger/objects.h"
 #include "ledger/parallel.h"
 
@@ -75,7 +74,7 @@ Task<Result<std::vector<ledger::OwnedShard>>> Takeover::run(ledger::FoundSeat se
     plan.may_seal = [this, index](ledger::WorkerHead running) {
       return check_succession(parts_.successor, {parts_.network, index}, parts_.self, std::move(running));
     };
-  ZEF_CO_TRY(co_await ledger::check_and_mark_format(parts_.executor, parts_.store));
+  ZEF_CO_TRY(co_await parts_.format.check(parts_.self.id));
   if (seat.needs_binding) ZEF_CO_TRY(co_await ledger::bind_store(parts_.store, parts_.key));
   ZEF_CO_TRY_ASSIGN(auto& owned, co_await ledger::begin_worker(parts_.executor, parts_.store, parts_.rng, parts_.self,
                                                                std::move(plan)));

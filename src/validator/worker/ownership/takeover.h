@@ -13,6 +13,7 @@
 #include "ledger/store_id.h"
 #include "ledger/takeover.h"
 #include "worker/ownership/succession.h"
+#include "worker/state/format_watch.h"
 #include "worker/state/lost_votes.h"
 
 namespace zef::worker {
@@ -29,6 +30,7 @@ class Takeover {
     const ledger::WorkerIdentity& self;  // must be complete before run()
     ledger::BlockedShards& blocked;      // receives the shards that damage keeps this worker from taking
     LostVotes& lost_votes;
+    FormatWatch& format;
     Successor successor;  // with a `wait` of zero, a running predecessor is sealed without a check
     std::function<void(std::span<const ledger::OwnedShard>)> on_taken;  // the map names this worker
   };

@@ -124,7 +124,10 @@ void Batches::collect(Caller caller, ByteView answer) {
   ZEF_CHECK(slot.empty());  // each query gets one response
   ZEF_CHECK(!answer.empty());
   const bool fits = answer.size() <= short_bytes_max || batch.answer_bytes <= page_bytes_max / 2;
-  slot = fits ? to_bytes(answer) : encoded_refusal(Overloaded{});
+  if (answer.front() == Answer(std::in_place_type<StandingWithLock>).index())  // P6
+    slot = encoded_refusal(Malformed{"this account has a lock: ask for its standing outside a batch"});
+  else
+    slot = fits ? to_bytes(answer) : encoded_refusal(Overloaded{});
   batch.answer_bytes += slot.size();
   if (--batch.missing == 0) finish(found, combined(batch.answers, batch.answer_bytes));
 }

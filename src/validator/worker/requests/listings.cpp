@@ -36,8 +36,7 @@ bool may_list(const SweepListing& query, shard::RowSummary block) {
 bool is_listed(const SweepListing& query, ByteView value, bool is_working) {
   const auto summary = shard::RowSummary::of(value);
   const bool is_behind = summary.is_behind(query.epoch);
-  if (query.listing == list_bound)
-    return summary.is_bound_in(query.epoch) && !(is_behind && shard::has_open_vote(value));
+  if (query.listing == list_bound) return summary.is_bound_in(query.epoch);
   return is_behind && (query.listing == list_behind || is_working || summary.is_bound());
 }
 

@@ -224,6 +224,7 @@ void RequestServer::open(ValidatorIndex validator, ledger::Wal& log, ledger::Wat
                                              .delivery = delivery_,
                                              .stages = parts_.stages,
                                              .lost_votes = parts_.lost_votes,
+                                             .format = parts_.format,
                                              .epochs = parts_.epochs,
                                              .cold = cold_,
                                              .listings = listings_,

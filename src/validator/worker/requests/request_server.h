@@ -41,6 +41,7 @@ class RequestServer {
     tables::TableReader& tables;
     BookAccess& books;
     LostVotes& lost_votes;
+    const FormatWatch& format;
     EpochKeeper& epochs;
     const bool&
         serving;  // false until the worker has started, and while the worker drains: queries and effects are refused

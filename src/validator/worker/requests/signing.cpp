@@ -116,6 +116,8 @@ void Signing::sign_next() {
       if (const auto* state = std::get_if<AccountState>(&item.what)) leaves_.add_leaf(*state);
       if (const auto* standing = std::get_if<Standing>(&item.what)) leaves_.add_leaf(*standing);
       if (const auto* testimony = std::get_if<Testimony>(&item.what)) leaves_.add_leaf(*testimony);
+      if (const auto* round = std::get_if<RoundVote>(&item.what)) leaves_.add_leaf(*round);
+      if (const auto* locked = std::get_if<shard::StandingToSign>(&item.what)) leaves_.add_leaf(locked->to_sign());
       if (vote != nullptr && !vote->leaf) leaves_.add_leaf(vote->value);
     }
   }
@@ -127,7 +129,7 @@ void Signing::sign_next() {
   for (const Part& part : parts) {
     for (const Item& item : part.items) {
       const auto* vote = std::get_if<shard::VoteToSign>(&item.what);
-      has_vote |= vote != nullptr;
+      has_vote |= vote != nullptr || std::holds_alternative<RoundVote>(item.what);
       leaves.push_back(vote != nullptr && vote->leaf ? *vote->leaf : leaves_[next++]);
     }
   }
@@ -187,6 +189,11 @@ ClientAnswer Signing::answer(Item& item, crypto::BatchSignature signature) {
     return encode(SignedStanding{std::move(*standing), parts_.validator, std::move(signature)});
   if (auto* testimony = std::get_if<Testimony>(&item.what))
     return encode(SignedTestimony{std::move(*testimony), parts_.validator, std::move(signature)});
+  if (const auto* round = std::get_if<RoundVote>(&item.what))
+    return encode(SignedRoundVote{*round, parts_.validator, std::move(signature)});
+  if (auto* locked = std::get_if<shard::StandingToSign>(&item.what))
+    return encode(
+        StandingWithLock{{std::move(locked->standing), parts_.validator, std::move(signature)}, *locked->lock});
   auto& vote = std::get<shard::VoteToSign>(item.what);
   // Votes of instances are signed afresh each time: what is signed is the same.
   const Request* request = request_in(vote.value);

@@ -28,9 +28,11 @@ std::optional<shard::RowId> row_asked(const Query& query) {
   const auto instance = [](const Uid& uid) { return Row({shard::RowKind::instance, &uid}); };
   return std::visit(
       Overload{[&](const SubmitOrder& q) { return account(q.order.request.account); },
+               [&](const SubmitAttempt& q) { return account(q.order.order.request.account); },
+               [&](const SubmitRelease& q) { return account(q.release.request().account); },
                [&](const OneOf<SubmitProof, SubmitTestified> auto& q) { return account(q.proof.account); },
                [&](const OneOf<QueryAccount, QueryExecuted, QueryReceived, AwaitReceived, AskStanding, ShowStandings,
-                               AskTestimony> auto& q) { return account(q.account); },
+                               ShowLockedStandings, AskTestimony> auto& q) { return account(q.account); },
                [&](const AskPending& q) { return account(q.asking.account); },
                [&](const OneOf<SubmitProposal, EndInstance> auto& q) { return instance(q.proposal.instance); },
                [&](const OneOf<SubmitInstanceCertificate, AskTimeout, QueryInstance, QueryTimeout, ShowLocks> auto& q) {
@@ -51,13 +53,19 @@ std::optional<ShardId> shard_listed(const Query& query) {
 // Whether the response depends on the validator's earlier votes.
 bool asks_for_vote(const Query& query) {
   return std::visit(
-      Overload{[](const OneOf<SubmitOrder, SubmitProposal, SubmitInstanceCertificate, AskTimeout, AskStanding,
-                              EndInstance> auto&) { return true; },
+      Overload{[](const OneOf<SubmitOrder, SubmitAttempt, SubmitRelease, SubmitProposal, SubmitInstanceCertificate,
+                              AskTimeout, AskStanding, EndInstance> auto&) { return true; },
                [](const OneOf<SubmitProof, SubmitTestified, QueryAccount, QueryExecuted, QueryReceived, AwaitReceived,
                               QueryNetwork, QueryTotals, QueryInstance, ShowLocks, AskEpochs, ShowEpochs, ShowStandings,
-                              QueryBehind, QueryBound, AskTestimony, QueryOwned, AskPending, QueryTimeout, QueryBatch,
-                              QueryListing, QueryHistories> auto&) { return false; }},
+                              ShowLockedStandings, QueryBehind, QueryBound, AskTestimony, QueryOwned, AskPending,
+                              QueryTimeout, QueryBatch, QueryListing, QueryHistories> auto&) { return false; }},
       query);
+}
+
+// Whether the query can make a record of store format 6.
+bool needs_rounds(const Query& query) {
+  return std::holds_alternative<SubmitAttempt>(query) || std::holds_alternative<SubmitRelease>(query) ||
+         std::holds_alternative<ShowLockedStandings>(query);
 }
 
 // Fee totals and acknowledgements: they follow every payment, are cheap to replay, and are in no book.
@@ -98,6 +106,7 @@ void Tick::run(MonotonicTime now) {
   ZEF_CHECK(!running_);
   running_ = true;
   now_ = now;
+  wall_now_ = parts_.executor.wall_now();
   ++metrics_.ticks;
   StageClock& stages = parts_.stages;
   const Stage before = stages.enter(Stage::verify);
@@ -160,7 +169,9 @@ Tick::Prepared Tick::prepare_query(FromClient& message) {
     return refuse(Unavailable{ledger::blocked_shard_refusal(parts_.shards.blocked().at(prepared.shard).message)});
   stale_route_ |= owned == nullptr;
   if (!owned) return refuse(Moved{prepared.shard});
-  ++owned->work;                                        // reads and refusals cost time too
+  ++owned->work;  // reads and refusals cost time too
+  if (!parts_.format.has_rounds() && needs_rounds(query))
+    return refuse(NotSupportedYet{"attempts, until this validator's operator runs 'zef store upgrade'"});
   if (asks_for_vote(query) && parts_.lost_votes.any())  // unconfirmed: a successor may have voted, and can answer
     return refuse(
         Unavailable{parts_.lost_votes.confirmed()
@@ -177,21 +188,27 @@ Tick::Prepared Tick::prepare_query(FromClient& message) {
   return prepared;
 }
 
+void Tick::prepare_round_message(Prepared& prepared, const RoundOrder& order, auto& message, const ServedShard& owned) {
+  if (auto refusal = owned.shard.look_up(order)) return prepared.settle(std::move(*refusal));  // R1 to R4
+  prepared.index = batch_.add(std::move(message));
+}
+
 void Tick::prepare_with_row(Prepared& prepared, FromClient& message, const ServedShard& owned) {
   Query& query = message.query;
   if (auto problem = seat_problem(query, owned.shard)) return prepared.settle(std::move(*problem));
-  std::visit(
-      Overload{
-          [&](SubmitOrder& q) { prepare_order(prepared, q.order, owned); },
-          [&](OneOf<SubmitProof, SubmitTestified> auto& q) {
-            prepare_proof(prepared, q.proof, message.follows, owned);
-          },
-          [&](ToInstance auto& q) { prepare_instance_message(prepared, std::move(q), owned); },
-          // These queries have nothing to verify in the batch.
-          [](OneOf<QueryAccount, QueryExecuted, QueryReceived, AwaitReceived, QueryNetwork, QueryTotals, QueryInstance,
-                   AskEpochs, ShowEpochs, AskStanding, ShowStandings, QueryBehind, QueryBound, AskTestimony, QueryOwned,
-                   AskPending, QueryTimeout, QueryBatch, QueryListing, QueryHistories> auto&) {}},
-      query);
+  std::visit(Overload{[&](SubmitOrder& q) { prepare_order(prepared, q.order, owned); },
+                      [&](SubmitAttempt& q) { prepare_round_message(prepared, q.order, q, owned); },
+                      [&](SubmitRelease& q) { prepare_round_message(prepared, q.release.order, q.release, owned); },
+                      [&](OneOf<SubmitProof, SubmitTestified> auto& q) {
+                        prepare_proof(prepared, q.proof, message.follows, owned);
+                      },
+                      [&](ToInstance auto& q) { prepare_instance_message(prepared, std::move(q), owned); },
+                      // These queries have nothing to verify in the batch.
+                      [](OneOf<QueryAccount, QueryExecuted, QueryReceived, AwaitReceived, QueryNetwork, QueryTotals,
+                               QueryInstance, AskEpochs, ShowEpochs, AskStanding, ShowStandings, ShowLockedStandings,
+                               QueryBehind, QueryBound, AskTestimony, QueryOwned, AskPending, QueryTimeout, QueryBatch,
+                               QueryListing, QueryHistories> auto&) {}},
+             query);
 }
 
 void Tick::prepare_proof(Prepared& prepared, Proof& proof, bool follows, const ServedShard& owned) {
@@ -213,13 +230,17 @@ bool Tick::has_seat(Epoch epoch) const {
 
 std::optional<Refusal> Tick::seat_problem(const Query& query, const shard::Shard& shard) const {
   std::optional<Epoch> epoch;
-  if (const auto* submit = std::get_if<SubmitOrder>(&query)) {
-    if (!shard.is_open(submit->order.request.account)) return std::nullopt;  // the shard refuses it
-    epoch = shard.votes_in(submit->order.request.account);
+  if (std::holds_alternative<SubmitOrder>(query) || std::holds_alternative<SubmitAttempt>(query) ||
+      std::holds_alternative<SubmitRelease>(query)) {
+    const Uid& account = *row_asked(query).value().uid;
+    if (!shard.is_open(account)) return std::nullopt;  // the shard refuses it
+    epoch = shard.votes_in(account);
   }
   if (const auto* ask = std::get_if<AskStanding>(&query)) epoch = ask->epoch;
   if (const auto* shown = std::get_if<ShowStandings>(&query))
     epoch = Epoch(shown->standings.front().standing.epoch.value() + 1);
+  if (const auto* shown = std::get_if<ShowLockedStandings>(&query))
+    epoch = Epoch(shown->standings.front().signed_standing.standing.epoch.value() + 1);
   if (!epoch || has_seat(*epoch)) return std::nullopt;
   // The client must first bring the account into an epoch in which this validator has a seat.
   return WrongEpoch{parts_.network.newest().epoch};
@@ -299,6 +320,12 @@ void Tick::handle_query(FromClient& message, Prepared& prepared) {
             if (!order) return answer(caller, refused(order.error()));
             finish_client(caller, id, shard().handle(*order));
           },
+          [&](SubmitAttempt&) {
+            const auto attempt = batch_.take_attempt(prepared.batch_index());
+            if (!attempt) return answer(caller, refused(attempt.error()));
+            finish_client(caller, id, shard().handle(*attempt, wall_now_));
+          },
+          [&](SubmitRelease&) { handle_release(caller, prepared); },
           [&](OneOf<SubmitProof, SubmitTestified> auto&) { handle_proof(message, prepared); },
           [&](ToInstance auto&) {
             const auto verified = batch_.take_instance_message(prepared.batch_index());
@@ -315,16 +342,15 @@ void Tick::handle_query(FromClient& message, Prepared& prepared) {
             finish_client(caller, id, shard().leave(ask.account, ask.epoch, aborted));
           },
           [&](ShowStandings& shown) {
-            const auto verified =
-                VerifiedStandings::check(parts_.network, parts_.caches, shown.account, shown.standings);
-            if (!verified) return answer(caller, refused(verified.error()));
-            finish_client(caller, id, shard().enter(*verified));
+            show_standings(caller, id,
+                           VerifiedStandings::check(parts_.network, parts_.caches, shown.account, shown.standings));
           },
-          [&](AskPending& ask) {
-            auto order = shard().pending_order(ask, parts_.caches.clients);
-            if (!order) return answer(caller, refused(std::move(order.error())));
-            answer(caller, PendingOrder{std::move(*order)});
+          [&](ShowLockedStandings& shown) {
+            show_standings(
+                caller, id,
+                VerifiedStandings::check(parts_.network, parts_.caches, shown.account, shown.standings, shown.highest));
           },
+          [&](AskPending& ask) { answer(caller, shard().pending_order(ask, parts_.caches.clients)); },
           [&](QueryBehind& query) { list_accounts(caller, {{id, list_behind, query.epoch, query.after}, true}); },
           [&](QueryBound& query) { list_accounts(caller, {{id, list_bound, query.epoch, query.after}, true}); },
           [&](QueryListing& query) { list_accounts(caller, {std::move(query)}); },
@@ -353,6 +379,26 @@ void Tick::handle_query(FromClient& message, Prepared& prepared) {
             ZEF_CHECK(false);
           }},  // see RequestServer::on_client_call
       message.query);
+}
+
+void Tick::show_standings(Caller caller, ShardId id, const RuleResult<VerifiedStandings>& standings) {
+  if (!standings) return answer(caller, refused(standings.error()));
+  finish_client(caller, id, served(id).shard.enter(*standings));
+}
+
+void Tick::handle_release(Caller caller, const Prepared& prepared) {
+  const auto verified = batch_.take_release(prepared.batch_index());
+  if (!verified) return answer(caller, refused(verified.error()));
+  shard::Shard& shard = served(prepared.shard).shard;
+  const Request& request = verified->release()->request();
+  // R7. A lock would hide the loss from detect_lost_vote(). The keys of an earlier epoch may have leaked.
+  if (const auto& [vote, votes] = verified->release()->certificate;
+      !shard.may_have_voted(request, vote) && has_seat(vote.epoch) && vote.epoch >= shard.votes_in(request.account) &&
+      has_signed(votes)) {
+    parts_.lost_votes.report(request.account, request.sequence_number);
+    return answer(caller, refused(Unavailable{"this worker is checking whether it was replaced"}));
+  }
+  finish_client(caller, prepared.shard, shard.handle(*verified, wall_now_));
 }
 
 void Tick::handle_proof(const FromClient& message, const Prepared& prepared) {
@@ -416,6 +462,12 @@ void Tick::finish_client(Caller caller, ShardId id, shard::ShardOutput outcome) 
       return answer(caller, refused(InvalidOperation{"this validator has no seat in the committee of that epoch"}));
     ++metrics_.votes;
     signing_.add(caller, id, std::move(*fresh));
+  } else if (const auto* round = std::get_if<RoundVote>(&outcome.answer)) {
+    if (!has_seat(round->epoch))  // the account has entered that epoch within this tick
+      return answer(caller, refused(WrongEpoch{parts_.network.newest().epoch}));
+    signing_.add(caller, id, *round);
+  } else if (auto* locked = std::get_if<shard::StandingToSign>(&outcome.answer)) {
+    signing_.add(caller, id, std::move(*locked));
   } else if (auto* instance = std::get_if<InstanceState>(&outcome.answer)) {
     answer(caller, std::move(*instance));
   } else if (auto* standing = std::get_if<Standing>(&outcome.answer)) {
@@ -432,12 +484,14 @@ void Tick::detect_lost_vote(const VerifiedProof& proof, const ServedShard& owned
   // Votes of an epoch that the account has left are forgotten, and its keys may have leaked.
   const Epoch certified = confirm->request.epoch;
   if (!has_seat(certified) || certified < owned.shard.votes_in(confirm->request.account)) return;
-  const auto own =
-      std::ranges::lower_bound(certificate.votes, parts_.validator, {}, [](const auto& vote) { return vote.first; });
-  if (own == certificate.votes.end() || own->first != parts_.validator) return;
+  if (!has_signed(certificate.votes)) return;
   const Request& request = confirm->request;
   if (!owned.shard.may_have_voted(request.account, request.sequence_number, proof.requests().back().hash))
     parts_.lost_votes.report(request.account, request.sequence_number);
+}
+
+bool Tick::has_signed(const decltype(Certificate::votes)& votes) const {
+  return std::ranges::binary_search(votes, parts_.validator, {}, [](const auto& vote) { return vote.first; });
 }
 
 void Tick::commit(ServedShard& owned, std::vector<shard::Record> records) {

@@ -9,7 +9,7 @@
 //
 // A message that needs a cold row which is not cached leaves the tick, and joins a later one with that row.
 //
-// Thread rule: one thread. The tick reads no socket or store, and the caller supplies the time. Only signing has a
+// Thread rule: one thread. The tick reads no socket or store, and the caller supplies the monotonic time. Only signing has a
 // timer.
 #pragma once
 
@@ -26,6 +26,7 @@
 #include "worker/requests/listings.h"
 #include "worker/requests/signing.h"
 #include "worker/state/epoch_keeper.h"
+#include "worker/state/format_watch.h"
 #include "worker/state/lost_votes.h"
 #include "worker/state/release.h"
 #include "worker/state/shard_table.h"
@@ -48,6 +49,7 @@ class Tick {
     EffectDelivery& delivery;
     StageClock& stages;
     LostVotes& lost_votes;
+    const FormatWatch& format;
     EpochKeeper& epochs;
     ColdReads& cold;
     Listings& listings;
@@ -166,12 +168,17 @@ class Tick {
   void record_equivocation(Evidence& evidence);
 
   void prepare_order(Prepared& prepared, protocol::RequestOrder& order, const ServedShard& owned);
+  void prepare_round_message(Prepared& prepared, const protocol::RoundOrder& order, auto& message,
+                             const ServedShard& owned);
   void prepare_proof(Prepared& prepared, protocol::Proof& proof, bool follows, const ServedShard& owned);
   void prepare_instance_message(Prepared& prepared, protocol::InstanceMessage message, const ServedShard& owned);
   void handle(Message& message, Prepared& prepared);
   void deliver();
   void handle_query(FromClient& message, Prepared& prepared);
   void handle_proof(const FromClient& message, const Prepared& prepared);
+  void handle_release(Caller caller, const Prepared& prepared);
+  void show_standings(Caller caller, protocol::ShardId id,
+                      const protocol::RuleResult<protocol::VerifiedStandings>& standings);
   void testify(Caller caller, protocol::ShardId id, const protocol::AskTestimony& query);
   // `count`: the account's requests or credits now.
   void read_history(HistoryRead read, std::uint64_t count);
@@ -189,6 +196,7 @@ class Tick {
                                                               const shard::Shard& shard) const;
   // Reports a vote by this validator that is in the certificate but not in the store.
   void detect_lost_vote(const protocol::VerifiedProof& proof, const ServedShard& owned);
+  [[nodiscard]] bool has_signed(const decltype(protocol::Certificate::votes)& votes) const;
   // `executed_from`: the first newly executed request, if the records are of an execution.
   void log_records(protocol::ShardId id, ServedShard& owned, std::vector<shard::Record> records,
                    protocol::SequenceNumber executed_from = {});
@@ -201,8 +209,9 @@ class Tick {
   // Buffers of the current tick, reused for their capacity.
   std::vector<Message> current_;
   std::vector<Prepared> prepared_;
-  Bytes record_;                                // encoding buffer
-  MonotonicTime now_;                           // of this tick
+  Bytes record_;       // encoding buffer
+  MonotonicTime now_;  // of this tick
+  WallTime wall_now_;
   std::vector<ledger::LogRecord> late_causes_;  // for a mutant
   // The sources and destinations of effects that wait for cold rows.
   std::set<std::pair<protocol::ShardId, protocol::ShardId>> fetching_;

@@ -186,7 +186,7 @@ Task<Result<void>> Scrubber::pass(Groups groups, bool full) {
   for (const ledger::OwnedShard& one : own)
     if (still_serves(one) && !refused.contains(one.shard)) parts_.shards.find(one.shard)->adopted = one.entry;
   if (!full) co_return Result<void>{};
-  ZEF_CO_TRY(co_await ledger::write_format(parts_.store));
+  ZEF_CO_TRY(co_await ledger::repair_format(parts_.store));
   ZEF_CO_TRY_ASSIGN(const auto& ballots, co_await ledger::allowing_damage(repair_ballot(parts_.store)));
   if (!ballots) unrepaired_ = ballots.error().message;
   ZEF_CO_TRY(co_await ledger::allowing_damage(repair_newcomer(parts_.store)));
