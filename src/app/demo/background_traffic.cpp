@@ -23,7 +23,6 @@ Task<Result<void>> BackgroundTraffic::start(double per_second) {
     payers_.push_back(
         std::make_unique<client::AccountDriver>(quorum_, chain, accounts_.key(localnet::LiveRole::traffic)));
     // Orders are not saved, so the last run may have left one with the validators.
-    payers_.back()->share();
   }
   pace_.set_rate(per_second);
   pace_.start();

@@ -65,9 +65,7 @@ Task<client::Outcome<client::Completed>> pay_by_wallet(wallet::Wallet& payer, cl
                                                        protocol::Uid from, client::Payment payment) {
   Concurrent recipient(quorum.executor(),
                        wallet::check_recipient(quorum, std::get<protocol::Account>(payment.recipient).uid, false));
-  ZEF_CO_TRY(co_await payer.read_ahead(from));
-  ZEF_CO_TRY(co_await recipient.result());
-  co_return co_await payer.transfer(std::move(from), {std::move(payment)});
+  co_return co_await payer.transfer(std::move(from), {std::move(payment)}, [&] { return recipient.result(); });
 }
 
 Task<Result<BenchResult>> measure(Testbed& stage, const BenchFlags& flags) {

@@ -393,8 +393,7 @@ class Recovery {
     chain.account = account;
     chain.owner = owner.public_key;
     client::AccountDriver driver(*peers_.quorum, chain, std::move(old_key));
-    driver.share();
-    const auto rotated = peers_.run(driver.rotate(std::move(new_key), /*is_stolen=*/true));
+    const auto rotated = peers_.run(driver.rotate(std::move(new_key)));
     (void)peers_.run(peers_.quorum->finish_background(poll_period));
     if (rotated || driver.chain().owner == record_.new_key.public_key) return {};
     return std::unexpected(client::as_error(rotated.error()));

@@ -4,6 +4,7 @@
 
 #include "client/groups.h"
 #include "wallet_app/instance_text.h"
+#include "files/files.h"
 #include "wallet_app/order_text.h"
 #include "wallet_app/signing.h"
 #include "wallet_app/wrong_file.h"
@@ -82,9 +83,9 @@ class Approving {
  private:
   Exit sign_and_submit() {
     if (flags_.offline) {
-      ZEF_TRY(shared_.sign(order_, flags_.instead));
+      ZEF_TRY(shared_.sign(order_));
     } else if (!review_.members.empty()) {
-      ZEF_TRY_ASSIGN(const auto& executed, session_.run("approving", shared_.approve(order_, flags_.instead)));
+      ZEF_TRY_ASSIGN(const auto& executed, session_.run("approving", shared_.approve(order_)));
       if (executed) return print_executed(*executed);
     }
     const std::string& file = flags_.files.front();
@@ -112,10 +113,23 @@ class Approving {
     auto done = session_.run("submitting the order", shared_.submit(order_));
     if (!done && done.error().kind == client::FailureKind::unavailable)
       done.error().message += "; the order is fully approved and may have been executed: repeat this command";
+    if (!done && client::is_contended(done.error())) return renew(std::move(done.error()));
     if (!done) return reject(done.error());
     const ExitCode status = *done ? print_executed(**done) : print_locked();
     session_.update_other_validators();
     return status;
+  }
+
+  // Another request goes into a file of its own, so that no script takes its execution for this order's.
+  Exit renew(client::Failure why) {
+    const client::DraftOrder next = shared_.renewed(order_, std::get<protocol::Contended>(*why.refusal));
+    const bool is_same = next.request == order_.request;
+    const std::string path = flags_.files.front() + (is_same ? "" : ".first");
+    ZEF_TRY(files::write_file(path, as_bytes(client::order_file_text(next, session_.network.id))));
+    why.message += is_same ? fmt::format(". {0} now holds a new attempt: have it approved again, with 'zef wallet approve {0}'", path)
+                           : fmt::format(". That order must be completed, and this one then written anew. Have it approved "
+                                         "again, with 'zef wallet approve {}'", path);
+    return reject(why);
   }
 
   [[nodiscard]] codec::Json result(std::string_view state) const {
@@ -157,14 +171,12 @@ client::Outcome<std::string> check_approval(const ApproveFlags& flags, const cli
   const auto unsigned_keys = static_cast<std::size_t>(
       std::ranges::count_if(review.members, [&](std::uint8_t member) { return !order.is_approved_by(member); }));
   const bool signs = !order.is_complete() && unsigned_keys > 0;
-  if (signs && review.rival) ZEF_TRY(client::may_approve(order.request, std::span(&*review.rival, 1), flags.instead));
   if (!signs && (flags.offline || !order.is_complete())) return "";
   ZEF_TRY(check_loss(order.request, review, flags));
   if (flags.yes) return "";
   if (!signs) return "Submit this order?";
   const bool last = !flags.offline && order.approvals.size() + unsigned_keys >= order.group.threshold;
-  return std::string(review.rival ? "Whoever holds both orders can freeze the account permanently. " : "") +
-         (last ? "Approve and submit this order?" : "Approve this order? An approval cannot be withdrawn.");
+  return last ? "Approve and submit this order?" : "Approve this order? An approval cannot be withdrawn.";
 }
 
 Exit approve_order(const ApproveFlags& flags) {
@@ -175,7 +187,7 @@ Exit approve_order(const ApproveFlags& flags) {
   ZEF_TRY_ASSIGN(auto& order, read_copies(flags.files, session->network.id));
   Exit exit = Approving(flags, *session, std::move(order)).run();
   if (const auto* failure = exit ? nullptr : std::get_if<client::Failure>(&exit.error()))
-    return reject(naming_rival(*failure, flags.currency), "; nothing was signed");
+    return reject(in_currency(*failure, flags.currency), "; nothing was signed");
   return exit;
 }
 

@@ -10,13 +10,12 @@ namespace zef::wallet_app {
 struct ApproveFlags : WalletFlags {
   std::vector<std::string> files;
   bool yes = false;
-  bool instead = false;
   bool burn = false;
   bool dry_run = false;
   bool offline = false;
 };
 
-// Checks a reviewed order against rule S6 and for money that it would destroy. Returns the question that the user must
+// Checks a reviewed order for money that it would destroy. Returns the question that the user must
 // confirm, which is empty with --yes, or if copies are only merged.
 [[nodiscard]] client::Outcome<std::string> check_approval(const ApproveFlags& flags, const client::DraftOrder& order,
                                                           const wallet::OrderReview& review);

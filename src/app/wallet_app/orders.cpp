@@ -68,7 +68,7 @@ void OrderOptions::add_to(CLI::App& app) {
   CLI::Option* file = add_nonempty(app, "--out", out,
                                    "For a shared or watch-only account: write the operation to this order file, "
                                    "which the keys' holders pass to 'zef wallet approve'");
-  app.add_flag("--instead", instead, instead_help)->needs(file);
+  app.add_flag("--instead", instead_help)->needs(file);
 }
 
 std::filesystem::path second_order_path(const std::filesystem::path& first) {
@@ -84,12 +84,6 @@ Resumed resume_repeated(WalletSession& session, const protocol::Uid& account, co
   print_err("this command repeats the unfinished operation {} of account {}, so it does not sign a second one\n",
             grouped(done->request.sequence_number.value()), account.text());
   return std::move(*done);
-}
-
-client::Failure naming_rival(client::Failure failure, const Currency& currency) {
-  if (const auto* rival = failure.refusal ? std::get_if<protocol::PreviousRequestPending>(&*failure.refusal) : nullptr)
-    failure.message += ". The other order " + in_words(rival->pending.operation, currency);
-  return in_currency(std::move(failure), currency);
 }
 
 namespace {
@@ -143,11 +137,10 @@ Exit write_orders(WalletSession& session, const WalletFlags& flags, const OrderO
   ZEF_TRY_ASSIGN(const auto& warnings, session.query("checking the account", shared.proposal_warnings(account)));
   for (const std::string& warning : warnings) print_err("warning: {}\n", warning);
   ZEF_TRY_ASSIGN(const auto& view, session.wallet->account(account));
-  if (!warnings.empty() && !view.watched && !flags.json && !options.instead && ::isatty(STDIN_FILENO) != 0)
+  if (!warnings.empty() && !view.watched && !flags.json && ::isatty(STDIN_FILENO) != 0)
     ZEF_TRY(confirm("Approve this order? An approval cannot be withdrawn.", "approve it"));
-  proposal.instead = options.instead;
   auto orders = session.run("preparing the order", shared.propose(account, *steps, std::move(proposal)));
-  if (!orders) return reject(naming_rival(orders.error(), flags.currency));
+  if (!orders) return reject(in_currency(orders.error(), flags.currency));
   codec::Json files = codec::Json::array();
   codec::Json written = codec::Json::array();
   std::string text;

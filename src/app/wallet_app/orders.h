@@ -24,14 +24,11 @@ struct GroupOptions {
 
 struct OrderOptions {
   std::filesystem::path out;
-  bool instead = false;
   std::string unsupported{};  // for an operation that has no order file: why not, and what to do
 
   void add_to(CLI::App& app);
 };
-inline constexpr const char* instead_help =
-    "Approve even though this wallet has approved another order for the same operation number. Whoever then holds both "
-    "orders, fully approved, can freeze the account permanently";
+inline constexpr const char* instead_help = "Has no effect: a later order for a sequence number always replaces an earlier one";
 
 // Whether a command would sign this operation.
 using Repeats = std::function<bool(const wallet::Unfinished&)>;
@@ -39,15 +36,13 @@ using Repeats = std::function<bool(const wallet::Unfinished&)>;
 using Resumed = std::optional<client::Outcome<client::Completed>>;
 [[nodiscard]] Resumed resume_repeated(WalletSession& session, const protocol::Uid& account, const Repeats& repeats);
 
-// Adds what the other order does, if a rival order caused the failure.
-[[nodiscard]] client::Failure naming_rival(client::Failure failure, const Currency& currency);
 
 // Whether the operation needs the approval of keys in other wallets. Fails if the options contradict that.
 [[nodiscard]] Result<bool> needs_order(WalletSession& session, const protocol::Uid& account,
                                        const OrderOptions& options, bool dry_run = false);
 
 // Approves the steps, writes the first order to --out and a second one beside it, and prints what to do next.
-// `proposal.instead` is taken from `options`. `more` and `note` are added to the JSON result and to the text.
+// `more` and `note` are added to the JSON result and to the text.
 [[nodiscard]] Exit write_orders(WalletSession& session, const WalletFlags& flags, const OrderOptions& options,
                                 const protocol::Uid& account, const client::Outcome<std::vector<wallet::Step>>& steps,
                                 wallet::ProposalOptions proposal = {}, const codec::Json& more = codec::Json::object(),

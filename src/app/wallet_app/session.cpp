@@ -244,10 +244,14 @@ Attempt<> WalletSession::check_recipients(std::vector<protocol::Uid> recipients,
 Attempt<> WalletSession::check_recipients(Task<client::Outcome<void>> check) {
   const auto checked = run("checking the recipients", std::move(check));
   if (checked) return {};
-  const client::Failure& failure = checked.error();
+  return reject(with_recipient_advice(checked.error()));
+}
+
+client::Failure WalletSession::with_recipient_advice(client::Failure failure) {
   if (failure.kind == client::FailureKind::unavailable)
-    return reject(failure, "; check that the network is running, then try again");
-  return reject(failure, failure.kind == client::FailureKind::not_found ? "; use --new-account to pay anyway" : "");
+    failure.message += "; check that the network is running, then try again";
+  if (failure.kind == client::FailureKind::not_found) failure.message += "; use --new-account to pay anyway";
+  return failure;
 }
 
 Attempt<> confirm(std::string_view question, std::string_view action) {

@@ -142,6 +142,8 @@ class WalletSession : public wallet::Session {
   // Fails if one of these accounts cannot or should not be paid.
   [[nodiscard]] Attempt<> check_recipients(std::vector<protocol::Uid> recipients, bool new_account);
   [[nodiscard]] Attempt<> check_recipients(Task<client::Outcome<void>> check);
+  // Adds what the user can do to the failure of such a check.
+  [[nodiscard]] static client::Failure with_recipient_advice(client::Failure failure);
 
  private:
   using Session::Session;

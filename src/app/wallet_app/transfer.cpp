@@ -178,6 +178,18 @@ Result<wallet::KeyPayment> parse_key_payment(const std::vector<std::string>& wor
   return payment;
 }
 
+// The first attempt shares its round trip with the read of the recipients. A bad recipient is reported before any other
+// failure, unless the payment is pending.
+static Task<client::Outcome<client::Completed>> pay_if_checked(wallet::Wallet& wallet, Uid from,
+                                                        std::vector<client::Payment> payments,
+                                                        Concurrent<client::Outcome<void>>& recipients) {
+  auto done = co_await wallet.transfer(from, std::move(payments), [&] { return recipients.result(); });
+  if (done) co_return done;
+  const auto checked = co_await recipients.result();
+  if (const auto view = wallet.account(from); checked || (view && view->pending)) co_return done;
+  co_return std::unexpected(WalletSession::with_recipient_advice(checked.error()));
+}
+
 Exit make_transfer(const OperationFlags& flags) {
   if (!flags.file.empty()) return pay_file(flags);
   if (flags.payments.empty()) return invalid_usage("payments is required: give TO AMOUNT, or --file");
@@ -248,8 +260,10 @@ Exit make_transfer(const OperationFlags& flags) {
         client::tagged_payments_max);
   if (flags.dry_run && !flags.reference.empty() && payments.size() > client::tagged_payments_max)
     print_err("warning: with 256 payments, a dry run does not check whether another copy of this wallet has paid\n");
-  if (flags.reference.empty() && !recipients.empty())  // a failure shows again when the account is needed
-    static_cast<void>(session.run("reading the accounts", session.wallet->read_ahead(signing.uid)));
+  if (flags.reference.empty() && !everything && !signing.by_order && !flags.dry_run) {
+    ZEF_TRY(check_payments(signing, payments));
+    return signing.pay(pay_if_checked(*session.wallet, signing.uid, payments, checked));
+  }
   ZEF_TRY(session.check_recipients(checked.result()));
   if (everything) {
     ZEF_TRY_ASSIGN(const auto& all,

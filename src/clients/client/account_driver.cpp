@@ -5,9 +5,11 @@
 #include "base/log.h"
 #include "base/mutant.h"
 #include "base/parallel.h"
+#include "client/contest.h"
 #include "client/groups.h"
 #include "client/tags.h"
 #include "protocol/request_rules.h"
+#include "protocol/votes.h"
 
 namespace zef::client {
 namespace {
@@ -20,6 +22,14 @@ Task<void> warn_if_recipient_closed(QuorumDriver& quorum, const Request& request
     log::warning("client", "completing operation {} of account {} destroys {} units, because account {} is closed",
                  request.sequence_number.value(), request.account.text(), payment.amount.value(),
                  recipient->uid.text());
+}
+
+Task<Outcome<Operation>> as_built(Outcome<Operation> operation) { co_return operation; }
+
+// Fills in what depends on the account's position.
+Task<Outcome<Operation>> at_position(const Network& network, const ChainState& chain, Operation operation) {
+  ZEF_CO_TRY_ASSIGN(auto& request, next_request(network, chain, std::move(operation)));
+  co_return std::move(request.operation);
 }
 
 }  // namespace
@@ -54,6 +64,7 @@ ChainState chain_after(const Network& network, ChainState chain, const Request& 
   return chain;
 }
 
+Result<void> AccountStorage::check_order(const Request& /*request*/) { return {}; }
 Task<Result<void>> AccountStorage::save_lock(Certificate /*lock*/) { co_return Result<void>{}; }
 
 AccountDriver::AccountDriver(QuorumDriver& quorum, ChainState chain, std::optional<crypto::SigningKey> key,
@@ -81,7 +92,7 @@ void AccountDriver::end_turn() {
   busy_ = false;
 }
 
-void AccountDriver::restore(RequestOrder pending, std::optional<Proof> proof,
+void AccountDriver::restore(SavedOrder pending, std::optional<Proof> proof,
                             std::optional<crypto::SigningKey> next_key) {
   pending_ = std::move(pending);
   proof_ = std::move(proof);
@@ -100,63 +111,68 @@ Request AccountDriver::make_request(Operation operation) const {
 
 // ---- what callers run
 
-Task<Outcome<Completed>> AccountDriver::run(Operation operation) {
-  constexpr int numbers_max = 8;
+Task<Outcome<Completed>> AccountDriver::run(Operation operation, LastCheck check) {
   const Turn turn = co_await take_turn();
-  // Another copy's request has won the number.
-  const auto never_happened = [this](const Outcome<Completed>& done) {
-    return !done && done.error().kind == FailureKind::out_of_date && !pending_;
-  };
   const bool may_repeat = !reported_ || mutant("reported_is_repeat");
-  if (shared_ && pending_ && !pending_lock() && may_repeat && is_signed_for(pending_->request.operation, operation)) {
+  if (pending_ && !pending_lock() && may_repeat && is_signed_for(pending_->request.operation, operation)) {
     ZEF_CO_TRY(co_await check_pending_loss());
-    if (auto done = co_await complete_pending(); !never_happened(done)) co_return done;
+    auto done = co_await complete_pending();
+    if (done || done.error().kind != FailureKind::out_of_date || pending_) co_return done;
   }
-  for (int number = 1;; ++number) {
-    // Skipping is how a single owner cancels an abandoned order.
-    const bool cancels = std::holds_alternative<Skip>(operation) && !is_member();
-    abandoned_.clear();
-    ZEF_CO_TRY(co_await prepare(cancels ? Abandoned::leave : Abandoned::complete));
-    // Without a tag, an equal abandoned transfer is an earlier attempt at this one.
-    for (const Request& request : abandoned_)
-      if (request.operation == operation && request.sequence_number < chain_.next && !tagged_ && !is_member() &&
-          tag_of(operation) == nullptr)
-        if (auto done = co_await find_executed(quorum_, request); !never_happened(done)) co_return done;
-    auto done = co_await run_prepared(operation);
-    if (!shared_ || !never_happened(done) || number == numbers_max) co_return done;
-  }
+  co_return co_await run_new([&] { return as_built(operation); }, std::move(check));
 }
 
 Task<Outcome<Completed>> AccountDriver::skip(SequenceNumber number) {
   const Turn turn = co_await take_turn();
-  ZEF_CO_TRY(co_await prepare(is_member() ? Abandoned::complete : Abandoned::leave));
+  const bool cancels_own =
+      pending_ && !proof_ && !pending_lock() && !std::holds_alternative<Skip>(pending_->request.operation);
+  if (!cancels_own)
+    co_return co_await run_new(
+        [&] { return as_built(chain_.next == number ? Outcome<Operation>(Skip{}) : too_late_to_skip(uid(), number)); });
+  // The file has one order for each number, so this Skip is not saved. An interrupted one leaves the order pending.
+  ZEF_CO_TRY(check_signer(true));
   if (chain_.next != number) co_return too_late_to_skip(uid(), number);
-  co_return co_await run_prepared(Skip{});
+  const Request request = make_request(Skip{});
+  auto certificate = co_await decide({.request = request});
+  if (!certificate && certificate.error().kind != FailureKind::out_of_date)
+    co_return std::unexpected(certificate.error());
+  if (!certificate || !*certificate) {
+    if (proof_) ZEF_CO_TRY(co_await execute_earlier());
+    co_return too_late_to_skip(uid(), number);
+  }
+  co_return co_await complete_unsaved(std::move(**certificate));
 }
 
-Task<Outcome<Completed>> AccountDriver::transfer(std::vector<Payment> payments) {
+Task<Outcome<Completed>> AccountDriver::transfer(std::vector<Payment> payments, LastCheck check) {
   constexpr std::size_t payments_max = decltype(Transfer::payments)::max_size_allowed;
   if (payments.empty() || payments.size() > payments_max)
     co_return failed(FailureKind::invalid,
                      fmt::format("a transfer carries 1 to {} payments, not {}", payments_max, payments.size()));
   Transfer transfer;
   for (Payment& payment : payments) transfer.payments.push_back(std::move(payment));
-  co_return co_await run(std::move(transfer));
+  co_return co_await run(std::move(transfer), std::move(check));
 }
 
 Task<Outcome<Completed>> AccountDriver::open(PublicKey owner, Amount funding) {
   const Turn turn = co_await take_turn();
-  ZEF_CO_TRY(co_await prepare());
-  ZEF_CO_TRY_ASSIGN(auto& request, next_request(quorum_.network(), chain_, OpenAccount{{}, owner, funding}));
-  co_return co_await run_prepared(std::move(request.operation));
+  co_return co_await run_new([&] { return at_position(quorum_.network(), chain_, OpenAccount{{}, owner, funding}); });
 }
 
-Task<Outcome<Completed>> AccountDriver::rotate(crypto::SigningKey new_key, bool is_stolen) {
+Task<Outcome<Completed>> AccountDriver::rotate(crypto::SigningKey new_key) {
   const Turn turn = co_await take_turn();
-  ZEF_CO_TRY(co_await prepare(is_stolen ? Abandoned::leave : Abandoned::complete));
-  const PublicKey new_owner = new_key.public_key();
+  ZEF_CO_TRY(co_await prepare());  // a pending ChangeOwner needs its own next key
+  const ChangeOwner change{new_key.public_key()};
   next_key_ = std::move(new_key);
-  co_return co_await run_prepared(ChangeOwner{new_owner});
+  co_return co_await run_new([&] { return as_built(change); });
+}
+
+Task<Outcome<Operation>> AccountDriver::closing_of_empty_account() {
+  ZEF_CO_TRY(co_await adopt_network(Fresh::credits));
+  if (chain_.balance <= cost_of(quorum_.network(), make_request(CloseAccount{}))) co_return CloseAccount{};
+  co_return failed(
+      FailureKind::invalid,
+      fmt::format("account {} holds more than the closing fee: transfer the balance first, or destroy it with --burn",
+                  uid().text()));
 }
 
 Task<Outcome<Completed>> AccountDriver::close(bool burn_balance) {
@@ -164,49 +180,35 @@ Task<Outcome<Completed>> AccountDriver::close(bool burn_balance) {
   if (consent_.save)
     if (const auto saved = consent_.save(uid(), burn_balance); !saved)
       co_return std::unexpected(as_failure(saved.error()));
-  ZEF_CO_TRY(co_await prepare());
-  const Request request = make_request(CloseAccount{});
-  const Balance fee = cost_of(quorum_.network(), request);
-  if (!burn_balance) {
-    ZEF_CO_TRY(co_await adopt_network(Fresh::credits));
-    if (chain_.balance > fee)
-      co_return failed(
-          FailureKind::invalid,
-          fmt::format(
-              "account {} holds more than the closing fee: transfer the balance first, or destroy it with --burn",
-              chain_.account.text()));
-  }
-  co_return co_await run_prepared(CloseAccount{});
+  co_return co_await run_new([&] { return burn_balance ? as_built(CloseAccount{}) : closing_of_empty_account(); });
 }
 
 Task<Outcome<Proof>> AccountDriver::certify(Operation operation) {
   const Turn turn = co_await take_turn();
-  ZEF_CO_TRY(co_await prepare());
-  ZEF_CO_TRY(co_await sign_and_save(std::move(operation)));
-  ZEF_CO_TRY(co_await certify_pending());
+  ZEF_CO_TRY(co_await certify_new([&] { return as_built(operation); }));
   co_return *proof_;
 }
 
 Task<Outcome<Completed>> AccountDriver::start_instance(Functionality functionality, std::vector<Participant> accounts) {
   const Turn turn = co_await take_turn();
-  ZEF_CO_TRY(co_await prepare());
   StartInstance start{{}, std::move(functionality), {}};
   for (Participant& participant : accounts) start.accounts.push_back(std::move(participant));
-  ZEF_CO_TRY_ASSIGN(auto& request, next_request(quorum_.network(), chain_, std::move(start)));
-  co_return co_await run_prepared(std::move(request.operation));
+  co_return co_await run_new([&] { return at_position(quorum_.network(), chain_, start); });
 }
 
 Task<Outcome<Certificate>> AccountDriver::lock_into(Uid instance, SequenceNumber number, PublicKey delegate,
                                                     Proof start) {
   const Turn turn = co_await take_turn();
+  const auto at_its_number = [&]() -> Outcome<Operation> {
+    if (chain_.next == number) return LockInto{instance, delegate};
+    return failed(FailureKind::invalid,
+                  fmt::format("instance {} names operation {} of account {}, whose next operation is {}: {}",
+                              instance.text(), number.value(), uid().text(), chain_.next.value(),
+                              chain_.next > number ? "it is too late to join" : "synchronise first"));
+  };
   if (locked_into() != instance) {
-    ZEF_CO_TRY(co_await prepare());
-    if (chain_.next != number)
-      co_return failed(FailureKind::invalid,
-                       fmt::format("instance {} names operation {} of account {}, whose next operation is {}: {}",
-                                   instance.text(), number.value(), uid().text(), chain_.next.value(),
-                                   chain_.next > number ? "it is too late to join" : "synchronise first"));
-    ZEF_CO_TRY(co_await sign_and_save(LockInto{instance, delegate}, std::move(start)));
+    if (!pending_ && chain_.next < number) ZEF_CO_TRY(co_await complete_others());
+    ZEF_CO_TRY(co_await certify_new([&] { return as_built(at_its_number()); }, nullptr, std::move(start)));
   }
   co_return co_await certify_lock(std::move(instance));
 }
@@ -225,12 +227,13 @@ Task<Outcome<std::optional<Certificate>>> AccountDriver::find_lock(Uid instance,
   if (pending_ || (!key_ && !membership_)) co_return none;
   ZEF_CO_TRY_ASSIGN(auto& found, co_await quorum_.query_account(uid()));
   if (!found.pending || !acts_for(found.owner)) co_return none;
-  auto other = co_await order_elsewhere(std::move(found));
+  auto other = co_await signed_elsewhere(found);
   const auto* lock = other ? std::get_if<LockInto>(&other->request.operation) : nullptr;
   if (lock == nullptr || lock->instance != instance) co_return none;
-  other->proof = std::move(start);
-  ZEF_CO_TRY_ASSIGN(auto& certificate, co_await quorum_.submit(std::move(*other)));
-  co_return std::move(certificate);
+  Contender contender{.request = other->request, .start = std::move(start), .saved = std::move(other)};
+  if (can_sign()) contender.sign = std::bind_front(&AccountDriver::sign, this);
+  ZEF_CO_TRY_ASSIGN(auto& certificate, co_await contest_number(quorum_, uid(), contender));
+  co_return certificate->value == value_of(*contender.request) ? std::move(certificate) : none;
 }
 
 Task<Outcome<ExecutionSummary>> AccountDriver::settle(Proof proof) {
@@ -257,7 +260,7 @@ Task<Outcome<void>> AccountDriver::finish_pending() {
 Task<Outcome<void>> AccountDriver::finish_others() {
   const Turn turn = co_await take_turn();
   if (is_member()) co_await quorum_.learn_epochs();  // only a new validator may hold the order
-  co_return pending_ ? Outcome<void>{} : co_await refresh_state(Abandoned::complete);
+  co_return pending_ ? Outcome<void>{} : co_await complete_others();
 }
 
 Task<Outcome<AccountSummary>> AccountDriver::refresh(Fresh fresh) {
@@ -294,8 +297,7 @@ Task<Outcome<void>> AccountDriver::check_loss(Request request, bool may_refuse) 
   if (needs_consent && !found->pending)
     co_return failed(FailureKind::other_pending,
                      fmt::format("the unfinished closing of account {0} would now destroy {1} units; agree with 'zef "
-                                 "wallet close {0} --burn', or cancel it with 'zef wallet skip {0}' in a wallet that "
-                                 "lacks this order, such as a restored one",
+                                 "wallet close {0} --burn', or cancel it with 'zef wallet skip {0}'",
                                  uid().text(), loss));
   log::warning("client", "completing the closing of account {} destroys {} units", uid().text(), loss);
   co_return Outcome<void>{};
@@ -310,25 +312,25 @@ Task<Outcome<void>> AccountDriver::execute_earlier() {
   co_return Outcome<void>{};
 }
 
-Task<Outcome<void>> AccountDriver::prepare(Abandoned abandoned) {
+Task<Outcome<void>> AccountDriver::prepare() {
   // A sweep (E9) or another copy of the key may have ended a lock.
   const bool late_lock = pending_lock() && pending_->request.epoch < quorum_.network().epoch;
   if (late_lock) (void)co_await certify_pending();
-  if (pending_lock() && (late_lock || shared_)) (void)co_await adopt_network();
+  if (pending_lock()) (void)co_await adopt_network();
   if (const auto instance = locked_into())
     co_return failed(FailureKind::other_pending,
                      fmt::format("account {} is locked into instance {}: confirm or abort that first", uid().text(),
                                  instance->text()));
   if (pending_) {
     ZEF_CO_TRY(co_await check_pending_loss());
-    if (auto certified = co_await certify_pending(); !certified)
+    const auto certified = co_await certify_pending();
+    if (!certified)
       co_return failed(certified.error().kind,
                        fmt::format("an earlier operation of account {} {}: {}", chain_.account.text(),
                                    pending_ ? "is not finished" : "did not happen", certified.error().message),
                        certified.error().refusal);
     ZEF_CO_TRY(co_await execute_earlier());
   }
-  if (shared_) ZEF_CO_TRY(co_await read_before_signing(abandoned));
   if (!chain_.synced) {
     ZEF_CO_TRY(co_await adopt_network());
     if (!chain_.synced)
@@ -339,15 +341,44 @@ Task<Outcome<void>> AccountDriver::prepare(Abandoned abandoned) {
   co_return Outcome<void>{};
 }
 
-Task<Outcome<Completed>> AccountDriver::run_prepared(Operation operation) {
-  ZEF_CO_TRY(co_await sign_and_save(std::move(operation)));
-  auto completed = co_await complete_pending();
-  if (!completed && completed.error().kind == FailureKind::unavailable && pending_ && shared_)
+Task<Outcome<void>> AccountDriver::certify_new(Build build, LastCheck check, std::optional<Proof> start) {
+  constexpr int numbers_max = 256;  // that other signers may take first
+  for (int number = 1;; ++number) {
+    ZEF_CO_TRY(co_await prepare());
+    ZEF_CO_TRY(check_signer(true));
+    ZEF_CO_TRY_ASSIGN(auto& operation, co_await build());
+    ZEF_CO_TRY(tag(operation));
+    const Request request = make_request(std::move(operation));
+    auto certified = co_await try_request(request, check, start);
+    const bool has_moved = chain_.next != request.sequence_number || chain_.head != request.previous ||
+                           quorum_.network().epoch != request.epoch;
+    if (certified || certified.error().kind != FailureKind::out_of_date || pending_ || !has_moved ||
+        number == numbers_max)
+      co_return certified;
+  }
+}
+
+Task<Outcome<Completed>> AccountDriver::run_new(Build build, LastCheck check) {
+  const bool had_pending = pending_.has_value();
+  const SequenceNumber earlier = had_pending ? pending_->request.sequence_number : SequenceNumber();
+  const auto certified = co_await certify_new(std::move(build), std::move(check));
+  auto completed = certified ? co_await complete_pending() : std::unexpected(certified.error());
+  if (!completed && completed.error().kind == FailureKind::unavailable && pending_ &&
+      (!had_pending || pending_->request.sequence_number != earlier))
     completed.error().message = fmt::format(
         "operation {} of account {} is signed, and not confirmed yet: {}. It will be finished; repeating the command "
         "resumes it and does not execute it twice",
         pending_->request.sequence_number.value(), uid().text(), completed.error().message);
   co_return completed;
+}
+
+Task<Outcome<Completed>> AccountDriver::complete_unsaved(Certificate certificate) {
+  Request request = *request_in(certificate.value);
+  Proof proof{uid(), {}, std::move(certificate), std::nullopt};
+  ZEF_CO_TRY_ASSIGN(auto& summary, co_await quorum_.execute(proof));
+  (void)co_await adopt_network();  // the next operation repeats a failed read
+  const Amount fee = fee_of(quorum_.network(), request);
+  co_return Completed{std::move(request), std::move(proof), fee, std::move(summary.acknowledged)};
 }
 
 Task<Outcome<Completed>> AccountDriver::complete_pending() {

@@ -1,17 +1,14 @@
 // The part of an AccountDriver that takes one order from its checks to its execution (account_driver.h).
 #include <fmt/core.h>
 
-#include <array>
-
-#include "base/concurrent.h"
 #include "base/log.h"
 #include "base/mutant.h"
 #include "client/account_driver.h"
-#include "client/first_signer.h"
+#include "client/contest.h"
 #include "client/groups.h"
 #include "client/quorum_impl.h"
-#include "crypto/batch_signer.h"
 #include "protocol/request_rules.h"
+#include "protocol/votes.h"
 
 namespace zef::client {
 namespace {
@@ -31,13 +28,11 @@ bool is_final(const Failure& why) {
          holds_any<Malformed, InvalidSignature, InvalidOperation>(*why.refusal);
 }
 
-// The highest balance that a quorum reported at this sequence number; 0 if fewer validators are there.
-Balance balance_of_quorum(const Committee& committee, const AccountSummary& found, SequenceNumber next) {
-  std::map<Balance, Weight> weights;
-  for (const auto& [index, state] : found.answers)
-    if (const ValidatorInfo* validator = committee.find(index); validator != nullptr && state.next == next)
-      weights[state.balance] += validator->weight;
-  return highest_reached(weights, committee.quorum()).value_or(0);
+std::unexpected<Failure> lost_number(const Uid& account, SequenceNumber number) {
+  return failed(FailureKind::out_of_date,
+                fmt::format("operation {} of account {} was used by another request (from a copy of this wallet?); "
+                            "this request did not happen and never will",
+                            number.value(), account.text()));
 }
 
 Outcome<void> as_outcome(const Result<void>& saved) {
@@ -47,15 +42,14 @@ Outcome<void> as_outcome(const Result<void>& saved) {
 
 }  // namespace
 
-// Checks the rules before signing, because a signed request that validators refuse would block the account.
+// Checks the rules before signing. The account is read only if the known balance is too low.
 Task<Outcome<void>> AccountDriver::check_against_rules(Request request, const std::optional<Proof>& start) {
-  ZEF_CO_TRY(check_signer(false));
   if (const auto shape = check_shape(request); !shape)
     co_return failed(kind_of(shape.error()), describe(shape.error()), shape.error());
   const MonotonicTime give_up = quorum_.executor().now() + quorum_.options().credit_time_max;
   for (int attempt = 0;; ++attempt) {
     const auto checked = check_rules(quorum_.network(), chain_, request, start);
-    if (checked) co_return co_await await_quorum_funds(request, start);
+    if (checked) co_return Outcome<void>{};
     const auto* funds = std::get_if<InsufficientFunds>(&checked.error());
     if (!funds) co_return failed(kind_of(checked.error()), describe(checked.error()), checked.error());
     bool seen_by_somebody = attempt == 0;
@@ -71,76 +65,96 @@ Task<Outcome<void>> AccountDriver::check_against_rules(Request request, const st
   }
 }
 
-// The balance of the chain is proven, but a quorum must have it before a request can be certified.
-Task<Outcome<void>> AccountDriver::await_quorum_funds(const Request& request, const std::optional<Proof>& start) {
-  if (!of_quorum_ || of_quorum_->next != chain_.next || mutant("signs_without_quorum_funds")) co_return Outcome<void>{};
-  const auto checked = check_rules(quorum_.network(), *of_quorum_, request, start);
-  const auto* funds = checked ? nullptr : std::get_if<InsufficientFunds>(&checked.error());
-  if (funds == nullptr) co_return Outcome<void>{};
-  co_return co_await quorum_.await_funds(uid(), chain_.next, funds->needed);
-}
-
-RequestOrder AccountDriver::sign(Request request, std::optional<Proof> start) const {
+Task<RoundOrder> AccountDriver::sign(Request request, Attempt attempt) {
+  ZEF_CHECK(can_sign());
+  if (!is_member()) {
+    BatchSignature signature = co_await quorum_.sign(*key_, attempt);
+    co_return RoundOrder{{std::move(request), key_->public_key(), std::move(signature), {}}, attempt};
+  }
   const NetworkId& network = quorum_.network().id;
-  const std::array<Hash, 1> leaves{signing_leaf(network, request)};
-  auto signatures = crypto::sign_batch(*key_, leaves, batch_root_prefix(network));
-  return {std::move(request), key_->public_key(), std::move(signatures.front()), std::move(start)};
+  std::vector<MemberApproval> approvals;
+  for (const crypto::SigningKey& key : membership_->keys)
+    approvals.push_back(approve(network, membership_->group, hash_of(network, attempt), key).value());
+  co_return group_order(network, std::move(request), attempt, membership_->group, std::move(approvals)).value();
 }
 
-// E8: a new account gets no votes for requests of an epoch before the one that opened it, and a request is never signed again
-// for another epoch. A verified certificate of the opening proves that its epoch is known here.
-Task<Outcome<void>> AccountDriver::learn_opening_epoch() {
-  const auto parent = uid().parent();
-  if (!parent || chain_.next != SequenceNumber(0)) co_return Outcome<void>{};
-  const Epoch known = quorum_.network().epoch;
-  const auto fetch_opening = [&] { return quorum_.fetch_proof(*parent, SequenceNumber(uid().parts().back())); };
-  Concurrent opening(quorum_.executor(), fetch_opening());
-  if (co_await quorum_.learn_epochs(quorum_.options().query_time_max) &&
-      co_await (quorum_.network().epoch == known ? opening.result() : fetch_opening()))
-    co_return Outcome<void>{};
-  co_return failed(FailureKind::unavailable,
-                   fmt::format("too few validators report the epoch in which account {} was opened; nothing was "
-                               "signed, try again",
-                               uid().text()));
-}
-
-Task<Outcome<void>> AccountDriver::sign_and_save(Operation operation, std::optional<Proof> start) {
+// On disk before it is sent, because any holder can then have it executed.
+Task<Outcome<void>> AccountDriver::make_pending(SavedOrder order) {
   ZEF_CHECK(!pending_ && !proof_ && !lock_);
-  ZEF_CO_TRY(check_signer(true));
-  ZEF_CO_TRY(co_await learn_opening_epoch());
-  ZEF_CO_TRY(tag(operation));
-  Request request = make_request(std::move(operation));
-  ZEF_CO_TRY(co_await check_against_rules(request, start));
-  const bool may_cancel = shared_ && has_other_signer_ && std::holds_alternative<Skip>(request.operation);
-  if (rivals_ || may_cancel) ZEF_CO_TRY(co_await check_rivals(request));
-  if (is_member()) co_return co_await make_pending(approve_alone(std::move(request), std::move(start)));
-  BatchSignature signature;
-  if (signs_uniquely_)
-    signature = unique_signature(quorum_.network().id, *key_, request, quorum_.rng());
-  else
-    signature = co_await quorum_.sign(*key_, request);
-  ZEF_CO_TRY(co_await make_pending({std::move(request), key_->public_key(), std::move(signature), std::move(start)}));
-  skips_claim_ = sole_signer_ && !has_other_signer_;
-  co_return Outcome<void>{};
-}
-
-// On disk before it is sent: an honest owner never signs two requests for one number.
-Task<Outcome<void>> AccountDriver::make_pending(RequestOrder order) {
+  ZEF_CHECK(order.request.sequence_number == chain_.next && order.request.previous == chain_.head);
   if (storage_) ZEF_CO_TRY(as_outcome(co_await storage_->save_order(order)));
   pending_ = std::move(order);
   co_return Outcome<void>{};
 }
 
-Task<Outcome<void>> AccountDriver::certify_pending() {
-  if (proof_ || lock_) co_return Outcome<void>{};
-  auto certificate = co_await (shared_ ? race_for_number() : quorum_.submit(*pending_));
-  if (!certificate) co_return co_await settle_refused(std::move(certificate.error()));
-  if (std::holds_alternative<Lock>(certificate->value.kind)) {
-    if (storage_) ZEF_CO_TRY(as_outcome(co_await storage_->save_lock(*certificate)));
-    lock_ = std::move(*certificate);
-    co_return Outcome<void>{};
+Task<Outcome<void>> AccountDriver::try_request(Request request, LastCheck check, std::optional<Proof> start) {
+  ZEF_CHECK(!pending_);
+  ZEF_CO_TRY(co_await check_against_rules(request, start));
+  if (storage_) ZEF_CO_TRY(as_outcome(storage_->check_order(request)));
+  // E8: validators refuse the first request of a new account if it is of an earlier epoch than the opening.
+  const bool is_first = chain_.next == SequenceNumber(0) && uid().parent();
+  if (sole_signer_ && !has_other_signer_ && !is_member() && !is_first) {
+    if (check) ZEF_CO_TRY(co_await check());
+    if (quorum_.network().epoch != request.epoch) co_return failed(FailureKind::out_of_date, "a new epoch has begun");
+    BatchSignature signature = co_await quorum_.sign(*key_, request);
+    ZEF_CO_TRY(co_await make_pending(
+        RequestOrder{std::move(request), key_->public_key(), std::move(signature), std::move(start)}));
+    co_return co_await certify_pending(/*is_fresh=*/true);
   }
-  co_return co_await adopt_certified(Proof{chain_.account, {}, std::move(*certificate), std::nullopt});
+  ZEF_CO_TRY_ASSIGN(
+      auto& helped,
+      co_await decide({.request = std::move(request), .start = std::move(start), .check = std::move(check)}));
+  if (!helped) co_return Outcome<void>{};
+  ZEF_CO_TRY(co_await execute_other(std::move(*helped)));  // another copy has released an equal request first
+  co_return failed(FailureKind::out_of_date,
+                   fmt::format("account {} was changed by another wallet; try again", uid().text()));
+}
+
+Task<Outcome<void>> AccountDriver::certify_pending(bool is_fresh) {
+  if (proof_ || lock_) co_return Outcome<void>{};
+  ZEF_CO_TRY_ASSIGN(const auto& other, co_await decide({.request = pending_->request, .start = pending_->proof, .is_fresh = is_fresh}));
+  ZEF_CHECK(!other && (proof_ || lock_));
+  co_return Outcome<void>{};
+}
+
+Task<Outcome<std::optional<Certificate>>> AccountDriver::decide(Contender contender) {
+  ZEF_CHECK(!proof_ && !lock_);
+  if (can_sign() && !contender.approved) contender.sign = std::bind_front(&AccountDriver::sign, this);
+  contender.save = std::bind_front(&AccountDriver::make_pending, this);
+  contender.saved = pending_;
+  const SequenceNumber number = chain_.next;
+  auto decided = co_await contest_number(quorum_, uid(), contender);
+  if (!decided && decided.error().kind == FailureKind::other_pending && decided.error().refusal) {
+    const auto* unsigned_vote = std::get_if<PreviousRequestPending>(&*decided.error().refusal);
+    const auto freed = quorum_.network().epoch > first_epoch ? co_await free_from_old_epoch(decided.error())
+                       : unsigned_vote != nullptr            ? co_await complete_unsigned(unsigned_vote->pending)
+                                                             : std::unexpected(decided.error());
+    contender.saved = pending_;
+    contender.reports.clear();
+    decided = freed ? co_await contest_number(quorum_, uid(), contender) : std::unexpected(freed.error());
+  }
+  if (!decided) {
+    ZEF_CO_TRY(co_await settle_refused(std::move(decided.error())));
+    co_return std::nullopt;
+  }
+  if (!*decided) co_return std::nullopt;
+
+  Certificate& certificate = **decided;
+  const Request& winner = *request_in(certificate.value);
+  ZEF_CHECK(winner.account == uid() && winner.sequence_number == number);
+  if (pending_ && pending_->request == winner) {
+    if (!std::holds_alternative<Lock>(certificate.value.kind)) {
+      ZEF_CO_TRY(co_await adopt_certified(Proof{chain_.account, {}, std::move(certificate), std::nullopt}));
+    } else {
+      if (storage_) ZEF_CO_TRY(as_outcome(co_await storage_->save_lock(certificate)));
+      lock_ = std::move(certificate);
+    }
+    co_return std::nullopt;
+  }
+  if (winner == contender.request) co_return std::move(certificate);
+  const auto executed = co_await execute_other(std::move(certificate));
+  if (!executed) co_return std::unexpected(pending_ ? as_undecided(executed.error()) : executed.error());
+  co_return lost_number(uid(), number);
 }
 
 // For a lock, any request certified at its number counts, because the instance decides it.
@@ -161,9 +175,8 @@ Task<Outcome<void>> AccountDriver::adopt_certified(Proof proof) {
   Request certified = *ours;
   ChainState after = chain_after(quorum_.network(), chain_, certified);
   if (storage_) ZEF_CO_TRY(as_outcome(co_await storage_->save_certified(proof, certified.sequence_number, after)));
-  if (shared_ && of_quorum_ && of_quorum_->next == chain_.next)
-    of_quorum_ = chain_after(quorum_.network(), std::move(*of_quorum_), certified);
   chain_ = std::move(after);
+  reports_.clear();
   proof_ = std::move(proof);
   pending_->request = std::move(certified);
   lock_.reset();
@@ -174,15 +187,20 @@ Task<Outcome<void>> AccountDriver::adopt_certified(Proof proof) {
   co_return Outcome<void>{};
 }
 
-// Handles a refusal of the pending request. A proof may show that it was executed before a crash, or by a copy of this
+// Handles the failure of a contest. A proof may show that the pending request was executed before a crash, or by a copy of this
 // wallet. If another request has its number, it is void (I1).
 Task<Outcome<void>> AccountDriver::settle_refused(Failure why) {
   const bool number_used =
       why.kind == FailureKind::out_of_date || why.kind == FailureKind::closed || why.kind == FailureKind::not_owner;
-  if (!number_used) {
-    if (why.kind == FailureKind::invalid) co_await drop_refused();
-    co_return std::unexpected(is_final(why) || !pending_ ? std::move(why) : as_undecided(std::move(why)));
+  if (!pending_) {  // nothing was released, so nothing can happen later
+    const ChainState before = chain_;
+    if (number_used && !(why.refusal && std::holds_alternative<WrongEpoch>(*why.refusal)))
+      ZEF_CO_TRY(co_await adopt_network());
+    if (chain_.next != before.next || chain_.head != before.head) co_return lost_number(uid(), before.next);
+    co_return std::unexpected(std::move(why));
   }
+  if (!number_used)
+    co_return std::unexpected(is_final(why) || is_contended(why) ? std::move(why) : as_undecided(std::move(why)));
   const Request request = pending_->request;
   auto proof = co_await quorum_.fetch_proof(request.account, request.sequence_number);
   if (!proof && why.kind == FailureKind::out_of_date)  // the validators that executed it are offline
@@ -191,14 +209,10 @@ Task<Outcome<void>> AccountDriver::settle_refused(Failure why) {
   const auto requests = requests_of(quorum_.network(), *proof);
   ZEF_CHECK(requests);  // fetch_proof verified it
   if (find_ours(*requests)) co_return co_await adopt_certified(std::move(*proof));
-  log::warning("client", "another request was certified: account={} number={}", request.account.text(),
-               request.sequence_number.value());
+  log::info("client", "another request was certified: account={} number={}", request.account.text(),
+            request.sequence_number.value());
   ZEF_CO_TRY(co_await adopt_network());
-  co_return failed(FailureKind::out_of_date,
-                   fmt::format("operation {} of account {} was used by another request (from a copy of this wallet?); "
-                               "this request did not happen and never will",
-                               request.sequence_number.value(), request.account.text()),
-                   std::move(why.refusal));
+  co_return lost_number(uid(), request.sequence_number);
 }
 
 Task<Outcome<ExecutionSummary>> AccountDriver::execute_pending(Proof* executed) {
@@ -213,17 +227,7 @@ Task<Outcome<ExecutionSummary>> AccountDriver::execute_pending(Proof* executed) 
 
 // Adopts the state on which more than f weight agrees, if it is ahead of the chain.
 Task<Outcome<AccountSummary>> AccountDriver::adopt_network(Fresh fresh) {
-  auto summary = co_await quorum_.read_account(chain_.account, fresh);
-  if (summary && summary->pending && !pending_ && quorum_.network().epoch > first_epoch) {  // E12: perhaps a bound
-    (void)co_await quorum_.migrate_to_newest(uid());
-    summary = co_await quorum_.read_account(chain_.account, fresh);
-  }
-  if (!summary) co_return std::unexpected(std::move(summary.error()));
-  co_return co_await adopt(std::move(*summary));
-}
-
-Task<Outcome<AccountSummary>> AccountDriver::adopt(AccountSummary found) {
-  offered_.reset();
+  ZEF_CO_TRY_ASSIGN(auto& found, co_await quorum_.read_account(chain_.account, fresh));
   if (!pending_ && has_votes(found)) note_other_signer();
   ChainState chain = chain_;
   chain.balance = found.proven_balance;
@@ -244,11 +248,6 @@ Task<Outcome<AccountSummary>> AccountDriver::adopt(AccountSummary found) {
     const bool one_behind = proof_ && found.next == pending_->request.sequence_number;
     chain.balance = one_behind ? chain.balance - cost_of(quorum_.network(), pending_->request) : chain_.balance;
   }
-  if (!pending_ && found.pending && found.next == chain.next)
-    co_return failed(FailureKind::other_pending,
-                     fmt::format("account {} has an unfinished operation that this wallet did not sign (a copy of the "
-                                 "wallet, or an older backup?): finish it in the wallet that started it",
-                                 chain.account.text()));
   chain.synced |= opened;
   if (pending_ && !proof_ && chain.next > pending_->request.sequence_number) {
     // The certificate shows whether the pending request won.
@@ -263,13 +262,12 @@ Task<Outcome<AccountSummary>> AccountDriver::adopt(AccountSummary found) {
     }
   }
   if (chain.next > chain_.next) note_other_signer();
+  if (chain.head != chain_.head) reports_.clear();
   if (chain != chain_) {
     if (storage_) ZEF_CO_TRY(as_outcome(co_await storage_->save_chain(chain)));
     chain_ = std::move(chain);
   }
-  of_quorum_ = chain_;
-  of_quorum_->balance = balance_of_quorum(quorum_.network().committee, found, chain_.next);
-  co_return found;
+  co_return std::move(found);
 }
 
 }  // namespace zef::client

@@ -20,7 +20,6 @@ Copy copy_of(LocalNetwork& net, std::size_t account) {
   Copy copy;
   copy.quorum = net.driver();
   copy.account = net.account(*copy.quorum, account);
-  copy.account->share();
   return copy;
 }
 
@@ -63,6 +62,35 @@ TEST(Copies, that_pay_at_one_moment_never_freeze_the_account) {
     EXPECT_EQ(summary->next, SequenceNumber(2));
     EXPECT_EQ(summary->balance, 1'000'000 - 201);
     if (HasFailure()) break;
+  }
+}
+
+Task<> pay_often(Copy& copy, std::size_t times, std::size_t& paid) {
+  for (std::size_t i = 0; i < times; ++i) {
+    const auto done = co_await copy.account->transfer(to(Uid::genesis(1), 10));
+    EXPECT_TRUE(done) << done.error().message;
+    ++paid;
+  }
+}
+
+TEST(Copies, eight_at_a_distance_pay_equal_amounts_once_each) {
+  constexpr std::size_t payments = 5;
+  for (const std::uint64_t latency_ms : {1, 100}) {
+    LocalNetwork net({.weights = {1, 2, 3, 4}});
+    zef::testing::SeededRng chance(latency_ms);
+    for (auto& validator : net.validators)
+      validator->set_delays([&]() -> Duration { return microseconds(latency_ms * (500 + chance.below(1000))); });
+    std::deque<Copy> copies;
+    std::size_t paid = 0;
+    TaskScope scope;
+    for (std::size_t i = 0; i < 8; ++i) {
+      copies.emplace_back(copy_of(net, 0)).account->tag_transfers(true);
+      scope.spawn(pay_often(copies.back(), payments, paid));
+    }
+    const MonotonicTime give_up = net.executor.now() + seconds(120);
+    while (paid < 8 * payments && net.executor.now() < give_up) net.executor.advance(milliseconds(1));
+    ASSERT_EQ(paid, 8 * payments);
+    EXPECT_EQ(net.run(copies[0].quorum->read_account(Uid::genesis(1), Fresh::credits))->balance, 1'000'000 + 10 * paid);
   }
 }
 

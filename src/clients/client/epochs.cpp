@@ -9,7 +9,6 @@
 #include "base/log.h"
 #include "client/endpoints.h"
 #include "client/standings.h"
-#include "protocol/request_rules.h"
 
 namespace zef::client {
 
@@ -24,15 +23,10 @@ constexpr Duration first_contact_delay = std::chrono::milliseconds(250);
 // without keeping the owner's signature.
 const Request* pending_in(const Refusal& refusal) {
   if (const auto* locked = std::get_if<AccountLocked>(&refusal)) return &locked->order.request;
+  if (const auto* contended = std::get_if<Contended>(&refusal))
+    return contended->lock ? &contended->lock->request() : nullptr;
   const auto* unsigned_one = std::get_if<PreviousRequestPending>(&refusal);
   return unsigned_one != nullptr ? &unsigned_one->pending : nullptr;
-}
-
-// Another standing could make the message that shows them too long for any validator.
-bool is_well_formed(const Standing& standing) {
-  return std::ranges::all_of(standing.pending, [](const RequestOrder& order) {
-    return !order.proof && check_shape(order.request).has_value();
-  });
 }
 
 // The standings without those that claim too much. If a quorum has neither executed nor voted for a sequence number, no
@@ -40,8 +34,7 @@ bool is_well_formed(const Standing& standing) {
 Standings unrefuted(const Committee& committee, Standings standings) {
   std::map<SequenceNumber, Weight> unused_from;
   for (const auto& [index, signed_standing] : standings)
-    if (const Standing& standing = signed_standing.standing; standing.pending.empty())
-      unused_from[standing.next] += committee.find(index)->weight;
+    if (!signed_standing.names_request()) unused_from[signed_standing.standing.next] += committee.find(index)->weight;
   Weight weight = 0;
   for (const auto& [next, more] : unused_from) {
     weight += more;
@@ -213,6 +206,7 @@ Task<bool> QuorumDriver::Impl::is_undecided(std::shared_ptr<StandingsQuery> quer
   std::set<Hash> pending;
   const Standing* last = nullptr;
   for (const auto& [index, standing] : query->standings) {
+    if (standing.lock) co_return false;  // it voids the bound, or no further standing does
     shown.push_back(standing);
     for (const RequestOrder& order : standing.standing.pending) pending.insert(hash_of(network.id, order.request));
     if (last == nullptr || last->next < standing.standing.next) last = &standing.standing;
@@ -230,13 +224,9 @@ Task<bool> QuorumDriver::Impl::is_undecided(std::shared_ptr<StandingsQuery> quer
 
 Task<CatchUpResult> QuorumDriver::Impl::show_standings(ValidatorConnection& validator, Uid account, Standings by_member,
                                                        MonotonicTime deadline) {
-  ShowStandings shown{.account = account, .standings = {}};
   SequenceNumber highest;
-  for (const auto& [index, standing] : by_member) {
-    shown.standings.push_back(standing);
-    highest = std::max(highest, standing.standing.next);
-  }
-  const auto query = std::make_shared<const Bytes>(codec::encode(Query(std::move(shown))));
+  for (const auto& [index, standing] : by_member) highest = std::max(highest, standing.standing.next);
+  const auto query = std::make_shared<const Bytes>(codec::encode(query_to_show(account, by_member)));
   Backoff delays = backoff();
   for (int attempt = 0; attempt < 8 && !has_passed(deadline); ++attempt) {
     const auto state = co_await validator.execute(query, account, query_timeout(deadline));
@@ -282,15 +272,11 @@ Task<bool> QuorumDriver::Impl::ask_standing(StandingsQuery& query, ValidatorConn
   for (int attempt = 0; attempt < 6 && !has_passed(query.deadline); ++attempt) {
     const auto answer =
         co_await validator.ask(AskStanding{query.account, network.epoch, query.aborted}, query_timeout(query.deadline));
-    if (const auto* standing = answer ? std::get_if<SignedStanding>(&*answer) : nullptr) {
-      const bool fits = standing->validator == validator.index() && standing->standing.account == query.account &&
-                        standing->standing.epoch == network.epoch && validator.weight() > 0 &&
-                        is_well_formed(standing->standing) &&
-                        verify_signed(network, caches.validators, validator.info().public_key, standing->standing,
-                                      standing->signature);
-      co_return fits&& query.standings.emplace(validator.index(), *standing).second;
-    }
     const auto* refused = answer ? std::get_if<Refused>(&*answer) : nullptr;
+    if (answer && refused == nullptr) {
+      auto standing = standing_in(*this, validator, query.account, *answer);
+      co_return standing&& query.standings.emplace(validator.index(), std::move(*standing)).second;
+    }
     if (const Request* pending = refused != nullptr ? pending_in(refused->why) : nullptr) {
       // It may be certified, or its instance may have decided, and this one has not heard of it.
       const auto states = co_await newest().ask_states(query.account);

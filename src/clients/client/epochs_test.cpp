@@ -81,8 +81,6 @@ TEST_F(ClientEpochs, nothing_is_signed_until_a_quorum_has_confirmed_the_epoch) {
     return Refused{Unavailable{}};
   };
   const auto copy = net.account(*driver, 0);
-  alice->share();
-  copy->share();
   for (const bool copy_has_paid : {false, true}) {
     SCOPED_TRACE(copy_has_paid);
     if (copy_has_paid) pay(*copy, 6);
@@ -109,7 +107,6 @@ TEST(ClientStandings, a_member_that_claims_more_and_withholds_the_history_stops_
     LocalNetwork net;
     const auto driver = net.driver();
     const auto alice = net.account(*driver, 0);
-    alice->share();
     if (has_open_vote) {
       const Request begun =
           protocol::testing::Chain(net.network, 0).next(protocol::testing::pay(net.network.uid(1), 9));
@@ -163,7 +160,7 @@ TEST_F(ClientEpochs, several_epochs_pass_while_an_account_sleeps) {
 // ---- copies of a key that asked some validators each, and not in turn (client/copies.cpp)
 
 struct ClientSplitVotes : ClientEpochs {
-  ClientSplitVotes() { alice->share(); }
+  ClientSplitVotes() = default;
 
   void vote(std::uint64_t amount, const std::vector<std::size_t>& validators) {
     const Request request{first_epoch, alice->uid(), SequenceNumber(0), alice->chain().head,
@@ -220,7 +217,6 @@ TEST_F(ClientSplitVotes, that_bind_an_account_are_reported_to_both_signers) {
   announce(net.change({}, FeeSchedule{.base = 2}), 0);
   for (const std::uint64_t amount : {10U, 20U}) {
     const auto signer = net.account(*driver, 0);
-    signer->share();
     const Request request{first_epoch, signer->uid(), SequenceNumber(0), signer->chain().head,
                           protocol::testing::pay(net.network.uid(1), amount)};
     signer->restore(net.network.order(request, net.key(0)), std::nullopt, std::nullopt);
@@ -262,7 +258,6 @@ TEST_F(ClientSplitVotes, wait_for_the_member_that_can_tell_which_may_be_certifie
   net.set_away(3, false);
   driver = net.driver();
   alice = net.account(*driver, 0);
-  alice->share();
   pay(*alice);
   EXPECT_EQ(next(0), SequenceNumber(2));
   EXPECT_EQ(received(), 15);
@@ -394,7 +389,6 @@ INSTANTIATE_TEST_SUITE_P(ClientSweeps, ClientFalseClosings,
 
 TEST_F(ClientSweeps, a_wallet_pays_again_after_another_copy_has_ended_its_lock) {
   propose();
-  alice->share();
   const auto locked = lock(*alice);
   ASSERT_TRUE(locked);
   const crypto::SigningKey delegate = protocol::testing::test_key(9);
@@ -428,7 +422,6 @@ TEST_F(ClientSweeps, end_swaps_whose_locks_got_votes_before_validators_knew_epoc
   EXPECT_EQ(report.ended, 1U);
   EXPECT_EQ(next(0), SequenceNumber(1));
 
-  bob->share();
   pay(*bob);
   EXPECT_TRUE(sweep().left.empty());
 }
@@ -535,7 +528,6 @@ struct ClientNarrowing : ClientSweeps {
 };
 
 TEST_F(ClientNarrowing, frees_the_account_of_a_wallet) {
-  alice->share();
   pay(*alice);
   EXPECT_EQ(next(0), SequenceNumber(1));
 }

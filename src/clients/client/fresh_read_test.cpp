@@ -2,7 +2,6 @@
 #include <gtest/gtest.h>
 
 #include "client/arrivals.h"
-#include "client/closed_recipients.h"
 #include "client/sweeper.h"
 #include "client/testing/local_network.h"
 
@@ -20,7 +19,6 @@ struct FreshReads : ::testing::Test {
   void pay_saver(std::size_t from, std::uint64_t amount) {
     const auto driver = net.driver();
     const auto payer = net.account(*driver, from);
-    payer->share();
     ASSERT_TRUE(net.run(payer->transfer(to(saver, amount))));
   }
   void close_gone() {
@@ -206,7 +204,6 @@ TEST_F(FreshReads, let_a_payer_spend_a_credit_of_the_previous_epoch) {
   adopt({0, 1, 2, 3});
   const auto driver = net.driver();
   const auto owner = net.account(*driver, 2);
-  owner->share();
   const auto paid = net.run(owner->transfer(to(Uid::genesis(0), 1'000'500)));
   EXPECT_TRUE(paid) << paid.error().message;
 }
@@ -231,9 +228,6 @@ TEST_F(FreshReads, fail_if_a_proven_closing_reaches_no_quorum) {
       return Refused{Unavailable{"the store is down"}};
     });
   EXPECT_EQ(read(gone, Fresh::owner).error().kind, FailureKind::unavailable);
-  const auto driver = net.driver();
-  const Request payment{.operation = protocol::testing::pay(gone, 5)};
-  EXPECT_FALSE(net.run(pays_closed_account(net.executor, *driver, payment)).has_value()) << "it is not taken as open";
 }
 
 TEST_F(FreshReads, wait_for_a_retired_address_once_and_only_if_it_is_needed) {

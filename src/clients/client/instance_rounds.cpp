@@ -21,7 +21,7 @@ namespace {
 constexpr Duration leader_grace = std::chrono::seconds(1);  // L5: beyond a quorum
 constexpr Duration pause_min = std::chrono::milliseconds(50);
 constexpr Duration pause_max = std::chrono::seconds(1);
-constexpr Duration poll = std::chrono::milliseconds(250);  // while others have to act
+constexpr Duration others_time = std::chrono::milliseconds(250);  // while others have to act
 
 // The distinct rounds that validators report, highest first.
 std::set<Round, std::greater<>> reported_rounds(const InstanceView& view) {
@@ -168,11 +168,11 @@ Task<Outcome<InstanceView>> InstanceDriver::Impl::end(Uid instance, const crypto
   const MonotonicTime deadline = executor.now() + time;
   const EndInstance message{.proposal = proposal, .member = member.public_key(), .signature = sign(member, proposal)};
   std::shared_ptr<Asking> asking;
-  for (;; co_await sleep_for(executor, poll)) {
+  for (;; co_await sleep_for(executor, others_time)) {
     asking = ask_all(message, view->start, Value{PreCommit{network.epoch, proposal, {}}}, deadline);
     co_await gather(asking, quorum.options().straggler_time);
     asking->closed = true;
-    if (asking->vote_weight >= quorum_weight() || !may_vote_later(*asking) || until(deadline) <= poll) break;
+    if (asking->vote_weight >= quorum_weight() || !may_vote_later(*asking) || until(deadline) <= others_time) break;
   }
   if (asking->vote_weight < quorum_weight())
     co_return failed(FailureKind::unavailable,
@@ -205,12 +205,12 @@ Task<void> InstanceDriver::Impl::refresh(std::shared_ptr<Drive> drive) {
 }
 
 Task<Duration> InstanceDriver::Impl::step(std::shared_ptr<Drive> drive) {
-  if (drive->answered < quorum_weight()) co_return poll;
+  if (drive->answered < quorum_weight()) co_return others_time;
   if (co_await try_commit(drive)) co_return Duration::zero();
   co_await synchronise_rounds(drive);
   if (drive->view.decided) co_return Duration::zero();
   const Round round = drive->view.round(network);
-  if (only_waits(*drive, round)) co_return poll;
+  if (only_waits(*drive, round)) co_return others_time;
   const Delegate* proposer = proposer_of(*drive, round);
   const auto decision = choose(*drive, round);
   if (proposer && decision && co_await propose(drive, round, *decision, *proposer)) {
@@ -321,7 +321,7 @@ Task<Duration> InstanceDriver::Impl::end_round(std::shared_ptr<Drive> drive, Rou
   asking->closed = true;
   absorb(drive->view, *asking);
   if (asking->vote_weight < quorum_weight())
-    co_return std::clamp(asking->retry_after > Duration::zero() ? asking->retry_after : poll, pause_min, pause_max);
+    co_return std::clamp(asking->retry_after > Duration::zero() ? asking->retry_after : others_time, pause_min, pause_max);
   co_await spread_timeout(drive, certificate_of(*asking));
   co_return Duration::zero();
 }

@@ -15,7 +15,6 @@ using namespace testing;
 struct Latency : ::testing::Test {
   Latency() {
     for (const auto& validator : net.validators) validator->set_delays([] { return trip; });
-    payer->share();
   }
   template <class T>
   std::int64_t trips(Task<T> task) {

@@ -1,21 +1,17 @@
-// The part of an AccountDriver that acts for a member of a shared account (account_driver.h). Members race for a sequence
-// number as copies of a key do (copies.cpp), but a member cannot sign another's request again: it fetches the complete
-// order from the validators (S4).
+// The part of an AccountDriver that acts for a member of a shared account, and submits order files (account_driver.h).
 #include <fmt/core.h>
 
+#include "client/contest.h"
 #include "client/groups.h"
 #include "client/tags.h"
-#include "protocol/signing.h"
+#include "protocol/verification.h"
 
 namespace zef::client {
-
-Task<Result<void>> AccountStorage::drop_order(Request /*refused*/) { co_return Result<void>{}; }
 
 void AccountDriver::join(Membership membership) {
   ZEF_CHECK(!membership.keys.empty());
   group_key_ = group_key(membership.group);
   membership_ = std::move(membership);
-  share();
 }
 
 // ---- what callers run
@@ -23,7 +19,7 @@ void AccountDriver::join(Membership membership) {
 Task<Outcome<Request>> AccountDriver::draft(Operation operation, std::optional<Proof> start) {
   const Turn turn = co_await take_turn();
   ZEF_CO_TRY(co_await prepare_member());
-  ZEF_CO_TRY(co_await learn_opening_epoch());
+  ZEF_CO_TRY(check_signer(false));
   ZEF_CO_TRY(tag(operation));
   ZEF_CO_TRY_ASSIGN(auto& request, next_request(quorum_.network(), chain_, std::move(operation)));
   ZEF_CO_TRY(co_await check_against_rules(request, start));
@@ -35,29 +31,44 @@ Task<Outcome<std::optional<Completed>>> AccountDriver::examine(Request request, 
   co_return co_await check_drafted(std::move(request), std::move(start));
 }
 
-Task<Outcome<Completed>> AccountDriver::submit(RequestOrder order) {
-  ZEF_CHECK(!std::holds_alternative<LockInto>(order.request.operation));
+Task<Outcome<Completed>> AccountDriver::submit(ApprovedOrder order) {
+  const Request request = order_in(order).request;
+  ZEF_CHECK(!std::holds_alternative<LockInto>(request.operation));
   const Turn turn = co_await take_turn();
-  if (pending_ && pending_->request == order.request) ZEF_CO_TRY(co_await check_pending_loss());
-  ZEF_CO_TRY_ASSIGN(auto& executed, co_await take_order(std::move(order)));
+  if (pending_ && pending_->request == request) ZEF_CO_TRY(co_await check_pending_loss());
+  ZEF_CO_TRY_ASSIGN(auto& executed, co_await check_drafted(request, std::nullopt));
   if (executed) co_return std::move(*executed);
-  co_return co_await complete_pending();
+  auto unsaved = co_await certify_approved(std::move(order));
+  if (!unsaved && unsaved.error().kind == FailureKind::out_of_date && chain_.next > request.sequence_number)
+    co_return co_await find_executed(quorum_, request);  // another holder of the file may have been faster
+  ZEF_CO_TRY(unsaved);
+  if (*unsaved) co_return co_await complete_unsaved(std::move(**unsaved));
+  if (pending_->request == request) co_return co_await complete_pending();
+  ZEF_CO_TRY(co_await execute_earlier());
+  co_return co_await find_executed(quorum_, request);
 }
 
-Task<Outcome<Certificate>> AccountDriver::submit_lock(RequestOrder order) {
-  const Uid instance = std::get<LockInto>(order.request.operation).instance;
+Task<Outcome<Certificate>> AccountDriver::submit_lock(ApprovedOrder order) {
+  const Request request = order_in(order).request;
+  const Uid instance = std::get<LockInto>(request.operation).instance;
   const Turn turn = co_await take_turn();
-  ZEF_CO_TRY(co_await take_order(std::move(order)));
-  co_return co_await certify_lock(instance);
+  ZEF_CO_TRY(co_await check_drafted(request, order_in(order).proof));
+  ZEF_CO_TRY_ASSIGN(auto& unsaved, co_await certify_approved(std::move(order)));
+  if (unsaved && std::holds_alternative<Lock>(unsaved->value.kind)) co_return std::move(*unsaved);
+  if (!unsaved && locked_into() == instance) co_return co_await certify_lock(instance);
+  co_return failed(FailureKind::out_of_date,
+                   fmt::format("account {} can no longer be locked into instance {}", uid().text(), instance.text()));
 }
 
 // ---- steps
 
-// A pending order that has lost its number is no reason to refuse the next one.
+// An order that has lost its number is no reason to refuse the next one. Nor is one whose round was spoilt, because only
+// new approvals can get that number decided.
 Task<Outcome<void>> AccountDriver::prepare_member() {
   auto prepared = co_await prepare();
   if (!prepared && prepared.error().kind == FailureKind::out_of_date && !pending_) prepared = co_await prepare();
-  co_return prepared;
+  if (prepared) prepared = co_await complete_others();
+  co_return !prepared && is_contended(prepared.error()) ? Outcome<void>{} : prepared;
 }
 
 Task<Outcome<std::optional<Completed>>> AccountDriver::check_drafted(Request request, std::optional<Proof> start) {
@@ -74,22 +85,29 @@ Task<Outcome<std::optional<Completed>>> AccountDriver::check_drafted(Request req
     co_return std::move(executed);
   }
   ZEF_CO_TRY(check_continues(quorum_.network(), chain_, request));
+  if (key_ || membership_) ZEF_CO_TRY(check_signer(false));
   ZEF_CO_TRY(co_await check_against_rules(std::move(request), start));
   co_return std::nullopt;
 }
 
-// Makes the order the pending one, unless it was executed already.
-Task<Outcome<std::optional<Completed>>> AccountDriver::take_order(RequestOrder order) {
-  crypto::RootCache roots(1);
-  if (!is_authorised(quorum_.network().id, roots, order))
-    co_return failed(FailureKind::invalid, "the order lacks the approvals that its group requires");
-  auto executed = co_await check_drafted(order.request, order.proof);
-  if (!executed || *executed || pending_) co_return executed;
-  if (!acts_for(order.owner))
+Task<Outcome<std::optional<Certificate>>> AccountDriver::certify_approved(ApprovedOrder approved) {
+  const RequestOrder order = order_in(approved);
+  if (proof_ || lock_) co_return std::nullopt;
+  if (order.owner != chain_.owner)
     co_return failed(FailureKind::not_owner,
                      fmt::format("the group that approved the order does not own account {}", uid().text()));
-  ZEF_CO_TRY(co_await make_pending(std::move(order)));
-  co_return std::nullopt;
+  Contender contender{.request = order.request, .start = order.proof};
+  if (auto* attempt = std::get_if<ApprovedAttempt>(&approved)) {
+    contender.approved = std::move(*attempt);
+    // A lock of this request must be resent or carried, because the attempt could use up its round.
+    contender.reports = std::exchange(reports_, {});
+  } else if (!pending_) {
+    crypto::RootCache roots(1);
+    if (!std::get<SavedOrder>(approved).released && !is_authorised(quorum_.network().id, roots, order))
+      co_return failed(FailureKind::invalid, "the order lacks the approvals that its group requires");
+    ZEF_CO_TRY(co_await make_pending(std::get<SavedOrder>(std::move(approved))));
+  }
+  co_return co_await decide(std::move(contender));
 }
 
 Outcome<void> AccountDriver::check_signer(bool alone) const {
@@ -109,22 +127,6 @@ Outcome<void> AccountDriver::check_signer(bool alone) const {
 Outcome<void> AccountDriver::tag(Operation& operation) const {
   const bool tagged = is_member() ? tag_of(operation) == nullptr && !described_by(operation) : tagged_;
   return tagged ? add_tag(operation, quorum_.rng()) : Outcome<void>{};
-}
-
-RequestOrder AccountDriver::approve_alone(Request request, std::optional<Proof> start) const {
-  const NetworkId& network = quorum_.network().id;
-  std::vector<MemberApproval> approvals;
-  for (const crypto::SigningKey& key : membership_->keys)
-    approvals.push_back(approve(network, membership_->group, hash_of(network, request), key).value());
-  return group_order(network, std::move(request), membership_->group, std::move(approvals), std::move(start)).value();
-}
-
-// An order that validators refuse blocks nothing there, so it must not keep this member from approving another one. The
-// approval stays on record (S6). A member that signs alone has no other record than the order, and keeps it.
-Task<void> AccountDriver::drop_refused() {
-  if (is_member() && !membership_->suffices() &&
-      (storage_ == nullptr || co_await storage_->drop_order(pending_->request)))
-    forget_pending();
 }
 
 }  // namespace zef::client

@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "client/groups.h"
+#include "client/order_file.h"
 #include "client/sweeper.h"
 #include "client/tags.h"
 #include "client/testing/local_network.h"
@@ -10,17 +11,6 @@ namespace zef::client::testing {
 namespace {
 
 using protocol::testing::test_key;
-
-struct ApprovalsInMemory final : ApprovalStorage {
-  Result<std::vector<Request>> approved(const Uid& /*account*/, SequenceNumber /*number*/) override { return saved; }
-  Result<void> save_approval(const Request& request) override {
-    if (full) return fail(ErrorKind::io, "the disk is full");
-    saved.push_back(request);
-    return {};
-  }
-  std::vector<Request> saved;
-  bool full = false;
-};
 
 struct Members : ::testing::Test {
   [[nodiscard]] static Group group_of(std::size_t threshold) {
@@ -51,6 +41,13 @@ struct Members : ::testing::Test {
                         *approve(id, group, hash_of(id, request), test_key(1))})
         .value();
   }
+  // The same for an attempt, whose round is above all earlier ones.
+  [[nodiscard]] ApprovedAttempt attempt(const Request& request) {
+    DraftOrder file{.request = request, .group = group, .attempt = DraftRound{Round(++round), {{round}}}};
+    for (const std::uint64_t member : {0, 1}) file.add(std::array{approval_of(file, test_key(member), net.network.id())});
+    return std::get<ApprovedAttempt>(signed_order(file, net.network.id()).value());
+  }
+  std::uint8_t round = 0;
   void vote(const RequestOrder& order, const std::vector<std::size_t>& validators) {
     for (const std::size_t i : validators)
       ASSERT_TRUE(std::holds_alternative<Voted>(*net[i].answer(SubmitOrder{order})));
@@ -142,13 +139,54 @@ TEST_F(Members, get_no_pending_order_that_does_not_fit_the_account) {
   vote(approved(draft(0, 5)), {0, 1});
   const AccountSummary found = net.run(quorum->query_account(shared)).value();
   const AskPending query = *ask_pending(net.network.id(), group, {shared, found.next}, test_key(2));
-  EXPECT_EQ(net.run(quorum->pending_orders(query, found)).size(), 1U);
+  const auto holders = [&](const AccountSummary& at) {
+    return std::ranges::count_if(net.run(quorum->commitments(query, at)), [](const auto& it) { return !it.orders.empty(); });
+  };
+  EXPECT_EQ(holders(found), 2);
   AccountSummary other_head = found;
   other_head.head.bytes[0] ^= 1;
-  EXPECT_TRUE(net.run(quorum->pending_orders(query, other_head)).empty());
+  EXPECT_EQ(holders(other_head), 0);
   AccountSummary other_owner = found;
   other_owner.owner = group_key(group_of(3));
-  EXPECT_TRUE(net.run(quorum->pending_orders(query, other_owner)).empty());
+  EXPECT_EQ(holders(other_owner), 0);
+}
+
+TEST_F(Members, submit_an_attempt_once_also_without_a_key) {
+  share(2);
+  const ApprovedAttempt order = attempt(draft(0, 5));
+  AccountDriver keyless(*quorum, {.account = shared}, std::nullopt);
+  for (AccountDriver* submitter : {&keyless, &members[2], &keyless}) EXPECT_TRUE(net.run(submitter->submit(order)));
+  EXPECT_EQ(received(), 5);
+}
+
+// The dishonest member holds two approved files, and sends each to half of the validators.
+TEST_F(Members, outrank_the_files_of_a_dishonest_member_with_a_later_one) {
+  share(2);
+  const ApprovedAttempt first = attempt(draft(0, 5));
+  const ApprovedAttempt second = attempt(draft(0, 70));
+  for (std::size_t i = 0; i < 4; ++i) (void)net[i].answer(SubmitAttempt{(i < 2 ? first : second).order, {}});
+  const auto spoilt = net.run(members[1].submit(first));
+  ASSERT_FALSE(spoilt);
+  EXPECT_EQ(spoilt.error().refusal, Refusal(Contended{Round(2), {}, {}}));
+  EXPECT_FALSE(members[1].pending());
+  ASSERT_TRUE(net.run(members[1].submit(attempt(first.order.order.request))));
+  EXPECT_EQ(received(), 5);
+}
+
+TEST_F(Members, learn_which_locked_request_needs_new_approvals) {
+  share(2);
+  const ApprovedAttempt first = attempt(draft(0, 5));
+  const ApprovedAttempt second = attempt(draft(0, 70));
+  Poll poll;
+  const Release lock{first.order, first.secret, net.run(quorum->prepare({first.order, {}}, poll)).value()};
+  net.executor.advance(std::chrono::seconds(1));
+  for (std::size_t i = 0; i < 4; ++i)
+    (void)(i < 2 ? net[i].answer(SubmitRelease{lock}) : net[i].answer(SubmitAttempt{second.order, {}}));
+  const auto blocked = net.run(members[2].submit(attempt(draft(2, 900))));
+  ASSERT_FALSE(blocked);
+  EXPECT_EQ(std::get<Contended>(blocked.error().refusal.value()).lock, lock);
+  ASSERT_TRUE(net.run(members[2].submit(attempt(lock.request()))));
+  EXPECT_EQ(received(), 5);
 }
 
 TEST_F(Members, submit_an_order_of_the_previous_epoch) {
@@ -165,8 +203,8 @@ TEST_F(Members, are_not_blocked_by_an_order_that_validators_refuse) {
   for (int i = 0; i < 2; ++i) ASSERT_TRUE(net.run(members[0].submit(approved(draft(0, 5)))));
   Request too_late = draft(0, 70);
   too_late.epoch = first_epoch;  // E6
-  EXPECT_EQ(net.run(members[0].submit(approved(too_late))).error().kind, FailureKind::invalid);
-  ASSERT_TRUE(net.run(members[0].submit(approved(draft(0, 5)))));
+  EXPECT_EQ(net.run(members[0].submit(attempt(too_late))).error().kind, FailureKind::invalid);
+  ASSERT_TRUE(net.run(members[0].submit(attempt(draft(0, 5)))));
   EXPECT_EQ(received(), 15);
 }
 
@@ -218,26 +256,6 @@ TEST_F(Members, see_a_description_only_in_a_transfer_that_does_nothing_else) {
   EXPECT_EQ(described_by(transfer), group);
   transfer.payments.push_back(to(payee, 1000).front());
   EXPECT_EQ(described_by(transfer), std::nullopt);
-}
-
-TEST_F(Members, approve_one_request_for_a_number_and_save_it_first) {
-  ApprovalsInMemory storage;
-  const Request first{first_epoch, shared, SequenceNumber(4), {}, Skip{}};
-  const auto approve_as_member = [&](const Request& request, bool instead) {
-    return approve_once(net.network.id(), membership(0), request, storage, instead);
-  };
-  storage.full = true;
-  EXPECT_EQ(approve_as_member(first, false).error().kind, FailureKind::storage);
-  storage.full = false;
-  EXPECT_EQ(approve_as_member(first, false).value(), approve_as_member(first, false).value());
-
-  Request rival = first;
-  rival.epoch = Epoch(1);
-  EXPECT_EQ(approve_as_member(rival, false).error().kind, FailureKind::other_pending);
-  EXPECT_EQ(std::ranges::count(storage.saved, rival), 0);
-  EXPECT_TRUE(approve_as_member(rival, true));
-  rival.previous.bytes[0] = 1;
-  EXPECT_TRUE(approve_as_member(rival, false));
 }
 
 }  // namespace

@@ -31,9 +31,10 @@ Task<bool> is_listed_as_bound(QuorumDriver& quorum, const AccountSummary& found,
 }
 
 Task<void> read_kept_standing(ValidatorConnection& member, Uid account, Epoch left, Duration timeout,
-                              std::optional<SignedStanding>& kept) {
+                              std::optional<SignedStanding>& kept, bool& has_lock) {
   if (member.weight() == 0) co_return;
   const auto answer = co_await member.ask(AskStanding{account, left, {}}, timeout);
+  has_lock |= answer && std::holds_alternative<StandingWithLock>(*answer);
   const auto* given = answer ? std::get_if<SignedStanding>(&*answer) : nullptr;
   if (given != nullptr && given->validator == member.index() && given->standing.epoch == left) kept = *given;
 }
@@ -43,9 +44,12 @@ Task<void> read_kept_standing(ValidatorConnection& member, Uid account, Epoch le
 Task<PairBound> judge_kept_standings(QuorumDriver& quorum, const AccountSummary& found, PublicKey owner, Epoch left) {
   QuorumDriver& members = quorum.in(left);
   std::vector<std::optional<SignedStanding>> by_seat(members.size());
+  bool has_lock = false;
   co_await in_parallel(quorum.executor(), by_seat.size(), by_seat.size(), [&](std::size_t i) {
-    return read_kept_standing(members.validator(i), found.account, left, quorum.options().query_time_max, by_seat[i]);
+    return read_kept_standing(members.validator(i), found.account, left, quorum.options().query_time_max, by_seat[i],
+                              has_lock);
   });
+  if (has_lock) co_return PairBound::no;  // P7
   std::vector<SignedStanding> heard;
   bool is_complete = true;
   for (std::size_t i = 0; i < by_seat.size(); ++i) {

@@ -1,13 +1,9 @@
-// Completes the orders that an account brings from the previous epoch: the one that binds it (E5), or else one that a
-// standing has disclosed (E12).
+// Completes the order that an account brings from the previous epoch: its bound (E5) or its inherited lock (P7).
 #include <fmt/core.h>
 #include <fmt/ranges.h>
 
-#include "base/mutant.h"
-#include "client/closed_recipients.h"
 #include "client/standings.h"
 #include "protocol/group.h"
-#include "protocol/request_rules.h"
 
 namespace zef::client {
 namespace {
@@ -29,7 +25,8 @@ struct ConflictQuery : Broadcast {
 // An owner who signed several requests may have taken the vote of at most f weight away from this one. If a Byzantine member
 // withholds its vote too, no retry helps: that is reported as a conflict, so that the two cannot hold up a sweep.
 Task<Outcome<Certificate>> submit_bound(QuorumDriver::Impl& driver, RequestOrder order) {
-  auto certificate = co_await driver.submit(order);
+  Poll poll;
+  auto certificate = co_await driver.submit(order, poll);
   if (certificate || certificate.error().kind != FailureKind::unavailable) co_return certificate;
   const auto query = std::make_shared<ConflictQuery>(driver.executor);
   driver.broadcast(*query, QuorumDriver::Impl::Whom::all, [&](auto& validator) {
@@ -37,48 +34,19 @@ Task<Outcome<Certificate>> submit_bound(QuorumDriver::Impl& driver, RequestOrder
   });
   co_await query->wait(driver.executor.now() + driver.options.operation_time_max);
   if (!query->conflict || query->weight() < driver.network.committee.quorum()) co_return certificate;
-  certificate = co_await driver.submit(order);
+  certificate = co_await driver.submit(order, poll);
   if (certificate || certificate.error().kind != FailureKind::unavailable) co_return certificate;
   co_return failed(FailureKind::other_pending, describe(*query->conflict), query->conflict);
 }
 
-// The valid, funded transfers and skips that standings name for the account's next number, most weight first.
-std::vector<RequestOrder> disclosed_orders(QuorumDriver::Impl& driver, const Standings& standings,
-                                           const AccountSummary& state) {
-  const AccountFacts facts{state.owner, state.proven_balance, state.next, state.head};
-  std::map<Hash, std::pair<Weight, const RequestOrder*>> named;
-  for (const auto& [index, standing] : standings)
-    for (const RequestOrder& order : standing.standing.pending) {
-      const Request& request = order.request;
-      if (request.account != state.account || request.epoch >= driver.network.epoch ||
-          !completes_when_abandoned(request) || !check_owner(facts, order) || !check_position(facts, request) ||
-          !check_operation(driver.network, facts, request) ||
-          !is_authorised(driver.network.id, driver.caches.clients, order))
-        continue;
-      auto& [weight, found] = named[hash_of(driver.network.id, request)];
-      weight += driver.previous->network.committee.find(index)->weight;
-      found = &order;
-    }
-  std::multimap<Weight, const RequestOrder*, std::greater<>> by_weight;
-  for (const auto& [hash, entry] : named) by_weight.insert(entry);
-  std::vector<RequestOrder> orders;
-  for (const auto& [weight, order] : by_weight) orders.push_back(*order);
-  return orders;
-}
-
-// Any client could race a disclosed order against the owner's next one. Using the number voids all of them. The claim
-// yields to the owner, and a failure does not hold up the sweep.
-Task<bool> complete_disclosed(QuorumDriver::Impl& driver, std::shared_ptr<StandingsQuery> query, AccountSummary state) {
-  if (mutant("disclosed_order_stays_open")) co_return false;
-  co_await query->wait(driver.executor.now() + driver.options.standing_time);
-  for (const RequestOrder& order : disclosed_orders(driver, query->standings, state)) {
-    if (co_await pays_closed_account(driver.executor, driver, order.request) != false) continue;
-    if (auto certificate = co_await driver.claim_and_submit(order, ClaimMode::yield)) {
-      const auto proof = std::make_shared<const Proof>(Proof{state.account, {}, std::move(*certificate), {}});
-      co_return (co_await driver.execute(proof)).has_value();
-    }
-  }
-  co_return false;
+// The owner may be completing the number in a round of its own, which is no reason to hold up the sweep.
+Task<bool> complete_inherited(QuorumDriver::Impl& driver, Release lock) {
+  const Uid account = lock.request().account;
+  Poll poll;
+  auto certificate = co_await driver.certify(std::move(lock), poll);
+  co_return certificate &&
+      (co_await driver.execute(std::make_shared<const Proof>(Proof{account, {}, std::move(*certificate), {}})))
+          .has_value();
 }
 
 }  // namespace
@@ -89,7 +57,13 @@ Task<Outcome<bool>> QuorumDriver::Impl::finish_bound(Uid account) {
   ZEF_CO_TRY(co_await migrate_all(account, std::nullopt, true));
   ZEF_CO_TRY_ASSIGN(const auto& state, co_await query_account(account));
   if (!state.owner) co_return false;
-  if (!state.pending) co_return co_await complete_disclosed(*this, query, state);
+  const auto highest =
+      std::ranges::max_element(query->standings, {}, [](const auto& one) { return one.second.progress(); });
+  if (highest != query->standings.end() && highest->second.lock && highest->second.standing.next == state.next) {
+    const bool is_bound_too = state.pending && *state.pending != highest->second.lock->attempt().request;
+    if (!is_bound_too) co_return co_await complete_inherited(*this, *highest->second.lock);
+  }
+  if (!state.pending) co_return false;
   std::optional<RequestOrder> bound;
   for (const auto& [index, standing] : query->standings)
     for (const RequestOrder& order : standing.standing.pending)
@@ -109,11 +83,12 @@ Task<Outcome<bool>> QuorumDriver::Impl::finish_bound(Uid account) {
   if (for_others > 0) {  // that member had no bound, so the standings that are still missing may lift it everywhere
     co_await query->wait(query->deadline);
     (void)co_await migrate_all(account, std::nullopt, true);
-    if (const auto now = co_await query_account(account); now && now->pending != state.pending)
-      co_return co_await complete_disclosed(*this, query, *now);
+    if (const auto now = co_await query_account(account); now && now->pending != state.pending) co_return false;
   }
   auto certificate = co_await submit_bound(*this, std::move(*bound));
   if (!certificate && certificate.error().kind == FailureKind::out_of_date) co_return false;  // the owner was faster
+  if (!certificate && certificate.error().refusal && std::holds_alternative<Unavailable>(*certificate.error().refusal))
+    co_return false;  // P5: the owner has begun to complete it with attempts
   if (const auto names = unheard(*previous, *query); !certificate && certificate.error().refusal && !names.empty())
     co_return failed(FailureKind::unavailable,
                      fmt::format("only the standing of {} in epoch {} can still free the account",

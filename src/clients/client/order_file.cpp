@@ -9,14 +9,30 @@
 #include "crypto/batch_signer.h"
 #include "files/files.h"
 #include "protocol/request_rules.h"
+#include "protocol/verification.h"
 #include "protocol/signing.h"
 
 namespace zef::client {
 namespace {
 
-constexpr std::string_view order_format = "zef-order-1";
-constexpr std::array<std::string_view, 8> order_keys{"format",    "network", "request",   "group",
-                                                     "approvals", "start",   "new_group", "owner"};
+constexpr std::string_view order_format = "zef-order-2";
+constexpr std::string_view fast_order_format = "zef-order-1";
+constexpr std::array<std::string_view, 10> order_keys{"format", "network",   "request", "group", "approvals",
+                                                      "start",  "new_group", "owner",   "round", "secret"};
+
+Attempt attempt_of(const DraftOrder& order, const NetworkId& network) {
+  return {order.attempt.value().round, hash_of(network, order.request), commitment_to(order.attempt->secret)};
+}
+
+// What members approve (S2).
+Hash approved_hash(const DraftOrder& order, const NetworkId& network) {
+  return order.attempt ? hash_of(network, attempt_of(order, network)) : hash_of(network, order.request);
+}
+
+// What a single owner signs.
+Hash signed_leaf(const DraftOrder& order, const NetworkId& network) {
+  return order.attempt ? signing_leaf(network, attempt_of(order, network)) : signing_leaf(network, order.request);
+}
 
 std::unexpected<Error> bad_order(std::string_view why) {
   return fail(ErrorKind::invalid_input,
@@ -57,11 +73,19 @@ Result<std::vector<MemberApproval>> approvals_member(const codec::Json& object) 
   return approvals;
 }
 
+Result<DraftRound> attempt_member(const codec::Json& object) {
+  const auto round = object.find("round");
+  if (round == object.end() || !round->is_number_unsigned() || round->get<std::uint64_t>() > UINT32_MAX)
+    return bad_order("'round' must be a number below 2^32");
+  ZEF_TRY_ASSIGN(const auto& secret, hex_member<Secret>(object, "secret"));
+  return DraftRound{Round(round->get<std::uint32_t>()), secret};
+}
+
 Result<void> read_signers(const codec::Json& object, DraftOrder& order, const NetworkId& network) {
   if (!object.contains("owner")) {
     ZEF_TRY_SET(order.group, group_member(object, "group"));
     ZEF_TRY_ASSIGN(const auto& approvals, approvals_member(object));
-    if (const auto valid = check_approvals(network, order.group, hash_of(network, order.request), approvals); !valid)
+    if (const auto valid = check_approvals(network, order.group, approved_hash(order, network), approvals); !valid)
       return bad_order(valid.error());
     order.add(approvals);
     return {};
@@ -101,32 +125,46 @@ void DraftOrder::add(std::span<const MemberApproval> more) {
 }
 
 bool DraftOrder::merge(const DraftOrder& other) {
-  if (other.request != request || other.group != group) return false;
+  if (other.request != request || other.group != group || other.attempt != attempt) return false;
   add(other.approvals);
   if (!new_group) new_group = other.new_group;
   return true;
 }
 
+DraftRound draft_round(WallTime now, Rng& rng) {
+  DraftRound draft{Round(static_cast<std::uint32_t>(now.time_since_epoch() / std::chrono::seconds(1))), {}};
+  rng.fill(draft.secret.bytes);
+  return draft;
+}
+
 Group sole_owner(const PublicKey& key) { return {.threshold = 1, .keys = {key}, .salt = 0}; }
 
 MemberApproval approval_of(const DraftOrder& order, const crypto::SigningKey& key, const NetworkId& network) {
-  if (order.is_shared()) return approve(network, order.group, hash_of(network, order.request), key).value();
-  const std::array<Hash, 1> leaves{signing_leaf(network, order.request)};
+  ZEF_CHECK(order.attempt.has_value());  // two approved fast orders could block the account
+  if (order.is_shared()) return approve(network, order.group, approved_hash(order, network), key).value();
+  const std::array<Hash, 1> leaves{signed_leaf(order, network)};
   return {0, crypto::sign_batch(key, leaves, batch_root_prefix(network)).front().signature};
 }
 
-Outcome<RequestOrder> signed_order(const DraftOrder& order, const NetworkId& network) {
-  if (order.is_shared()) {
-    auto complete = group_order(network, order.request, order.group, order.approvals, order.start);
-    if (!complete) return failed(FailureKind::invalid, complete.error());
-    return std::move(*complete);
-  }
-  if (order.approvals.size() == 1 && order.is_approved_by(0)) {
-    RequestOrder single{order.request, order.owner(), {.signature = order.approvals.front().signature}, {}};
+Outcome<ApprovedOrder> signed_order(const DraftOrder& order, const NetworkId& network) {
+  RequestOrder complete{order.request, order.owner(), {}, {}};
+  if (order.is_shared() && order.attempt) {
+    auto approved = group_order(network, order.request, attempt_of(order, network), order.group, order.approvals, order.start);
+    if (!approved) return failed(FailureKind::invalid, approved.error());
+    complete = std::move(approved->order);
+  } else if (order.is_shared()) {
+    auto approved = group_order(network, order.request, order.group, order.approvals, order.start);
+    if (!approved) return failed(FailureKind::invalid, approved.error());
+    complete = std::move(*approved);
+  } else {
+    const bool is_signed = order.approvals.size() == 1 && order.is_approved_by(0);
+    if (is_signed) complete.signature.signature = order.approvals.front().signature;
     crypto::RootCache roots(1);
-    if (is_authorised(network, roots, single)) return single;
+    if (!is_signed || !verify_leaf(network, roots, complete.owner, signed_leaf(order, network), complete.signature))
+      return failed(FailureKind::invalid, "the order lacks the owner's signature");
   }
-  return failed(FailureKind::invalid, "the order lacks the owner's signature");
+  if (!order.attempt) return SavedOrder(std::move(complete));
+  return ApprovedAttempt{{std::move(complete), attempt_of(order, network)}, order.attempt->secret};
 }
 
 const PublicKey* new_owner_of(const Operation& operation) {
@@ -140,11 +178,13 @@ Result<DraftOrder> parse_order_file(std::string_view text, const NetworkId& netw
   const auto json = codec::parse_json(text, codec::RepeatedNames::refuse);
   if (!json) return bad_order(json.error());
   const auto format = json->find("format");
-  if (format == json->end() || *format != std::string(order_format))
+  const bool is_fast = format != json->end() && *format == std::string(fast_order_format);
+  if (!is_fast && (format == json->end() || *format != std::string(order_format)))
     return fail(ErrorKind::invalid_input,
                 fmt::format("not an order file of format {}; check the path, or upgrade zef", order_format));
   for (const auto& [key, value] : json->items())
-    if (std::ranges::find(order_keys, key) == order_keys.end()) return bad_order("it has an unknown key");
+    if (std::ranges::find(order_keys, key) == order_keys.end() || (is_fast && (key == "round" || key == "secret")))
+      return bad_order("it has an unknown key");
   ZEF_TRY_ASSIGN(const auto& named, hex_member<NetworkId>(*json, "network"));
   if (named != network)
     return fail(ErrorKind::refused,
@@ -153,6 +193,7 @@ Result<DraftOrder> parse_order_file(std::string_view text, const NetworkId& netw
   ZEF_TRY_ASSIGN(auto& request, hex_member<Request>(*json, "request"));
   if (const auto shape = check_shape(request); !shape) return bad_order(describe(shape.error()));
   DraftOrder order{std::move(request), {}};
+  if (!is_fast) ZEF_TRY_SET(order.attempt, attempt_member(*json));
   ZEF_TRY(read_signers(*json, order, network));
   ZEF_TRY(read_attachments(*json, order));
   return order;
@@ -162,12 +203,13 @@ std::string order_file_text(const DraftOrder& order, const NetworkId& network) {
   codec::Json approvals = codec::Json::array();
   for (const MemberApproval& one : order.approvals)
     approvals.push_back({{"member", one.member}, {"signature", one.signature.hex()}});
-  codec::Json json = {{"format", order_format},
+  codec::Json json = {{"format", order.attempt ? order_format : fast_order_format},
                       {"network", network.hex()},
                       {"request", to_hex(codec::encode(order.request))},
                       {order.is_shared() ? "group" : "owner",
                        order.is_shared() ? to_hex(codec::encode(order.group)) : order.owner().hex()},
                       {"approvals", std::move(approvals)}};
+  if (order.attempt) json.update({{"round", order.attempt->round.value()}, {"secret", order.attempt->secret.hex()}});
   if (order.start) json["start"] = to_hex(codec::encode(*order.start));
   if (order.new_group) json["new_group"] = to_hex(codec::encode(*order.new_group));
   return json.dump(1) + "\n";
@@ -181,7 +223,12 @@ Result<DraftOrder> read_order_file(const std::filesystem::path& path, const Netw
 }
 
 Result<void> write_order_file(const std::filesystem::path& path, DraftOrder& order, const NetworkId& network) {
-  if (const auto before = read_order_file(path, network)) static_cast<void>(order.merge(*before));
+  if (auto before = read_order_file(path, network); before && !order.merge(*before)) {
+    const auto has_approved = [&](const MemberApproval& one) { return before->is_approved_by(one.member); };
+    if (before->attempt && before->request == order.request && before->group == order.group &&
+        std::ranges::all_of(order.approvals, has_approved))
+      order = std::move(*before);
+  }
   const std::string text = order_file_text(order, network);
   if (text.size() > order_file_bytes_max)
     return fail(ErrorKind::invalid_input,

@@ -35,6 +35,11 @@ struct Failure {
   std::optional<Refusal> refusal;
 };
 
+// Whether rival orders have prevented a quorum, so that a later round may succeed (rules P).
+[[nodiscard]] inline bool is_contended(const Failure& why) {
+  return why.refusal && std::holds_alternative<Contended>(*why.refusal);
+}
+
 // The result of an operation, or the reason why it failed.
 template <class T = void>
 using Outcome = std::expected<T, Failure>;

@@ -31,7 +31,6 @@ TEST_F(PartialExecutions, are_completed_by_the_wallet_that_signed_them) {
 
 TEST_F(PartialExecutions, do_not_block_another_copy_of_the_wallet) {
   vote_and_execute({0, 1}, {0});
-  alice->share();
   const auto paid = net.run(alice->transfer(to(net.network.uid(1), 5)));
   ASSERT_TRUE(paid) << paid.error().message;
   EXPECT_EQ(paid->request.sequence_number, SequenceNumber(1));

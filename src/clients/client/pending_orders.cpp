@@ -1,8 +1,6 @@
-// S4: the orders that validators keep for the next operation of an account. An order proves itself by its signature
-// or approvals, so one validator's response is enough.
-#include "client/quorum_impl.h"
-#include "protocol/group.h"
-#include "protocol/request_rules.h"
+// S4: the locks and fast orders that validators keep for the next operation of an account. Each proves itself by its
+// signatures, so one validator's response is enough.
+#include "client/submission.h"
 
 namespace zef::client {
 namespace {
@@ -10,46 +8,40 @@ namespace {
 struct PendingQuery : Broadcast {
   using Broadcast::Broadcast;
   AccountSummary found;
-  std::map<Hash, RequestOrder> orders;  // by the hash of the request
-  std::set<ValidatorIndex> responded;
+  std::map<ValidatorIndex, Commitment> reports;
 
   Task<bool> ask(QuorumDriver::Impl& driver, ValidatorConnection& validator, AskPending query) {
     auto answer = co_await validator.ask(std::move(query), driver.options.query_time_max);
-    responded.insert(validator.index());
-    auto* pending = answer ? std::get_if<PendingOrder>(&*answer) : nullptr;
-    if (pending == nullptr) co_return answer.has_value();
-    RequestOrder& order = pending->order;
-    order.proof.reset();  // approvals do not cover it
-    const Request& request = order.request;
-    const bool fits = request.account == found.account && request.sequence_number == found.next &&
-                      request.previous == found.head && order.owner == found.owner && check_shape(request) &&
-                      is_authorised(driver.network.id, driver.caches.clients, order);
-    if (fits) orders.try_emplace(hash_of(driver.network.id, request), order);
-    co_return fits;
+    if (!answer) co_return false;
+    Contended reported;
+    if (auto* locked = std::get_if<PendingLock>(&*answer)) reported.lock = std::move(locked->lock);
+    if (auto* pending = std::get_if<PendingOrder>(&*answer)) reported.orders.push_back(std::move(pending->order));
+    const auto* refused = std::get_if<Refused>(&*answer);
+    if (refused != nullptr && !std::holds_alternative<NotFound>(refused->why)) co_return false;
+    const AccountFacts account{found.owner, 0, found.next, found.head};
+    reports[validator.index()] = verified_commitment(driver, validator, account, found.account, std::move(reported));
+    co_return true;
+  }
+
+  [[nodiscard]] bool has_heard_all_holders() const {
+    return std::ranges::all_of(
+        found.answers, [this](const auto& answer) { return !answer.second.pending || reports.contains(answer.first); });
   }
 };
 
 }  // namespace
 
-Task<std::vector<RequestOrder>> QuorumDriver::pending_orders(AskPending query, AccountSummary found) {
+Task<std::vector<Commitment>> QuorumDriver::commitments(AskPending query, AccountSummary found) {
   Impl& driver = now();
   const auto asked = std::make_shared<PendingQuery>(executor());
-  asked->found = found;
+  asked->found = std::move(found);
   driver.broadcast(*asked, Impl::Whom::voters, [&](auto& validator) { return asked->ask(driver, validator, query); });
-  const MonotonicTime deadline = executor().now() + options().query_time_max;
-  if (found.pending)  // an honest validator has it, and may be the slowest
-    co_await asked->wait(deadline, [&] { return asked->orders.contains(*found.pending); });
-  else
-    co_await asked->wait_for_weight(driver.network.committee.quorum(), deadline, options().standing_time, [&] {
-      return std::ranges::all_of(found.answers, [&](const auto& answer) {
-        return !answer.second.pending || asked->responded.contains(answer.first) ||
-               asked->orders.contains(*answer.second.pending);
-      });
-    });
-  std::vector<RequestOrder> orders;
-  for (const auto& [hash, order] : asked->orders)
-    if (!found.pending || hash == *found.pending) orders.push_back(order);
-  co_return orders;
+  const Weight quorum = driver.network.committee.quorum();
+  co_await asked->wait_for_weight(quorum, executor().now() + options().query_time_max, options().standing_time,
+                                  [&] { return asked->weight() >= quorum && asked->has_heard_all_holders(); });
+  std::vector<Commitment> reports;
+  for (const auto& [index, report] : asked->reports) reports.push_back(report);
+  co_return reports;
 }
 
 }  // namespace zef::client

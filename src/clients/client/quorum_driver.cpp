@@ -1,7 +1,7 @@
 #include "client/quorum_driver.h"
 
 #include "base/mutant.h"
-#include "client/quorum_impl.h"
+#include "client/standings.h"
 #include "protocol/votes.h"
 
 namespace zef::client {
@@ -52,7 +52,9 @@ ValidatorConnection& QuorumDriver::validator(std::size_t index) { return *now().
 namespace {
 
 // Such a lock is offered to its own committee first: in a later epoch it only skips its number.
-bool is_earlier_lock(const RequestOrder& order, const Network& network) {
+// Only the committee of its own epoch can certify it as a lock.
+bool is_earlier_lock(const SavedOrder& order, const Network& network) {
+  if (order.released && order.released->certificate.vote.epoch != order.request.epoch) return false;
   return std::holds_alternative<LockInto>(order.request.operation) && order.request.epoch < network.epoch;
 }
 
@@ -70,7 +72,7 @@ auto with_newest(QuorumDriver::Impl& driver, bool pinned, Ask ask, bool only_rea
     if (is_tentative) co_await committee.learn_at_first();
     if (is_tentative && (&now() != &committee || (!answer && answer.error().kind == FailureKind::unavailable)))
       continue;
-    if (answer) co_return answer;
+    if (answer || is_contended(answer.error())) co_return answer;
     co_await committee.learn_epochs();
     if (&now() == &committee) co_return answer;
   }
@@ -81,28 +83,27 @@ auto with_newest(QuorumDriver::Impl& driver, bool pinned, Ask ask, bool only_rea
 Task<BatchSignature> QuorumDriver::sign(const crypto::SigningKey& key, const Request& request) {
   return impl_->signer.sign(key, signing_leaf(impl_->network.id, request));
 }
-Task<Outcome<Certificate>> QuorumDriver::submit(RequestOrder order) {
+Task<BatchSignature> QuorumDriver::sign(const crypto::SigningKey& key, const Attempt& attempt) {
+  return impl_->signer.sign(key, signing_leaf(impl_->network.id, attempt));
+}
+Task<Outcome<Certificate>> QuorumDriver::submit(SavedOrder order) {
+  Poll poll;
+  co_return co_await submit(std::move(order), poll);
+}
+Task<Outcome<Certificate>> QuorumDriver::submit(SavedOrder order, Poll& poll) {
+  const auto submit_to = [&](Impl& it) {
+    return order.released ? it.certify(order.release(), poll) : it.submit(order, poll);
+  };
   if (!pinned_ && is_earlier_lock(order, network()))
-    if (auto lock = co_await in(order.request.epoch).impl_->submit(order)) co_return lock;
-  co_return co_await with_newest(*impl_, pinned_, [&](Impl& it) { return it.submit(order); });
+    if (auto lock = co_await submit_to(*in(order.request.epoch).impl_)) co_return lock;
+  auto certificate = co_await with_newest(*impl_, pinned_, submit_to);
+  if (!certificate && !order.released && co_await supply_signature(now(), order))
+    certificate = co_await with_newest(*impl_, pinned_, submit_to);
+  co_return certificate;
 }
-Task<bool> QuorumDriver::claim(RequestOrder order, bool insist) {
-  co_await now().learn_at_first();
-  co_return (co_await now().claim(order, insist ? ClaimMode::insist : ClaimMode::yield)).has_value();
-}
-Task<Outcome<Certificate>> QuorumDriver::claim_and_submit(RequestOrder order, ClaimMode mode) {
-  co_await now().learn_at_first();
-  if (!pinned_ && is_earlier_lock(order, network()))
-    if (auto lock = co_await in(order.request.epoch).impl_->claim_and_submit(order, mode)) co_return lock;
-  co_return co_await with_newest(*impl_, pinned_, [&](Impl& it) { return it.claim_and_submit(order, mode); });
-}
-Task<Outcome<void>> QuorumDriver::await_funds(Uid account, SequenceNumber next, Balance needed) {
-  co_return co_await with_newest(*impl_, pinned_, [&](Impl& it) { return it.await_funds(account, next, needed); });
-}
-Task<std::optional<Request>> QuorumDriver::find_pending(RequestOrder query) {
-  // Validators report a request from an earlier epoch only after the account has migrated.
-  if (now().previous != nullptr) (void)co_await now().migrate_all(query.request.account, std::nullopt, false);
-  co_return co_await now().find_pending(std::move(query));
+Task<Outcome<RoundCertificate>> QuorumDriver::prepare(SubmitAttempt attempt, Poll& poll) {
+  now().start_first_refresh();
+  co_return co_await now().prepare(attempt, poll);
 }
 Task<Outcome<ExecutionSummary>> QuorumDriver::execute(Proof proof) {
   return with_newest(*impl_, pinned_, [shared = std::make_shared<const Proof>(std::move(proof))](Impl& it) {
@@ -128,7 +129,6 @@ Task<Outcome<AccountSummary>> QuorumDriver::read_account(Uid account, Fresh fres
 Task<Outcome<AccountSummary>> QuorumDriver::query_account(Uid account) {
   return read_account(std::move(account), Fresh::owner);
 }
-Task<Outcome<AccountSummary>> QuorumDriver::query_votes(Uid account) { return now().query_account(std::move(account)); }
 Task<std::set<ValidatorIndex>> QuorumDriver::find_deniers(Uid account, SequenceNumber at) {
   return now().find_deniers(std::move(account), at);
 }

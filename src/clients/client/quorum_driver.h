@@ -28,6 +28,8 @@
 #include <vector>
 
 #include "base/task.h"
+#include "client/commitments.h"
+#include "client/saved_order.h"
 #include "client/validator_connection.h"
 #include "crypto/keys.h"
 
@@ -52,12 +54,10 @@ struct DriverOptions {
   Duration effect_time_max = std::chrono::seconds(5);
   // How long an operation waits for a credit that only some validators have applied.
   Duration credit_time_max = std::chrono::seconds(1);
-  // How long claim() waits for one validator's vote.
-  Duration claim_time_max = std::chrono::seconds(1);
+  // How long a read waits for the proof of something that only one validator reports.
+  Duration hint_time = std::chrono::seconds(1);
   // How long a migration waits for further standings, if they may free the account.
   Duration standing_time = std::chrono::seconds(1);
-  // How long an operation yields to another copy of the key that was faster.
-  Duration yield_time = std::chrono::seconds(5);
   // Background delivery to a validator stops this long after its last success.
   Duration background_time_max = std::chrono::seconds(60);
   std::size_t background_accounts_max = 65536;  // the length of each validator's background queue
@@ -84,13 +84,6 @@ enum class Fresh {
   owner,       // the owner, and whether the account is closed
   operations,  // its opening, and every request that it has executed
   credits      // every payment that it has received
-};
-
-// How a claim (QuorumDriver::claim()) starts, and how it treats a vote for another request.
-enum class ClaimMode {
-  yield,       // The claim stops at such a vote.
-  insist,      // The claim continues past such a vote, as far as is safe.
-  sole_signer  // Like `yield`, but a whole quorum is asked at once. Rival requests can then freeze the account.
 };
 
 // Counts of what a driver has done with the committee of one epoch.
@@ -171,33 +164,24 @@ class QuorumDriver {
   // Signs a request at the end of this iteration of the event loop. The requests that one key signs in an iteration
   // share one signature, which saves time here and at the validators. The key must outlive the task.
   [[nodiscard]] Task<BatchSignature> sign(const crypto::SigningKey& key, const Request& request);
+  // Signs an attempt in the same way.
+  [[nodiscard]] Task<BatchSignature> sign(const crypto::SigningKey& key, const Attempt& attempt);
 
-  // Collects a quorum of votes for the order, and returns their certificate. Fails as soon as more than f weight agrees
-  // on a refusal, or with `unavailable` after `operation_time_max`.
-  [[nodiscard]] Task<Outcome<Certificate>> submit(RequestOrder order);
+  // ---- Collecting votes (docs/reference/protocol.md, rules P). AccountDriver combines these steps.
 
-  // ---- Signing with keys that several clients hold (account_driver.h).
-
-  // Claims the order's sequence number before submit(), so that racing copies of a key cannot split the votes: one of
-  // their requests can always still reach a quorum. It asks a few validators for votes, in a sequence that depends only
-  // on the account and the number. Returns true once more than f weight has voted for this request. Returns false once
-  // more than f weight has not, for any reason; the order must then not be submitted. Unless `insist` is set, the claim
-  // also stops at the first vote for another request.
-  [[nodiscard]] Task<bool> claim(RequestOrder order, bool insist);
-  // Runs claim() and then submit() with the same committee. A claim holds in one epoch only, so it is repeated with a
-  // new committee. Fails as submit() does, or with `other_pending` if the claim yields to another request.
-  [[nodiscard]] Task<Outcome<Certificate>> claim_and_submit(RequestOrder order, ClaimMode mode);
-  // Waits until a quorum reports a balance of at least `needed` at sequence number `next`, and delivers missing
-  // certificates meanwhile. After `operation_time_max`, it fails with `insufficient_funds` if more than f weight
-  // reports less, and otherwise with `unavailable`.
-  [[nodiscard]] Task<Outcome<void>> await_funds(Uid account, SequenceNumber next, Balance needed);
-  // Returns the request that more than f weight has voted for at the sequence number of `query`. Empty if there is
-  // none. Validators reveal it by refusing `query`, which must therefore be an order that can never get a vote.
-  [[nodiscard]] Task<std::optional<Request>> find_pending(RequestOrder query);
-  // Returns the distinct orders that validators keep for the account's next sequence number (rule S4). Each is verified
-  // as authorised by the owner, and has no `proof`. `found` is a recent read of the account. If it has a pending
-  // request, only that request's order is returned.
-  [[nodiscard]] Task<std::vector<RequestOrder>> pending_orders(AskPending query, AccountSummary found);
+  // Collects a quorum of final votes for a fast order or a release, and returns their certificate. Fails as soon as more
+  // than f weight agrees on a refusal, or with `unavailable` after `operation_time_max`. Two fast orders for one sequence
+  // number can block the account permanently.
+  [[nodiscard]] Task<Outcome<Certificate>> submit(SavedOrder order);
+  // The same, but if rival orders prevent a quorum, it reports them in `poll`. It then fails with `other_pending` and the
+  // refusal Contended. `poll` must outlive the task.
+  [[nodiscard]] Task<Outcome<Certificate>> submit(SavedOrder order, Poll& poll);
+  // Collects the newest committee's Prepare votes for an attempt, and fails as submit() does. It does not continue with
+  // a committee that it learns of meanwhile, because the caller may prefer a request of that epoch.
+  [[nodiscard]] Task<Outcome<RoundCertificate>> prepare(SubmitAttempt attempt, Poll& poll);
+  // Returns the locks and fast orders that validators keep for the account's next sequence number (rule S4), with one
+  // entry for each validator that has responded. `found` is a recent read of the account.
+  [[nodiscard]] Task<std::vector<Commitment>> commitments(AskPending query, AccountSummary found);
 
   // ---- Executing and reading.
 
@@ -215,9 +199,6 @@ class QuorumDriver {
   [[nodiscard]] Task<Outcome<AccountSummary>> read_account(Uid account, Fresh fresh);
   // Calls read_account() with Fresh::owner.
   [[nodiscard]] Task<Outcome<AccountSummary>> query_account(Uid account);
-  // Reads the account from the newest committee only, without following a single validator's proofs. If the votes are
-  // split among several requests, it also waits for slow validators.
-  [[nodiscard]] Task<Outcome<AccountSummary>> query_votes(Uid account);
   // Returns the members that have not executed request `at` of the account. Empty unless they form a quorum.
   [[nodiscard]] Task<std::set<ValidatorIndex>> find_deniers(Uid account, SequenceNumber at);
   // Returns verified proofs of the account's requests `from` to `to` - 1, in ascending order and without gaps. The
@@ -263,7 +244,7 @@ class QuorumDriver {
   // Migrates the account to the newest epoch, waiting for a quorum and briefly for the rest. `aborted` is the Commit
   // certificate that aborted the instance into which the account is locked, if any. Returns how many validators have
   // migrated the account. Fails with:
-  // - `other_pending` if something must finish first. Failure::refusal names it: a lock (AccountLocked), or a request
+  // - `other_pending` if something must finish first. Failure::refusal names it: a LockInto (AccountLocked or Contended), or a request
   //   that got votes under an earlier release (PreviousRequestPending).
   // - `unavailable` if migrating would freeze the account, and members that could prevent that are offline. `insist`
   //   migrates it regardless.
@@ -274,8 +255,8 @@ class QuorumDriver {
   // are not verified.
   [[nodiscard]] Task<std::vector<Refusal>> holds_on(Uid account);
   // Migrates the account with all available standings, which narrows its bound: the requests that the previous
-  // committee may have certified (E12). It then completes the request that still binds the account, or else a transfer
-  // that a standing disclosed. Returns whether a request was executed. Fails with `other_pending` if two requests bind
+  // committee may have certified (E12). It then completes the request that still binds the account, or that of its
+  // inherited lock. Returns whether a request was executed. Fails with `other_pending` if two requests bind
   // the account.
   [[nodiscard]] Task<Outcome<bool>> finish_bound(Uid account);
   // Collects attestations that members with more than f weight, in epoch `from` or later, have executed the proof. They

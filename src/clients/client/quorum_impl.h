@@ -31,10 +31,11 @@ template <class... Kinds>
   return (std::holds_alternative<Kinds>(refusal) || ...);
 }
 
-class Claim;
+using Signatures = decltype(Certificate::votes);
 struct Submission;
 struct Execution;
 struct StandingsQuery;
+struct GivenStanding;
 
 // One response to a read, from a member or from a validator that the newest epoch has replaced.
 struct StateReport {
@@ -63,23 +64,22 @@ struct QuorumDriver::Impl {
   void broadcast(Broadcast& query, Whom whom, const AskOne& ask);
 
   // ---- submit.cpp
-  Task<Outcome<Certificate>> submit(const RequestOrder& order);  // which outlives the task
-  Task<std::optional<Request>> find_pending(RequestOrder query);
-  void request_vote(const std::shared_ptr<Submission>& submission, ValidatorConnection& validator);
-  Outcome<Certificate> certificate_of(const std::shared_ptr<Submission>& submission);
-  std::shared_ptr<Submission> make_submission(const RequestOrder& order);
+  // The arguments that are references must outlive the tasks.
+  Task<Outcome<Certificate>> submit(const RequestOrder& order, Poll& poll);
+  Task<Outcome<RoundCertificate>> prepare(const SubmitAttempt& attempt, Poll& poll);
+  Task<Outcome<Certificate>> certify(Release release, Poll& poll);
+  // Sends the query about `order` to all voters, and collects a quorum of `Response`s that sign `wanted`.
+  template <class Response, class Wanted>
+  Task<Outcome<Signatures>> collect_votes(const RequestOrder& order, Bytes query, Wanted wanted, Poll& poll);
+  Task<Outcome<Certificate>> collect_final_votes(const RequestOrder& order, Bytes query, Poll& poll);
+  Outcome<Signatures> signatures_of(Submission& submission, Poll& poll);
   void on_first_vote(const std::shared_ptr<Submission>& submission, ValidatorConnection& validator,
                      Result<Bytes> answer);
-  void add_vote(const std::shared_ptr<Submission>& submission, Vote vote);
   void count_vote(const std::shared_ptr<Submission>& submission, SignedAnswer vote);
   Task<void> ask_again_for_vote(std::shared_ptr<Submission> submission, ValidatorConnection& validator,
                                 ValidatorError validator_error);
   Task<bool> help_to_vote(std::shared_ptr<Submission> submission, ValidatorConnection& validator, Refusal refusal,
                           bool first_time, MonotonicTime deadline);
-
-  // ---- claim.cpp; the order outlives the task
-  Task<Outcome<std::shared_ptr<Claim>>> claim(const RequestOrder& order, ClaimMode mode, bool is_patient = false);
-  Task<Outcome<Certificate>> claim_and_submit(const RequestOrder& order, ClaimMode mode);
 
   // ---- execute.cpp
   Task<Outcome<ExecutionSummary>> execute(std::shared_ptr<const Proof> proof);
@@ -122,9 +122,6 @@ struct QuorumDriver::Impl {
   Task<std::vector<ReceivedCredit>> list_credits(ValidatorConnection& validator, Uid account, MonotonicTime deadline);
   Task<Outcome<std::size_t>> catch_up_all(Uid account);
 
-  // ---- funds.cpp
-  Task<Outcome<void>> await_funds(Uid account, SequenceNumber next, Balance needed);
-
   // ---- queries.cpp
   // Verified proofs from request `from` up to `to`; empty if neither this committee nor the previous one has them.
   // `asks_for_next` marks the call to the previous committee, which recurses no further.
@@ -152,7 +149,7 @@ struct QuorumDriver::Impl {
   // ---- fresh_read.cpp
   Task<Outcome<AccountSummary>> read_account(Uid account, Fresh fresh);
   // How long a single validator may take to back a claim that only it makes.
-  [[nodiscard]] Duration hint_time() const { return std::max(options.claim_time_max, 4 * read_time); }
+  [[nodiscard]] Duration hint_time() const { return std::max(options.hint_time, 4 * read_time); }
 
   // ---- epochs.cpp
   [[nodiscard]] Impl& newest();
@@ -175,7 +172,7 @@ struct QuorumDriver::Impl {
   Task<bool> is_undecided(std::shared_ptr<StandingsQuery> query);
   Task<bool> ask_standing(StandingsQuery& query, ValidatorConnection& validator);
   Task<CatchUpResult> show_standings(ValidatorConnection& validator, Uid account,
-                                     std::map<ValidatorIndex, SignedStanding> standings, MonotonicTime deadline);
+                                     std::map<ValidatorIndex, GivenStanding> standings, MonotonicTime deadline);
   // Excludes members that have left, which keep only their indexes.
   [[nodiscard]] std::size_t voters() const {
     return static_cast<std::size_t>(std::ranges::count_if(validators, [](const auto& it) { return it->weight() > 0; }));
@@ -221,9 +218,9 @@ struct QuorumDriver::Impl {
   DriverCounters counters;
   ProofSource* source = nullptr;
   std::vector<std::unique_ptr<ValidatorConnection>> validators;
-  std::set<ValidatorIndex> funding;             // validators to which upload() is sending credits
-  std::size_t preferred = 0;                    // the validator that returned the last page
-  Duration read_time = options.claim_time_max;  // until a quorum had responded to the last read of an account
+  std::set<ValidatorIndex> funding;        // validators to which upload() is sending credits
+  std::size_t preferred = 0;               // the validator that returned the last page
+  Duration read_time = options.hint_time;  // until a quorum had responded to the last read of an account
 
   // A validator's background queue: the newest undelivered proof of each account.
   struct Behind {
@@ -255,7 +252,7 @@ struct QuorumDriver::Impl {
   TaskScope scope;  // last: its tasks use all of the above
 };
 
-// The encoding of Query(Message{field}), for a message with one field, without copying that field into a Query.
+// The encoding of Query(Message{field}) without a copy. `field` is the message itself, or its only field.
 template <class Message, class Field>
 [[nodiscard]] Bytes encode_query_of(const Field& field) {
   static_assert(sizeof(Message) == sizeof(Field));

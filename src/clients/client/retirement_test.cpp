@@ -33,7 +33,6 @@ struct RetiredCommittee : ::testing::Test {
     const Request request =
         protocol::testing::Chain(net.network, 0).next(protocol::testing::pay(net.network.uid(1), 7));
     RequestOrder order = net.network.order(request, net.key(0));
-    alice->share();
     alice->restore(order, std::nullopt, std::nullopt);
     return order;
   }

@@ -22,7 +22,6 @@ struct QueryRetries : ::testing::Test {
 TEST_F(QueryRetries, a_payment_outlasts_a_cold_start_of_all_validators) {
   for (std::size_t i = 0; i < 4; ++i) refuse(i, Unavailable{}, std::chrono::seconds(20));
   const auto wallet = net.account(*driver, 0);
-  wallet->share();
   EXPECT_TRUE(net.run(wallet->transfer(to(Uid::genesis(1), 5))));
   EXPECT_LT(refusals.size(), 4U * 35);
 }
@@ -71,7 +70,6 @@ struct FirstContact : QueryRetries {
 TEST_F(FirstContact, a_payment_outlasts_a_restart) {
   lose_quorum_for(std::chrono::milliseconds(900));
   const auto wallet = net.account(*driver, 0);
-  wallet->share();
   EXPECT_TRUE(net.run(wallet->transfer(to(Uid::genesis(1), 5))));
 }
 

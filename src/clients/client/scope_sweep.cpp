@@ -345,6 +345,8 @@ std::string ScopeSweep::moved_by(std::size_t validators) const {
 Task<std::string> ScopeSweep::free_held(Uid account, Refusal held) {
   if (const auto* locked = std::get_if<AccountLocked>(&held))
     co_return co_await free_locked(std::move(account), locked->order.request, locked->order);
+  if (const auto* contended = std::get_if<Contended>(&held); contended != nullptr && contended->lock)
+    co_return co_await free_locked(std::move(account), contended->lock->request(), contended->lock->order.order);
   const auto* begun = std::get_if<PreviousRequestPending>(&held);
   if (begun == nullptr) co_return describe(held);
   if (std::holds_alternative<LockInto>(begun->pending.operation))
@@ -366,8 +368,8 @@ Task<Outcome<Proof>> ScopeSweep::reveal_start(Uid instance, std::optional<Reques
   co_return co_await context_.instances.start_proof(std::move(instance));
 }
 
-// Frees an account from an undecided instance: the old committee certifies the lock if it can, and aborts the instance.
-// Without the owner's order, that committee must know the lock already.
+// Frees an account from an undecided instance, which the old committee aborts. The lock gets no further vote there, because
+// that could split the votes. If the instance lacks its certificate, the next committee turns it into a Skip (E9).
 Task<std::string> ScopeSweep::free_locked(Uid account, Request request, std::optional<RequestOrder> order) {
   const auto* into = std::get_if<LockInto>(&request.operation);
   if (into == nullptr || request.account != account) co_return "a validator reports an invalid lock";
@@ -382,11 +384,6 @@ Task<std::string> ScopeSweep::free_locked(Uid account, Request request, std::opt
     co_return "a validator reports a lock that belongs to no instance of an earlier epoch";
   QuorumDriver& old = quorum_.in(request.epoch);
   (void)co_await old.execute(*start);  // members that have left hear of it in no other way
-  if (order) {
-    order->proof = *start;
-    if (const auto lock = co_await old.claim_and_submit(*order, ClaimMode::insist))
-      (void)co_await context_.instances.show_locks(into->instance, {*lock});
-  }
   const auto view =
       co_await context_.instances.end(into->instance, *context_.options.member, context_.options.instance_time_max);
   if (!view) co_return view.error().message;

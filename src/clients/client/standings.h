@@ -6,7 +6,23 @@
 
 namespace zef::client {
 
-using Standings = std::map<ValidatorIndex, SignedStanding>;
+// A member's verified standing of either kind (P6).
+struct GivenStanding : SignedStanding {
+  codec::Rare<Release> lock{};
+
+  [[nodiscard]] bool names_request() const { return lock || !standing.pending.empty(); }
+  // P7: a lock counts only among the standings with the highest `next`.
+  [[nodiscard]] auto progress() const {
+    return std::pair(standing.next, lock ? std::optional(lock->rank()) : std::nullopt);
+  }
+};
+using Standings = std::map<ValidatorIndex, GivenStanding>;
+
+// The standing in a member's response to AskStanding, if it is valid and for this account.
+[[nodiscard]] std::optional<GivenStanding> standing_in(QuorumDriver::Impl& committee, const ValidatorConnection& member,
+                                                       const Uid& account, const Answer& answer);
+// ShowLockedStandings if a standing names a lock, and otherwise ShowStandings, which earlier releases know too.
+[[nodiscard]] Query query_to_show(const Uid& account, const Standings& standings);
 
 // Collects a committee's standings for one account.
 struct StandingsQuery : Broadcast {
@@ -33,7 +49,7 @@ struct StandingsQuery : Broadcast {
 // order to the validators that hold such a vote for it, and returns whether there were any.
 Task<bool> supply_signature(QuorumDriver::Impl& driver, RequestOrder order);
 
-// Leaves out the standings with the highest `next`, one by one: they may claim more than can be shown.
+// Leaves out the standings with the highest `next` or lock, one by one: they may claim more than can be shown.
 Task<CatchUpResult> show_fewer(QuorumDriver::Impl& driver, ValidatorConnection& validator, Uid account,
                                Standings standings, MonotonicTime deadline);
 

@@ -1,7 +1,8 @@
-// The votes for one order, as submit.cpp and claim.cpp collect them. Internal to the quorum driver.
+// The votes for one fast order, attempt or release, as submit.cpp collects them. Internal to the quorum driver.
 #pragma once
 
 #include "client/quorum_impl.h"
+#include "protocol/request_rules.h"
 #include "protocol/votes.h"
 
 namespace zef::client {
@@ -9,24 +10,29 @@ namespace zef::client {
 struct Submission : Gathering {
   using Gathering::Gathering;
 
-  Value value;
-  Bytes encoded_value;
-  Hash leaf;  // of the value: what votes sign
+  Request request;
+  PublicKey owner;
+  std::variant<Value, RoundVote> wanted;
+  Bytes vote_prefix;  // how a response with that vote begins
+  Hash leaf;          // what such a vote signs
   Bytes query;
   bool checks_number = false;  // end_if_number_is_used() has run
 
-  [[nodiscard]] const Request& request() const { return *request_in(value); }
+  Duration patience{};
+  bool can_attempt = false;
+  std::vector<Commitment> rivals;  // of the validators that have refused with Contended
+  Weight responded = 0;            // with a vote or a final refusal
+  bool awaits_stragglers = false;
 };
 
 inline constexpr int vote_helps_max = 4;  // for one validator that lags
 
-inline Task<Asked<Vote>> ask_for_vote(const std::shared_ptr<Submission>& submission, ValidatorConnection& validator,
-                                      Duration timeout) {
-  return validator.vote({submission, &submission->query}, {submission, &submission->value}, timeout);
-}
-
 // Whether a validator that has executed a request with this number would refuse so.
 [[nodiscard]] bool may_be_ahead(const Refusal& refusal, const Request& request);
 Task<void> end_if_number_is_used(QuorumDriver::Impl& driver, std::shared_ptr<Submission> submission);
+
+// Drops whatever in a validator's report is not the owner's at the account's next position.
+[[nodiscard]] Commitment verified_commitment(QuorumDriver::Impl& driver, const ValidatorConnection& validator,
+                                             const AccountFacts& account, const Uid& uid, Contended reported);
 
 }  // namespace zef::client

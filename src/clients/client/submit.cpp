@@ -1,18 +1,19 @@
-// Collects votes. Each validator is retried until it votes or finally refuses, a quorum has voted, or time runs out.
+// Collects votes for a fast order, an attempt or a release. Each validator is retried until it votes or finally refuses, a
+// quorum has voted, or time runs out.
 #include "base/mutant.h"
 #include "client/submission.h"
-#include "protocol/votes.h"
+#include "protocol/group.h"
+#include "protocol/refusal_prefixes.h"
 
 namespace zef::client {
 
 namespace {
 
-// The signature, if the response is this validator's vote for the value. BCS is canonical, so comparing bytes is exact,
-// and the value need not be decoded again for each validator.
-std::optional<BatchSignature> signature_of_vote(ByteView response, ByteView encoded_value, ValidatorIndex validator) {
-  static const std::size_t voted = Answer(std::in_place_type<Voted>).index();
+// The signature, if the response is this validator's vote as wanted. BCS is canonical, so comparing bytes is exact, and
+// the vote need not be decoded again for each validator.
+std::optional<BatchSignature> signature_of_vote(ByteView response, ByteView vote_prefix, ValidatorIndex validator) {
   codec::Reader reader(response);
-  if (reader.uleb() != voted || !std::ranges::equal(reader.raw(encoded_value.size()), encoded_value) ||
+  if (!std::ranges::equal(reader.raw(vote_prefix.size()), vote_prefix) ||
       codec::read<ValidatorIndex>(reader) != validator)
     return std::nullopt;
   auto signature = codec::read<BatchSignature>(reader);
@@ -20,7 +21,72 @@ std::optional<BatchSignature> signature_of_vote(ByteView response, ByteView enco
   return signature;
 }
 
+// The wanted vote, with its signature unchecked.
+Asked<SignedAnswer> read_vote(const Submission& submission, ValidatorConnection& validator, Result<Bytes> response) {
+  if (auto signature =
+          response ? signature_of_vote(*response, submission.vote_prefix, validator.index()) : std::nullopt)
+    return SignedAnswer{validator.index(), submission.leaf, std::move(*signature)};
+  Result<Answer> answer = validator.read_answer(std::move(response));
+  const auto* value = std::get_if<Value>(&submission.wanted);
+  if (value == nullptr)
+    return std::unexpected(validator.instead_of_vote(std::move(answer), std::get<RoundVote>(submission.wanted)));
+  ZEF_TRY_ASSIGN(auto& vote, validator.read_vote(std::move(answer), *value));
+  // Only a mutant accepts a vote for another value, which is signed as such.
+  return SignedAnswer{vote.validator, signing_leaf(submission.driver.network.id, vote.value),
+                      std::move(vote.signature)};
+}
+
+// P5: the validator has entered a round, so waiting does not help a fast order.
+bool is_permanent(const Refusal& refusal) {
+  const auto* unavailable = std::get_if<Unavailable>(&refusal);
+  return unavailable != nullptr && unavailable->why.starts_with(permanent_refusal_prefix);
+}
+
+// An attempt overlaps the first query for epochs. The members that a new epoch has replaced may never respond.
+Task<void> end_if_replaced(std::shared_ptr<Submission> submission) {
+  co_await submission->driver.first_refresh->wait();
+  if (submission->driver.following) submission->finish();
+}
+
+Task<void> finish_after_patience(std::shared_ptr<Submission> submission) {
+  if (!co_await submission->done.wait_for(submission->patience)) submission->finish();
+}
+
+// A faulty validator can report a rival, and a silent one can look slow. So the others get a limited time.
+void note_response(const std::shared_ptr<Submission>& submission, const ValidatorConnection& validator) {
+  submission->responded += validator.weight();
+  if (!submission->rivals.empty() && submission->responded >= submission->driver.network.committee.quorum() &&
+      !std::exchange(submission->awaits_stragglers, true))
+    submission->driver.scope.spawn(finish_after_patience(submission));
+}
+
+// Whether the refusal may come from a bound, which all standings of the previous epoch narrow (E12).
+bool may_be_bound(const Refusal& refusal, Epoch epoch) {
+  const auto* contended = std::get_if<Contended>(&refusal);
+  if (contended == nullptr) return std::holds_alternative<PreviousRequestPending>(refusal);
+  return std::ranges::any_of(contended->orders, [&](const RequestOrder& it) { return it.request.epoch < epoch; });
+}
+
 }  // namespace
+
+Commitment verified_commitment(QuorumDriver::Impl& driver, const ValidatorConnection& validator,
+                               const AccountFacts& account, const Uid& uid, Contended reported) {
+  const auto fits = [&](const RequestOrder& order) {
+    const Request& request = order.request;
+    return request.account == uid && check_position(account, request) && check_owner(account, order) &&
+           check_shape(request) && request.epoch <= driver.network.epoch;
+  };
+  Commitment commitment{.weight = validator.weight(), .round = reported.round};
+  if (reported.lock && fits(reported.lock->order.order) && reported.lock->rank().epoch <= driver.network.epoch &&
+      (verify_release(driver.network, driver.caches, *reported.lock) || mutant("reported_lock_unverified")))
+    commitment.lock = std::move(*reported.lock);
+  for (RequestOrder& order : reported.orders) {
+    order.proof.reset();  // no signature covers it
+    if (fits(order) && is_authorised(driver.network.id, driver.caches.clients, order))
+      commitment.orders.push_back(std::move(order));
+  }
+  return commitment;
+}
 
 bool may_be_ahead(const Refusal& refusal, const Request& request) {
   if (const auto* number = std::get_if<UnexpectedSequenceNumber>(&refusal))
@@ -33,7 +99,7 @@ bool may_be_ahead(const Refusal& refusal, const Request& request) {
 Task<void> end_if_number_is_used(QuorumDriver::Impl& driver, std::shared_ptr<Submission> submission) {
   co_await submission->done.wait_for(driver.options.straggler_time);
   if (submission->finished || std::exchange(submission->checks_number, true)) co_return;
-  const Request& request = submission->request();
+  const Request& request = submission->request;
   const SequenceNumber next(request.sequence_number.value() + 1);
   auto page = co_await driver.fetch_page(request.account, request.sequence_number, next, 1, nullptr);
   if (page.empty() || !co_await driver.execute(std::make_shared<const Proof>(std::move(page.front())))) co_return;
@@ -43,7 +109,7 @@ Task<void> end_if_number_is_used(QuorumDriver::Impl& driver, std::shared_ptr<Sub
 // Sends what a lagging validator lacks according to its refusal. Returns whether to request the vote again.
 Task<bool> QuorumDriver::Impl::help_to_vote(std::shared_ptr<Submission> submission, ValidatorConnection& validator,
                                             Refusal refusal, bool first_time, MonotonicTime deadline) {
-  const Request& request = submission->request();
+  const Request& request = submission->request;
   if (std::holds_alternative<InsufficientFunds>(refusal)) {
     const CatchUpResult caught_up = co_await catch_up_credits(validator, request.account, deadline);
     co_return caught_up == CatchUpResult::done || caught_up == CatchUpResult::unreached;
@@ -53,8 +119,7 @@ Task<bool> QuorumDriver::Impl::help_to_vote(std::shared_ptr<Submission> submissi
     if (following) submission->finish();  // the next committee takes over
     co_return caught_up == CatchUpResult::done || caught_up == CatchUpResult::unreached;
   }
-  // E12: it may be a bound, which all standings of the previous epoch narrow.
-  if (std::holds_alternative<PreviousRequestPending>(refusal) && previous != nullptr && first_time)
+  if (may_be_bound(refusal, network.epoch) && previous != nullptr && first_time)
     co_return co_await move_account(validator, request.account, deadline) == CatchUpResult::done;
   const auto* number = std::get_if<UnexpectedSequenceNumber>(&refusal);
   // A validator that still has the old owner returns InvalidOwner before it checks the number (R3 before R4).
@@ -69,14 +134,9 @@ Task<bool> QuorumDriver::Impl::help_to_vote(std::shared_ptr<Submission> submissi
       (caught_up == CatchUpResult::already && (first_time || !std::holds_alternative<InvalidOwner>(refusal)));
 }
 
-void QuorumDriver::Impl::add_vote(const std::shared_ptr<Submission>& submission, Vote vote) {
-  // The mutant's votes for another value are signed as such, and must count.
-  const Hash leaf = mutant("vote_for_other_value") ? signing_leaf(network.id, vote.value) : submission->leaf;
-  count_vote(submission, {vote.validator, leaf, std::move(vote.signature)});
-}
-
 void QuorumDriver::Impl::count_vote(const std::shared_ptr<Submission>& submission, SignedAnswer vote) {
   --submission->running;
+  note_response(submission, *validators[vote.validator.value()]);
   add_answer(*submission, std::move(vote));
   go_on(submission);
 }
@@ -85,10 +145,8 @@ void QuorumDriver::Impl::count_vote(const std::shared_ptr<Submission>& submissio
 void QuorumDriver::Impl::on_first_vote(const std::shared_ptr<Submission>& submission, ValidatorConnection& validator,
                                        Result<Bytes> answer) {
   if (submission->finished) return;
-  if (auto signature = answer ? signature_of_vote(*answer, submission->encoded_value, validator.index()) : std::nullopt)
-    return count_vote(submission, {validator.index(), submission->leaf, std::move(*signature)});
-  auto vote = validator.read_vote(validator.read_answer(std::move(answer)), submission->value);
-  if (vote) return add_vote(submission, std::move(*vote));
+  auto vote = read_vote(*submission, validator, std::move(answer));
+  if (vote) return count_vote(submission, std::move(*vote));
   watch_deadline(submission);
   scope.spawn(ask_again_for_vote(submission, validator, std::move(vote.error())));
 }
@@ -108,17 +166,30 @@ Task<void> QuorumDriver::Impl::ask_again_for_vote(std::shared_ptr<Submission> su
         break;
       }
     } else {
-      const Refusal refusal = std::get<Refusal>(std::move(validator_error));
-      if (is_transient(refusal)) {
+      Refusal refusal = std::get<Refusal>(std::move(validator_error));
+      if (is_transient(refusal) && !is_permanent(refusal)) {
         submission->verdict.add_silent(describe(refusal));
         delay = std::max(delay, asked_delay(refusal));
       } else if (helps < vote_helps_max &&
                  co_await help_to_vote(submission, validator, refusal, helps == 0, submission->deadline)) {
         if (++helps == 1) delay = Duration::zero();  // afterwards with growing delays: effects need time to travel
+      } else if (auto* contended = std::get_if<Contended>(&refusal)) {
+        const Request& request = submission->request;
+        const AccountFacts account{submission->owner, 0, request.sequence_number, request.previous};
+        submission->rivals.push_back(
+            verified_commitment(*this, validator, account, request.account, std::move(*contended)));
+        note_response(submission, validator);
+        break;
       } else {
+        if (std::holds_alternative<Malformed>(refusal) && std::holds_alternative<RoundVote>(submission->wanted))
+          refusal = NotSupportedYet{"attempts, until this validator's operator upgrades it"};
+        if (submission->can_attempt &&
+            (is_permanent(refusal) || std::holds_alternative<PreviousRequestPending>(refusal)))
+          submission->rivals.push_back({});  // an attempt will learn the rival
         submission->verdict.add(validator.weight(), refusal);
+        note_response(submission, validator);
         last_word = true;
-        if (may_be_ahead(refusal, submission->request()) && !submission->verdict.decided())
+        if (may_be_ahead(refusal, submission->request) && !submission->verdict.decided())
           co_await end_if_number_is_used(*this, submission);
         break;
       }
@@ -126,9 +197,10 @@ Task<void> QuorumDriver::Impl::ask_again_for_vote(std::shared_ptr<Submission> su
     if (submission->finished) co_return;
     co_await pause(delay, submission->deadline);
     if (submission->finished || has_passed(submission->deadline)) break;
-    auto vote = co_await ask_for_vote(submission, validator, query_timeout(submission->deadline));
+    auto response = co_await validator.ask_raw({submission, &submission->query}, query_timeout(submission->deadline));
     if (submission->finished) co_return;
-    if (vote) co_return add_vote(submission, std::move(*vote));
+    auto vote = read_vote(*submission, validator, std::move(response));
+    if (vote) co_return count_vote(submission, std::move(*vote));
     validator_error = std::move(vote.error());
   }
   --submission->running;
@@ -137,65 +209,82 @@ Task<void> QuorumDriver::Impl::ask_again_for_vote(std::shared_ptr<Submission> su
   go_on(submission);
 }
 
-std::shared_ptr<Submission> QuorumDriver::Impl::make_submission(const RequestOrder& order) {
-  auto submission = std::make_shared<Submission>(*this);
-  submission->value = value_of(order.request, network.epoch);
-  submission->encoded_value = codec::encode(submission->value);
-  submission->leaf = signing_leaf(network.id, submission->value);
-  submission->query = encode_query_of<SubmitOrder>(order);
-  return submission;
-}
-
-Task<std::optional<Request>> QuorumDriver::Impl::find_pending(RequestOrder query) {
-  const auto submission = make_submission(query);
-  Verdict verdict(network);
-  std::set<ValidatorIndex> responded;
-  Weight without_request = 0;
-  for (const Duration time : {options.claim_time_max, options.query_time_max})
-    for (const auto& validator : validators) {
-      if (responded.contains(validator->index()) || without_request >= network.committee.quorum()) continue;
-      const auto vote = co_await ask_for_vote(submission, *validator, time);
-      const auto* refusal = vote ? nullptr : std::get_if<Refusal>(&vote.error());
-      if (refusal == nullptr) continue;
-      responded.insert(validator->index());
-      if (!std::holds_alternative<PreviousRequestPending>(*refusal)) {
-        without_request += validator->weight();
-        continue;
-      }
-      verdict.add(validator->weight(), *refusal);
-      if (const auto decided = verdict.decided()) co_return std::get<PreviousRequestPending>(*decided->refusal).pending;
-    }
-  co_return std::nullopt;
-}
-
-void QuorumDriver::Impl::request_vote(const std::shared_ptr<Submission>& submission, ValidatorConnection& validator) {
-  validator.ask_encoded(submission->query, query_timeout(submission->deadline),
-                        [its = submission, &validator](Result<Bytes> answer) {
-                          its->driver.on_first_vote(its, validator, std::move(answer));
-                        });
-}
-
-Task<Outcome<Certificate>> QuorumDriver::Impl::submit(const RequestOrder& order) {
+template <class Response, class Wanted>
+Task<Outcome<Signatures>> QuorumDriver::Impl::collect_votes(const RequestOrder& order, Bytes query, Wanted wanted,
+                                                            Poll& poll) {
   const auto pass = co_await semaphore.enter(false);
-  const auto submission = make_submission(order);
+  const auto submission = std::make_shared<Submission>(*this);
+  submission->request = order.request;
+  submission->owner = order.owner;
+  submission->vote_prefix = {static_cast<std::uint8_t>(Answer(std::in_place_type<Response>).index())};
+  codec::encode_into(submission->vote_prefix, wanted);
+  submission->leaf = signing_leaf(network.id, wanted);
+  submission->wanted = std::move(wanted);
+  submission->query = std::move(query);
+  submission->patience = poll.patience;
+  submission->can_attempt = poll.can_attempt;
+  if (first_refresh && !first_refresh->is_set() && !following) scope.spawn(end_if_replaced(submission));
   submission->running = voters();
   for (auto& validator : validators)
-    if (validator->weight() > 0) request_vote(submission, *validator);
+    if (validator->weight() > 0)
+      validator->ask_encoded(submission->query, query_timeout(submission->deadline),
+                             [its = submission, &validator = *validator](Result<Bytes> answer) {
+                               its->driver.on_first_vote(its, validator, std::move(answer));
+                             });
   co_await submission->done.wait();
-  co_return certificate_of(submission);
+  co_return signatures_of(*submission, poll);
 }
 
-Outcome<Certificate> QuorumDriver::Impl::certificate_of(const std::shared_ptr<Submission>& submission) {
-  counters.votes_dropped += submission->badly_signed;
-  if (submission->weight < network.committee.quorum())
-    return std::unexpected(submission->verdict.without_quorum("voted in time"));
-  Certificate certificate{submission->value, {}};
-  certificate.votes.reserve(submission->valid);
-  for (SignedAnswer& vote : std::span(submission->answers).first(submission->valid))
-    certificate.votes.emplace_back(vote.validator, std::move(vote.signature));
-  std::ranges::sort(certificate.votes, {}, [](const auto& vote) { return vote.first; });
+Outcome<Signatures> QuorumDriver::Impl::signatures_of(Submission& submission, Poll& poll) {
+  counters.votes_dropped += submission.badly_signed;
+  poll.reports.clear();
+  if (submission.weight < network.committee.quorum()) {
+    if (submission.rivals.empty() || submission.verdict.decided())
+      return std::unexpected(submission.verdict.without_quorum("voted in time"));
+    poll.reports = std::move(submission.rivals);
+    for (const SignedAnswer& vote : submission.answers)
+      poll.reports.push_back({.weight = validators[vote.validator.value()]->weight(), .round = {}});
+    return failed(FailureKind::other_pending, "another order competes for this sequence number", Contended{});
+  }
+  Signatures votes;
+  votes.reserve(submission.valid);
+  for (SignedAnswer& vote : std::span(submission.answers).first(submission.valid))
+    votes.emplace_back(vote.validator, std::move(vote.signature));
+  std::ranges::sort(votes, {}, [](const auto& vote) { return vote.first; });
+  return votes;
+}
+
+Task<Outcome<Certificate>> QuorumDriver::Impl::collect_final_votes(const RequestOrder& order, Bytes query, Poll& poll) {
+  Value value = value_of(order.request, network.epoch);
+  ZEF_CO_TRY_ASSIGN(auto& votes, co_await collect_votes<Voted>(order, std::move(query), value, poll));
   ++counters.certificates;
-  return certificate;
+  co_return Certificate{std::move(value), std::move(votes)};
+}
+
+Task<Outcome<Certificate>> QuorumDriver::Impl::submit(const RequestOrder& order, Poll& poll) {
+  return collect_final_votes(order, encode_query_of<SubmitOrder>(order), poll);
+}
+
+Task<Outcome<RoundCertificate>> QuorumDriver::Impl::prepare(const SubmitAttempt& attempt, Poll& poll) {
+  const RoundVote vote{Prepare{}, network.epoch, attempt.order.attempt};
+  ZEF_CO_TRY_ASSIGN(auto& votes, co_await collect_votes<SignedRoundVote>(
+                                     attempt.order.order, encode_query_of<SubmitAttempt>(attempt), vote, poll));
+  co_return RoundCertificate{vote, std::move(votes)};
+}
+
+Task<Outcome<Certificate>> QuorumDriver::Impl::certify(Release release, Poll& poll) {
+  if (release.rank().epoch < network.epoch) {  // P7: this committee prepares the attempt again
+    const SubmitAttempt again{release.order, release.certificate};
+    ZEF_CO_TRY_SET(release.certificate, co_await prepare(again, poll));
+  }
+  const RequestOrder& order = release.order.order;
+  if (!earns_final_vote(release.certificate.vote)) {
+    const RoundVote accept{Accept{}, network.epoch, release.attempt()};
+    ZEF_CO_TRY_ASSIGN(auto& votes, co_await collect_votes<SignedRoundVote>(
+                                       order, encode_query_of<SubmitRelease>(release), accept, poll));
+    release.certificate = {accept, std::move(votes)};
+  }
+  co_return co_await collect_final_votes(order, encode_query_of<SubmitRelease>(release), poll);
 }
 
 }  // namespace zef::client

@@ -11,7 +11,6 @@ using namespace testing;
 
 struct Tags : ::testing::Test {
   Tags() {
-    for (AccountDriver* one : {original.get(), copy.get()}) one->share();
     copy->tag_transfers(true);
   }
   [[nodiscard]] Balance received() { return net.run(first->query_account(bob))->balance - 1'000'000; }

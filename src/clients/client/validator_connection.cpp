@@ -51,9 +51,13 @@ Task<Result<Answer>> ValidatorConnection::ask_with_retries(std::shared_ptr<const
   co_return read_answer(co_await call_with_retries(*executor_, rpc_, std::move(query), timeout, std::move(retries)));
 }
 
+Task<Result<Bytes>> ValidatorConnection::ask_raw(std::shared_ptr<const Bytes> query, Duration timeout) {
+  co_return co_await from_callback<Result<Bytes>>(
+      [this, query = std::move(query), timeout](auto done) { ask_encoded(*query, timeout, std::move(done)); });
+}
+
 Task<Result<Answer>> ValidatorConnection::ask_encoded(std::shared_ptr<const Bytes> query, Duration timeout) {
-  co_return read_answer(co_await from_callback<Result<Bytes>>(
-      [this, query = std::move(query), timeout](auto done) { ask_encoded(*query, timeout, std::move(done)); }));
+  co_return read_answer(co_await ask_raw(std::move(query), timeout));
 }
 
 void ValidatorConnection::ask_encoded(const Bytes& query, Duration timeout, net::RpcClient::Done done) {
@@ -101,6 +105,14 @@ Asked<Vote> ValidatorConnection::read_vote(Result<Answer> answer, const Value& v
   if (voted.vote.value != value && !mutant("vote_for_other_value"))
     return misbehaved(&ConnectionCounters::wrong_values, "voted for another value");
   return std::move(voted.vote);
+}
+
+ValidatorError ValidatorConnection::instead_of_vote(Result<Answer> answer, const RoundVote& wanted) {
+  auto voted = expect<SignedRoundVote>(std::move(answer));
+  if (!voted) return std::move(voted.error());
+  if (voted->validator == index_ && voted->vote.attempt == wanted.attempt && voted->vote.epoch != wanted.epoch)
+    return Refusal(WrongEpoch{voted->vote.epoch});  // as in read_vote()
+  return misbehaved(&ConnectionCounters::wrong_values, "voted for another value").error();
 }
 
 bool ValidatorConnection::check_vote(const Vote& vote) {

@@ -70,11 +70,15 @@ class ValidatorConnection {
   // One attempt at a query that goes to several validators and was encoded once. The caller retries, as for vote().
   [[nodiscard]] Task<Result<Answer>> ask_encoded(std::shared_ptr<const Bytes> query, Duration timeout);
 
+  // The same with the raw response, for read_answer().
+  [[nodiscard]] Task<Result<Bytes>> ask_raw(std::shared_ptr<const Bytes> query, Duration timeout);
   // The same without a task. `done` receives the raw response, for read_answer().
   void ask_encoded(const Bytes& query, Duration timeout, net::RpcClient::Done done);
   [[nodiscard]] Result<Answer> read_answer(Result<Bytes> body);
   // The checks of vote(), execute() and account(), except for signatures.
   [[nodiscard]] Asked<Vote> read_vote(Result<Answer> answer, const Value& value);
+  // What a response means that is not this validator's `wanted` vote.
+  [[nodiscard]] ValidatorError instead_of_vote(Result<Answer> answer, const RoundVote& wanted);
   [[nodiscard]] Asked<SignedAccountState> read_state(Result<Answer> answer, const Uid& account, const Nonce& nonce);
   // For callers that verify signatures themselves.
   void count_bad_signature() { ++counters_.bad_signatures; }

@@ -34,12 +34,7 @@ Votes::Votes(const Committee& committee_in, const AccountSummary& found) : commi
 bool Votes::are_lost() const {
   Weight most = 0;
   for (const auto& [request, weight] : by_request) most = std::max(most, weight);
-  return are_split() && most + free < committee.quorum();
-}
-
-bool Votes::can_win(const Hash& request) const {
-  const auto found = by_request.find(request);
-  return (found != by_request.end() ? found->second : 0) + free >= committee.quorum();
+  return are_split() && most > committee.faulty_max() && most + free < committee.quorum();
 }
 
 std::ptrdiff_t Votes::binding() const {

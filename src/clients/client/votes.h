@@ -1,5 +1,4 @@
-// The votes that validators report at an account's next sequence number, and which requests can still get a quorum. A vote
-// is never withdrawn within its epoch. Internal; pure; any thread.
+// The votes that validators report at an account's next sequence number. Internal; pure; any thread.
 #pragma once
 
 #include <map>
@@ -13,9 +12,9 @@ struct Votes {
   Votes(const Committee& committee, const AccountSummary& found);
 
   [[nodiscard]] bool are_split() const { return by_request.size() > 1 && !goes_on; }
-  // None of them can get a quorum any more, nor can another one.
+  // None of them can get a quorum any more, nor can another one. Only fast votes split so: once more than f weight has a
+  // lock, no rival is prepared.
   [[nodiscard]] bool are_lost() const;
-  [[nodiscard]] bool can_win(const Hash& request) const;
   // How many requests would bind the account in the next epoch (E5), if the reports do not change.
   [[nodiscard]] std::ptrdiff_t binding() const;
 

@@ -45,7 +45,6 @@ struct WithheldCertificates : ::testing::Test {
   void pay_till(std::uint64_t amount) {
     const auto driver = net.driver();
     const auto payer = net.account(*driver, 0);
-    payer->share();
     ASSERT_TRUE(net.run(payer->transfer(to(till, amount))));
   }
 };
@@ -75,7 +74,7 @@ TEST_F(WithheldCertificates, fail_no_read_and_keep_no_later_credit_from_a_valida
       Fault::forgetful);  // so that only the list with the stranger's credit has the payment
   const auto driver = net.driver();
   ASSERT_TRUE(net.run(driver->learn_epochs(std::chrono::seconds(1))));
-  EXPECT_TRUE(net.run(driver->await_funds(till, SequenceNumber(0), 1'000'777)));
+  EXPECT_TRUE(net.run(net.account(*driver, till.parts().front())->certify(protocol::testing::burn(1'000'700))));
   net.set_away(2, false);
   EXPECT_EQ(net.run(driver->read_account(till, Fresh::credits)).value().balance, 1'000'777);
   EXPECT_EQ(net.run(driver->read_account(Uid::genesis(1), Fresh::credits)).value().next, SequenceNumber(0));

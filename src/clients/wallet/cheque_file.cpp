@@ -26,7 +26,7 @@ Result<Cheque> read_cheque(const Statement& row) {
 }
 
 Result<ChequeOrder> read_cheque_order(const Statement& row) {
-  ZEF_TRY_ASSIGN(auto& order, decoded<RequestOrder>(row.bytes(0), "a signed request"));
+  ZEF_TRY_ASSIGN(auto& order, decoded<SavedOrder>(row.bytes(0), "a signed request"));
   return ChequeOrder{std::move(order), static_cast<ChequeOrder::Stage>(row.integer(1))};
 }
 
@@ -75,7 +75,7 @@ Result<std::vector<Uid>> ChequeFile::unfinished() {
   return database_.all("SELECT uid FROM cheque_orders WHERE stage = 0", read_uid);
 }
 
-Result<void> ChequeFile::add_order(const RequestOrder& order) {
+Result<void> ChequeFile::add_order(const SavedOrder& order) {
   return database_.run("INSERT INTO cheque_orders VALUES (?,?,0)", order.request.account.text(), codec::encode(order));
 }
 

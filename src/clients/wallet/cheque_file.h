@@ -17,7 +17,7 @@ namespace zef::wallet {
 
 struct ChequeOrder {
   enum class Stage { sent = 0, ended = 1, acknowledged = 2 };  // ended: this request or another one was executed
-  RequestOrder order;
+  SavedOrder order;
   Stage stage = Stage::sent;
 };
 
@@ -36,7 +36,7 @@ class ChequeFile {
   [[nodiscard]] Result<std::optional<ChequeOrder>> order(const Uid& cheque);
   [[nodiscard]] Result<std::vector<Uid>> unfinished();
   // Fails if the cheque has an order already.
-  [[nodiscard]] Result<void> add_order(const RequestOrder& order);
+  [[nodiscard]] Result<void> add_order(const SavedOrder& order);
   // Only once the order's sequence number is used.
   [[nodiscard]] Result<void> remove_order(const Uid& cheque);
   [[nodiscard]] Result<void> advance(const Uid& cheque, ChequeOrder::Stage stage);  // never backwards

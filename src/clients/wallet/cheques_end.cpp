@@ -6,7 +6,6 @@
 #include <fmt/core.h>
 
 #include "base/backoff.h"
-#include "client/first_signer.h"
 #include "client/groups.h"
 #include "protocol/effects.h"
 #include "protocol/signing.h"
@@ -24,17 +23,12 @@ class OneOrder final : public AccountStorage {
  public:
   OneOrder(ChequeFile& file, SequenceNumber number) : file_(file), number_(number) {}
 
-  // Runs between the certificate and the execution of an order that was saved here.
-  std::function<Task<Result<void>>(RequestOrder)> on_certified;
-
-  Task<Result<void>> save_order(RequestOrder order) override {
-    // A driver that loses a sequence number tries the next one.
-    if (order.request.sequence_number != number_) co_return fail(ErrorKind::refused, "the cheque has ended");
-    saved_ = order;
-    co_return file_.add_order(order);
+  // A driver that loses a sequence number tries the next one.
+  Result<void> check_order(const Request& request) override {
+    return request.sequence_number == number_ ? Result<void>{} : fail(ErrorKind::refused, "the cheque has ended");
   }
+  Task<Result<void>> save_order(SavedOrder order) override { co_return file_.add_order(order); }
   Task<Result<void>> save_certified(Proof /*proof*/, SequenceNumber /*at*/, ChainState /*after*/) override {
-    if (saved_ && on_certified) co_return co_await on_certified(*saved_);
     co_return Result<void>{};
   }
   Task<Result<void>> save_executed(Uid /*account*/, SequenceNumber /*at*/) override { co_return Result<void>{}; }
@@ -43,7 +37,6 @@ class OneOrder final : public AccountStorage {
  private:
   ChequeFile& file_;
   SequenceNumber number_;
-  std::optional<RequestOrder> saved_;
 };
 
 // The driver would blame a copy of this wallet, but any holder of the link can sign.
@@ -160,25 +153,15 @@ class Cheques::Ending {
     OneOrder storage(file_, summary_.next);
     std::optional<crypto::SigningKey> own;
     if (key != nullptr) own = crypto::SigningKey::from_seed(key->seed());
-    AccountDriver driver(quorum(), unsynced_chain(cheque_, summary_), std::move(own), &storage);
-    driver.share();
-    driver.sign_uniquely();
-    if (intent == Intent::claim)
-      storage.on_certified = [this, key](RequestOrder order) { return yield_to_copy(std::move(order), key); };
-    if (!has_votes(summary_)) driver.offer_read(summary_);
+    ChainState chain = unsynced_chain(cheque_, summary_);
+    chain.synced = true;  // by that summary
+    AccountDriver driver(quorum(), std::move(chain), std::move(own), &storage);
     auto done = co_await submit(&driver, intent);
     if (!done && done.error().kind == FailureKind::other_pending) {
-      std::optional<Request> other;
-      if (driver.has_key()) other = co_await driver.signed_elsewhere(summary_);
-      done.error().message = why_blocked(cheque_, other);
+      const auto other = co_await driver.signed_elsewhere(summary_);
+      done.error().message = why_blocked(cheque_, other ? std::optional(other->request) : std::nullopt);
     }
     co_return done;
-  }
-
-  // A copy of the wallet claims for the same key, and only one of the two may report the money as new.
-  Task<Result<void>> yield_to_copy(RequestOrder order, const crypto::SigningKey* key) {
-    if (co_await is_first_signer(quorum(), std::move(order), *key)) co_return Result<void>{};
-    co_return file_.advance(cheque_, ChequeOrder::Stage::acknowledged);
   }
 
   Task<Outcome<void>> submit(AccountDriver* driver, Intent intent) {

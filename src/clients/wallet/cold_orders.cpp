@@ -9,6 +9,7 @@
 
 #include "client/groups.h"
 #include "client/tags.h"
+#include "net/system_rng.h"
 #include "wallet/drafting.h"
 #include "wallet/openings.h"
 #include "wallet/recovery.h"
@@ -45,10 +46,10 @@ Task<Outcome<std::vector<DraftOrder>>> SharedAccounts::propose_unsigned(Uid acco
                                                                         ProposalOptions options) {
   QuorumDriver& quorum = *impl_.quorum;
   ZEF_CO_TRY_ASSIGN(const auto& found, co_await read_open_account(quorum, account));
-  if (found.pending)
+  if (found.pending && !std::holds_alternative<Skip>(steps.front().operation))
     co_return failed(FailureKind::other_pending,
                      fmt::format("validators have voted for an order as operation {} of account {}; complete it with "
-                                 "'zef wallet approve' and its file",
+                                 "'zef wallet approve' and its file, or cancel it with 'zef wallet skip'",
                                  found.next.value(), account.text()));
   if (const auto number = steps.front().number; number && number != found.next)
     co_return too_late_to_skip(account, *number);
@@ -64,10 +65,11 @@ Task<Outcome<std::vector<DraftOrder>>> SharedAccounts::propose_unsigned(Uid acco
     ChainState after = chain;
     ZEF_CO_TRY_ASSIGN(const auto& fresh, advance(quorum.network(), after, step));
     ZEF_CO_TRY_ASSIGN(auto& request, as_approved_before(*impl_.file, fresh, options.reference.empty()));
-    if (const auto allowed = impl_.file->check_order(request); !allowed)
+    if (const auto allowed = impl_.file->check_limits(request); !allowed)
       co_return std::unexpected(as_failure(allowed.error()));
     chain = chain_after(quorum.network(), chain, request);
-    orders.push_back({std::move(request), signers, {}, std::nullopt, std::move(step.new_group)});
+    orders.push_back({std::move(request), signers, {}, std::nullopt, std::move(step.new_group),
+ draft_round(impl_.executor.wall_now(), quorum.rng())});
   }
   ZEF_CO_TRY(co_await check_reference(orders.front().request, options.reference));
   for (const DraftOrder& order : orders) ZEF_CO_TRY(or_storage(impl_.file->save_approval(order.request)));
@@ -84,7 +86,7 @@ Outcome<std::vector<crypto::SigningKey>> SharedAccounts::keys_for(const DraftOrd
   return keys;
 }
 
-Outcome<void> SharedAccounts::sign(DraftOrder& order, bool instead) {
+Outcome<void> SharedAccounts::sign(DraftOrder& order) {
   const Request& request = order.request;
   ZEF_TRY_ASSIGN(const auto& keys, keys_for(order));
   if (keys.empty())
@@ -94,10 +96,13 @@ Outcome<void> SharedAccounts::sign(DraftOrder& order, bool instead) {
     return order.is_approved_by(member_index(order.group, key.public_key()).value());
   });
   if (order.is_complete() && !has_approved) return {};
-  ZEF_TRY_ASSIGN(const auto& approved, or_storage(impl_.file->approved(request.account, request.sequence_number)));
-  ZEF_TRY(may_approve(request, approved, instead || has_approved));
   ZEF_TRY(or_storage(impl_.file->save_approval(request)));
   if (order.is_complete()) return {};
+  if (!order.attempt) {  // the approvals of release 0.5.0 would make a fast order, so all members approve again
+    order.approvals.clear();
+    order.attempt = {Round(1), {}};  // an offline machine's clock may be wrong
+    net::SystemRng().fill(order.attempt->secret.bytes);
+  }
   for (const crypto::SigningKey& key : keys) order.add(std::array{approval_of(order, key, impl_.network.id)});
   return {};
 }

@@ -23,18 +23,6 @@
 namespace zef::wallet {
 namespace {
 
-// S6 rests on the record of approvals, of which a copy may have an older state.
-Outcome<void> warn_if_copy(WalletFile& file, const Uid& account, SequenceNumber number,
-                           std::vector<std::string>& warnings) {
-  ZEF_TRY_ASSIGN(const auto& approved, or_storage(file.approved(account, number)));
-  if (approved.empty() && file.is_copy())
-    warnings.push_back(
-        fmt::format("this wallet is a copy or was restored, so it cannot know whether its key has approved another "
-                    "order for operation {}; if it may have, complete that order first",
-                    number.value()));
-  return {};
-}
-
 Outcome<void> refuse_shared_swap(WalletFile& file, const Request& request) {
   const auto* start = std::get_if<StartInstance>(&request.operation);
   if (start == nullptr || !std::holds_alternative<AtomicSwap>(start->functionality)) return {};
@@ -147,12 +135,6 @@ Task<Outcome<std::vector<std::string>>> SharedAccounts::proposal_warnings(Uid ac
                       found.next.value()));
     co_return warnings;
   }
-  if (!impl_.file->is_copy()) co_return warnings;
-  // The proposal gets the number after whatever is unfinished.
-  ZEF_CO_TRY(co_await finish_pending_of(impl_, account));
-  SyncReport ignored;
-  ZEF_CO_TRY_ASSIGN(const SequenceNumber next, co_await impl_.sync_state(account, ignored));
-  ZEF_CO_TRY(warn_if_copy(*impl_.file, account, next, warnings));
   co_return warnings;
 }
 
@@ -231,8 +213,11 @@ Outcome<void> SharedAccounts::review_record(const DraftOrder& order, OrderReview
   }
   if (review.members.empty()) return {};
   ZEF_TRY_ASSIGN(const auto& approved, or_storage(impl_.file->approved(request.account, request.sequence_number)));
-  if (!may_approve(request, approved, false)) review.rival = *rival_of(request, approved);
-  return warn_if_copy(*impl_.file, request.account, request.sequence_number, review.warnings);
+  const auto competes = [&](const Request& other) { return other.previous == request.previous && other != request; };
+  if (const auto rival = std::ranges::find_if(approved, competes); rival != approved.end()) review.rival = *rival;
+  if (!order.attempt && !order.is_complete() && !order.approvals.empty())
+    review.warnings.emplace_back("an earlier release wrote this file, so the members who have approved it must do so again");
+  return {};
 }
 
 // E6: a request of an earlier epoch gets votes only at the first two numbers after the account's move. No honest member

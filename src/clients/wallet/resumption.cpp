@@ -57,7 +57,7 @@ Task<Outcome<std::optional<Completed>>> SharedAccounts::resume(Request request) 
   ZEF_CO_TRY_ASSIGN(const auto& driver, impl_.signer_of(account));
   if (!driver->pending()) co_return co_await resume_approved(std::move(request));
   if (driver->pending()->request != request) co_return std::nullopt;
-  auto done = co_await driver->submit(*driver->pending());
+  auto done = co_await driver->submit(SavedOrder(*driver->pending()));
   const bool lost = !done && done.error().kind == FailureKind::out_of_date && !driver->pending();
   impl_.forget_idle(account);  // the new owner may be a key of this wallet
   if (lost) co_return std::nullopt;

@@ -151,7 +151,7 @@ TEST_F(RoundTrips, of_an_approval) {
   ASSERT_TRUE(net.run(bob->adopt(a)) && net.run(bob->sync(a)));
   DraftOrder order = net.run(proposer.propose(a, {{protocol::testing::pay(b, 500)}})).value().front();
   EXPECT_EQ(trips(approver.review(order)), 2);
-  EXPECT_EQ(trips(approver.approve(order, false)), 2);
+  EXPECT_EQ(trips(approver.approve(order)), 2);
   EXPECT_EQ(trips(approver.submit(order)), 4);
 }
 

@@ -195,21 +195,16 @@ Task<Outcome<std::vector<DraftOrder>>> SharedAccounts::propose(Uid account, std:
       ZEF_CO_TRY_SET(request, advance(network, after, step));
     }
     ZEF_CO_TRY_SET(request, as_approved_before(*impl_.file, request, options.reference.empty()));
-    if (const auto allowed = impl_.file->check_order(request); !allowed)
+    if (const auto allowed = impl_.file->check_limits(request); !allowed)
       co_return std::unexpected(as_failure(allowed.error()));
-    ZEF_CO_TRY_ASSIGN(const auto& approved, or_storage(impl_.file->approved(account, request.sequence_number)));
-    ZEF_CO_TRY(may_approve(request, approved, options.instead));
-    orders.push_back({request, member.group, {}, orders.empty() ? start : std::nullopt, std::move(step.new_group)});
+    orders.push_back({request, member.group, {}, orders.empty() ? start : std::nullopt, std::move(step.new_group),
+ draft_round(impl_.executor.wall_now(), impl_.quorum->rng())});
   }
-  for (DraftOrder& order : orders) {
-    ZEF_CO_TRY_ASSIGN(const auto& approvals,
-                      approve_once(network.id, member, order.request, *impl_.file, options.instead));
-    order.add(approvals);
-  }
+  for (DraftOrder& order : orders) ZEF_CO_TRY(sign(order));
   co_return orders;
 }
 
-Task<Outcome<std::optional<Completed>>> SharedAccounts::approve(DraftOrder& order, bool instead) {
+Task<Outcome<std::optional<Completed>>> SharedAccounts::approve(DraftOrder& order) {
   const Uid account = order.request.account;
   for (const auto& group : {std::optional(order.group), order.new_group, described_by(order.request.operation)})
     if (group && group->keys.size() > 1) ZEF_CO_TRY(or_storage(impl_.recognise_group(*group)));
@@ -219,8 +214,18 @@ Task<Outcome<std::optional<Completed>>> SharedAccounts::approve(DraftOrder& orde
   ZEF_CO_TRY_ASSIGN(const auto& driver, impl_.signer_of(account));
   ZEF_CO_TRY_ASSIGN(auto& executed, co_await driver->examine(order.request, order.start));
   if (executed) co_return std::move(executed);
-  ZEF_CO_TRY(sign(order, instead));
+  ZEF_CO_TRY(sign(order));
   co_return std::nullopt;
+}
+
+DraftOrder SharedAccounts::renewed(DraftOrder order, const Contended& contended) {
+  const Round earlier = std::max(order.attempt.value_or(DraftRound{}).round, contended.round);
+  if (const auto& lock = contended.lock; lock && lock->request() != order.request)
+    order = {.request = lock->request(), .group = order.group, .start = lock->order.order.proof};
+  order.approvals.clear();
+  order.attempt = draft_round(impl_.executor.wall_now(), impl_.quorum->rng());
+  order.attempt->round = std::max(order.attempt->round, Round(earlier.value() + 1));
+  return order;
 }
 
 Task<Outcome<std::optional<Completed>>> SharedAccounts::submit(DraftOrder order) {
@@ -230,13 +235,7 @@ Task<Outcome<std::optional<Completed>>> SharedAccounts::submit(DraftOrder order)
   ZEF_CO_TRY_ASSIGN(auto& complete, signed_order(order, impl_.network.id));
   // Without a key, the wallet records nothing: the order file is enough to resume.
   std::optional<AccountDriver> keyless;
-  if (keys.empty()) {
-    keyless.emplace(*impl_.quorum,
-                    ChainState{account, order.owner(), order.request.sequence_number, order.request.previous},
-                    std::nullopt);
-    keyless->share();
-    keyless->restore(complete, std::nullopt, std::nullopt);
-  }
+  if (keys.empty()) keyless.emplace(*impl_.quorum, ChainState{.account = account}, std::nullopt);
   ZEF_CO_TRY_ASSIGN(const auto& driver, keyless ? &*keyless : impl_.signer_of(account));
   if (const auto* lock = std::get_if<LockInto>(&order.request.operation)) {
     ZEF_CO_TRY_ASSIGN(const auto& certificate, co_await driver->submit_lock(std::move(complete)));

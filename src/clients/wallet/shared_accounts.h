@@ -2,7 +2,7 @@
 // group's orders (docs/develop/shared-accounts.md). A wallet whose own keys reach the threshold needs no orders, and uses
 // the operations of Wallet. Accounts whose keys are offline use the same orders (docs/develop/cold-keys.md).
 //
-// Invariants: an approval is in the wallet's file before it is returned (S6). No request that gives an account to a group
+// Invariants: an approved request is in the wallet's file before its approval is returned. No request that gives an account to a group
 // can be executed before the group's description is in the history of the account that signs it.
 // Thread rule: as for the wallet, which must be connected except to sign offline. Only reviews work while it is locked.
 #pragma once
@@ -20,7 +20,6 @@ struct Step {
 };
 
 struct ProposalOptions {
-  bool instead = false;     // overrides S6
   std::string reference{};  // of a transfer, as for Wallet::transfer_once()
   bool everything = false;  // with a reference: as for Wallet::transfer_all_once()
 };
@@ -34,7 +33,7 @@ struct OrderReview {
   std::optional<Group> new_group;          // that gets an account; its description is on the ledger
   std::optional<InstanceReport> instance;  // of a lock
   bool locked = false;                     // this lock is certified already
-  std::optional<Request> rival;            // S6: approved here for the same number, unlike this request
+  std::optional<Request> rival;            // approved here for the same number, unlike this request
   std::vector<std::string> warnings;
   std::string loss;                     // the money that the order would destroy, which needs the user's consent
   std::vector<std::string> unverified;  // empty unless the review is offline, and then `balance` is unknown
@@ -107,11 +106,14 @@ class SharedAccounts {
   [[nodiscard]] Task<Outcome<OrderReview>> review(DraftOrder order);
   // After review(): adopts the account if necessary, and adds this wallet's approvals unless the order is complete. Returns
   // the order's execution if that has happened meanwhile. `order` outlives the task.
-  [[nodiscard]] Task<Outcome<std::optional<Completed>>> approve(DraftOrder& order, bool instead);
+  [[nodiscard]] Task<Outcome<std::optional<Completed>>> approve(DraftOrder& order);
   // What can be checked without validators.
   [[nodiscard]] Outcome<OrderReview> review_offline(const DraftOrder& order);
   // After either review: adds this wallet's approvals unless the order is complete. Needs no validators.
-  [[nodiscard]] Outcome<void> sign(DraftOrder& order, bool instead);
+  [[nodiscard]] Outcome<void> sign(DraftOrder& order);
+  // A new attempt, without approvals, for an order whose submission has failed with Contended. It is for the request of
+  // that refusal's lock, if there is one.
+  [[nodiscard]] DraftOrder renewed(DraftOrder order, const Contended& contended);
   // For a complete order; after approve() if the wallet has one of its keys. A lock is certified and shown to its instance, and returns nothing.
   [[nodiscard]] Task<Outcome<std::optional<Completed>>> submit(DraftOrder order);
   // Whether a file with this order may be overwritten: it is this wallet's own, or its number is used.

@@ -31,7 +31,7 @@ struct SharedWallets : ::testing::Test {
   void complete(Person& member, DraftOrder order) {
     SharedAccounts accounts(member.wallet());
     ASSERT_TRUE(review(member, order));
-    ASSERT_TRUE(net.run(accounts.approve(order, false)));
+    ASSERT_TRUE(net.run(accounts.approve(order)));
     ASSERT_TRUE(net.run(accounts.submit(order)));
   }
   // An order for the next number that no wallet would write.
@@ -56,13 +56,13 @@ TEST_F(SharedWallets, never_take_an_order_with_a_reference_for_an_equal_one_with
   DraftOrder order = net.run(accounts.propose(shared, pay(5), {.reference = "rent"})).value().front();
   EXPECT_TRUE(accounts.unfinished(shared).value()->may_have_reference);
   EXPECT_EQ(propose(alice, pay(5)).error().kind, FailureKind::other_pending);
-  ASSERT_TRUE(net.run(SharedAccounts(bob.wallet()).approve(order, false)));
+  ASSERT_TRUE(net.run(SharedAccounts(bob.wallet()).approve(order)));
   EXPECT_EQ(propose(bob, pay(5)).error().kind, FailureKind::other_pending) << "the file does not show its reference";
 }
 
 TEST_F(SharedWallets, repeat_an_order_without_a_reference_that_another_member_proposed) {
   DraftOrder order = propose(alice, pay(5)).value().front();
-  ASSERT_TRUE(net.run(SharedAccounts(bob.wallet()).approve(order, false)));
+  ASSERT_TRUE(net.run(SharedAccounts(bob.wallet()).approve(order)));
   EXPECT_FALSE(SharedAccounts(bob.wallet()).unfinished(shared).value()->may_have_reference);
   EXPECT_EQ(propose(bob, pay(5)).value().front().request, order.request);
 }

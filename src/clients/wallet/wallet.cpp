@@ -81,7 +81,6 @@ Outcome<AccountDriver*> Wallet::Impl::driver_of(const Uid& uid) {
                   fmt::format("account {} is not open yet; complete the operation that opens it first", uid.text()));
   ZEF_TRY_ASSIGN(auto& key, or_storage(find_key(stored->chain.owner)));
   auto driver = std::make_unique<AccountDriver>(*quorum, stored->chain, std::move(key), file.get());
-  driver->share();
   driver->keep_consent(burn_consent_in(*file));
   driver->on_finished([this](const Request& request) {
     if (on_finished) on_finished(request);

@@ -344,10 +344,10 @@ class Wallet {
   // `most`.
   void limit_fees(Amount most);
   // Declares that no other wallet signs with these keys, which saves a round trip per operation. If that is wrong,
-  // racing wallets can freeze an account. It has no effect on a copy, on a shared account, or once another wallet has
+  // racing wallets can freeze an account, because this one then signs fast orders. It has no effect on a copy, on a shared account, or once another wallet has
   // used an account's key.
   void act_as_sole_signer();
-  // Reads the account from the validators. The account's next operation saves that round trip if it starts within 10 s.
+  // Reads the account from the validators. Its next operation then loses no round trip if a copy has used the account.
   [[nodiscard]] Task<Outcome<AccountSummary>> read_ahead(Uid account);
   // Sets a callback that receives each operation as soon as it is final, one round trip before a quorum has executed
   // it.
@@ -357,11 +357,12 @@ class Wallet {
   [[nodiscard]] Result<void> mark_reported(const Request& request);
   // Sets a callback that receives each request that was signed earlier or elsewhere, when this wallet completes it.
   void on_finished(std::function<void(const Request&)> callback);
-  // Makes 1 to 256 payments in one request, and returns once a quorum has executed it. The recipients are not checked
-  // (see wallet/recipients.h). After `unavailable`, the transfer may be pending. An equal call completes a pending
+  // Makes 1 to 256 payments in one request, and returns once a quorum has executed it. The recipients are not checked:
+  // pass check_recipient() (wallet/recipients.h) as `check`, which then shares the first round trip.
+  // After `unavailable`, the transfer may be pending. An equal call completes a pending
   // transfer, but pays again once this wallet has finished it, so use transfer_once() for payments that may be
   // retried. See AccountDriver::run() for the other failures.
-  [[nodiscard]] Task<Outcome<Completed>> transfer(Uid from, std::vector<Payment> payments);
+  [[nodiscard]] Task<Outcome<Completed>> transfer(Uid from, std::vector<Payment> payments, client::LastCheck check = nullptr);
   // Works like transfer(), but pays only once per reference, so a caller that is unsure of the outcome can always
   // retry. A payment that is already signed is completed instead, and an earlier payment is returned with
   // `acknowledged` empty. A reference belongs to one account. R and "/R", the shop's key R, name the same payment.
@@ -379,11 +380,11 @@ class Wallet {
   [[nodiscard]] Task<Outcome<Completed>> transfer_once(Uid from, std::vector<Payment> payments, std::string reference,
                                                        HistoryCheck check);
   // Returns the payment of `from` under this reference. If the file lacks it, the account's history is first updated
-  // from the validators. That completes any abandoned transfer, since the next operation would pay it. Empty if the
+  // from the validators. That completes an abandoned transfer that may have been certified. Empty if the
   // reference is unused.
   [[nodiscard]] Task<Outcome<std::optional<ReferencedPayment>>> recall_reference(Uid from, std::string reference);
   // These are the two steps of recall_reference(), for checking many references: call catch_up() once, and then
-  // find_reference() for each. catch_up() includes read_ahead(), and does not wait for the wallet's own operations.
+  // find_reference() for each. catch_up() does not wait for the wallet's own operations.
   [[nodiscard]] Task<Outcome<void>> catch_up(Uid from);
   [[nodiscard]] Result<std::optional<ReferencedPayment>> find_reference(const Uid& from, const std::string& reference);
   // Searches only the executed history of `from` for the reference, and changes neither the wallet nor the account.

@@ -137,11 +137,14 @@ void WalletFile::commit() {
 
 Result<void> WalletFile::write_now(Change change) { return in_transaction(*database_, std::move(change)); }
 
-Task<Result<void>> WalletFile::save_order(RequestOrder order) {
+Result<void> WalletFile::check_order(const Request& request) {
+  ZEF_TRY(check_limits(request));
+  const Reference* reference = reference_for(request);
+  return reference != nullptr && reference->check ? reference->check(request) : Result<void>{};
+}
+
+Task<Result<void>> WalletFile::save_order(SavedOrder order) {
   ZEF_CO_TRY(check_order(order.request));
-  ZEF_CO_TRY(refuse_second_signature(order));
-  if (const Reference* reference = reference_for(order.request); reference != nullptr && reference->check)
-    ZEF_CO_TRY(reference->check(order.request));
   co_return co_await write([this, order = std::move(order)] { return insert_order(order); });
 }
 
@@ -151,7 +154,7 @@ const WalletFile::Reference* WalletFile::reference_for(const Request& request) c
                                                                                                  : nullptr;
 }
 
-Result<void> WalletFile::insert_order(const RequestOrder& order) {
+Result<void> WalletFile::insert_order(const SavedOrder& order) {
   const Request& request = order.request;
   const std::string uid = request.account.text();
   ZEF_TRY(

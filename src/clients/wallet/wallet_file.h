@@ -23,7 +23,8 @@
 //   retired_phrases  encrypted phrases that a rekey has replaced, each with the number of keys derived from it
 //   transfer_tags    the tags of certified transfers, by which a reference is found again (wallet_transfer.cpp)
 //   owning_groups    the groups of which a key of the wallet is a member, by their group keys
-//   approvals        the requests that those keys have approved, until their numbers are used (S6)
+//   approvals        the requests that those keys have approved, until their numbers are used, so that a
+//                    repeated command drafts the same request
 //
 // cheque_file.h describes the four tables of cheques.
 //
@@ -73,7 +74,7 @@ struct StoredGroup {
 enum class RequestState { signed_ = 0, certified = 1, executed = 2, over = 3 };
 struct StoredRequest {
   Request request;
-  std::optional<RequestOrder> order;  // of this wallet
+  std::optional<SavedOrder> order;  // of this wallet
   std::optional<Proof> proof;
   RequestState state = RequestState::signed_;
   std::uint64_t at_ms = 0;
@@ -137,7 +138,7 @@ struct CopyMark {
   std::string location;  // inode and machine
 };
 
-class WalletFile final : public AccountStorage, public ApprovalStorage, public ProofSource {
+class WalletFile final : public AccountStorage, public ProofSource {
  public:
   struct FirstAccount {
     ChainState chain;
@@ -160,15 +161,15 @@ class WalletFile final : public AccountStorage, public ApprovalStorage, public P
   [[nodiscard]] static bool has_passphrase(const std::filesystem::path& path);
 
   // ---- AccountStorage, ApprovalStorage, ProofSource
-  Task<Result<void>> save_order(RequestOrder order) override;
+  Result<void> check_order(const Request& request) override;
+  Task<Result<void>> save_order(SavedOrder order) override;
   Task<Result<void>> save_certified(Proof proof, SequenceNumber at, ChainState after) override;
   Task<Result<void>> save_executed(Uid account, SequenceNumber at) override;
   Task<Result<void>> save_chain(ChainState chain) override;
   Task<Result<void>> save_lock(Certificate lock) override;
-  Task<Result<void>> drop_order(Request refused) override;
   [[nodiscard]] Result<std::vector<Request>> approved(const Uid& account,
-                                                      SequenceNumber number) override;  // newest first
-  [[nodiscard]] Result<void> save_approval(const Request& request) override;
+                                                      SequenceNumber number);  // newest first
+  [[nodiscard]] Result<void> save_approval(const Request& request);
   [[nodiscard]] std::optional<Proof> find_proof(const Uid& account, SequenceNumber at) override;
 
   // The first number below `to` whose certified request is not here; `to`: none is missing.
@@ -219,7 +220,7 @@ class WalletFile final : public AccountStorage, public ApprovalStorage, public P
   // `reference` ends that.
   void refer(const Uid& account, std::optional<Reference> reference);
   void check_orders(OrderCheck check) { order_check_ = std::move(check); }  // of all accounts
-  [[nodiscard]] Result<void> check_order(const Request& request) const {
+  [[nodiscard]] Result<void> check_limits(const Request& request) const {
     return order_check_ ? order_check_(request) : Result<void>{};
   }
 
@@ -283,11 +284,10 @@ class WalletFile final : public AccountStorage, public ApprovalStorage, public P
   [[nodiscard]] std::uint64_t now_ms() const;
   // Parts of save_order, save_certified and save_chain (wallet_file_instances.cpp).
   [[nodiscard]] const Reference* reference_for(const Request& request) const;
-  Result<void> refuse_second_signature(const RequestOrder& order);
-  Result<void> insert_order(const RequestOrder& order);
+  Result<void> insert_order(const SavedOrder& order);
   Result<void> insert_reference(const std::string& reference, const Request& request);
   Result<void> keep_start(const Request& start);
-  Result<void> keep_lock(const RequestOrder& order);
+  Result<void> keep_lock(const SavedOrder& order);
   Result<void> keep_start_proof(const Uid& instance, const Proof& proof);
   Result<std::vector<StoredLock>> locks_of(const Uid& instance);
   Result<void> complete_tag_index(const Uid& uid);

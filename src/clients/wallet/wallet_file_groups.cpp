@@ -59,26 +59,4 @@ Result<void> WalletFile::save_approval(const Request& request) {
   });
 }
 
-// S6 for a wallet that signs alone, and has signed an order file. Only a Skip may compete with that order.
-Result<void> WalletFile::refuse_second_signature(const RequestOrder& order) {
-  const Request& request = order.request;
-  ZEF_TRY_ASSIGN(const auto& before, approved(request.account, request.sequence_number));
-  if (may_approve(request, before, std::holds_alternative<Skip>(request.operation))) return {};
-  ZEF_TRY_ASSIGN(const auto& shared, group(order.owner));
-  if (shared && shared->members.size() < shared->group.threshold) return {};  // other members have approved this one
-  return fail(ErrorKind::refused,
-              fmt::format("this wallet has signed an order file for operation {0} of account {1}; submit it with 'zef "
-                          "wallet approve', or cancel it with 'zef wallet skip {1}'",
-                          request.sequence_number.value(), request.account.text()));
-}
-
-Task<Result<void>> WalletFile::drop_order(Request refused) {
-  return write([this, uid = refused.account.text(), number = refused.sequence_number.value()]() -> Result<void> {
-    ZEF_TRY(forget_created(*database_, uid, number));
-    ZEF_TRY(database_->run("DELETE FROM locks WHERE uid = ? AND number = ? AND certificate IS NULL", uid, number));
-    ZEF_TRY(database_->run("DELETE FROM payment_references WHERE uid = ? AND number = ?", uid, number));
-    return database_->run("DELETE FROM requests WHERE uid = ? AND number = ? AND state = 0", uid, number);
-  });
-}
-
 }  // namespace zef::wallet

@@ -50,7 +50,7 @@ Result<void> WalletFile::keep_start_proof(const Uid& instance, const Proof& proo
 }
 
 // The order carries the proof of the start; the delegate's secret key is in `keys` already.
-Result<void> WalletFile::keep_lock(const RequestOrder& order) {
+Result<void> WalletFile::keep_lock(const SavedOrder& order) {
   const auto& lock = std::get<LockInto>(order.request.operation);
   ZEF_CHECK(order.proof);
   const std::string instance = lock.instance.text();

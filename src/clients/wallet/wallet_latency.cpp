@@ -43,17 +43,14 @@ Result<void> Wallet::Impl::configure(AccountDriver& driver) {
 }
 
 Task<Outcome<AccountSummary>> Wallet::read_ahead(Uid account_uid) {
-  ZEF_CO_TRY(impl_->driver_of(account_uid));
-  auto found = co_await impl_->quorum->read_account(account_uid, Fresh::operations);
   ZEF_CO_TRY_ASSIGN(const auto& driver, impl_->driver_of(account_uid));
-  const bool is_usable = found && has_only_own_votes(*impl_, *found).value_or(false);
-  driver->offer_read(is_usable ? std::optional(*found) : std::nullopt);
-  co_return found;
+  co_return co_await driver->refresh(Fresh::operations);
 }
 
 Task<Outcome<void>> Wallet::catch_up(Uid from) {
   const MonotonicTime began = impl_->executor.now();
-  ZEF_CO_TRY_ASSIGN(const auto& found, co_await read_ahead(from));
+  ZEF_CO_TRY(impl_->driver_of(from));
+  ZEF_CO_TRY_ASSIGN(const auto& found, co_await impl_->quorum->read_account(from, Fresh::operations));
   ZEF_CO_TRY_ASSIGN(const auto& driver, impl_->driver_of(from));
   const SequenceNumber known = driver->chain().next;
   ZEF_CO_TRY_ASSIGN(const SequenceNumber missing, or_storage(impl_->file->first_missing(from, known)));

@@ -164,7 +164,7 @@ class Rekey {
     ZEF_CO_TRY_ASSIGN(const auto& signer, impl_.signer_of(account));
     if (synced.error().kind == FailureKind::other_pending && signer->owned())
       if (const auto other = co_await signer->signed_elsewhere(std::move(found)))
-        if (const auto* lock = std::get_if<LockInto>(&other->operation)) co_return locked(account, lock->instance);
+        if (const auto* lock = std::get_if<LockInto>(&other->request.operation)) co_return locked(account, lock->instance);
     co_return std::unexpected(synced.error());
   }
 
@@ -175,7 +175,7 @@ class Rekey {
     const PublicKey owner = spare_keys_.back();
     spare_keys_.pop_back();
     ZEF_CO_TRY_ASSIGN(auto& key, or_storage(impl_.find_key(owner)));
-    const auto done = co_await driver->rotate(std::move(key.value()), /*is_stolen=*/true);
+    const auto done = co_await driver->rotate(std::move(key.value()));
     if (!done) {
       if (!driver->pending()) spare_keys_.push_back(owner);
       co_return std::unexpected(done.error());

@@ -35,28 +35,20 @@ Task<Outcome<void>> Wallet::Impl::sync_operations(Uid account_uid, SyncReport& r
 }
 
 Task<Outcome<SequenceNumber>> Wallet::Impl::sync_state(Uid account_uid, SyncReport& report, SyncFor use) {
-  const bool completes_abandoned = use == SyncFor::search, offers_read = use != SyncFor::display;
   ZEF_CO_TRY_ASSIGN(AccountDriver * driver, driver_of(account_uid));
   const Fresh fresh = use == SyncFor::display ? Fresh::credits : Fresh::operations;
   auto summary = co_await driver->refresh(fresh);
-  // Another member or copy may begin its next operation as soon as one is finished.
-  constexpr int others_max = 16;
-  bool claimed = false;
-  for (int others = 0; others < others_max; ++others) {
-    if (!summary && summary.error().kind == FailureKind::other_pending) {
+  if (summary && has_votes(*summary) && (summary->pending || driver->is_member() || use == SyncFor::search)) {
+    if (!driver->owned()) {
       ZEF_CO_TRY(co_await follow_owner(account_uid));  // the order may be that of a newer group
       ZEF_CO_TRY_SET(driver, driver_of(account_uid));
-    } else if (!claimed && summary && (driver->is_member() || completes_abandoned) && has_votes(*summary)) {
-      claimed = true;  // too few votes to stop a refresh
-    } else {
-      break;
     }
+    const SequenceNumber before = driver->chain().next;
     ZEF_CO_TRY(co_await driver->finish_others());
-    summary = co_await driver->refresh(fresh);
+    if (driver->chain().next != before) summary = co_await driver->refresh(fresh);
   }
   if (!summary) co_return std::unexpected(summary.error());
   report.balance = summary->balance;
-  if (offers_read && !has_votes(*summary)) driver->offer_read(*summary);
   const SequenceNumber next = driver->chain().next;
   if (summary->owner && !driver->owned()) {
     ZEF_CO_TRY_ASSIGN(const auto& mine, or_storage(recognise(*summary->owner)));

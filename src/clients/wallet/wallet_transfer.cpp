@@ -275,7 +275,7 @@ Task<PrioritySemaphore::Pass> Wallet::Impl::turn_to_pay(const Uid& from) {
   return turns->enter(false);
 }
 
-Task<Outcome<Completed>> Wallet::transfer(Uid from, std::vector<Payment> payments) {
+Task<Outcome<Completed>> Wallet::transfer(Uid from, std::vector<Payment> payments, LastCheck check) {
   const PrioritySemaphore::Pass turn = co_await impl_->turn_to_pay(from);
   ZEF_CO_TRY_ASSIGN(const auto& pending, or_storage(impl_->file->unfinished(from)));
   ZEF_CO_TRY_ASSIGN(const bool referenced,
@@ -283,7 +283,7 @@ Task<Outcome<Completed>> Wallet::transfer(Uid from, std::vector<Payment> payment
   if (referenced) ZEF_CO_TRY(co_await finish_pending_of(*impl_, from));  // so that an equal payment does not resume it
   ZEF_CO_TRY_ASSIGN(const auto& driver, impl_->signer_of(from));
   driver->tag_transfers(is_copy());
-  co_return co_await driver->transfer(std::move(payments));
+  co_return co_await driver->transfer(std::move(payments), std::move(check));
 }
 
 Task<Outcome<Proof>> Wallet::transfer_unconfirmed(Uid from, std::vector<Payment> payments) {

@@ -207,7 +207,6 @@ TEST_F(References, pay_with_the_next_number_if_a_copy_won_that) {
   abandon_after_one_vote("invoice 7", 300);
   const auto quorum = net.driver();
   const auto copy = net.account(*quorum, 0);
-  copy->share();
   ASSERT_TRUE(net.run(copy->run(Skip{})));  // any other operation would complete the abandoned payment
   const auto done = pay("invoice 7", 300);
   ASSERT_TRUE(done) << done.error().message;

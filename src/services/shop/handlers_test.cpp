@@ -308,7 +308,6 @@ TEST_F(Handlers, a_refund_to_an_account_with_a_new_owner_needs_a_recipient) {
   create_invoice();
   customer_pays(4, 50, "r");
   const auto customer = services_.net.account(*customers_, 4);
-  customer->share();
   ASSERT_TRUE(services_.net.run(customer->run(protocol::Skip{})));
   EXPECT_EQ(refund("a", R"({"amount": 10})").json()["to"], "4");
   ASSERT_TRUE(services_.net.run(customer->run(protocol::ChangeOwner{services_.net.key(6).public_key()})));

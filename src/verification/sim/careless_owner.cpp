@@ -147,7 +147,6 @@ std::unique_ptr<client::AccountDriver> CarelessOwner::restore_wallet() {
   auto driver = std::make_unique<client::AccountDriver>(
       process_.quorum, client::genesis_chain(world_.genesis, rules_, uid_.parts().front()),
       crypto::SigningKey::from_seed(seed_));
-  driver->share();
   return driver;
 }
 

@@ -96,7 +96,7 @@ class HandoverWorld {
     client::AccountDriver& wallet(const Uid& account) {
       auto key = world.key_of(account);
       client::ChainState chain{.account = account, .owner = key.public_key()};
-      wallets.emplace_back(quorum, std::move(chain), std::move(key)).share();
+      wallets.emplace_back(quorum, std::move(chain), std::move(key));
       return wallets.back();
     }
     // As `zef wallet transfer`.

@@ -33,7 +33,6 @@ Spoiler::Spoiler(World world, std::vector<std::size_t> accounts, SimRng rng)
     wallets_
         .emplace_back(process_.quorum, client::genesis_chain(world.clients.genesis, known_, account),
                       crypto::SigningKey::from_seed(world.genesis.account_seeds[account]))
-        .share();
 }
 
 void Spoiler::start() {

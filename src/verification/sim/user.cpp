@@ -36,7 +36,7 @@ class User::Storage final : public client::AccountStorage {
  public:
   Storage(User& user, Process& process) : user_(user), process_(process) {}
 
-  Task<Result<void>> save_order(RequestOrder order) override {
+  Task<Result<void>> save_order(client::SavedOrder order) override {
     const Request& request = order.request;
     const Hash hash = hash_of(user_.rules_.id, request);
     co_await write();
@@ -179,7 +179,6 @@ void User::begin(Process& process, const Uid& uid) {
   };
   auto driver =
       std::make_unique<AccountDriver>(process.quorum, saved.chain, key_of(saved.chain.owner), process.storage.get());
-  if (shared_.contains(uid)) driver->share();
   driver->tag_transfers(shared_.contains(uid) && number_ > 0);  // the first user has the original
   if (saved.pending) {
     const auto* change = std::get_if<ChangeOwner>(&saved.pending->request.operation);

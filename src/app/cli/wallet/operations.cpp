@@ -144,7 +144,7 @@ void add_wallet_approve(Program& program, CLI::App& wallet) {
                   "Order file, which is updated, and any copies of it whose approvals are to be merged in")
       ->required();
   app->add_flag("--yes", flags.yes, "Approve the order without asking for confirmation");
-  app->add_flag("--instead", flags.instead, instead_help);
+  app->add_flag("--instead", instead_help);
   app->add_flag("--burn", flags.burn,
                 "Approve an order that destroys money, by closing an account with a balance or by paying a closed one");
   app->add_flag("--offline", flags.offline,
