@@ -124,6 +124,7 @@ Task<Outcome<Completed>> AccountDriver::run(Operation operation, LastCheck check
 
 Task<Outcome<Completed>> AccountDriver::skip(SequenceNumber number) {
   const Turn turn = co_await take_turn();
+  if (chain_.next < number) ZEF_CO_TRY(co_await adopt_network());
   const bool cancels_own =
       pending_ && !proof_ && !pending_lock() && !std::holds_alternative<Skip>(pending_->request.operation);
   if (!cancels_own)

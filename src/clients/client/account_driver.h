@@ -242,6 +242,7 @@ class AccountDriver {
 
   // account_orders.cpp
   Task<Outcome<void>> check_against_rules(Request request, const std::optional<Proof>& start);
+  Task<Outcome<void>> check_before_fast_order(Request request, LastCheck check);
   [[nodiscard]] bool can_sign() const { return is_member() ? membership_->suffices() : owned(); }
   Task<RoundOrder> sign(Request request, Attempt attempt);
   Task<Outcome<void>> make_pending(SavedOrder order);
@@ -304,6 +305,7 @@ class AccountDriver {
   bool reported_ = false;  // of pending_
   bool sole_signer_ = false;
   bool has_other_signer_ = false;
+  bool has_read_ = false;  // this driver has compared its chain with the validators' state
   bool tagged_ = false;
   bool busy_ = false;
   std::deque<std::weak_ptr<Event>> waiting_;

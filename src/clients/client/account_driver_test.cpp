@@ -289,25 +289,30 @@ TEST_F(Accounts, a_copy_that_was_never_compared_asks_before_it_signs) {
     for (const auto& [index, hashes] : validator->seen_orders()) EXPECT_EQ(hashes.size(), 1U);
 }
 
-TEST_F(Accounts, somebody_elses_unfinished_request_is_not_fought) {
+TEST_F(Accounts, somebody_elses_certified_request_is_executed_first) {
   protocol::testing::Chain chain(net.network, 0);
   ASSERT_TRUE(net.run(quorum->submit(chain.order(pay(bob->uid(), 999)))));  // voted, nobody executes it
   AccountDriver other(*quorum, genesis_chain(net.network.genesis(), net.network.network(), 0), net.key(0));
-  const auto refused = net.run(other.transfer(to(bob->uid(), 1)));
-  ASSERT_FALSE(refused);
-  EXPECT_EQ(refused.error().kind, FailureKind::other_pending);
-  EXPECT_FALSE(other.pending());
+  EXPECT_EQ(net.run(other.transfer(to(bob->uid(), 1))).value().request.sequence_number, SequenceNumber(1));
+  EXPECT_EQ(balance_of(bob->uid()), 1'001'000);
 }
 
-TEST_F(Accounts, an_operation_without_a_quorum_stays_pending_and_is_finished_by_the_next) {
-  net.set_away(0, true);
-  net.set_away(1, true);
+TEST_F(Accounts, an_operation_that_was_not_released_is_never_paid) {
+  for (const std::size_t i : {0, 1}) net.set_away(i, true);
+  EXPECT_EQ(net.run(alice->transfer(to(bob->uid(), 300))).error().kind, FailureKind::unavailable);
+  EXPECT_FALSE(alice->pending());
+  for (const std::size_t i : {0, 1}) net.set_away(i, false);
+  EXPECT_EQ(net.run(alice->transfer(to(bob->uid(), 1))).value().request.sequence_number, SequenceNumber(0));
+  EXPECT_EQ(balance_of(bob->uid()), 1'000'001);
+}
+
+TEST_F(Accounts, a_release_without_a_quorum_stays_pending_and_is_finished_by_the_next) {
+  for (const std::size_t i : {0, 1}) net[i].refuse_releases(true);
   const auto failed = net.run(alice->transfer(to(bob->uid(), 300)));
   ASSERT_FALSE(failed);
   EXPECT_EQ(failed.error().kind, FailureKind::unavailable);
   ASSERT_TRUE(alice->pending());
-  net.set_away(0, false);
-  net.set_away(1, false);
+  for (const std::size_t i : {0, 1}) net[i].refuse_releases(false);
   ASSERT_TRUE(net.run(alice->transfer(to(bob->uid(), 1))));
   EXPECT_EQ(balance_of(bob->uid()), 1'000'301);
   EXPECT_EQ(alice->chain().next, SequenceNumber(2));

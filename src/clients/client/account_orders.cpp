@@ -1,6 +1,7 @@
 // The part of an AccountDriver that takes one order from its checks to its execution (account_driver.h).
 #include <fmt/core.h>
 
+#include "base/concurrent.h"
 #include "base/log.h"
 #include "base/mutant.h"
 #include "client/account_driver.h"
@@ -87,15 +88,27 @@ Task<Outcome<void>> AccountDriver::make_pending(SavedOrder order) {
   co_return Outcome<void>{};
 }
 
+// A fast order cannot be replaced, so its checks come first. A restored file may not know of an earlier fast order, which
+// one read reveals.
+Task<Outcome<void>> AccountDriver::check_before_fast_order(Request request, LastCheck check) {
+  std::optional<Concurrent<Outcome<AccountSummary>>> reading;
+  if (!has_read_) reading.emplace(quorum_.executor(), adopt_network());
+  if (check) ZEF_CO_TRY(co_await check());
+  if (reading) ZEF_CO_TRY(co_await reading->result());
+  if (chain_.head != request.previous || quorum_.network().epoch != request.epoch)
+    co_return failed(FailureKind::out_of_date, fmt::format("account {} has changed; try again", uid().text()));
+  co_return Outcome<void>{};
+}
+
 Task<Outcome<void>> AccountDriver::try_request(Request request, LastCheck check, std::optional<Proof> start) {
   ZEF_CHECK(!pending_);
   ZEF_CO_TRY(co_await check_against_rules(request, start));
   if (storage_) ZEF_CO_TRY(as_outcome(storage_->check_order(request)));
   // E8: validators refuse the first request of a new account if it is of an earlier epoch than the opening.
   const bool is_first = chain_.next == SequenceNumber(0) && uid().parent();
-  if (sole_signer_ && !has_other_signer_ && !is_member() && !is_first) {
-    if (check) ZEF_CO_TRY(co_await check());
-    if (quorum_.network().epoch != request.epoch) co_return failed(FailureKind::out_of_date, "a new epoch has begun");
+  const auto may_be_fast = [&] { return sole_signer_ && !has_other_signer_ && !is_member() && !is_first; };
+  if (may_be_fast()) ZEF_CO_TRY(co_await check_before_fast_order(request, std::exchange(check, nullptr)));
+  if (may_be_fast()) {
     BatchSignature signature = co_await quorum_.sign(*key_, request);
     ZEF_CO_TRY(co_await make_pending(
         RequestOrder{std::move(request), key_->public_key(), std::move(signature), std::move(start)}));
@@ -112,7 +125,8 @@ Task<Outcome<void>> AccountDriver::try_request(Request request, LastCheck check,
 
 Task<Outcome<void>> AccountDriver::certify_pending(bool is_fresh) {
   if (proof_ || lock_) co_return Outcome<void>{};
-  ZEF_CO_TRY_ASSIGN(const auto& other, co_await decide({.request = pending_->request, .start = pending_->proof, .is_fresh = is_fresh}));
+  ZEF_CO_TRY_ASSIGN(const auto& other,
+                    co_await decide({.request = pending_->request, .start = pending_->proof, .is_fresh = is_fresh}));
   ZEF_CHECK(!other && (proof_ || lock_));
   co_return Outcome<void>{};
 }
@@ -229,6 +243,7 @@ Task<Outcome<ExecutionSummary>> AccountDriver::execute_pending(Proof* executed) 
 Task<Outcome<AccountSummary>> AccountDriver::adopt_network(Fresh fresh) {
   ZEF_CO_TRY_ASSIGN(auto& found, co_await quorum_.read_account(chain_.account, fresh));
   if (!pending_ && has_votes(found)) note_other_signer();
+  has_read_ = true;
   ChainState chain = chain_;
   chain.balance = found.proven_balance;
   const bool ahead = found.next > chain.next;

@@ -7,6 +7,7 @@
 #include "base/mutant.h"
 #include "client/instance_driver.h"
 #include "client/rivals.h"
+#include "client/votes.h"
 
 namespace zef::client {
 namespace {
@@ -178,7 +179,12 @@ class Contest {
                        "release and run 'zef store upgrade'",
                        std::move(why.refusal));
     if (is(std::in_place_type<WrongEpoch>) && epoch_ > first_epoch && !std::exchange(has_migrated_, true)) {
-      ZEF_CO_TRY(co_await quorum_.migrate_to_newest(account_));
+      ZEF_CO_TRY_ASSIGN(const std::size_t migrated, co_await quorum_.migrate_to_newest(account_));
+      if (migrated == 0)
+        co_return failed(
+            FailureKind::unavailable,
+            fmt::format("too few validators respond to move account {} into the network's newest epoch: try again",
+                        account_.text()));
       rivals_.repeat();
       co_return Outcome<void>{};
     }
@@ -209,19 +215,15 @@ class Contest {
   Task<bool> may_pass(Failure why) {
     const auto* funds = why.refusal ? std::get_if<InsufficientFunds>(&*why.refusal) : nullptr;
     if (funds == nullptr) co_return why.kind == FailureKind::unavailable && !why.refusal;
-    const auto found = co_await quorum_.read_account(account_, Fresh::credits);
+    const auto found = co_await quorum_.query_account(account_);
     co_return found && found->proven_balance >= funds->needed;
   }
 
   [[nodiscard]] Failure failure_of(Step step) const {
     const std::string account = account_.text();
     if (step == Step::fail_split)
-      return {
-          FailureKind::other_pending,
-          fmt::format("account {} is stuck: validators have voted for different fast orders for its operation {}, so "
-                      "that none can get a quorum. See docs/operate/runbooks/stuck-account.md",
-                      account, rivals_.order()->request.sequence_number.value()),
-          std::nullopt};
+      return {FailureKind::other_pending, why_split(quorum_.network(), rivals_.split(), *rivals_.order()),
+              std::nullopt};
     if (step == Step::fail_contended) {
       Contended contended{.round = Round(std::max(rivals_.next_round().value(), 1U) - 1), .lock = {}, .orders = {}};
       if (const Situation known = situation(); known.lock && !known.is_quorum_free) contended.lock = *rivals_.lock();

@@ -75,25 +75,22 @@ TEST_F(ClientEpochs, a_payment_does_not_wait_for_a_validator_that_was_replaced) 
   EXPECT_EQ(driver->network().epoch, Epoch(1));
 }
 
-TEST_F(ClientEpochs, nothing_is_signed_until_a_quorum_has_confirmed_the_epoch) {
+TEST_F(ClientEpochs, a_copys_position_is_not_adopted_until_a_quorum_has_confirmed_the_epoch) {
   const TestValidator::Interceptor hide_epochs = [](const Query& query) -> std::optional<Answer> {
     if (!std::holds_alternative<AskEpochs>(query)) return std::nullopt;
     return Refused{Unavailable{}};
   };
   const auto copy = net.account(*driver, 0);
-  for (const bool copy_has_paid : {false, true}) {
-    SCOPED_TRACE(copy_has_paid);
-    if (copy_has_paid) pay(*copy, 6);
-    const SequenceNumber known = alice->chain().next;
-    for (const std::size_t i : {0, 1}) net[i].intercept(hide_epochs);
-    const auto paid = net.run(alice->transfer(to(net.network.uid(1), 5)));
-    ASSERT_FALSE(paid);
-    EXPECT_EQ(paid.error().kind, FailureKind::unavailable);
-    EXPECT_FALSE(alice->pending());
-    EXPECT_EQ(alice->chain().next, known) << "a driver that is made from this state asks again";
-    for (const std::size_t i : {0, 1}) net[i].intercept(nullptr);
-    pay(*alice);
-  }
+  pay(*alice);
+  pay(*copy, 6);
+  for (const std::size_t i : {0, 1}) net[i].intercept(hide_epochs);
+  const auto paid = net.run(alice->transfer(to(net.network.uid(1), 5)));
+  ASSERT_FALSE(paid);
+  EXPECT_EQ(paid.error().kind, FailureKind::unavailable);
+  EXPECT_FALSE(alice->pending());
+  EXPECT_EQ(alice->chain().next, SequenceNumber(1)) << "a driver that is made from this state asks again";
+  for (const std::size_t i : {0, 1}) net[i].intercept(nullptr);
+  pay(*alice);
   EXPECT_EQ(alice->chain().next, SequenceNumber(3));
 }
 
@@ -127,14 +124,14 @@ TEST(ClientStandings, a_member_that_claims_more_and_withholds_the_history_stops_
 }
 
 TEST_F(ClientEpochs, an_order_of_before_is_finished_by_the_next_committee) {
-  for (const std::size_t away : {2, 3}) net.set_away(away, true);
+  for (const std::size_t i : {2, 3}) net[i].refuse_releases(true);
   DriverOptions hasty;
   hasty.operation_time_max = std::chrono::seconds(1);
   const auto short_lived = net.driver(hasty);
   const auto before = net.account(*short_lived, 0);
   EXPECT_FALSE(net.run(before->transfer(to(net.network.uid(1), 7))).has_value());
   ASSERT_TRUE(before->pending().has_value());
-  for (const std::size_t away : {2, 3}) net.set_away(away, false);
+  for (const std::size_t i : {2, 3}) net[i].refuse_releases(false);
   announce(net.change({3}), 0);
   alice->restore(*before->pending(), std::nullopt, std::nullopt);
   const auto finished = net.run(alice->finish_pending());
@@ -157,7 +154,7 @@ TEST_F(ClientEpochs, several_epochs_pass_while_an_account_sleeps) {
   EXPECT_EQ(driver->network().epoch, Epoch(3));
 }
 
-// ---- copies of a key that asked some validators each, and not in turn (client/copies.cpp)
+// ---- copies of a key that asked some validators each, with fast orders
 
 struct ClientSplitVotes : ClientEpochs {
   ClientSplitVotes() = default;
@@ -181,15 +178,15 @@ struct ClientSplitVotes : ClientEpochs {
   }
 };
 
-TEST_F(ClientSplitVotes, end_in_the_next_epoch_with_any_one_when_none_was_certified) {
+TEST_F(ClientSplitVotes, end_in_the_next_epoch_when_none_was_certified) {
   vote(10, {0});
   vote(20, {1});
   vote(30, {2});
   expect_refused(FailureKind::other_pending, "can pay again in the network's next epoch");
   announce(net.change({}, FeeSchedule{.base = 2}), 0);
   pay(*alice);
-  EXPECT_EQ(next(0), SequenceNumber(2));
-  EXPECT_TRUE((std::set<Balance>{15, 25, 35}.contains(received())));
+  EXPECT_EQ(next(0), SequenceNumber(1));
+  EXPECT_EQ(received(), 5) << "the orders of the split have lapsed";
 }
 
 TEST_F(ClientSplitVotes, end_in_the_next_epoch_with_the_one_that_may_be_certified) {
@@ -331,13 +328,13 @@ TEST_F(ClientSweeps, move_accounts_with_split_votes_also_when_nobody_can_tell_mo
 TEST_F(ClientSweeps, end_swaps_that_nobody_decides_and_free_their_accounts) {
   propose();
   ASSERT_TRUE(lock(*alice));
-  for (const std::size_t away : {2, 3}) net.set_away(away, true);
+  for (const std::size_t i : {2, 3}) net[i].refuse_releases(true);
   DriverOptions hasty;
   hasty.operation_time_max = std::chrono::seconds(1);
   const auto short_lived = net.driver(hasty);
   const auto half = net.account(*short_lived, 1);
   EXPECT_FALSE(lock(*half)) << "two of four have voted for it";
-  for (const std::size_t away : {2, 3}) net.set_away(away, false);
+  for (const std::size_t i : {2, 3}) net[i].refuse_releases(false);
 
   announce(net.change({3}), 0);
   const SweepReport without = sweep();
@@ -532,15 +529,10 @@ TEST_F(ClientNarrowing, frees_the_account_of_a_wallet) {
   EXPECT_EQ(next(0), SequenceNumber(1));
 }
 
-TEST_F(ClientNarrowing, frees_the_account_of_a_program_that_signs_without_looking) {
-  pay(*alice);
-  EXPECT_EQ(next(0), SequenceNumber(1));
-}
-
 TEST_F(ClientNarrowing, is_done_by_a_sweep_for_owners_who_are_away) {
   const SweepReport report = sweep();
   EXPECT_TRUE(report.stuck.empty() && report.unfinished.empty());
-  EXPECT_EQ(report.finished, 1U);
+  EXPECT_EQ(next(0), SequenceNumber(0)) << "neither order can have a certificate";
   for (const std::size_t i : {0, 1, 2, 3}) EXPECT_FALSE(net[i].account(alice->uid())->pending);
 }
 

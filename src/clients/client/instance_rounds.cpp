@@ -321,7 +321,8 @@ Task<Duration> InstanceDriver::Impl::end_round(std::shared_ptr<Drive> drive, Rou
   asking->closed = true;
   absorb(drive->view, *asking);
   if (asking->vote_weight < quorum_weight())
-    co_return std::clamp(asking->retry_after > Duration::zero() ? asking->retry_after : others_time, pause_min, pause_max);
+    co_return std::clamp(asking->retry_after > Duration::zero() ? asking->retry_after : others_time, pause_min,
+                         pause_max);
   co_await spread_timeout(drive, certificate_of(*asking));
   co_return Duration::zero();
 }

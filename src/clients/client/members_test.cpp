@@ -44,7 +44,8 @@ struct Members : ::testing::Test {
   // The same for an attempt, whose round is above all earlier ones.
   [[nodiscard]] ApprovedAttempt attempt(const Request& request) {
     DraftOrder file{.request = request, .group = group, .attempt = DraftRound{Round(++round), {{round}}}};
-    for (const std::uint64_t member : {0, 1}) file.add(std::array{approval_of(file, test_key(member), net.network.id())});
+    for (const std::uint64_t member : {0, 1})
+      file.add(std::array{approval_of(file, test_key(member), net.network.id())});
     return std::get<ApprovedAttempt>(signed_order(file, net.network.id()).value());
   }
   std::uint8_t round = 0;
@@ -140,7 +141,8 @@ TEST_F(Members, get_no_pending_order_that_does_not_fit_the_account) {
   const AccountSummary found = net.run(quorum->query_account(shared)).value();
   const AskPending query = *ask_pending(net.network.id(), group, {shared, found.next}, test_key(2));
   const auto holders = [&](const AccountSummary& at) {
-    return std::ranges::count_if(net.run(quorum->commitments(query, at)), [](const auto& it) { return !it.orders.empty(); });
+    return std::ranges::count_if(net.run(quorum->commitments(query, at)),
+                                 [](const auto& it) { return !it.orders.empty(); });
   };
   EXPECT_EQ(holders(found), 2);
   AccountSummary other_head = found;

@@ -9,8 +9,8 @@
 #include "crypto/batch_signer.h"
 #include "files/files.h"
 #include "protocol/request_rules.h"
-#include "protocol/verification.h"
 #include "protocol/signing.h"
+#include "protocol/verification.h"
 
 namespace zef::client {
 namespace {
@@ -149,7 +149,8 @@ MemberApproval approval_of(const DraftOrder& order, const crypto::SigningKey& ke
 Outcome<ApprovedOrder> signed_order(const DraftOrder& order, const NetworkId& network) {
   RequestOrder complete{order.request, order.owner(), {}, {}};
   if (order.is_shared() && order.attempt) {
-    auto approved = group_order(network, order.request, attempt_of(order, network), order.group, order.approvals, order.start);
+    auto approved =
+        group_order(network, order.request, attempt_of(order, network), order.group, order.approvals, order.start);
     if (!approved) return failed(FailureKind::invalid, approved.error());
     complete = std::move(approved->order);
   } else if (order.is_shared()) {

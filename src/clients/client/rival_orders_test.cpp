@@ -193,12 +193,20 @@ TEST_F(RivalOrders, a_sole_signer_continues_with_attempts_if_its_fast_order_is_r
   EXPECT_EQ(received(), 5);
 }
 
+TEST_F(RivalOrders, a_restored_sole_signer_signs_no_fast_order_beside_its_earlier_one) {
+  for (const std::size_t i : {0, 1}) vote(i, transfer(100));
+  wallet->set_sole_signer(true);
+  ASSERT_TRUE(pay(5));
+  EXPECT_EQ(received(), 105);
+}
+
 TEST_F(RivalOrders, nothing_is_released_until_a_quorum_has_the_funds) {
   credit_late();
   EXPECT_EQ(pay(1'200'000).error().kind, FailureKind::insufficient_funds);
   EXPECT_FALSE(wallet->pending());
   net.executor.after(std::chrono::seconds(20), [this] { net[0].hold_effects(false); });
-  EXPECT_TRUE(pay(1'200'000));
+  const auto paid = pay(1'200'000);
+  EXPECT_TRUE(paid) << paid.error().message;
 }
 
 TEST_F(RivalOrders, a_slow_validator_outvotes_one_that_denies_the_funds) {

@@ -47,7 +47,8 @@ void Rivals::add_lock(Release lock) {
   if (is_own(lock.request()) && (!own_release_ || lock.rank() > own_release_->rank())) own_release_ = lock;
   if (lock_ && lock.rank() <= lock_->rank()) return;
   lock_ = std::move(lock);
-  lock_was_sent_ = is_split_ = false;
+  lock_was_sent_ = false;
+  split_.clear();
 }
 
 void Rivals::add(const Committee& committee, std::vector<Commitment> reports, WallTime now) {
@@ -70,7 +71,8 @@ void Rivals::choose_order(const Committee& committee, const std::vector<Commitme
       least = against;
       order_ = order;
     }
-  is_split_ = !lock_ && least && committee.total_weight() - *least < committee.quorum();
+  const bool is_split = !lock_ && least && committee.total_weight() - *least < committee.quorum();
+  split_ = is_split ? reports : std::vector<Commitment>();
 }
 
 void Rivals::repeat() {
@@ -81,7 +83,8 @@ void Rivals::repeat() {
 void Rivals::start_epoch() {
   repeat();
   round_.reset();
-  is_quorum_free_ = is_split_ = false;
+  is_quorum_free_ = false;
+  split_.clear();
 }
 
 void Rivals::drop_order() {
@@ -107,7 +110,7 @@ void Rivals::describe(Epoch epoch, Situation& situation) const {
   }
   if (order_) situation.order = {is_own(order_->request), avoids_order_ || contains(sent_, order_->request)};
   situation.is_quorum_free = is_quorum_free_;
-  situation.is_split = is_split_;
+  situation.is_split = !split_.empty();
 }
 
 }  // namespace zef::client

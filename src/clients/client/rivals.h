@@ -30,6 +30,7 @@ class Rivals {
 
   [[nodiscard]] const std::optional<Release>& lock() const { return lock_; }
   [[nodiscard]] const std::optional<RequestOrder>& order() const { return order_; }
+  [[nodiscard]] const std::vector<Commitment>& split() const { return split_; }  // the reports, if they show one
   [[nodiscard]] bool is_own(const Request& request) const { return own_ == request; }
   // Whether another signer has made this request certifiable, so that the wallet can only help with it.
   [[nodiscard]] bool is_anothers(const Request& request) const;
@@ -52,7 +53,7 @@ class Rivals {
   std::vector<Request> dropped_;  // by drop_order()
   bool avoids_order_ = false;
   bool is_quorum_free_ = false;
-  bool is_split_ = false;
+  std::vector<Commitment> split_;
 };
 
 }  // namespace zef::client

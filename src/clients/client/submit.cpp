@@ -170,6 +170,8 @@ Task<void> QuorumDriver::Impl::ask_again_for_vote(std::shared_ptr<Submission> su
       if (is_transient(refusal) && !is_permanent(refusal)) {
         submission->verdict.add_silent(describe(refusal));
         delay = std::max(delay, asked_delay(refusal));
+        // While validators start, one query with retries is enough.
+        if (first_refresh && !first_refresh->is_set()) co_await first_refresh->wait_for(until(submission->deadline));
       } else if (helps < vote_helps_max &&
                  co_await help_to_vote(submission, validator, refusal, helps == 0, submission->deadline)) {
         if (++helps == 1) delay = Duration::zero();  // afterwards with growing delays: effects need time to travel

@@ -10,9 +10,7 @@ namespace {
 using namespace testing;
 
 struct Tags : ::testing::Test {
-  Tags() {
-    copy->tag_transfers(true);
-  }
+  Tags() { copy->tag_transfers(true); }
   [[nodiscard]] Balance received() { return net.run(first->query_account(bob))->balance - 1'000'000; }
 
   LocalNetwork net;
@@ -40,10 +38,10 @@ TEST_F(Tags, keep_equal_payments_at_one_moment_apart) {
 }
 
 TEST_F(Tags, do_not_make_a_repeated_unfinished_transfer_pay_twice) {
-  for (const std::size_t i : {2, 3}) net[i].set_fault(Fault::busy);
+  for (const std::size_t i : {2, 3}) net[i].refuse_releases(true);
   ASSERT_FALSE(net.run(copy->transfer(to(bob, 100))));
   const Request signed_first = copy->pending().value().request;
-  for (const std::size_t i : {2, 3}) net[i].set_fault(Fault::none);
+  for (const std::size_t i : {2, 3}) net[i].refuse_releases(false);
   EXPECT_EQ(net.run(copy->transfer(to(bob, 100))).value().request, signed_first);
   EXPECT_EQ(received(), 100);
 }

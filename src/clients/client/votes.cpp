@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "client/groups.h"
+#include "client/old_bound.h"
 
 namespace zef::client {
 namespace {
@@ -17,7 +18,25 @@ std::string what_frees(const Votes& votes) {
   return "only a wallet that has the certificate of one of them can free the account";
 }
 
+std::string split_text(const Votes& votes, const Uid& account, SequenceNumber at, bool is_shared) {
+  return fmt::format(
+      "account {} is stuck: {} several requests for its operation {}, and validators have voted for each, so that none "
+      "can get a quorum; {}",
+      account.text(), is_shared ? "its members have approved" : "copies of its key have signed", at.value(),
+      what_frees(votes));
+}
+
 }  // namespace
+
+Votes::Votes(const Network& network, const std::vector<Commitment>& reports) : committee(network.committee) {
+  free = silent = committee.total_weight();
+  for (const Commitment& report : reports) {
+    silent -= report.weight;
+    if (report.orders.empty()) continue;
+    free -= report.weight;
+    by_request[hash_of(network.id, report.orders.front().request)] += report.weight;
+  }
+}
 
 Votes::Votes(const Committee& committee_in, const AccountSummary& found) : committee(committee_in) {
   free = silent = committee.total_weight();
@@ -46,11 +65,17 @@ std::ptrdiff_t Votes::binding() const {
 std::optional<std::string> why_frozen(const Committee& committee, const AccountSummary& found, bool is_shared) {
   const Votes votes(committee, found);
   if (!votes.are_lost()) return std::nullopt;
-  return fmt::format(
-      "account {} is stuck: {} several requests for its operation {}, and validators have voted for each, so that none "
-      "can get a quorum; {}",
-      found.account.text(), is_shared ? "its members have approved" : "copies of its key have signed",
-      found.next.value(), what_frees(votes));
+  return split_text(votes, found.account, found.next, is_shared);
+}
+
+std::string why_split(const Network& network, const std::vector<Commitment>& reports, const RequestOrder& order) {
+  Weight bound_twice = 0;
+  for (const Commitment& report : reports) bound_twice += report.orders.size() > 1 ? report.weight : 0;
+  const Request& request = order.request;
+  const bool is_shared = order.approved.has_value();
+  return bound_twice > network.committee.faulty_max()
+             ? pair_bound_text(request.account, request.sequence_number, is_shared)
+             : split_text(Votes(network, reports), request.account, request.sequence_number, is_shared);
 }
 
 }  // namespace zef::client

@@ -3,6 +3,7 @@
 
 #include <map>
 
+#include "client/commitments.h"
 #include "client/quorum_driver.h"
 #include "client/verdict.h"
 
@@ -10,6 +11,7 @@ namespace zef::client {
 
 struct Votes {
   Votes(const Committee& committee, const AccountSummary& found);
+  Votes(const Network& network, const std::vector<Commitment>& reports);  // counts the fast votes
 
   [[nodiscard]] bool are_split() const { return by_request.size() > 1 && !goes_on; }
   // None of them can get a quorum any more, nor can another one. Only fast votes split so: once more than f weight has a
@@ -24,5 +26,9 @@ struct Votes {
   Weight silent = 0;
   bool goes_on = false;
 };
+
+// Explains a split of fast votes for the number of `order`, and what ends it.
+[[nodiscard]] std::string why_split(const Network& network, const std::vector<Commitment>& reports,
+                                    const RequestOrder& order);
 
 }  // namespace zef::client

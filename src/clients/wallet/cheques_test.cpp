@@ -59,20 +59,6 @@ class ChequeTest : public PayerAndNewcomer {
       for (const auto& [position, requests] : validator->seen_orders()) count += requests.size();
     return count;
   }
-  // Whether validators were sent both the claim and the refund of a cheque of account `a`.
-  [[nodiscard]] bool sent_both(const Uid& cheque) {
-    std::set<Hash> requests;
-    for (const auto& validator : net.validators)
-      if (const auto seen = validator->seen_orders().find({cheque, SequenceNumber(0)});
-          seen != validator->seen_orders().end())
-        requests.insert(seen->second.begin(), seen->second.end());
-    Transfer probe;  // by which a driver asks for another copy's request
-    probe.payments.push_back({Burn{}, Amount(0), {}});
-    const auto opening = net.run(observer->fetch_proof(a, SequenceNumber(cheque.parts().back()))).value();
-    const Hash head = hash_of(net.network.id(), *vouched_request(opening, SequenceNumber(cheque.parts().back())));
-    requests.erase(hash_of(net.network.id(), Request{first_epoch, cheque, SequenceNumber(0), head, probe}));
-    return requests.size() == 2;
-  }
   void change_epoch(const FeeSchedule& fees) {
     ShowEpochs shown;
     shown.decisions.push_back(net.change({3}, fees));
@@ -443,6 +429,13 @@ TEST_F(ChequeTest, exactly_one_of_a_claim_and_a_cancellation_wins) {
   for (const auto& validator : net.validators) validator->set_delays([&] { return up_to(2000); });
   int claims = 0;
   int contested = 0;
+  std::map<Uid, std::set<Hash>> attempted;
+  for (const auto& validator : net.validators)
+    validator->intercept([&](const Query& query) -> std::optional<Answer> {
+      if (const auto* it = std::get_if<SubmitAttempt>(&query))
+        attempted[it->order.order.request.account].insert(it->order.attempt.request);
+      return std::nullopt;
+    });
   for (int race = 0; race < races; ++race) {
     SCOPED_TRACE(race);
     const ChequeLink link = write(alice, a);
@@ -465,8 +458,9 @@ TEST_F(ChequeTest, exactly_one_of_a_claim_and_a_cancellation_wins) {
     ASSERT_EQ(balance(link.cheque), claimed ? 5000 : 0);
     ASSERT_EQ(balance(a), before + (claimed ? 0 : cancel.result()->amount.value()));
     claims += claimed ? 1 : 0;
-    contested += sent_both(link.cheque) ? 1 : 0;
+    contested += attempted[link.cheque].size() == 2 ? 1 : 0;
   }
+  for (const auto& validator : net.validators) validator->intercept(nullptr);
   std::cout << races << " races: " << claims << " claimed, " << races - claims
             << " cancelled; both orders were sent in " << contested << "\n";
   EXPECT_GT(claims, 0);

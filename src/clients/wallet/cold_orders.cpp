@@ -68,8 +68,12 @@ Task<Outcome<std::vector<DraftOrder>>> SharedAccounts::propose_unsigned(Uid acco
     if (const auto allowed = impl_.file->check_limits(request); !allowed)
       co_return std::unexpected(as_failure(allowed.error()));
     chain = chain_after(quorum.network(), chain, request);
-    orders.push_back({std::move(request), signers, {}, std::nullopt, std::move(step.new_group),
- draft_round(impl_.executor.wall_now(), quorum.rng())});
+    orders.push_back({std::move(request),
+                      signers,
+                      {},
+                      std::nullopt,
+                      std::move(step.new_group),
+                      draft_round(impl_.executor.wall_now(), quorum.rng())});
   }
   ZEF_CO_TRY(co_await check_reference(orders.front().request, options.reference));
   for (const DraftOrder& order : orders) ZEF_CO_TRY(or_storage(impl_.file->save_approval(order.request)));

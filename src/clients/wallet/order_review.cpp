@@ -216,7 +216,8 @@ Outcome<void> SharedAccounts::review_record(const DraftOrder& order, OrderReview
   const auto competes = [&](const Request& other) { return other.previous == request.previous && other != request; };
   if (const auto rival = std::ranges::find_if(approved, competes); rival != approved.end()) review.rival = *rival;
   if (!order.attempt && !order.is_complete() && !order.approvals.empty())
-    review.warnings.emplace_back("an earlier release wrote this file, so the members who have approved it must do so again");
+    review.warnings.emplace_back(
+        "an earlier release wrote this file, so the members who have approved it must do so again");
   return {};
 }
 

@@ -130,7 +130,6 @@ Task<Outcome<void>> PayoutRun::pay(PayoutPlan& plan, std::function<void(std::siz
     const std::size_t end =
         checked >= done + 2 * batch_payouts_max ? checked : std::min(unpaid.size(), checked + batch_payouts_max);
     Concurrent recipients(quorum_.executor(), refused_recipients(unpaid.subspan(checked, end - checked)));
-    const Concurrent payer(quorum_.executor(), wallet_.read_ahead(from_));
     const Payouts::Step step = co_await payouts_.pay_some(unpaid.subspan(done, checked - done));
     ZEF_CO_TRY(step.outcome);
     const bool is_new = !step.outcome->acknowledged.empty();

@@ -36,11 +36,12 @@ class RoundTrips : public PayerAndNewcomer {
   }
   Task<Outcome<Completed>> pay(std::string reference = "") {
     Concurrent recipient(net.executor, check_recipient(alice.quorum(), b, false));
-    if (reference.empty()) ZEF_CO_TRY(co_await alice->read_ahead(a));
-    if (!reference.empty()) ZEF_CO_TRY(co_await alice->recall_reference(a, reference));
-    ZEF_CO_TRY(co_await recipient.result());
-    auto done =
-        co_await (reference.empty() ? alice->transfer(a, to(b, 500)) : alice->transfer_once(a, to(b, 500), reference));
+    if (!reference.empty()) {
+      ZEF_CO_TRY(co_await alice->recall_reference(a, reference));
+      ZEF_CO_TRY(co_await recipient.result());
+    }
+    auto done = co_await (reference.empty() ? alice->transfer(a, to(b, 500), [&] { return recipient.result(); })
+                                            : alice->transfer_once(a, to(b, 500), reference));
     static_cast<void>(co_await alice.quorum().finish_background(std::chrono::seconds(1), Stragglers::optional));
     co_return done;
   }
@@ -67,42 +68,47 @@ class RoundTrips : public PayerAndNewcomer {
 };
 
 TEST_F(RoundTrips, of_a_payment) {
-  EXPECT_EQ(trips(pay()), 4);
+  EXPECT_EQ(trips(pay()), 3);
   EXPECT_EQ(trips(pay("invoice 7")), 4);
+  alice.restart();
   alice->act_as_sole_signer();
   EXPECT_EQ(trips(pay()), 3);
 }
 
-TEST_F(RoundTrips, until_the_certificate_after_a_quote) {
-  for (const double expected : {2, 1}) {
-    ASSERT_TRUE(net.run(alice->read_ahead(a)));
-    net.executor.advance(std::chrono::seconds(9));
-    EXPECT_EQ(trips(alice->transfer_unconfirmed(a, to(b, 500))), expected);
-    ASSERT_TRUE(net.run(alice->finish_pending()));
-    alice->act_as_sole_signer();
-  }
-  ASSERT_TRUE(net.run(alice->read_ahead(a)));
-  net.executor.advance(std::chrono::seconds(11));
-  EXPECT_EQ(trips(alice->transfer_unconfirmed(a, to(b, 500))), 2);
+TEST_F(RoundTrips, until_the_certificate) {
+  const auto until_final = [this] {
+    const double count = trips(alice->transfer_unconfirmed(a, to(b, 500)));
+    EXPECT_TRUE(net.run(alice->finish_pending()));
+    return count;
+  };
+  EXPECT_EQ(until_final(), 2);
+  alice.restart();
+  alice->act_as_sole_signer();
+  EXPECT_EQ(until_final(), 2) << "a sole signer reads its account once";
+  EXPECT_EQ(until_final(), 1);
 }
 
 TEST_F(RoundTrips, of_a_sole_signer_that_has_seen_another_signer) {
   Person copy(alice, directory / "copy");
-  copy->act_as_sole_signer();
-  EXPECT_EQ(trips(copy->transfer(a, to(b, 500))), 4);
-  ASSERT_TRUE(net.run(alice->sync(a)));
-  alice.restart();
+  ASSERT_TRUE(net.run(copy->transfer(a, to(b, 500))));
   alice->act_as_sole_signer();
-  EXPECT_EQ(trips(pay()), 4);
+  ASSERT_TRUE(net.run(alice->transfer(a, to(b, 500))));
+  EXPECT_EQ(trips(alice->transfer_unconfirmed(a, to(b, 500))), 2);
+}
+
+TEST_F(RoundTrips, until_the_certificate_with_a_silent_validator) {
+  net[3].set_fault(Fault::silent);
+  for (int payment = 0; payment < 4; ++payment) {
+    if (payment < 2) alice.restart();
+    EXPECT_EQ(trips(alice->transfer_unconfirmed(a, to(b, 500))), 2);
+    ASSERT_TRUE(net.run(alice->finish_pending()));
+  }
 }
 
 TEST_F(RoundTrips, of_a_payment_with_a_silent_validator) {
   net[3].set_fault(Fault::silent);
-  for (int first_in_claim = 0; first_in_claim < 4; ++first_in_claim) {
-    alice.restart();
-    EXPECT_LE(trips(pay()), 6.5);
-  }
-  for (int first_in_claim = 0; first_in_claim < 4; ++first_in_claim) EXPECT_LE(trips(pay()), 5);
+  EXPECT_LE(trips(pay()), 5.5);
+  EXPECT_LE(trips(pay()), 3);
 }
 
 TEST_F(RoundTrips, of_batches) {
@@ -123,22 +129,22 @@ TEST_F(RoundTrips, of_reading_and_opening) {
   EXPECT_EQ(trips(alice->sync(a)), 2);
   EXPECT_EQ(trips(alice->discover()), 3);
   alice.restart();
-  EXPECT_EQ(trips(alice->open_account(a, Amount(5000))), 4);
+  EXPECT_EQ(trips(alice->open_account(a, Amount(5000))), 3);
 }
 
 TEST_F(RoundTrips, of_a_cheque) {
   Cheques writer(alice.wallet()), claimer(bob.wallet());
   auto written = timed(writer.write(a, Amount(5000)));
   EXPECT_EQ(counted, 5);
-  EXPECT_EQ(trips(claimer.claim(std::move(written->link))), 10);
+  EXPECT_EQ(trips(claimer.claim(std::move(written->link))), 7);
 }
 
 TEST_F(RoundTrips, of_a_swap) {
   const Uid swap = timed(alice->propose_swap(a, {a, b})).value();
-  EXPECT_EQ(counted, 5);
+  EXPECT_EQ(counted, 4);
   ASSERT_TRUE(net.run(alice->accept(swap, a)));
   alice.restart();
-  EXPECT_EQ(trips(alice->accept(swap, b)), 9);
+  EXPECT_EQ(trips(alice->accept(swap, b)), 8);
   alice.restart();
   EXPECT_EQ(trips(alice->drive(swap, DesiredDecision::confirm, std::chrono::seconds(30))), 11);
 }
@@ -152,7 +158,7 @@ TEST_F(RoundTrips, of_an_approval) {
   DraftOrder order = net.run(proposer.propose(a, {{protocol::testing::pay(b, 500)}})).value().front();
   EXPECT_EQ(trips(approver.review(order)), 2);
   EXPECT_EQ(trips(approver.approve(order)), 2);
-  EXPECT_EQ(trips(approver.submit(order)), 4);
+  EXPECT_EQ(trips(approver.submit(order)), 5);
 }
 
 TEST_F(RoundTrips, of_a_rekey) {
@@ -163,7 +169,7 @@ TEST_F(RoundTrips, of_a_rekey) {
 TEST_F(RoundTrips, of_a_rekey_with_a_silent_validator) {
   net[3].set_fault(Fault::silent);
   const int saved = begin_rekey();
-  EXPECT_EQ(trips(alice->finish_rekey(std::chrono::seconds(30))), 21.5 - saved);
+  EXPECT_EQ(trips(alice->finish_rekey(std::chrono::seconds(30))), 20.5 - saved);
 }
 
 }  // namespace

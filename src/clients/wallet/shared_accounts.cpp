@@ -101,16 +101,7 @@ Task<Outcome<Step>> SharedAccounts::plan_skip(Uid account) {
   ZEF_CO_TRY_ASSIGN(const auto& found, co_await impl_.quorum->query_account(account));
   if (!view.pending || view.locked_into)
     co_return Step{.operation = Skip{}, .number = std::max(found.next, view.chain.next)};
-  const SequenceNumber number = view.pending->sequence_number;
-  const Hash signed_here = hash_of(impl_.network.id, *view.pending);
-  const auto has_voted = [&](const auto& answer) { return answer.second.pending == signed_here; };
-  if (found.next == number && std::ranges::none_of(found.answers, has_voted))
-    co_return failed(FailureKind::other_pending,
-                     fmt::format("nothing was cancelled or sent: this wallet has signed operation {} of account {}, "
-                                 "and never signs a second one. To cancel it, run 'zef wallet skip' in another wallet "
-                                 "of the account; 'zef wallet sync' here completes it",
-                                 number.value(), account.text()));
-  co_return Step{.operation = Skip{}, .number = number};
+  co_return Step{.operation = Skip{}, .number = view.pending->sequence_number};
 }
 
 Task<Outcome<Completed>> SharedAccounts::run(Uid account, Step step) {
@@ -197,8 +188,12 @@ Task<Outcome<std::vector<DraftOrder>>> SharedAccounts::propose(Uid account, std:
     ZEF_CO_TRY_SET(request, as_approved_before(*impl_.file, request, options.reference.empty()));
     if (const auto allowed = impl_.file->check_limits(request); !allowed)
       co_return std::unexpected(as_failure(allowed.error()));
-    orders.push_back({request, member.group, {}, orders.empty() ? start : std::nullopt, std::move(step.new_group),
- draft_round(impl_.executor.wall_now(), impl_.quorum->rng())});
+    orders.push_back({request,
+                      member.group,
+                      {},
+                      orders.empty() ? start : std::nullopt,
+                      std::move(step.new_group),
+                      draft_round(impl_.executor.wall_now(), impl_.quorum->rng())});
   }
   for (DraftOrder& order : orders) ZEF_CO_TRY(sign(order));
   co_return orders;

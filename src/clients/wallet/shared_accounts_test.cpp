@@ -55,9 +55,9 @@ TEST_F(SharedWallets, never_take_an_order_with_a_reference_for_an_equal_one_with
   SharedAccounts accounts(alice.wallet());
   DraftOrder order = net.run(accounts.propose(shared, pay(5), {.reference = "rent"})).value().front();
   EXPECT_TRUE(accounts.unfinished(shared).value()->may_have_reference);
-  EXPECT_EQ(propose(alice, pay(5)).error().kind, FailureKind::other_pending);
+  EXPECT_NE(propose(alice, pay(5)).value().front().request, order.request);
   ASSERT_TRUE(net.run(SharedAccounts(bob.wallet()).approve(order)));
-  EXPECT_EQ(propose(bob, pay(5)).error().kind, FailureKind::other_pending) << "the file does not show its reference";
+  EXPECT_NE(propose(bob, pay(5)).value().front().request, order.request) << "the file does not show its reference";
 }
 
 TEST_F(SharedWallets, repeat_an_order_without_a_reference_that_another_member_proposed) {
@@ -81,8 +81,8 @@ TEST_F(SharedWallets, remember_an_approval_after_a_crash) {
   const DraftOrder order = propose(alice, pay(5)).value().front();
   alice.restart();
   EXPECT_EQ(alice->account(shared)->approved, order.request);
-  EXPECT_EQ(propose(alice, pay(6)).error().kind, FailureKind::other_pending);
-  EXPECT_EQ(propose(alice, pay(5)).value().front(), order);
+  EXPECT_EQ(propose(alice, pay(6)).value().front().request.sequence_number, order.request.sequence_number);
+  EXPECT_EQ(propose(alice, pay(5)).value().front().request, order.request);
   complete(bob, order);
   EXPECT_TRUE(propose(alice, pay(6)));
 }

@@ -21,16 +21,13 @@ class SpendingRules : public ::testing::Test {
     ASSERT_TRUE(net.run(alice->transfer(own, to(other, all.value() - static_cast<std::uint64_t>(left)))));
   }
 
-  // Restarts as soon as the order of a closing is saved. Then 70,000 units arrive.
+  // Restarts with the saved release of a closing, which no validator has. Then 70,000 units arrive.
   void interrupt_closing() {
     ASSERT_TRUE(net.run(alice->transfer(own, {net.run(spending.before_closing(other))->payment.value()})));
-    for (const auto& validator : net.validators) validator->set_delays([] { return std::chrono::microseconds(400); });
-    {
-      TaskScope scope;
-      const Running closing(scope, alice->close(own, false));
-      net.executor.run_while_not([&] { return closing.done() || alice->account(own)->pending.has_value(); });
-      ASSERT_FALSE(closing.done());
-    }
+    for (const auto& validator : net.validators) validator->refuse_releases(true);
+    ASSERT_FALSE(net.run(alice->close(own, false)));
+    ASSERT_TRUE(alice->account(own)->pending);
+    for (const auto& validator : net.validators) validator->refuse_releases(false);
     alice.restart();
     Person bob(net, directory / "bob", 1, 1);
     ASSERT_TRUE(net.run(bob->transfer(other, to(own, 70'000))));
@@ -91,6 +88,14 @@ TEST_F(SpendingRules, a_resumed_closing_destroys_new_money_only_with_consent) {
   EXPECT_TRUE(alice->account(own)->chain.closed);
 }
 
+TEST_F(SpendingRules, the_wallet_cancels_its_closing_that_would_destroy_new_money) {
+  ASSERT_NO_FATAL_FAILURE(interrupt_closing());
+  SharedAccounts accounts(alice.wallet());
+  ASSERT_TRUE(net.run(accounts.run(own, net.run(accounts.plan_skip(own)).value())));
+  EXPECT_FALSE(alice->account(own)->pending);
+  EXPECT_TRUE(net.run(alice->transfer(own, to(other, 5))));
+}
+
 TEST_F(SpendingRules, a_copy_cancels_a_closing_that_would_destroy_new_money) {
   Person copy(alice, directory / "copy");
   ASSERT_NO_FATAL_FAILURE(interrupt_closing());
@@ -128,7 +133,7 @@ TEST_F(SpendingRules, a_pending_operation_is_completed_before_the_balance_is_rea
 TEST_F(SpendingRules, everything_is_what_an_abandoned_transfer_leaves) {
   const Request abandoned{first_epoch, own, SequenceNumber(0), alice->account(own)->chain.head,
                           *transfer_of(to(other, 700))};
-  ASSERT_TRUE(net[0].answer(SubmitOrder{net.network.order(abandoned, net.key(0))}));
+  for (const std::size_t i : {0, 1}) ASSERT_TRUE(net[i].answer(SubmitOrder{net.network.order(abandoned, net.key(0))}));
   const auto all = net.run(spending.everything(payment(1)));
   ASSERT_TRUE(all && all->payment);
   EXPECT_EQ(net.run(alice->transfer(own, {*all->payment})).value().request.sequence_number, SequenceNumber(1));

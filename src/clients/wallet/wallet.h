@@ -362,7 +362,8 @@ class Wallet {
   // After `unavailable`, the transfer may be pending. An equal call completes a pending
   // transfer, but pays again once this wallet has finished it, so use transfer_once() for payments that may be
   // retried. See AccountDriver::run() for the other failures.
-  [[nodiscard]] Task<Outcome<Completed>> transfer(Uid from, std::vector<Payment> payments, client::LastCheck check = nullptr);
+  [[nodiscard]] Task<Outcome<Completed>> transfer(Uid from, std::vector<Payment> payments,
+                                                  client::LastCheck check = nullptr);
   // Works like transfer(), but pays only once per reference, so a caller that is unsure of the outcome can always
   // retry. A payment that is already signed is completed instead, and an earlier payment is returned with
   // `acknowledged` empty. A reference belongs to one account. R and "/R", the shop's key R, name the same payment.

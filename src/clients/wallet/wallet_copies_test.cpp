@@ -69,11 +69,11 @@ TEST_F(CopyMarks, come_with_an_imported_key) {
 
 TEST_F(CopyMarks, leave_references_paying_once) {
   ASSERT_TRUE(alice->set_copy(true));
-  for (const std::size_t i : {2, 3}) net[i].set_fault(Fault::busy);
+  for (const std::size_t i : {2, 3}) net[i].refuse_releases(true);
   ASSERT_FALSE(net.run(alice->transfer_once(a, to(b, 300), "invoice")));
   const Request signed_first = alice->find_reference("invoice").value().value().request;
   EXPECT_NE(tag_of(signed_first.operation), nullptr);
-  for (const std::size_t i : {2, 3}) net[i].set_fault(Fault::none);
+  for (const std::size_t i : {2, 3}) net[i].refuse_releases(false);
   for (const bool marked : {true, false}) {
     alice.restart();
     ASSERT_TRUE(alice->set_copy(marked));
@@ -229,10 +229,10 @@ TEST_F(IgnoredSwap, has_lapsed_without_its_committee_if_its_accounts_did_somethi
 
 struct OwnLocks : LostLocks {
   OwnLocks() : LostLocks(0) {
-    for (std::size_t i = GetParam(); i < 4; ++i) net[i].set_fault(Fault::busy);
+    for (std::size_t i = GetParam(); i < 4; ++i) net[i].refuse_releases(true);
     static_cast<void>(net.run(restored->accept(instance, a)));
     EXPECT_EQ(restored->account(a)->locked_into, instance);
-    for (std::size_t i = 0; i < 4; ++i) net[i].set_fault(Fault::none);
+    for (std::size_t i = 0; i < 4; ++i) net[i].refuse_releases(false);
     restored.crash();
     change_epoch({3});
     sweep();

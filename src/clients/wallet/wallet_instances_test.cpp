@@ -132,13 +132,10 @@ TEST_F(Swaps, an_account_that_went_to_another_key_is_not_reported_as_received) {
   Person& alice = person(0);
   Person& bob = person(1);
   const Uid swap = must_propose_swap(bob, {b, a});
-  for (const auto& validator : net.validators) validator->set_delays([] { return std::chrono::microseconds(400); });
-  {
-    TaskScope scope;
-    const Running accepting(scope, alice->accept(swap, a));
-    let_run([&] { return accepting.done() || alice->account(a)->pending.has_value(); });
-    ASSERT_FALSE(accepting.done());
-  }
+  for (const auto& validator : net.validators) validator->refuse_releases(true);
+  ASSERT_FALSE(net.run(alice->accept(swap, a)));
+  ASSERT_TRUE(alice->account(a)->pending);
+  for (const auto& validator : net.validators) validator->refuse_releases(false);
   alice.restart();
   // Another holder of her key locks for a delegate of its own, before her saved lock is sent.
   const auto quorum = net.driver();

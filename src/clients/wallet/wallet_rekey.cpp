@@ -164,7 +164,8 @@ class Rekey {
     ZEF_CO_TRY_ASSIGN(const auto& signer, impl_.signer_of(account));
     if (synced.error().kind == FailureKind::other_pending && signer->owned())
       if (const auto other = co_await signer->signed_elsewhere(std::move(found)))
-        if (const auto* lock = std::get_if<LockInto>(&other->request.operation)) co_return locked(account, lock->instance);
+        if (const auto* lock = std::get_if<LockInto>(&other->request.operation))
+          co_return locked(account, lock->instance);
     co_return std::unexpected(synced.error());
   }
 

@@ -46,7 +46,7 @@ TEST_F(Rekeying, voids_a_transfer_of_the_thief_that_has_one_vote) {
   int orders = 0;
   for (const auto& validator : net.validators)
     validator->intercept([&](const Query& query) -> std::optional<Answer> {
-      if (!std::holds_alternative<SubmitOrder>(query) || orders++ == 0) return std::nullopt;
+      if (!std::holds_alternative<SubmitRelease>(query) || orders++ == 0) return std::nullopt;
       return Refused{Unavailable{}};
     });
   ASSERT_FALSE(net.run(thief->transfer(a, to(c, 900'000))));

@@ -440,8 +440,8 @@ TEST_F(Wallets, a_second_request_for_a_number_is_refused_by_the_file_itself) {
   create("w", 0, 1);
   {
     const auto wallet = open("w", quorum.get());
-    for (const std::size_t i : {0, 1}) net[i].set_fault(Fault::busy);  // they answer, and do not vote
-    ASSERT_FALSE(net.run(wallet->transfer(a, to(b, 300))));            // pending
+    for (const std::size_t i : {0, 1}) net[i].refuse_releases(true);
+    ASSERT_FALSE(net.run(wallet->transfer(a, to(b, 300))));  // pending
   }
   auto database = Database::open(directory / "w");
   ASSERT_TRUE(database);
@@ -454,12 +454,12 @@ TEST_F(Wallets, a_pending_request_is_finished_before_the_next) {
   create("w", 0, 1);
   {
     const auto wallet = open("w", quorum.get());
-    for (const std::size_t i : {0, 1}) net[i].set_fault(Fault::busy);
+    for (const std::size_t i : {0, 1}) net[i].refuse_releases(true);
     const auto failed = net.run(wallet->transfer(a, to(b, 300)));
     ASSERT_FALSE(failed);
     EXPECT_EQ(failed.error().kind, FailureKind::unavailable);
   }
-  for (const std::size_t i : {0, 1}) net[i].set_fault(Fault::none);
+  for (const std::size_t i : {0, 1}) net[i].refuse_releases(false);
   const auto fresh = net.driver();
   const auto wallet = open("w", fresh.get());
   EXPECT_TRUE(wallet->account(a)->pending);

@@ -24,13 +24,11 @@ class References : public ::testing::Test {
     return static_cast<std::uint64_t>(1'000'000 - net.run(alice.quorum().query_account(a))->balance);
   }
 
-  void abandon_after_one_vote(const std::string& reference, std::uint64_t amount) {
-    for (const auto& validator : net.validators) validator->set_delays([] { return std::chrono::microseconds(400); });
-    {
-      TaskScope scope;
-      const Running running(scope, alice->transfer_once(a, to(b, amount), reference));
-      while (!alice->find_reference(reference)->has_value()) net.executor.advance(std::chrono::microseconds(10));
-    }
+  // With two votes, the payment may be certified, so other wallets must complete it.
+  void abandon_after_votes(std::size_t votes, const std::string& reference, std::uint64_t amount) {
+    for (std::size_t i = votes; i < 4; ++i) net[i].refuse_releases(true);
+    EXPECT_EQ(pay(reference, amount).error().kind, FailureKind::unavailable);
+    for (std::size_t i = votes; i < 4; ++i) net[i].refuse_releases(false);
     alice.restart();
   }
 
@@ -69,7 +67,7 @@ TEST_F(References, never_adopt_an_equal_order_that_has_none) {
 }
 
 TEST_F(References, are_not_taken_over_by_an_equal_payment_without_one) {
-  abandon_after_one_vote("invoice 7", 300);
+  abandon_after_votes(1, "invoice 7", 300);
   const auto plain = net.run(alice->transfer(a, to(b, 300)));
   ASSERT_TRUE(plain) << plain.error().message;
   EXPECT_NE(pay("invoice 7", 300).value().request, plain->request);
@@ -103,11 +101,7 @@ TEST_F(References, that_a_copy_has_paid_are_found_although_another_account_uses_
 
 TEST_F(References, of_a_lost_order_are_unused_for_a_command_and_its_dry_run) {
   Person copy(alice, directory / "copy");
-  for (std::size_t i = 0; i < 4; ++i)
-    net[i].intercept([](const Query& query) -> std::optional<Answer> {
-      if (!std::holds_alternative<SubmitOrder>(query)) return std::nullopt;
-      return Refused{Unavailable{"down"}};
-    });
+  for (std::size_t i = 0; i < 4; ++i) net[i].refuse_releases(true);
   ASSERT_EQ(pay("may", 300).error().kind, FailureKind::unavailable);
   for (std::size_t i = 0; i < 4; ++i) net[i].intercept(nullptr);
   Spending other_terms(alice.wallet(), alice.quorum(), a, {.referenced = true});
@@ -204,10 +198,10 @@ TEST_F(References, are_not_needed_to_resume_an_order_that_another_client_has_com
 
 // Killed when it had just signed; then a copy of the wallet was faster.
 TEST_F(References, pay_with_the_next_number_if_a_copy_won_that) {
-  abandon_after_one_vote("invoice 7", 300);
+  abandon_after_votes(1, "invoice 7", 300);
   const auto quorum = net.driver();
   const auto copy = net.account(*quorum, 0);
-  ASSERT_TRUE(net.run(copy->run(Skip{})));  // any other operation would complete the abandoned payment
+  ASSERT_TRUE(net.run(copy->run(Skip{})));
   const auto done = pay("invoice 7", 300);
   ASSERT_TRUE(done) << done.error().message;
   EXPECT_EQ(done->request.sequence_number, SequenceNumber(1));
@@ -286,7 +280,7 @@ TEST_F(References, pay_once_from_an_older_backup) {
 
 TEST_F(References, a_backup_does_not_report_an_abandoned_payment_as_unpaid) {
   Person restored(alice, directory / "restored");
-  abandon_after_one_vote("refund", 300);
+  abandon_after_votes(2, "refund", 300);
   const auto found = net.run(restored->recall_reference(a, "refund")).value();
   EXPECT_TRUE(found && found->done);
   EXPECT_EQ(paid(), 300U + tag);
@@ -299,7 +293,7 @@ Task<Outcome<void>> require_first(SequenceNumber next) {
 
 TEST_F(References, a_history_check_sees_a_payment_that_is_completed_just_before_signing) {
   Person restored(alice, directory / "restored");
-  abandon_after_one_vote("refund", 300);
+  abandon_after_votes(2, "refund", 300);
   const Wallet::HistoryCheck is_first = [&] { return require_first(restored->account(a)->chain.next); };
   const auto second = net.run(restored->transfer_once(a, to(b, 300), "another key", is_first));
   ASSERT_FALSE(second);
@@ -334,16 +328,16 @@ TEST_F(References, pay_once_from_a_backup_whenever_the_original_was_lost) {
 
 TEST_F(References, pay_once_if_a_copy_has_completed_the_abandoned_order) {
   Person copy(alice, directory / "copy");
-  abandon_after_one_vote("invoice 7", 300);
+  abandon_after_votes(2, "invoice 7", 300);
   ASSERT_TRUE(net.run(copy->transfer(a, to(c, 1))));
   EXPECT_EQ(pay("invoice 7", 300).value().request.sequence_number, SequenceNumber(0));
   EXPECT_EQ(net[0].account(a)->next, SequenceNumber(2));
 }
 
 TEST_F(References, do_not_name_the_request_that_won_their_number) {
-  abandon_after_one_vote("invoice 7", 300);
+  abandon_after_votes(1, "invoice 7", 300);
   const auto quorum = net.driver();
-  ASSERT_TRUE(net.run(net.account(*quorum, 0)->transfer(to(c, 1))));  // without looking for other orders
+  ASSERT_TRUE(net.run(net.account(*quorum, 0)->transfer(to(c, 1))));
   ASSERT_TRUE(net.run(alice->sync(a)));
   EXPECT_FALSE(alice->find_reference("invoice 7").value());
   EXPECT_EQ(pay("invoice 7", 300).value().request.sequence_number, SequenceNumber(1));

@@ -66,6 +66,8 @@ class TestValidator {
       return Refused{why};
     });
   }
+  // Refuses releases from now on, or no longer. With more than f such validators, a wallet's payment stays pending.
+  void refuse_releases(bool refuses) { refuses ? refuse<SubmitRelease>(Unavailable{"down"}) : intercept(nullptr); }
   // Effects stay in the outboxes until told otherwise.
   void hold_effects(bool hold);
   // From now on it shows this proof as one that it has executed, and bears it out.
