@@ -7,7 +7,7 @@
 export type Hex = string;
 /** An account or instance ID, such as "3/0/17". Arguments may also be checked addresses, such as "3/0/17-k7qm". */
 export type Uid = string;
-/** A signed order as `save` receives it and `finish` takes it. */
+/** A release or a fast order, as `save` receives it and `finish` takes it. Any holder can have it executed. */
 export type SavedOrder = string;
 /** A protocol value without a declared type. It has the shape of the gateway's JSON, with BigInt for 64-bit integers. */
 export type ProtocolValue = any;
@@ -72,7 +72,7 @@ export interface Account {
   next: bigint;
   head: Hex;
   closed: boolean;
-  /** The hash of a request that has votes but is not executed. */
+  /** The hash of a request that was released or has fast votes, and is not executed. */
   pending: Hex | null;
   /** Whether any validator reports such a request. */
   begun: boolean;
@@ -105,12 +105,14 @@ export class Refused extends Error {
 export class InvalidOrder extends RangeError {
   constructor(why: string);
 }
-/** Another request is approved for the same sequence number. Nothing was signed. */
-export class AlreadyApproved extends Error {
-  constructor(request: Request, order: string);
-  /** The order file of the other request. */
+/** Another order has competed with a shared account's order, and only new approvals can decide the sequence number. */
+export class NeedsApprovals extends Refused {
+  constructor(message: string, order: string);
+  /** The order file to approve. It is for the other request if that one must be completed first. */
   order: string;
 }
+/** @deprecated Never thrown, because rival approvals cannot block an account. */
+export class AlreadyApproved extends Error {}
 
 /** An Ed25519 key whose secret cannot be exported. */
 export class Key {
@@ -219,9 +221,10 @@ export interface ClientOptions {
   /** Tag every transfer. Set it on all copies of a key but one. */
   tag?: boolean;
   /**
-   * No key of this client signs elsewhere. Saves a round trip; if it is untrue, a race can freeze an account. It is
-   * ignored with `tag`, for shared accounts, for claiming or cancelling a cheque, in `finish`, and for an account on
-   * which the client has seen a vote or request that it did not sign.
+   * No key of this client signs elsewhere, so it may sign fast orders. A quoted payment is then final after one round
+   * trip. If it is untrue, a race can freeze an account. It is ignored with `tag`, for shared accounts, for claiming or
+   * cancelling a cheque, in `finish`, for the first request of a child account, and for an account on which the client has
+   * seen a vote or request that it did not sign.
    */
   soleSigner?: boolean;
   /**
@@ -240,11 +243,14 @@ export interface SigningOptions {
   soleSigner?: boolean;
   /** The highest fee to sign for. A higher one throws FeeTooHigh. */
   feeMax?: bigint | number;
-  /** How often to sign again after losing a sequence number to another copy of the key. Default: 16. */
+  /** How often to sign again after a saved order has lost its sequence number to another copy of the key. Default: 16. */
   retries?: number;
 }
 
-/** Stores an order durably before it is sent. After a lost race it is called again, with the order's replacement. */
+/**
+ * Stores an order durably before it is sent. If a call ends before this, its request is never executed. After a lost race
+ * it is called again, with the order's replacement.
+ */
 export type Save = (order: SavedOrder) => unknown;
 
 /** A call either saves its order or, with `dryRun`, only runs the checks. */
@@ -367,7 +373,10 @@ export class Client {
     },
   ): Promise<Done>;
   /**
-   * Completes a saved order. Idempotent. A CloseAccount also destroys what has arrived since it was signed, and reports the
+   * Completes a saved order. Idempotent. If another copy of the key has competed for its number, it may throw Unavailable
+   * until it is given the account's `key`.
+   *
+   * A CloseAccount also destroys what has arrived since it was signed, and reports the
    * loss as `burned`. With `burn: false`, it throws Refused instead, unless it has too many votes to be cancelled by a Skip.
    */
   finish(order: SavedOrder, key?: Key, options?: { burn?: boolean }): Promise<Finished & { burned?: bigint }>;
@@ -458,7 +467,8 @@ export class Swaps {
    */
   decide(options: {
     instance: Uid;
-    locks: { order?: SavedOrder; account?: Uid; delegate: Key }[];
+    /** `key`: the account's, as for `finish`. */
+    locks: { order?: SavedOrder; account?: Uid; delegate: Key; key?: Key }[];
     wish?: "confirm" | "abort";
     time?: number;
   }): Promise<{ decided: Decision; received: Uid[]; given: Uid[] }>;
@@ -499,15 +509,26 @@ export interface Order {
   start: Proof | null;
   /** The group to which the request gives an account. */
   newGroup: Group | null;
+  /** The attempt that members approve. null in a file of format zef-order-1, whose approvals make a fast order. */
+  attempt: { round: number; secret: Hex } | null;
 }
 
 /** Checks an order file and its approvals, but asks no validator: show users a `Review`. Throws InvalidOrder. */
 export function readOrder(network: Network, file: OrderFile): Promise<Order>;
-/** One order file with the approvals of all these copies. Throws InvalidOrder. */
+/** One order file with the approvals of all these copies of one attempt. Throws InvalidOrder. */
 export function mergeOrders(network: Network, files: Iterable<OrderFile>): Promise<string>;
 
 export interface Warning {
-  kind: "single-key" | "weak-group" | "close" | "burn" | "recipient" | "delegate" | "earlier-epoch" | "rival";
+  kind:
+    | "single-key"
+    | "weak-group"
+    | "close"
+    | "burn"
+    | "recipient"
+    | "delegate"
+    | "earlier-epoch"
+    | "earlier-format"
+    | "rival";
   text: string;
 }
 
@@ -565,30 +586,31 @@ export class SharedAccounts {
   groupOf(account: Uid): Promise<Group | null>;
   /** Throws InvalidOrder. Without `burn`, an order that would destroy money has an objection. */
   review(order: OrderFile, options?: { burn?: boolean }): Promise<Review>;
-  /** Reviews an order and adds a member's approval. Throws NotPossible for an objection, and AlreadyApproved. */
+  /**
+   * Reviews an order and adds a member's approval. Throws NotPossible for an objection. An incomplete file of format
+   * zef-order-1 gets an attempt, so the members who have approved it must do so again.
+   */
   approve(approval: {
     order: OrderFile;
     key: Key;
-    /** Returns what `save` last stored for the account, if anything. */
-    load: (account: Uid) => OrderFile | null | undefined | Promise<OrderFile | null | undefined>;
-    /** Stores the approved order durably, in the place of the account's previous one. */
-    save: (order: string, account: Uid) => unknown;
-    /** Approve although another request is approved for this sequence number. The account may then be frozen. */
-    instead?: boolean;
+    /** Receives the approved order before it is returned. */
+    save?: (order: string, account: Uid) => unknown;
+    /** @deprecated Ignored. */
+    load?: (account: Uid) => unknown;
     /** Approve an order that closes an account with a balance, or pays a closed one. */
     burn?: boolean;
     feeMax?: bigint | number;
   }): Promise<{ order: string; missing: number }>;
   /**
    * Submits an order with enough approvals. Idempotent. With a member's key, it finishes an order that came first.
+   * Throws NeedsApprovals if a rival has spoilt the order's round.
    * Without `burn`, it throws NotPossible for an order that would destroy money, or Refused if the order has a vote.
    * With too many votes to be cancelled, the order is executed. `burned` is what it destroyed, if anything.
-   * On a frozen account, `submit` and `finish` throw Refused or Unavailable.
    */
   submit(order: OrderFile, key?: Key, options?: { burn?: boolean }): Promise<Finished & { burned?: bigint }>;
   /**
-   * Completes the order that other members left unfinished, without new approvals; null if there is none. `burn` and
-   * `burned` are as for `submit`.
+   * Completes the order that other members left unfinished, without new approvals; null if there is none. `burn`,
+   * `burned` and NeedsApprovals are as for `submit`.
    */
   finish(options: {
     account: Uid;
@@ -669,15 +691,19 @@ export const types: {
   Approval: Type;
   AskedTimeout: Type;
   Asking: Type;
+  Attempt: Type;
   Genesis: Type;
   Group: Type<Group>;
   Hash: Type<Hex>;
+  LockedStanding: Type;
   NewEpoch: Type;
   Proof: Type<Proof>;
   Proposal: Type;
   Query: Type;
+  Release: Type;
   Request: Type<Request>;
   RequestOrder: Type;
+  RoundVote: Type;
   Standing: Type;
   Testimony: Type;
   Uid: Type<Uid>;

@@ -1,4 +1,4 @@
-"""Programs that share an account's key sign different requests for one number, and each reaches other validators: no request gets a
+"""Programs that share an account's key sign different fast orders for one number, and each reaches other validators: no request gets a
 quorum, and the account is stuck. The next epoch frees it where its validators can tell that none was certified (docs/operate/reconfiguration.md,
 E5). `zef wallet` and the JavaScript library take care that this cannot happen, so the test asks validators one by one."""
 import json
@@ -104,8 +104,8 @@ class Accidents(unittest.TestCase):
         self.assertEqual(self.pay("2").status, 0)
         self.expect_stuck("3", "only a wallet that has the certificate can free the account")
         operations = [self.net.wallet("show", account).json["accounts"][0]["next"] for account in "123"]
-        self.assertEqual(operations, [2, 2, 0])
-        self.assertIn(self.net.balance("0") - before, (10 + 10, 20 + 10, 30 + 10))
+        self.assertEqual(operations, [1, 2, 0])
+        self.assertEqual(self.net.balance("0") - before, 10)
         swept = done("epoch", "sweep", "--dir", self.net.dir, "--json").json
         self.assertEqual((swept["left"], swept["silent"]), ([], []), "whoever is stuck holds up nobody")
         self.expect_stuck("3", "only a wallet that has the certificate can free the account")

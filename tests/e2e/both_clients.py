@@ -24,6 +24,11 @@ class Tables(BothClients):
         self.compare("objections.mjs", "pasted.mjs", "unfinished.mjs", "references.mjs")
 
 
+class Copies(BothClients):
+    def test_eight_copies_pay_from_one_account_at_once(self):
+        self.compare("copies.mjs")
+
+
 class Random(BothClients):
     def test_done_happened_once_and_failed_never(self):
         self.compare("random_operations.mjs")

@@ -2,6 +2,8 @@
 // answer, bytes, or undefined to leave the query to the real validator.
 import { setTimeout as sleep } from "node:timers/promises";
 
+import { attemptAt } from "../../sdk/js/src/attempts.js";
+
 const junk = "5a".repeat(32);
 const never = () => new Promise(() => {});
 const refuse = (why) => ({ Refused: { why } });
@@ -15,7 +17,10 @@ const requestAt = ({ account, next, head }, epoch, operation) => ({
   previous: head,
   operation,
 });
-const hasNoVote = (query) => query.SubmitOrder && refuse({ InvalidOwner: {} });
+/** The order in a query for a vote. */
+export const orderIn = ({ SubmitOrder, SubmitAttempt, SubmitRelease }) =>
+  (SubmitOrder ?? SubmitAttempt?.order ?? SubmitRelease?.release.order)?.order;
+const hasNoVote = (query) => orderIn(query) && refuse({ InvalidOwner: {} });
 
 /** Changes fields of signed states and standings, and signs them again. */
 const changing =
@@ -63,6 +68,18 @@ const naming = (change) =>
     },
   });
 
+/** With the liar's signature in the place of a quorum's. */
+async function inventedRelease(order, liar) {
+  const attempt = await attemptAt(liar.network, order.request, 9, junk);
+  const vote = { kind: { Prepare: {} }, epoch: order.request.epoch, attempt };
+  const signature = await liar.sign("RoundVote", vote);
+  return {
+    order: { order, attempt },
+    secret: junk,
+    certificate: { vote, votes: [1, 2, 3].map((it) => [it, signature]) },
+  };
+}
+
 const refusals = (account) => [
   { InvalidOperation: { why: "an invented reason" } },
   { InsufficientFunds: { balance: 0n, needed: 1n } },
@@ -89,7 +106,7 @@ export const lies = {
   "next 0 and no money": changingBoth(() => ({ next: 0n, balance: -1n })),
   "more money and another owner": changing({ state: ({ balance }) => ({ balance: balance * 2n, owner: junk }) }),
   "invented pending request": async (query, liar) => {
-    const request = query.SubmitOrder?.order.request;
+    const request = orderIn(query)?.request;
     if (request) return refuse({ PreviousRequestPending: { pending: { ...request, operation: transfer("0", 777n) } } });
     return changing({ state: () => ({ pending: junk }) })(query, liar);
   },
@@ -104,9 +121,29 @@ export const lies = {
     return refuse({ AccountLocked: { order } });
   },
   "votes for another request": async (query, liar) => {
-    if (!query.SubmitOrder) return undefined;
-    const value = { kind: { Confirm: { request: { ...query.SubmitOrder.order.request, operation: { Skip: {} } } } } };
+    if (!orderIn(query)) return undefined;
+    if (query.SubmitAttempt) {
+      const { order, attempt } = query.SubmitAttempt.order;
+      const vote = { kind: { Prepare: {} }, epoch: order.request.epoch, attempt: { ...attempt, request: junk } };
+      return { SignedRoundVote: { vote, validator: liar.index, signature: await liar.sign("RoundVote", vote) } };
+    }
+    const value = { kind: { Confirm: { request: { ...orderIn(query).request, operation: { Skip: {} } } } } };
     return { Voted: { vote: { value, validator: liar.index, signature: await liar.sign("Value", value) } } };
+  },
+  "invented rival in the last round": async (query, liar) => {
+    if (!orderIn(query)) return undefined;
+    const request = { ...orderIn(query).request, operation: transfer("0", 777n) };
+    const lock = await inventedRelease({ ...orderIn(query), request }, liar);
+    return refuse({ Contended: { round: 2 ** 32 - 1, lock, orders: [lock.order.order] } });
+  },
+  "standing with an invented release": async (query, liar) => {
+    const standing = query.AskStanding && (await liar.truth()).SignedStanding?.standing;
+    if (!standing) return undefined;
+    const request = requestAt(standing, standing.epoch, transfer("0", 777n));
+    const order = { request, owner: junk, signature: await liar.sign("Request", request), proof: null };
+    const lock = await inventedRelease(order, liar);
+    const signature = await liar.sign("LockedStanding", { standing, lock: lock.certificate.vote });
+    return { StandingWithLock: { signed_standing: { standing, validator: liar.index, signature }, lock } };
   },
   "standing with a refused request": binding(1),
   "standing with two refused requests": binding(2),

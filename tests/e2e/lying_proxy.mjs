@@ -14,7 +14,7 @@ import process from "node:process";
 import { Buffer } from "node:buffer";
 
 import { Client, decode, encode, Key, Network, types } from "../../sdk/js/src/index.js";
-import { lieAboutEpochs, lies } from "./lies.mjs";
+import { lieAboutEpochs, lies, orderIn } from "./lies.mjs";
 
 const names = Object.keys(lies);
 if (process.argv[2] === "--list") {
@@ -27,7 +27,7 @@ const network = await Network.fromGenesis(await readFile(genesis, "utf8"));
 const validators = new Client(network, gateways);
 const key = await Key.fromSeed(Buffer.from(seed, "hex"));
 const told = Object.fromEntries([...names, "epochs"].map((name) => [name, 0]));
-const orders = new Map(); // by account: all that were submitted
+const orders = new Map(); // by account: all fast orders that were submitted
 const standings = new Map(); // by query: a standing that is given at once is among the first three that a client gets
 
 /** What a lie has to work with. */
@@ -65,8 +65,8 @@ class Liar {
 async function answerTo(bytes) {
   const query = decode(types.Query, bytes);
   const [fields] = Object.values(query);
-  const account = fields.account ?? fields.order?.request.account ?? fields.proof?.account;
-  if (fields.order) orders.set(account, [...(orders.get(account) ?? []), fields.order]);
+  const account = fields.account ?? orderIn(query)?.request.account ?? fields.proof?.account ?? fields.asking?.account;
+  if (query.SubmitOrder) orders.set(account, [...(orders.get(account) ?? []), fields.order]);
   const name = account === undefined ? "epochs" : names[Math.floor(Number(account) / 2)];
   const lie = name === "epochs" ? lieAboutEpochs : lies[name];
   const liar = new Liar(query, account, told[name]);

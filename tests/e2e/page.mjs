@@ -212,7 +212,7 @@ async function handsTheShopItsReceipt(newPage) {
   await page.reload();
   await appears(page, ".note.good", "Paid. 0.0009 DEMO");
   await offersNoPayment(page);
-  dropped = "SubmitOrder";
+  dropped = "SubmitRelease";
   await until(async () => (await savedOrders(page)) === 0);
   assert.equal(await operationsOf(account), 1n);
 

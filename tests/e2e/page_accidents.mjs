@@ -10,7 +10,7 @@ import { balanceOf, check, client, copyPhrase, expand, home, intercept, newUser,
 import { directory, operationsOf, restore, run, shownTotal, signAndSend, unlock, visit } from "./page_steps.mjs";
 
 const save = () => {};
-const dropOrders = (query, route) => (query.SubmitOrder ? route.abort() : route.continue());
+const dropReleases = (query, route) => (query.SubmitRelease ? route.abort() : route.continue());
 
 async function survivesOutages(newPage) {
   const { phrase, account } = await newUser(1_000_000);
@@ -30,7 +30,7 @@ async function survivesOutages(newPage) {
   await visit(page, "pay=1&amount=5");
   await check(page);
   end = await intercept(page, async (query, route) => {
-    if (!query.SubmitOrder) return route.continue();
+    if (!query.SubmitRelease) return route.continue();
     await route.fetch();
     await route.abort();
   });
@@ -41,11 +41,11 @@ async function survivesOutages(newPage) {
   await appears(page, ".note.good", "Paid");
   assert.equal(await operationsOf(account), 1n);
 
-  // The tab is closed after signing, before any validator has the order.
+  // The tab is closed after saving, before any validator has the release.
   await visit(page, "pay=1&amount=6&memo=order-1&invoice=1");
   await shownTotal(page);
   let wasSent = false;
-  end = await intercept(page, (query, route) => ((wasSent ||= !!query.SubmitOrder), dropOrders(query, route)));
+  end = await intercept(page, (query, route) => ((wasSent ||= !!query.SubmitRelease), dropReleases(query, route)));
   await press(page, "Pay 6");
   await until(() => wasSent);
   await page.reload();
@@ -53,13 +53,33 @@ async function survivesOutages(newPage) {
   assert.equal(await page.getByRole("button", { name: /^Pay/ }).count(), 0);
   await end();
   await until(async () => (await operationsOf(account)) === 2n);
+
+  // The tab is closed before the release: validators have prepared the payment, and it is never made.
+  await visit(page, "pay=1&amount=7");
+  await check(page);
+  let prepared = 0;
+  end = await intercept(page, async (query, route) => {
+    if (!query.SubmitAttempt) return route.continue();
+    await route.fetch();
+    ++prepared;
+    await route.abort();
+  });
+  await press(page, "Sign and send");
+  await until(() => prepared >= 4);
+  await page.goto("about:blank");
+  await end();
+  await visit(page, "pay=1&amount=8");
+  await check(page);
+  await signAndSend(page);
+  await until(async () => (await operationsOf(account)) === 3n);
+  assert.equal((await client.executed(account, 2n)).request.operation.Transfer.payments[0].amount, 8n);
 }
 
-/** Holds back the page's first order until another device has used its sequence number. */
+/** Holds back the page's first release until another device has used its sequence number. */
 async function loseRace(page, rival) {
   let race;
   return intercept(page, async (query, route) => {
-    if (query.SubmitOrder) await (race ??= rival());
+    if (query.SubmitRelease) await (race ??= rival());
     await route.continue();
   });
 }
@@ -101,7 +121,7 @@ async function losesRaces(newPage) {
   await visit(page, "pay=1&amount=15");
   await check(page);
   let wasSent = false;
-  end = await intercept(page, (query, route) => ((wasSent ||= !!query.SubmitOrder), dropOrders(query, route)));
+  end = await intercept(page, (query, route) => ((wasSent ||= !!query.SubmitRelease), dropReleases(query, route)));
   await press(page, "Sign and send");
   await until(() => wasSent);
   await page.goto("about:blank");

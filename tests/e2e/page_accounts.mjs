@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import { readFile, writeFile } from "node:fs/promises";
 
-import { groupOrder } from "../../sdk/js/src/group.js";
-import { addressOf, Cheques, keysOf, newPhrase, readKey, readOrder, SharedAccounts } from "../../sdk/js/src/index.js";
+import { addressOf, Cheques, keysOf, newPhrase, readKey, SharedAccounts } from "../../sdk/js/src/index.js";
+import { abandon } from "../../sdk/js/test/shared.js";
 import { appears, fill, inspect, press, scan } from "./browser.mjs";
 import { balanceOf, check, client, copyPhrase, directory, expand, home, intercept } from "./page_steps.mjs";
 import { newUser, operationsOf, reaches, restore, run, signAndSend, visit, wallet } from "./page_steps.mjs";
@@ -32,11 +32,11 @@ async function aNewcomerClaims(newPage) {
   const { entries } = await (await page.context().newCDPSession(page)).send("Page.getNavigationHistory");
   assert.deepEqual([page.url(), entries.filter((it) => it.url.includes("key="))], [`${home}/#claim=${cheque}`, []]);
 
-  // The tab is reloaded after signing, before any validator has the order.
+  // The tab is reloaded after saving, before any validator has the release.
   let signal;
   const wasSent = new Promise((resolve) => (signal = resolve));
   const end = await intercept(page, (query, route) =>
-    query.SubmitOrder ? (signal(), route.abort()) : route.continue(),
+    query.SubmitRelease ? (signal(), route.abort()) : route.continue(),
   );
   await press(page, "Claim 250,000");
   await wasSent;
@@ -59,7 +59,7 @@ async function aNewcomerClaims(newPage) {
   await press(page, "Look up");
   let race;
   await intercept(page, async (query, route) => {
-    if (query.SubmitOrder) await (race ??= wallet("cheque", "cancel", second.cheque));
+    if (query.SubmitRelease) await (race ??= wallet("cheque", "cancel", second.cheque));
     await route.continue();
   });
   await press(page, "Claim 90,000");
@@ -190,11 +190,9 @@ async function approves(newPage) {
   await appears(page, ".list", `To ${await addressOf(network, "1")}“<b>rent</b>”12,345`);
   await appears(page, "dl", /Fee[\d,]+Total/);
   await appears(page, ".members li", `${members[1]}Approved`);
-  await press(page, "Approve and submit");
-  await appears(page, ".ask", /Nothing was signed.*pays 777 to 2/);
   await inspect(page, "approve");
   assert.equal(await operationsOf("3"), number);
-  await press(page, "Approve this one instead");
+  await press(page, "Approve and submit");
   await appears(page, ".note.good", "Executed");
   await reaches("1", before + 12_345n);
   await tab.bringToFront();
@@ -238,10 +236,9 @@ async function approves(newPage) {
   const shared = new SharedAccounts(client);
   const voted = async (amount) => {
     const { order } = await client.pay({ from: "3", to: "1", amount, proposeTo: group });
-    await writeFile(file, (await shared.approve({ order, key: absent, load: () => null, save })).order);
+    await writeFile(file, (await shared.approve({ order, key: absent })).order);
     await wallet("approve", file, "--offline", "--yes");
-    const signed = await groupOrder(await readOrder(network, await readFile(file)));
-    for (const validator of [0, 1, 2, 3]) await client.ask(validator, { SubmitOrder: { order: signed } });
+    await abandon(client, await readFile(file), [0, 1, 2, 3]);
   };
   await voted(100);
   await visit(page, "wallet");
@@ -267,6 +264,21 @@ async function approves(newPage) {
   await press(page, "Review");
   await appears(page, "main", /pays 200 to 1.*Nothing new was proposed/);
   await reaches("1", before + 12_700n);
+
+  // A rival takes the round of an order, which the page then offers for new approvals.
+  const spoilt = await client.pay({ from: "3", to: "1", amount: 300, proposeTo: group });
+  await writeFile(file, (await client.pay({ from: "3", to: "2", amount: 9, proposeTo: group })).order);
+  await writeFile(file, (await shared.approve({ order: await readFile(file), key: absent })).order);
+  await wallet("approve", file, "--offline", "--yes");
+  await abandon(client, await readFile(file), []);
+  await visit(page, "approve");
+  await open((await shared.approve({ order: spoilt.order, key: absent })).order);
+  await press(page, "Approve and submit");
+  await appears(page, ".note.warn", "this order needs new approvals");
+  await press(page, "Approve");
+  await appears(page, ".note.good", "needs 1 more approval");
+  assert.equal((await wallet("approve", await download(page), "--yes")).state, "done");
+  await reaches("1", before + 13_000n);
 
   // A move to a new phrase keeps the old key until two orders have replaced it.
   await visit(page, "move");

@@ -41,7 +41,7 @@ class Sdk(SdkTest):
         self.use(net)
 
     def test_the_library_frees_accounts_after_a_change_of_epoch(self):
-        net = Network(self.folder, "--accounts", "16", "--workers", "1", "--gateway")
+        net = Network(self.folder, "--accounts", "21", "--workers", "1", "--gateway")
         self.addCleanup(net.kill)
         self.use(net, "migration.test.js")
 

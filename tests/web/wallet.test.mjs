@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { signOrder, textOf } from "../../sdk/js/src/copies.js";
+import { signFastOrder, textOf } from "../../sdk/js/src/attempts.js";
 import { alice, Committee, keys, payment as paymentOf, transfer } from "../../sdk/js/test/committee.js";
 import { isChequeLink, keepLink, keptLink } from "../../web/cheque_handover.js";
 import { inBatches } from "../../web/wallet/batches.js";
@@ -191,7 +191,7 @@ test("the wallet does not choose to receive into an account that may leave it", 
   const client = await Committee.make();
   const choice = async ({ operation, swaps = {}, pending = null, later = pending }) => {
     const request = { epoch: 0n, account: "0", sequence_number: 0n, previous: client.network.id, operation };
-    const orders = operation ? { 0: textOf(await signOrder(client, alice, request)) } : {};
+    const orders = operation ? { 0: textOf(await signFastOrder(client.network, alice, request)) } : {};
     const keyring = { has: (key) => key === alice.publicKey };
     const first = { account: "0", owner: alice.publicKey, pending };
     client.latest = async () => ({ ...first, pending: later });

@@ -1,23 +1,9 @@
 // @ts-check
 // Shared accounts (`#approve`): the member key to hand out, and the review, approval and submission of an order file.
 
-import { AlreadyApproved, checkedKey, NotPossible, readOrder } from "../../sdk/index.js";
+import { checkedKey, NeedsApprovals, NotPossible } from "../../sdk/index.js";
 import { card, copyButton } from "../components.js";
-import {
-  ask,
-  describe,
-  field,
-  form,
-  labelled,
-  link,
-  make,
-  more,
-  note,
-  quietButton,
-  sentence,
-  showAgain,
-  text,
-} from "../dom.js";
+import { ask, field, form, labelled, link, make, more, note, quietButton, sentence, showAgain, text } from "../dom.js";
 import { counted } from "../format.js";
 import { cluster, halves, hint, narrow, stack, strong } from "../layout.js";
 import { orderSummary } from "./order_summary.js";
@@ -112,7 +98,8 @@ function nextStep(wallet, review, open) {
   }
   const members = wallet.approvals.memberKeys(review);
   if (members.length === 0) return [note("bad", "This wallet is not a member of this account, so it cannot approve.")];
-  const key = members.find((it) => !approvedBy.includes(it));
+  const mustRestart = review.warnings.some((it) => it.kind === "earlier-format");
+  const key = members.find((it) => mustRestart || !approvedBy.includes(it));
   if (key) return [approveBox(wallet, review, key, open), ...(members.length > 1 ? fileButtons(review) : [])];
   const waiting = `The order needs ${counted(missing, "more approval")}. Send the file to another member.`;
   return [note("good", strong("✓ You have approved. "), waiting), ...fileButtons(review)];
@@ -120,44 +107,34 @@ function nextStep(wallet, review, open) {
 
 /** @param {Wallet} wallet @param {Review} review @param {string} key @param {Open} open */
 function approveBox(wallet, review, key, open) {
-  const isLast = review.missing === 1;
-  const box = stack();
-  const approve = async (/** @type {boolean} */ instead) => {
-    const { order } = await wallet.approvals.approve(review, key, instead);
-    return isLast ? submit(wallet, review, order, open) : reopen(order, [], open);
-  };
-  const offerInstead = async (/** @type {Error} */ error) => {
-    if (!(error instanceof AlreadyApproved)) throw error;
-    const { request } = await readOrder(wallet.client.network, error.order);
-    const earlier = text("In the other order, the account ", ...describe(request), ".");
-    const risk = note("bad", "Nothing was signed. ", sentence(error.message));
-    const choice = ask([risk, earlier], "Approve this one instead", () => approve(true));
-    choice.querySelector("button").classList.add("danger");
-    box.replaceChildren(choice);
-    choice.focus();
-    return [];
+  const isLast = review.missing === 1 && !review.warnings.some((it) => it.kind === "earlier-format");
+  const approve = async () => {
+    const { order, missing } = await wallet.approvals.approve(review, key);
+    return isLast && missing === 0 ? submit(wallet, review, order, open) : reopen(order, [], open);
   };
   const effect = isLast
     ? "Yours is the last approval, so the order is submitted at once."
     : "An approval cannot be withdrawn.";
-  box.append(ask([text(effect)], isLast ? "Approve and submit" : "Approve", () => approve(false).catch(offerInstead)));
-  return box;
+  return stack(ask([text(effect)], isLast ? "Approve and submit" : "Approve", approve));
 }
 
 /** @param {Wallet} wallet @param {Review} review @param {string} order with all approvals @param {Open} open */
 async function submit(wallet, review, order, open) {
-  const notices = await wallet.approvals.submit(review, order).then(
-    () => [],
-    (error) => [
+  try {
+    await wallet.approvals.submit(review, order);
+  } catch (cause) {
+    const error = /** @type {Error} */ (cause);
+    if (error instanceof NeedsApprovals) return reopen(error.order, [note("warn", sentence(error.message))], open);
+    const notice =
       error instanceof NotPossible
         ? note("bad", `Not executed: ${error.message}.`)
         : note(
             "warn",
             `Approved but not confirmed yet (${error.message}). Submit this order again; do not make a new one.`,
-          ),
-    ],
-  );
-  return reopen(order, notices, open);
+          );
+    return reopen(order, [notice], open);
+  }
+  return reopen(order, [], open);
 }
 
 /**

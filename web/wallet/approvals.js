@@ -1,6 +1,5 @@
 // @ts-check
-// The wallet as a member of shared accounts. It approves one request for each sequence number (S6): an approval is on
-// disk before it leaves, and one tab approves at a time.
+// The wallet as a member of shared accounts. An approval is on disk before it leaves, so that its order can be found again.
 
 import { SharedAccounts } from "../../sdk/index.js";
 
@@ -32,19 +31,14 @@ export class Approvals {
     return group.keys.filter((/** @type {string} */ it) => this.wallet.keyring.has(it));
   }
 
-  /**
-   * Returns the order with one more approval. Throws AlreadyApproved if the wallet approved another request for its
-   * number, unless `instead` is set.
-   * @param {Review} review as the user saw it @param {string} publicKey @param {boolean} instead
-   */
-  async approve(review, publicKey, instead) {
+  /** Returns the order with one more approval. @param {Review} review as the user saw it @param {string} publicKey */
+  async approve(review, publicKey) {
     const { order, fee } = review;
     const { wallet } = this;
-    const load = async (/** @type {string} */ account) => (await this.saved())[account];
     const save = (/** @type {string} */ approved, /** @type {string} */ account) =>
       wallet.store.change("approvals", (all) => ({ ...all, [account]: approved }));
     const approved = await wallet.exclusively(() =>
-      this.shared.approve({ order, key: wallet.keyring.get(publicKey), load, save, instead, feeMax: fee }),
+      this.shared.approve({ order, key: wallet.keyring.get(publicKey), save, feeMax: fee }),
     );
     await wallet.groups.remember({ ...review, order: approved.order });
     return approved;

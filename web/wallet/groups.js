@@ -3,6 +3,7 @@
 // Validators cannot list accounts by member, and know no order before it is submitted.
 
 import { addressOf, groupKey, mergeOrders, NotPossible, readOrder } from "../../sdk/index.js";
+import { isSameAttempt } from "../../sdk/order_file.js";
 import { inBatches } from "./batches.js";
 
 /**
@@ -67,8 +68,7 @@ export class Groups {
     const known = (await this.known())[account];
     const isVerified = status === "open" && this.#isMember(group);
     if (!isVerified && (!known || known.orders[hash])) return;
-    const copies = [order, known?.orders[hash] ?? order];
-    const orders = { [hash]: await mergeOrders(this.wallet.client.network, copies) };
+    const orders = { [hash]: await this.#newest(order, known?.orders[hash] ?? order) };
     await this.#save(account, isVerified ? { owner: await groupKey(group), group, orders } : { ...known, orders });
   }
 
@@ -79,6 +79,14 @@ export class Groups {
   /** @param {Record<string, string>} names by public key */
   async rename(names) {
     await this.wallet.store.change("members", (before) => ({ ...before, ...names }));
+  }
+
+  /** Of two files for one request, the later attempt; with the approvals of both if it is the same. @param {string[]} files */
+  async #newest(...files) {
+    const { network } = this.wallet.client;
+    const [a, b] = await Promise.all(files.map((it) => readOrder(network, it)));
+    if (isSameAttempt(a, b)) return mergeOrders(network, files);
+    return files[(b.attempt?.round ?? -1) > (a.attempt?.round ?? -1) ? 1 : 0];
   }
 
   /** @param {Group} group */

@@ -1,7 +1,7 @@
 // @ts-check
 // Reads the certified history of the wallet's accounts as entries (entries.js), and caches it for the life of the tab.
 
-import { orderOf } from "../../sdk/copies.js";
+import { orderOf } from "../../sdk/attempts.js";
 import { credits, operations, Unavailable, withoutTag } from "../../sdk/index.js";
 import { creatorOf } from "../../sdk/rules.js";
 import { feeWithTags } from "../../sdk/tags.js";

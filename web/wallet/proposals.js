@@ -1,7 +1,8 @@
 // @ts-check
 // The wallet's part in swaps and settlements: the locks that it signed, and leading each proposal to its decision.
 
-import { pendingOrders } from "../../sdk/copies.js";
+import { orderOf } from "../../sdk/attempts.js";
+import { pendingRequest } from "../../sdk/commitments.js";
 import { NotPossible, Swaps } from "../../sdk/index.js";
 import { Instance } from "../../sdk/instance.js";
 import { requestOf } from "./history.js";
@@ -89,13 +90,13 @@ export class Proposals {
   async #pendingOperation({ account, owner, pending }) {
     const { client, keyring } = this.wallet;
     if (pending === null || owner === null) return null;
-    const fetchOrders = async () => {
+    const fetchRequest = async () => {
       const now = await client.latest(account);
-      return now?.pending === pending ? pendingOrders(client, now, keyring.get(owner)) : [];
+      return now?.pending === pending ? pendingRequest(client, now, { key: keyring.get(owner) }) : null;
     };
     if (!this.#pendingOperations.has(pending)) {
-      const [order] = await fetchOrders().catch(() => []);
-      if (order) this.#pendingOperations.set(pending, order.request.operation);
+      const request = await fetchRequest().catch(() => null);
+      if (request) this.#pendingOperations.set(pending, request.operation);
     }
     return this.#pendingOperations.get(pending) ?? null;
   }
@@ -190,7 +191,11 @@ export class Proposals {
   async #decide(instance, time = decisionWaitMs) {
     const { wallet } = this;
     const own = (await wallet.state()).swaps[instance];
-    const locks = own.locks.map((it) => ({ ...it, delegate: wallet.keyring.get(it.delegate) }));
+    const locks = own.locks.map((it) => ({
+      ...it,
+      delegate: wallet.keyring.get(it.delegate),
+      key: it.order ? wallet.keyring.find(orderOf(it.order).owner) : undefined,
+    }));
     const { decided, given, received } = await this.swaps.decide({ instance, wish: own.wish, time, locks });
     await wallet.change((state) => {
       state.swaps[instance].decided = decided;

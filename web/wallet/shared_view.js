@@ -1,7 +1,7 @@
 // @ts-check
 // A shared account (`#shared=UID`): its balance, its orders, its members, and the form that proposes a payment.
 
-import { InvalidOrder, NotPossible } from "../../sdk/index.js";
+import { InvalidOrder, NeedsApprovals, NotPossible } from "../../sdk/index.js";
 import { accountOf, addressText } from "../addresses.js";
 import { avatar, badge, card, cardWith, empty, largeMoney, listRow, redraw } from "../components.js";
 import { ask, cleanText, describe, field, form, link, make, more, note, sentence } from "../dom.js";
@@ -97,7 +97,14 @@ export async function showShared({ wallet }, params, stay) {
  * @param {Wallet} wallet @param {Pick<Shared, "account" | "group">} shared
  */
 async function finish(wallet, shared) {
-  const done = await wallet.approvals.finish(shared);
+  const done = await wallet.approvals
+    .finish(shared)
+    .catch((error) => (error instanceof NeedsApprovals ? error : Promise.reject(error)));
+  if (done instanceof NeedsApprovals) {
+    const review = await wallet.approvals.shared.review(done.order);
+    await wallet.groups.remember(review);
+    return [note("warn", sentence(done.message), " ", link(routeOf(review), "Review the order"))];
+  }
   if (!done) return [];
   const { request } = done;
   const { account, sequence_number, operation } = request;

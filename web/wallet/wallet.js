@@ -1,7 +1,8 @@
 // @ts-check
-// The wallet of this browser: its accounts and its orders. An order is on disk before it is sent, and is resumed after
-// a reload. One tab signs at a time.
+// The wallet of this browser: its accounts and its orders. An order is on disk before it is released, and is resumed
+// after a reload. One tab signs at a time.
 
+import { orderOf } from "../../sdk/attempts.js";
 import { sleep } from "../../sdk/gateways.js";
 import { addressOf, findAccounts, NotPossible } from "../../sdk/index.js";
 import { Approvals } from "./approvals.js";
@@ -308,7 +309,7 @@ export class Wallet {
     await this.change((state) => (state.undone = state.undone?.filter((it) => it.order !== order)));
   }
 
-  /** Resumes pending orders and open swaps, unless another tab does. Orders need no key, so a locked wallet resumes them. */
+  /** Resumes pending orders and open swaps, unless another tab does. Only a contended order needs its key, so a locked wallet resumes the others. */
   async resume() {
     const accounts = Object.keys((await this.state()).orders);
     const instances = this.keyring.isLocked ? [] : await this.proposals.open();
@@ -326,7 +327,7 @@ export class Wallet {
     const state = await this.state();
     const order = state.orders[account];
     if (!order) return;
-    key ??= this.keyring.find((await this.client.recipient(account))?.owner);
+    key ??= this.keyring.find(orderOf(order).owner);
     const proof = proofOf(state, account);
     const finish = () => this.client.finish(order, key);
     // The order is the fallback for a proof whose signers have retired.

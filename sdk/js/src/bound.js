@@ -2,6 +2,7 @@
 // The bound (docs/reference/epoch-rules.md, E5): the requests that an earlier committee may have certified, judging by
 // its standings. Validators decide this; the client computes it to know whether more standings are worth waiting for.
 
+import { isValidRelease, requestIn } from "./attempts.js";
 import { isAuthorised } from "./group.js";
 import { whyMalformed, whyNever } from "./validity.js";
 
@@ -10,18 +11,29 @@ import { whyMalformed, whyNever } from "./validity.js";
 /**
  * Whether an answer is this member's standing, in a form that validators accept. One malformed standing would make them
  * refuse all that are shown with it.
- * @param {Network} network @param {any} signed a SignedStanding
+ * @param {Network} network @param {any} signed a SignedStanding, and the member's `lock` if it has one (P6)
  * @param {{ validator: number, account: string, epoch: bigint }} asked
  */
 export async function isStanding(network, signed, { validator, account, epoch }) {
-  const { standing } = signed;
+  const { standing, lock } = signed;
   return (
     signed.validator === validator &&
     standing.account === account &&
     standing.epoch === epoch &&
     standing.pending.every((/** @type {any} */ order) => order.proof === null && !whyMalformed(order.request)) &&
-    network.stands(signed)
+    (!lock || (fitsStanding(lock, standing) && (await isValidRelease(network, lock)))) &&
+    network.stands(signed, lock?.certificate.vote)
   );
+}
+
+/**
+ * Whether a member may name this lock in its standing (P7). Checks no signature.
+ * @param {import("./attempts.js").Release} lock @param {{ account: string, epoch: bigint, next: bigint, head: string }} standing
+ */
+function fitsStanding(lock, { account, epoch, next, head }) {
+  const request = requestIn(lock);
+  const isAtNext = request.account === account && request.sequence_number === next && request.previous === head;
+  return isAtNext && lock.certificate.vote.epoch <= epoch && lock.order.order.proof === null;
 }
 
 /**

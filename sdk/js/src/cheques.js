@@ -5,7 +5,6 @@
 
 import { readAddress } from "./address.js";
 import { unitsOf } from "./amounts.js";
-import { randomHex } from "./bytes.js";
 import { readKey } from "./checked_keys.js";
 import { damagedLink, readChequeLink, seedsOfCheque, variantCount, writeChequeLink } from "./cheque_links.js";
 import { FeeTooHigh, NotPossible, Unavailable } from "./errors.js";
@@ -102,7 +101,7 @@ export class Cheques {
 
   /**
    * Gives the cheque's account to a public key, whose secret the caller has stored. Throws NotPossible if the cheque is
-   * used, also by this key. Of concurrent claims for one `owner`, one succeeds (first_signer.js).
+   * used, also by this key. Of concurrent claims for one `owner`, the one that releases its attempt first succeeds.
    * `amount` is the account's balance after the claim.
    * @param {Using & { link: string, owner: string }} options
    */
@@ -111,8 +110,7 @@ export class Cheques {
     const { cheque, state, amount, fee } = read.report;
     checkUnused(read.report);
     if (using.dryRun && state === "pending") throw blocked(cheque);
-    const plan = { isExclusive: true, secondLeaf: randomHex(32) };
-    const done = await this.#use(read, 0n, () => giveAway(read.key, owner), using, plan);
+    const done = await this.#use(read, 0n, () => giveAway(read.key, owner), using);
     const expected = amount + fee - done.fee;
     // The claim is final, so a failed read must not fail it.
     const after = done.proof && (await this.client.latest(cheque).catch(() => null));
@@ -170,9 +168,9 @@ export class Cheques {
   /**
    * Runs the operation of a cheque that has the number `at`.
    * @param {{ key: Key, opening: any, isOpen: boolean, report: Cheque }} read @param {bigint} at
-   * @param {() => any} operationOf @param {Using} using @param {import("./client.js").Plan} [plan]
+   * @param {() => any} operationOf @param {Using} using
    */
-  async #use({ key, opening, isOpen, report: { cheque } }, at, operationOf, using, plan) {
+  async #use({ key, opening, isOpen, report: { cheque } }, at, operationOf, using) {
     checkOptions(using, ["feeMax", "dryRun"], ["proposeTo"]);
     const { save, dryRun, feeMax } = using;
     if (!isOpen) await this.#awaitOpening(cheque, opening.proof);
@@ -182,7 +180,7 @@ export class Cheques {
     };
     try {
       const signing = { key, tag: false, retries: 0, soleSigner: false }; // every holder of the link has the key
-      return await this.client.run({ ...signing, save, dryRun, feeMax, account: cheque, operation }, plan);
+      return await this.client.run({ ...signing, save, dryRun, feeMax, account: cheque, operation });
     } catch (error) {
       // After a lost race, the winner is a better reason than a wrong owner or number.
       if (at === 0n && error instanceof NotPossible && !(error instanceof FeeTooHigh)) {

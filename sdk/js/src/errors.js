@@ -38,19 +38,9 @@ export class InvalidOrder extends RangeError {
   }
 }
 
-/** Another request is approved for the same sequence number (S6). `order` is its order file. Nothing was signed. */
+/** Never thrown, because rival approvals cannot block an account. Programs for release 0.5.0 import this name. */
 export class AlreadyApproved extends Error {
   name = "AlreadyApproved";
-
-  /** @param {{ account: string, sequence_number: bigint }} request @param {string} order */
-  constructor({ account, sequence_number }, order) {
-    super(
-      `another request is already approved as operation ${sequence_number} of account ${account}, and approvals cannot ` +
-        "be withdrawn. If both requests get enough approvals, their holder can execute either one, or freeze the account " +
-        "permanently. Complete the other request first, or approve this one instead and accept that risk",
-    );
-    this.order = order;
-  }
 }
 
 /** More than f of the weight refused for the reason in `refusal`. A signed order may still execute later. */
@@ -63,6 +53,26 @@ export class Refused extends Error {
     super(`the validators refused the request: ${kind}${refusal[kind].why ? `: ${refusal[kind].why}` : ""}`);
     this.refusal = refusal;
   }
+}
+
+/**
+ * Another order has competed with a shared account's order, and only new approvals can decide the sequence number.
+ * `order` is the file to approve. It is for the other request if that one must be completed first.
+ */
+export class NeedsApprovals extends Refused {
+  name = "NeedsApprovals";
+
+  /** @param {string} message @param {string} order */
+  constructor(message, order) {
+    super({ Contended: {} });
+    this.message = message;
+    this.order = order;
+  }
+}
+
+/** Throws for a fault of this library. @param {unknown} condition @param {string} invariant @returns {asserts condition} */
+export function check(condition, invariant) {
+  if (!condition) throw new Error(`internal error: expected that ${invariant}`);
 }
 
 /** Whether a refusal says nothing about what was asked, only that it was not the moment. @param {any} why */

@@ -11,7 +11,8 @@ import { Answer, Query, Request } from "./types.js";
 
 export { urlAt } from "./gateway_link.js";
 
-const sharedKinds = ["SubmitOrder", "SubmitProof", "QueryAccount", "AskEpochs"]; // what a batch request takes
+// The queries that a batch request takes.
+const sharedKinds = ["SubmitAttempt", "SubmitRelease", "SubmitOrder", "SubmitProof", "QueryAccount", "AskEpochs"];
 const patience = 500; // with one validator, before the next is asked as well
 
 /** @param {number} ms */
@@ -135,6 +136,10 @@ export class Gateways {
     }
   }
 
+  get isClosed() {
+    return this.#closed;
+  }
+
   /** Cancels the queries in flight, which would keep a Node process alive, and sends no more. */
   close() {
     this.#closed = true;
@@ -177,7 +182,7 @@ export class Gateways {
    * Once a quorum's answers are `settled`, the others are optional: they get `linger` ms instead, and late validators get
    * none. Without a `grace`, any quorum is settled.
    * @template T @param {(validator: number) => Promise<T | null>} question
-   * @param {{ enough?: (answers: (T | null)[]) => boolean, grace?: number,
+   * @param {{ enough?: (answers: (T | null)[]) => boolean, grace?: number | ((answers: (T | null)[]) => number),
    *           settled?: (answers: (T | null)[]) => boolean, linger?: number }} [options]
    * @returns {Promise<(T | null)[]>}
    */
@@ -207,7 +212,7 @@ export class Gateways {
         if (over) return;
         if (left === 0 || enough(answers)) return end();
         if (this.weigh(answers, (it) => it !== null) < this.committee.quorum) return;
-        if (!settled(answers)) return void (timer ??= setTimeout(end, grace));
+        if (!settled(answers)) return void (timer ??= setTimeout(end, typeof grace === "function" ? grace(answers) : grace));
         stragglers.start(linger, end);
         if (stragglers.isOver) end();
       });
@@ -287,7 +292,7 @@ export class Gateways {
 /** Milliseconds to wait beyond a quorum whose answers differ. @param {number} attempt from 1 */
 export const disputeGrace = (attempt) => 1000 * 2 ** attempt;
 
-const closedError = () => new Unavailable("the client is closed");
+export const closedError = () => new Unavailable("the client is closed");
 const wholeRefusal = (/** @type {any} */ why) => hexOf(Answer, { Refused: { why } });
 const kindOfRefusal = (/** @type {any} */ why) =>
   Object.keys(why)[0] + (why.PreviousRequestPending ? hexOf(Request, why.PreviousRequestPending.pending) : "");

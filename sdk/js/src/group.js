@@ -9,6 +9,7 @@ import { Approval, Asking, Group as GroupType } from "./types.js";
 import { isUsableKey } from "./verify.js";
 
 /**
+ * @typedef {import("./attempts.js").Attempt} Attempt
  * @typedef {import("./keys.js").Key} Key
  * @typedef {import("./network.js").Network} Network
  * @typedef {{ threshold: number, keys: string[], salt: number }} Group
@@ -61,27 +62,30 @@ export function whyNoGroup({ threshold, keys }) {
 export const groupKey = async (group) =>
   toHex(await sha256(signedMessage(new Uint8Array(32), "Group", encode(GroupType, group))));
 
-/** What members sign to approve a request. @param {Network} network @param {Group} group @param {any} request */
-const approvalOf = async (network, group, request) => ({
+/**
+ * What a group approves: an attempt, or the request of a fast order.
+ * @typedef {{ request: import("./attempts.js").Request, group: Group, attempt?: Attempt | null }} Subject
+ */
+
+/** The value that members sign. @param {Network} network @param {Subject} subject */
+const approvalOf = async (network, { group, request, attempt }) => ({
   group: await groupKey(group),
-  request: await network.hashOf(request),
+  request: await (attempt ? network.hashOfAttempt(attempt) : network.hashOf(request)),
 });
 
-/**
- * A member's approval. The caller must save it before releasing it (S6).
- * @param {Network} network @param {Group} group @param {any} request @param {Key} key @returns {Promise<MemberApproval>}
- */
-export async function signApproval(network, group, request, key) {
-  const { signature } = await network.sign(key, await approvalOf(network, group, request), "Approval", Approval);
-  return { member: group.keys.indexOf(key.publicKey), signature };
+/** A member's approval. @param {Network} network @param {Subject} subject @param {Key} key @returns {Promise<MemberApproval>} */
+export async function signApproval(network, subject, key) {
+  const { signature } = await network.sign(key, await approvalOf(network, subject), "Approval", Approval);
+  return { member: subject.group.keys.indexOf(key.publicKey), signature };
 }
 
 /**
  * Why some of these approvals, in any order, is foreign, repeated or invalid; "" if none is.
- * @param {Network} network @param {Group} group @param {any} request @param {MemberApproval[]} approvals
+ * @param {Network} network @param {Subject} subject @param {MemberApproval[]} approvals
  */
-export async function whyNotApprovals(network, group, request, approvals) {
-  const signed = encode(Approval, await approvalOf(network, group, request));
+export async function whyNotApprovals(network, subject, approvals) {
+  const { group } = subject;
+  const signed = encode(Approval, await approvalOf(network, subject));
   const seen = new Set();
   for (const { member, signature } of approvals) {
     const key = group.keys[member];
@@ -106,12 +110,13 @@ export async function groupOrder({ request, group, approvals }) {
 }
 
 /**
- * Whether the `owner` of an order authorised its request: by a signature (R3), or by its members' approvals (S2).
- * @param {Network} network @param {any} order @returns {Promise<boolean>}
+ * Whether the `owner` of an order authorised this attempt, or without one the request: by a signature (R3), or by its
+ * members' approvals (S2).
+ * @param {Network} network @param {import("./attempts.js").RequestOrder} order @param {Attempt | null} [attempt]
+ * @returns {Promise<boolean>}
  */
-export async function isAuthorised(network, order) {
-  if (!order.approved) return network.ordered(order);
-  /** @type {{ group: Group, approvals: MemberApproval[] }} */
+export async function isAuthorised(network, order, attempt) {
+  if (!order.approved) return network.ordered(order, attempt);
   const { group, approvals } = order.approved;
   const { signature, index, size, path } = order.signature;
   return (
@@ -121,12 +126,12 @@ export async function isAuthorised(network, order) {
     approvals.length === group.threshold &&
     approvals.every((it, i) => i === 0 || approvals[i - 1].member < it.member) &&
     !whyNoGroup(group) &&
-    !(await whyNotApprovals(network, group, order.request, approvals))
+    !(await whyNotApprovals(network, { request: order.request, group, attempt }, approvals))
   );
 }
 
 /**
- * A member's query for the order that a validator has voted for or is bound to (S4).
+ * A member's query for a validator's lock, or the fast order that it has voted for or is bound to (S4).
  * @param {Network} network @param {Group | undefined} group none for a single owner @param {Key} key
  * @param {{ account: string, sequence_number: bigint }} asking
  */

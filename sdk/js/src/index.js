@@ -7,7 +7,7 @@ export { checkedKey, InvalidKey, readKey } from "./checked_keys.js";
 export { Chequebook, readChequeLink } from "./cheque_links.js";
 export { Cheques } from "./cheques.js";
 export { Client } from "./client.js";
-export { AlreadyApproved, FeeTooHigh, InvalidOrder, NotPossible, Refused, Unavailable } from "./errors.js";
+export { AlreadyApproved, FeeTooHigh, InvalidOrder, NeedsApprovals, NotPossible, Refused, Unavailable } from "./errors.js";
 export { groupKey, makeGroup } from "./group.js";
 export { credits, operations } from "./history.js";
 export { Key } from "./keys.js";

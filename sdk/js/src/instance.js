@@ -2,18 +2,24 @@
 // A swap or settlement while it is being decided (docs/reference/protocol.md, section 6). No validator is trusted: only
 // the certificates in their responses count. The rounds and votes that they report only choose the next step.
 
-import { hexOf } from "./bcs.js";
+import { encode, hexOf } from "./bcs.js";
 import { bring } from "./catch_up.js";
-import { shardOf } from "./claim.js";
 import { isTransient, NotPossible } from "./errors.js";
 import { sleep } from "./gateways.js";
+import { sha256 } from "./network.js";
 import { confirmedRequests, creatorOf, placeOfLock, zeros } from "./rules.js";
-import { Request } from "./types.js";
+import { Request, Uid } from "./types.js";
 
 /** @typedef {"Confirmed" | "Aborted"} Decision */
 const bytesOf = (/** @type {any} */ request) => hexOf(Request, request);
 const graceDefault = 250;
 const startWaitsMax = 5; // for the effect that creates the instance at a validator that has caught up
+
+/** @param {string} account */
+async function shardOf(account) {
+  const hash = await sha256(encode(Uid, account));
+  return hash[0] * 4 + (hash[1] >> 6);
+}
 
 /**
  * By validator, the account's state if it is closed or in the newest epoch there; otherwise null. The state is read first,

@@ -1,10 +1,11 @@
 // @ts-check
-// Moves an account into a later epoch (docs/reference/epoch-rules.md, E3 to E5): collects the standings of the previous
+// Moves an account into a later epoch (docs/reference/epoch-rules.md, E3 to E5, and rules P6 and P7): collects the standings of the previous
 // committee, and shows them to the next one. Showing them again narrows the bound of an account that has moved already.
 //
 // A faulty member may withhold its standing, sign a false one, or invent refusals. So a standing counts only up to the
 // number that honest validators have executed, and every loop is bounded.
 
+import { compareRanks } from "./attempts.js";
 import { boundSize, isStanding } from "./bound.js";
 import { bring, bringBriefly, teach } from "./catch_up.js";
 import { isTransient, Unavailable } from "./errors.js";
@@ -61,13 +62,20 @@ export async function moveAccount(client, account, epoch) {
 async function assess(client, members, account, received) {
   const state = await client.latest(account);
   if (state === null) throw new Unavailable(`too few validators know account ${account}`);
-  const usable = received.map((it) => (it !== null && it.standing.next <= state.next ? it : null));
+  // Validators refuse a lock at their `next` that continues another history, or is another owner's.
+  const isUsable = (/** @type {any} */ { standing, lock }) =>
+    standing.next < state.next ||
+    (standing.next === state.next &&
+      (!lock || (standing.head === state.head && lock.order.order.owner === state.owner)));
+  const usable = received.map((it) => (it !== null && isUsable(it) ? it : null));
+  const hasLock = usable.some((it) => it?.lock && it.standing.next === state.next); // it voids the bound
   const standings = usable.filter((it) => it !== null);
   const { validators, quorum } = members.committee;
   const missing = validators.filter((it, validator) => it.weight > 0n && !usable[validator]).map((it) => it.name);
   let verdict = "show";
   if (members.weigh(usable, (it) => it !== null) < quorum) verdict = "too few";
-  else if (missing.length > 0 && (await boundSize(client.network, standings, state)) === 2) verdict = "undecided";
+  else if (!hasLock && missing.length > 0 && (await boundSize(client.network, standings, state)) === 2)
+    verdict = "undecided";
   return { verdict, standings, state, missing };
 }
 
@@ -81,7 +89,8 @@ async function askStanding(client, validator, account, epoch, moveEarlier) {
   let aborted = null;
   for (let attempt = 0; attempt < attemptsMax; ++attempt) {
     const answer = await members.ask(validator, { AskStanding: { account, epoch, aborted } });
-    const signed = answer.SignedStanding;
+    const locked = answer.StandingWithLock;
+    const signed = locked ? { ...locked.signed_standing, lock: locked.lock } : answer.SignedStanding;
     if (signed) return (await isStanding(client.network, signed, { validator, account, epoch })) ? signed : null;
     const why = answer.Refused?.why ?? {};
     const held = heldBy(why);
@@ -104,16 +113,34 @@ async function askStanding(client, validator, account, epoch, moveEarlier) {
 }
 
 /** The request for which a member does not let an account leave its epoch, if any. @param {any} why a refusal */
-export const heldBy = (why) => why.AccountLocked?.order.request ?? why.PreviousRequestPending?.pending;
+const heldBy = (why) =>
+  why.AccountLocked?.order.request ?? why.Contended?.lock?.order.order.request ?? why.PreviousRequestPending?.pending;
+
+/**
+ * P7: attaches the highest lock among the standings with the highest `next`. Standings without locks are shown with the
+ * query that earlier releases know too.
+ * @param {string} account @param {any[]} standings
+ */
+function queryToShow(account, standings) {
+  if (!standings.some((it) => it.lock)) return { ShowStandings: { account, standings } };
+  const furthest = standings.filter((it) => standings.every((other) => other.standing.next <= it.standing.next));
+  const locks = furthest.flatMap((it) => it.lock ?? []).sort(compareRanks);
+  const shown = standings.map(({ lock, ...signed }) => ({
+    signed_standing: signed,
+    lock: lock?.certificate.vote ?? null,
+  }));
+  return { ShowLockedStandings: { account, standings: shown, highest: locks.at(-1) ?? null } };
+}
 
 /**
  * Ends once a quorum has responded; validators that lag are served in the background.
  * @param {Gateways} members @param {string} account @param {any[]} standings @param {bigint} next the highest among them
  */
 async function showStandings(members, account, standings, next) {
+  const query = queryToShow(account, standings);
   await members.survey(async (validator) => {
     for (let attempt = 0; attempt < attemptsMax; ++attempt) {
-      const answer = await members.ask(validator, { ShowStandings: { account, standings } });
+      const answer = await members.ask(validator, query);
       const why = answer.Refused?.why ?? {};
       if (why.WrongEpoch) await teach(members, validator, why.WrongEpoch.current);
       else if (why.MissingOperations || why.InactiveAccount) await bring(members, validator, account, next);

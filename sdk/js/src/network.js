@@ -5,7 +5,8 @@ import { currencyOf } from "./amounts.js";
 import { decode, encode, hexOf } from "./bcs.js";
 import { fromHex, join, toHex, utf8 } from "./bytes.js";
 import { nodeModule } from "./node.js";
-import { AccountState, Adopt, Genesis, NewEpoch, Request, Standing, Testimony, Value } from "./types.js";
+import { AccountState, Adopt, Attempt, Genesis, LockedStanding, NewEpoch, Request, RoundVote } from "./types.js";
+import { Standing, Testimony, Value } from "./types.js";
 import { verify } from "./verify.js";
 
 const version = utf8("zefchain/1");
@@ -132,6 +133,11 @@ export class Network {
     return toHex(await sha256(this.signedMessage("Request", encode(Request, request))));
   }
 
+  /** What a group approves in the place of a request's hash (S2). @param {import("./attempts.js").Attempt} attempt */
+  async hashOfAttempt(attempt) {
+    return toHex(await sha256(this.signedMessage("Attempt", encode(Attempt, attempt))));
+  }
+
   /**
    * @param {import("./keys.js").Key} key @param {any} value
    * @param {string} [domain] what the value means @param {import("./bcs.js").Type<any>} [type]
@@ -163,6 +169,18 @@ export class Network {
   certifies({ value, votes }) {
     return this.#byQuorum("Value", encode(Value, value), votes, epochOf(value));
   }
+  /**
+   * Whether this validator signed this Prepare or Accept vote.
+   * @param {import("./attempts.js").RoundVote} vote @param {number} validator
+   * @param {import("./attempts.js").Signature} signature
+   */
+  votedInRound(vote, validator, signature) {
+    return this.#byMember("RoundVote", encode(RoundVote, vote), validator, signature, vote.epoch);
+  }
+  /** Whether a quorum of its epoch signed this certificate. @param {import("./attempts.js").RoundCertificate} certificate */
+  certifiesRound({ vote, votes }) {
+    return this.#byQuorum("RoundVote", encode(RoundVote, vote), votes, vote.epoch);
+  }
   /** Whether the signers of a valid certificate are today's validators, or a quorum of them still is. @param {any} certificate */
   speaksForItself({ value, votes }) {
     const then = this.at(epochOf(value));
@@ -180,13 +198,21 @@ export class Network {
   testified(testimony, validator, signature, epoch) {
     return this.#byMember("Testimony", encode(Testimony, testimony), validator, signature, epoch);
   }
-  /** Whether this validator signed how an account stands in an epoch that it has left. @param {any} answer a SignedStanding */
-  stands({ standing, validator, signature }) {
-    return this.#byMember("Standing", encode(Standing, standing), validator, signature, standing.epoch);
+  /**
+   * Whether this validator signed how an account stands in an epoch that it has left.
+   * @param {any} answer a SignedStanding @param {import("./attempts.js").RoundVote} [lock] the vote of its lock (P6)
+   */
+  stands({ standing, validator, signature }, lock) {
+    const signed = lock ? encode(LockedStanding, { standing, lock }) : encode(Standing, standing);
+    return this.#byMember(lock ? "LockedStanding" : "Standing", signed, validator, signature, standing.epoch);
   }
-  /** Whether the key in an order signed its request. @param {any} order */
-  ordered({ request, owner, signature }) {
-    return this.#byKey("Request", encode(Request, request), owner, signature);
+  /**
+   * Whether the key in an order signed this attempt, or without one the request (P1).
+   * @param {import("./attempts.js").RequestOrder} order @param {import("./attempts.js").Attempt | null} [attempt]
+   */
+  ordered({ request, owner, signature }, attempt) {
+    const signed = attempt ? encode(Attempt, attempt) : encode(Request, request);
+    return this.#byKey(attempt ? "Attempt" : "Request", signed, owner, signature);
   }
   /**
    * Whether a key signed an encoded value as a batch of one, which needs no path.

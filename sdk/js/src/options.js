@@ -24,7 +24,6 @@ const guarded = (() => {
     funding: { types: number, like: /^(funds?|initial(balance|funds|funding))$/ },
     newAccount: { types: flag },
     proposeTo: { types: ["object"], like: /^propose(for)?$/ },
-    instead: { types: flag },
     wish: { types: [...flag, "string"], like: /^(abort|cancel)$/ },
     time: { types: number, like: /^(timems|timeoutms)$/ },
     timeout: { types: number, like: /^timeoutms$/ },
@@ -33,7 +32,7 @@ const guarded = (() => {
     limit: { types: number },
   };
 })();
-const flags = ["dryRun", "tag", "newAccount", "instead", "soleSigner", "burn"];
+const flags = ["dryRun", "tag", "newAccount", "soleSigner", "burn"];
 
 /** The guarded options of every call that signs. */
 export const signingOptions = ["feeMax", "dryRun", "retries", "tag", "proposeTo", "soleSigner"];

@@ -1,12 +1,16 @@
 // @ts-check
 // Order files, which carry a shared account's request from member to member. `zef wallet` reads and writes the same:
 //
-//   { "format": "zef-order-1", "network": NetworkId, "request": Request, "group": Group,
+//   { "format": "zef-order-2", "network": NetworkId, "request": Request, "round": number, "secret": bytes, "group": Group,
 //     "approvals": [{ "member": index, "signature": bytes }], "start"?: Proof, "new_group"?: Group }
 //
 // Values are BCS in lower-case hexadecimal. `start` comes with a LockInto, and `new_group` with an operation that gives
-// an account to a group. This module checks all that needs no validator; review.js checks the rest.
+// an account to a group. Approvals cover the attempt at the request in that round. The file holds the attempt's secret, so
+// that the last approver can submit it. Format zef-order-1 has no round and no secret, and its approvals make a fast order.
+//
+// This module checks all that needs no validator; review.js checks the rest.
 
+import { attemptAt, newSecret } from "./attempts.js";
 import { decode, hexOf } from "./bcs.js";
 import { fromHex } from "./bytes.js";
 import { InvalidOrder } from "./errors.js";
@@ -21,19 +25,46 @@ import { whyMalformed } from "./validity.js";
  * @typedef {import("./group.js").Group} Group
  * @typedef {import("./network.js").Network} Network
  * @typedef {string | Uint8Array} OrderFile
+ * @typedef {{ round: number, secret: string }} Draft the attempt of an order file; null in format zef-order-1
  * @typedef {{ request: any, group: Group, approvals: import("./group.js").MemberApproval[], start: any,
- *             newGroup: Group | null }} Order
+ *             newGroup: Group | null, attempt: Draft | null }} Order
  */
 
-const format = "zef-order-1";
+const format = "zef-order-2";
+const fastFormat = "zef-order-1";
 const fileBytesMax = 64 * 1024;
 
+/**
+ * A new attempt for an order file. Its round is the Unix time, so that a later file outranks an earlier one without a query.
+ * @param {number} [usedRound] the new round is above it @returns {Draft}
+ */
+export const newDraft = (usedRound = 0) => ({
+  round: Math.max(Math.floor(Date.now() / 1000), usedRound + 1),
+  secret: newSecret(),
+});
+
+/**
+ * The attempt that an incomplete file of format zef-order-1 gets. It is the same for all copies, so that their approvals
+ * merge. Like a fast order, it can be completed by any party that sees it.
+ * @type {Draft}
+ */
+export const draftOfFastFile = { round: 1, secret: "00".repeat(32) };
+
+/** What the members of an order approve. @param {Network} network @param {Order} order */
+export const subjectOf = async (network, { request, group, attempt }) => ({
+  request,
+  group,
+  attempt: attempt && (await attemptAt(network, request, attempt.round, attempt.secret)),
+});
+
 /** The text of an order file. @param {Network} network @param {Order} order */
-export function writeOrder(network, { request, group, approvals, start, newGroup }) {
+export function writeOrder(network, { request, group, approvals, start, newGroup, attempt }) {
   const fields = {
-    format,
+    format: attempt ? format : fastFormat,
     network: network.id,
     request: hexOf(Request, request),
+    round: attempt?.round,
+    secret: attempt?.secret,
     group: hexOf(GroupType, group),
     approvals: [...approvals].sort((a, b) => a.member - b.member),
     start: start ? hexOf(Proof, start) : undefined,
@@ -63,7 +94,7 @@ export async function readOrder(network, file) {
 }
 
 /**
- * One order file with the approvals of all these copies. Throws InvalidOrder if they are for different requests.
+ * One order file with the approvals of all these copies. Throws InvalidOrder if they are for different requests or attempts.
  * @param {Network} network @param {Iterable<OrderFile>} files @returns {Promise<string>}
  */
 export async function mergeOrders(network, files) {
@@ -72,12 +103,17 @@ export async function mergeOrders(network, files) {
   if (orders.length === 0) throw new RangeError("there are no order files to merge");
   if (!orders.every((it) => isSameOrder(it, orders[0])))
     throw new InvalidOrder("the files are for different requests, so their approvals cannot be merged");
+  if (!orders.every((it) => isSameAttempt(it, orders[0])))
+    throw new InvalidOrder("the files are for different attempts at one request, so their approvals cannot be merged");
   return writeOrder(network, orders.reduce(merged));
 }
 
 /** Whether two orders ask one group for one request. @param {Order} a @param {Order} b */
-export const isSameOrder = (a, b) =>
+const isSameOrder = (a, b) =>
   hexOf(Request, a.request) === hexOf(Request, b.request) && hexOf(GroupType, a.group) === hexOf(GroupType, b.group);
+
+/** @param {Order} a @param {Order} b */
+export const isSameAttempt = (a, b) => a.attempt?.round === b.attempt?.round && a.attempt?.secret === b.attempt?.secret;
 
 /** Two copies of an order as one. @param {Order} a @param {Order} b @returns {Order} */
 export function merged(a, b) {
@@ -92,7 +128,7 @@ export const missingOf = ({ group, approvals }) => Math.max(0, group.threshold -
 function fieldsOf(network, file) {
   if (file.length > fileBytesMax) throw new RangeError(`it is larger than ${fileBytesMax / 1024} KiB`);
   const json = /** @type {any} */ (parseStrictly(textOfFile(file)));
-  if (json?.format !== format)
+  if (json?.format !== format && json?.format !== fastFormat)
     throw new RangeError(
       typeof json?.format === "string" && json.format.startsWith("zef-order-")
         ? `its format is not "${format}", so it needs a newer release of this software`
@@ -100,7 +136,15 @@ function fieldsOf(network, file) {
     );
   if ("owner" in json && !("group" in json))
     throw new RangeError("it is for an account with a single offline key; use 'zef wallet approve'");
-  const fields = objectWith(json, "it", ["format", "network", "request", "group", "approvals"], ["start", "new_group"]);
+  const required = [
+    "format",
+    "network",
+    "request",
+    "group",
+    "approvals",
+    ...(json.format === format ? ["round", "secret"] : []),
+  ];
+  const fields = objectWith(json, "it", required, ["start", "new_group"]);
   const id = hexIn(fields.network, '"network"', 32);
   if (id !== network.id)
     throw new RangeError(`it is for network ${id.slice(0, 16)}, but this is network ${network.id.slice(0, 16)}`);
@@ -132,7 +176,15 @@ function decodeFields(fields) {
     approvals,
     start: decoded("start", Proof),
     newGroup: decoded("new_group", GroupType),
+    attempt: fields.format === format ? decodeDraft(fields) : null,
   };
+}
+
+/** @param {Record<string, unknown>} fields @returns {Draft} */
+function decodeDraft({ round, secret }) {
+  if (typeof round !== "number" || !Number.isInteger(round) || round < 0 || round >= 2 ** 32)
+    throw new RangeError('"round" is not a whole number below 2^32');
+  return { round, secret: hexIn(secret, '"secret"', 32) };
 }
 
 /** @param {unknown} value @param {string} what @param {number} [length] in bytes */
@@ -145,7 +197,8 @@ function hexIn(value, what, length) {
 }
 
 /** Why the parts of an order do not belong together; "" if they do. @param {Network} network @param {Order} order */
-async function whyInconsistent(network, { request, group, approvals, start, newGroup }) {
+async function whyInconsistent(network, order) {
+  const { request, group, approvals, start, newGroup } = order;
   const malformed = whyMalformed(request) || whyNoGroup(group);
   if (malformed) return malformed;
   const instance = request.operation.LockInto?.instance;
@@ -155,5 +208,5 @@ async function whyInconsistent(network, { request, group, approvals, start, newG
   if (newGroup && (await groupKey(newGroup)) !== newOwnerOf(request))
     return 'its request does not give an account to its "new_group"';
   const invalid = newGroup && whyNoGroup(newGroup);
-  return invalid ? `in "new_group", ${invalid}` : whyNotApprovals(network, group, request, approvals);
+  return invalid ? `in "new_group", ${invalid}` : whyNotApprovals(network, await subjectOf(network, order), approvals);
 }

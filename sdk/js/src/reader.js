@@ -10,7 +10,6 @@ import { learnEpochs } from "./epochs.js";
 import { Refused, Unavailable } from "./errors.js";
 import { disputeGrace, Gateways } from "./gateways.js";
 import { followOperations } from "./hints.js";
-import { InventedVotes } from "./invented_votes.js";
 import { checkOptions } from "./options.js";
 import { handled } from "./overlap.js";
 import { findOwned } from "./owned.js";
@@ -43,15 +42,12 @@ const refreshGap = 60_000; // ms between questions for another committee
 export class Reader extends Gateways {
   #nextRefresh = 0;
   #refresh = Promise.resolve(false);
-  /** The duration of the last account read, in milliseconds. */
-  readMs = Infinity;
   /** @type {{ observe: (state: Latest) => void }[]} they receive the result of every account read */
   observers = [];
   /** @type {Map<string, number>} members of the previous committee that missed a wait (sources.js) */
   absent = new Map();
   /** @type {Set<string>} credits that a quorum is known to have (credit_hints.js) */
   heldCredits = new Set();
-  inventedVotes = new InventedVotes(this);
 
   /** Goes on with the newest committee; whether a quorum has answered. @param {boolean} [now] else it asks once a minute */
   meet(now = false) {
@@ -95,20 +91,11 @@ export class Reader extends Gateways {
     // A quorum that disagrees may be two honest validators and a faulty one: then the slow one is worth waiting for.
     const settled = (/** @type {any[]} */ answers) => {
       if (agreement === "open" && this.#isOpen(answers)) return true;
-      const votesCount = agreement === "votes" && !this.#hasFewRealVotes(account, answers);
+      const votesCount = agreement === "votes";
       const said = answers.map((it) => it && [it.next, it.head, it.owner, it.closed, it.balance, votesCount && it.pending].join());
       return said.some((it) => it && this.weigh(said, (other) => other === it) >= this.network.quorum);
     };
-    const started = performance.now();
-    const survey = await surveyAccount(this, account, waitMs, { settled, grace: disputeGrace(attempt) });
-    this.readMs = performance.now() - started;
-    return survey;
-  }
-
-  /** Whether some votes are known to be invented, and the others weigh at most f. @param {string} account @param {any[]} answers */
-  #hasFewRealVotes(account, answers) {
-    const votes = answers.map((it, i) => it?.pending && (this.inventedVotes.at(account, it.next).includes(i) ? "invented" : "real"));
-    return votes.includes("invented") && this.weigh(votes, (it) => it === "real") <= this.network.faulty;
+    return surveyAccount(this, account, waitMs, { settled, grace: disputeGrace(attempt) });
   }
 
   /** Whether a quorum has the account open, and more than f of it at one position. @param {any[]} answers */

@@ -22,7 +22,8 @@ import { whyNetworkId, whyNever, whyNoLock, whyNotShared } from "./validity.js";
  * @typedef {import("./group.js").Group} Group
  * @typedef {import("./order_file.js").Order} Order
  * @typedef {import("./reader.js").Latest} Latest
- * @typedef {"single-key" | "weak-group" | "close" | "burn" | "recipient" | "delegate" | "earlier-epoch" | "rival"} Kind
+ * @typedef {"single-key" | "weak-group" | "close" | "burn" | "recipient" | "delegate" | "earlier-epoch" | "earlier-format"
+ *   | "rival"} Kind
  * @typedef {{ kind: Kind, text: string }} Warning
  * @typedef {{ order: string, request: any, hash: string, account: string, group: Group, approvedBy: string[],
  *             missing: number, status: "open" | "executed" | "superseded", objection: string, warnings: Warning[],
@@ -79,6 +80,10 @@ export async function reviewOrder(client, order, burn = false) {
     (burn === true ? "" : whyBurns(network, request, state, recipients)) ||
     (await whyHarmful(client, review, state));
   review.warnings = [...effectWarnings(client, review, recipients), ...timingWarnings(client, review, state)];
+  if (!order.attempt && review.missing > 0 && approvals.length > 0) {
+    const text = "An earlier release wrote this file, so the members who have approved it must do so again.";
+    review.warnings.push({ kind: "earlier-format", text });
+  }
   return { review, state };
 }
 
@@ -133,10 +138,11 @@ export async function recipientsOf(client, request, settlement) {
 }
 
 /** Why the request cannot get votes at the account's position. @param {Client} client @param {Review} review @param {Latest} state */
-async function whyNotNow(client, { request, hash }, { account, next, pending }) {
+async function whyNotNow(client, { request, hash }, { account, next, pending, states }) {
   if (request.sequence_number > next)
     return `the order is for operation ${request.sequence_number} of account ${account}; complete operation ${next} first`;
-  if (pending !== null && pending !== hash)
+  // A request that fewer validators hold may still be the highest lock, which must be completed first.
+  if (pending !== null && !states.some((it) => it?.pending === hash))
     return `validators have voted for another request as operation ${next} of account ${account}; finish that one first`;
   // E6, E8: an order of an earlier epoch gets votes if the account had not left that epoch before this number.
   const before = next > 0n ? { account, number: next - 1n } : creatorOf(account);
@@ -199,9 +205,9 @@ function* effectWarnings({ network }, { request, account, balance, payments, new
 }
 
 /** @param {Client} client @param {Review} review @param {Latest} state @returns {Generator<Warning>} */
-function* timingWarnings({ network }, { request, hash }, { next, pending, states }) {
+function* timingWarnings({ network }, { request, hash }, { next, states }) {
   if (request.epoch < network.epoch)
     yield { kind: "earlier-epoch", text: `The order was proposed in epoch ${request.epoch}, whose fees it pays.` };
-  if (pending === null && states.some((it) => it?.next === next && it.pending !== null && it.pending !== hash))
+  if (states.some((it) => it?.next === next && it.pending !== null && it.pending !== hash))
     yield { kind: "rival", text: `A validator reports a vote for another request as operation ${next}.` };
 }

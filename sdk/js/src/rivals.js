@@ -1,49 +1,186 @@
 // @ts-check
-// Evidence that a key also signs elsewhere: a vote or an executed request that this client did not sign. It turns the
-// `soleSigner` option off for the account.
+// What a wallet has learnt about the orders that compete for one sequence number. Pure.
 
-const accountsMax = 16_384; // whose positions are kept; evidence is never dropped
+import { compareRanks, isRelease, isSameRequest, requestIn } from "./attempts.js";
+import { check } from "./errors.js";
+import { sum } from "./rules.js";
+
+/**
+ * @typedef {import("./attempts.js").Release} Release
+ * @typedef {import("./attempts.js").Request} Request
+ * @typedef {import("./attempts.js").RequestOrder} RequestOrder
+ * @typedef {import("./commitments.js").Commitment} Commitment
+ * @typedef {import("./network.js").Committee} Committee
+ */
+
+/** @param {Request[]} requests @param {Request} request */
+const contains = (requests, request) => requests.some((it) => isSameRequest(it, request));
+
+/** @param {{ weight: bigint }[]} members */
+const weightOf = (members) => sum(members.map((it) => it.weight));
+
+/** The weight whose fast vote or bound excludes this request. @param {Request} request @param {Commitment[]} reports */
+const weightAgainst = (request, reports) =>
+  weightOf(
+    reports.filter(({ orders }) => orders.length > 1 || orders.some((it) => !isSameRequest(it.request, request))),
+  );
+
+/**
+ * P8 forbids rounds above the Unix time. A faulty validator may report one, but the wallet's clock may be wrong too.
+ * @param {Committee} committee @param {Commitment[]} reports @param {number} nowMs
+ */
+function highestCredibleRound(committee, reports, nowMs) {
+  let atOrAbove = 0n;
+  for (const { round, weight } of [...reports].sort((a, b) => b.round - a.round)) {
+    atOrAbove += weight;
+    if (round <= nowMs / 1000 || atOrAbove > committee.faulty) return round;
+  }
+  return -1;
+}
+
+/** The reports of a quorum with the lowest rounds. @param {Committee} committee @param {Commitment[]} reports */
+function lowestRounds({ quorum }, reports) {
+  const sorted = [...reports].sort((a, b) => a.round - b.round);
+  return sorted.filter((_, i) => weightOf(sorted.slice(0, i)) < quorum);
+}
 
 export class Rivals {
-  /** @type {Map<string, { number: bigint, hash: string | null }>} the last request signed here, or else the first read */
-  #positions = new Map();
-  /** @type {Set<string>} */
-  #contested = new Set();
+  /** @type {Release | undefined} the highest */
+  lock;
+  /** @type {RequestOrder | undefined} the fast order that the most validators can vote for */
+  order;
+  /** The highest round that is used in this epoch; -1 if none is. */
+  round = -1;
+  /** Whether more than f of the weight has last reported a bound of two requests (E5). */
+  isBoundTwice = false;
 
-  /** @param {string} account */
-  has(account) {
-    return this.#contested.has(account);
+  /** @type {Request | undefined} */
+  #own;
+  /** @type {Release | undefined} */
+  #ownRelease;
+  #lockWasSent = false;
+  /** @type {Request[]} as fast orders */
+  #sent = [];
+  /** @type {Request[]} by dropOrder() */
+  #dropped = [];
+  #avoidsOrder = false;
+  #hasDoubted = false;
+  #isQuorumFree = false;
+  #isSplit = false;
+
+  /** Records the wallet's own saved order. @param {import("./attempts.js").SavedOrder} saved */
+  addOwn(saved) {
+    this.#own = requestIn(saved);
+    if (isRelease(saved)) return this.addLock(saved);
+    this.order = saved;
+    this.use(0);
   }
 
-  /** @param {string} account */
-  add(account) {
-    this.#contested.add(account);
+  /** Records a verified release. @param {Release} lock */
+  addLock(lock) {
+    const outranks = (/** @type {Release | undefined} */ other) => !other || compareRanks(lock, other) > 0;
+    if (this.isOwn(requestIn(lock)) && outranks(this.#ownRelease)) this.#ownRelease = lock;
+    if (!outranks(this.lock)) return;
+    this.lock = lock;
+    this.#lockWasSent = this.#isSplit = false;
   }
 
-  /** A sequence number that the account is known to have reached. @param {string} account */
-  numberOf(account) {
-    return this.#positions.get(account)?.number ?? 0n;
+  /**
+   * Records the reports of a poll that has failed.
+   * @param {Committee} committee @param {Commitment[]} reports @param {number} nowMs Unix time
+   */
+  add(committee, reports, nowMs) {
+    for (const { lock } of reports) if (lock) this.addLock(lock);
+    this.#isQuorumFree = weightOf(reports.filter((it) => !it.lock && it.orders.length === 0)) >= committee.quorum;
+    this.#chooseOrder(committee, reports);
+    this.isBoundTwice = weightOf(reports.filter((it) => it.orders.length > 1)) > committee.faulty;
+    // A wallet whose clock is ahead would follow a faulty validator into a round that the others refuse (P8). So it first
+    // tries a round that suffices for a quorum. The next poll believes all reports, in case that quorum was not honest.
+    this.use(highestCredibleRound(committee, this.#hasDoubted ? reports : lowestRounds(committee, reports), nowMs));
+    this.#hasDoubted = true;
   }
 
-  /** Starts to watch an account that this client signs for. @param {import("./reader.js").Latest} state */
-  watch(state) {
-    if (!this.#positions.has(state.account)) this.expect(state.account, state.next, null);
-    this.observe(state);
+  /** @param {Committee} committee @param {Commitment[]} reports */
+  #chooseOrder({ validators, quorum }, reports) {
+    /** @type {bigint | undefined} */
+    let least;
+    for (const order of reports.flatMap((it) => it.orders)) {
+      const against = weightAgainst(order.request, reports);
+      if (contains(this.#dropped, order.request) || (least !== undefined && against >= least)) continue;
+      [least, this.order] = [against, order];
+    }
+    this.#isSplit = !this.lock && least !== undefined && weightOf(validators) - least < quorum;
   }
 
-  /** Records the only request that may use a number. @param {string} account @param {bigint} number @param {string | null} hash */
-  expect(account, number, hash) {
-    this.#positions.delete(account);
-    this.#positions.set(account, { number, hash });
-    const [oldest] = this.#positions.keys();
-    if (this.#positions.size > accountsMax) this.#positions.delete(oldest);
+  /** Records a round that is used. @param {number} round */
+  use(round) {
+    this.round = Math.max(this.round, round);
   }
 
-  /** @param {import("./reader.js").Latest} state of any account */
-  observe({ account, next, head, states }) {
-    const own = this.#positions.get(account);
-    if (!own) return;
-    const hasVote = states.some((it) => it?.pending && it.next >= own.number && it.pending !== own.hash);
-    if (hasVote || (next > own.number && head !== own.hash)) this.add(account);
+  /** The last poll has failed for another reason than a rival, so everything may be sent again. */
+  repeat() {
+    this.#sent = [];
+    this.#lockWasSent = false;
+  }
+
+  /** Rounds restart in a new epoch, and its committee has not seen what the wallet has sent. */
+  startEpoch() {
+    this.repeat();
+    this.round = -1;
+    this.#isQuorumFree = this.#isSplit = false;
+  }
+
+  markLockSent() {
+    this.#lockWasSent = true;
+  }
+
+  markOrderSent() {
+    check(this.order, "a fast order is known");
+    this.#sent.push(this.order.request);
+  }
+
+  /** The fast order counts as sent from now on. */
+  avoidOrder() {
+    this.#avoidsOrder = true;
+  }
+
+  /** Validators refuse this request for what it is, so its fast order cannot have a certificate. */
+  dropOrder() {
+    check(this.order && !this.isOwn(this.order.request), "only another signer's order is dropped");
+    this.#dropped.push(this.order.request);
+    this.order = undefined;
+  }
+
+  /** @param {Request} request */
+  isOwn(request) {
+    return isSameRequest(this.#own, request);
+  }
+
+  /** Whether another signer has made this request certifiable, so that the wallet can only help. @param {Request} request */
+  isAnothers(request) {
+    return !this.isOwn(request) && [this.lock, this.order].some((it) => it && isSameRequest(requestIn(it), request));
+  }
+
+  /** The highest certificate for this request, which an attempt must carry. @param {Request} request */
+  certificateFor(request) {
+    return [this.lock, this.#ownRelease].find((it) => it && isSameRequest(requestIn(it), request))?.certificate ?? null;
+  }
+
+  /** The part of the situation that concerns the rivals. @param {bigint} epoch */
+  describe(epoch) {
+    const { lock, order } = this;
+    return {
+      lock: lock && {
+        isOwn: this.isOwn(requestIn(lock)),
+        isOpen: lock.certificate.vote.epoch < epoch || lock.order.attempt.round >= this.round,
+        wasSent: this.#lockWasSent,
+      },
+      order: order && {
+        isOwn: this.isOwn(order.request),
+        wasSent: this.#avoidsOrder || contains(this.#sent, order.request),
+      },
+      isQuorumFree: this.#isQuorumFree,
+      isSplit: this.#isSplit,
+    };
   }
 }

@@ -4,12 +4,16 @@
 
 import { readAddress } from "./address.js";
 import { insufficientFunds } from "./amounts.js";
-import { completeOrder, pendingOrders } from "./copies.js";
+import { isSameRequest, requestIn } from "./attempts.js";
+import { readCommitments } from "./commitments.js";
+import { Overtaken } from "./contest.js";
 import { describeGroup, findDescription } from "./descriptions.js";
-import { AlreadyApproved, FeeTooHigh, InvalidOrder, NotPossible, Refused, Unavailable } from "./errors.js";
+import { FeeTooHigh, InvalidOrder, NeedsApprovals, NotPossible, Refused, Unavailable } from "./errors.js";
 import { groupKey, groupOrder, makeGroup, signApproval } from "./group.js";
+import { Instance } from "./instance.js";
 import { checkOptions, onceOptions, signingOf, signingOptions } from "./options.js";
-import { isSameOrder, merged, missingOf, readOrder, writeOrder } from "./order_file.js";
+import { draftOfFastFile, merged, missingOf, newDraft, readOrder, subjectOf, writeOrder } from "./order_file.js";
+import { announceLock, finishOrder, finishOthers } from "./orders.js";
 import { recipientsOf, reviewOrder, whyBurns } from "./review.js";
 import { creatorOf, feeOf, sum } from "./rules.js";
 import { Swaps, whyLost } from "./swaps.js";
@@ -125,68 +129,37 @@ export class SharedAccounts {
   }
 
   /**
-   * Reviews an order and adds a member's approval, which `save` stores before it is returned (S6). `load` returns what
-   * `save` last stored for an account. Approvals die with their sequence number, so one order per account is enough.
-   * @param {{ order: OrderFile, key: Key, load: (account: string) => unknown,
-   *           save: (order: string, account: string) => unknown, instead?: boolean, burn?: boolean,
+   * Reviews an order and adds a member's approval. `save` receives the result before it is returned.
+   * @param {{ order: OrderFile, key: Key, save?: (order: string, account: string) => unknown, burn?: boolean,
    *           feeMax?: bigint | number }} wish
    * @returns {Promise<{ order: string, missing: number }>}
    */
   async approve(wish) {
-    checkOptions(wish, ["feeMax", "instead"], ["dryRun"]);
-    const { key, load, save, instead = false, feeMax } = wish;
-    if (typeof load !== "function" || typeof save !== "function")
-      throw new TypeError("the load and save options are required: a member approves one request per sequence number");
-    const { client } = this;
-    const { network } = client;
-    const order = await readOrder(network, wish.order);
+    checkOptions(wish, ["feeMax"], ["dryRun"]);
+    const { key, save, feeMax } = wish;
+    const { network } = this.client;
+    let order = await readOrder(network, wish.order);
     const { request, group } = order;
     requireMember(group, key, request.account);
-    return client.inTurn(request.account, async () => {
-      const { review, state } = await reviewOrder(client, order, wish.burn);
-      if (review.objection) throw new NotPossible(review.objection);
-      if (feeMax !== undefined && review.fee > BigInt(feeMax))
-        throw new FeeTooHigh(review.fee, BigInt(feeMax), this.client.network.currency);
-      const earlier = await this.#approvedAt(request, await load(request.account));
-      const isRepeated = earlier !== null && isSameOrder(earlier, order);
-      if (!instead && earlier && !isRepeated) throw new AlreadyApproved(request, writeOrder(network, earlier));
-      if (!instead && review.warnings.some((it) => it.kind === "rival")) await this.#refuseRival(order, state, key);
-      const own = { ...order, approvals: [await signApproval(network, group, request, key)] };
-      const approved = merged(isRepeated ? merged(order, earlier) : order, own);
-      const text = writeOrder(network, approved);
-      await save(text, request.account);
-      return { order: text, missing: missingOf(approved) };
-    });
-  }
-
-  /** The saved order, if it is for this request's number. @param {any} request @param {unknown} saved */
-  async #approvedAt({ account, sequence_number }, saved) {
-    if (saved === null || saved === undefined) return null;
-    const earlier = await readOrder(this.client.network, /** @type {OrderFile} */ (saved)).catch((cause) => {
-      throw new Error(`the saved approval for account ${account} is damaged; restore it before approving`, { cause });
-    });
-    const { request } = earlier;
-    if (request.account !== account)
-      throw new TypeError(`load("${account}") returned an order of account ${request.account}; store one per account`);
-    if (request.sequence_number > sequence_number)
-      throw new NotPossible(`account ${account} is past operation ${sequence_number}: a later one is approved here`);
-    return request.sequence_number === sequence_number ? earlier : null;
+    const { review } = await reviewOrder(this.client, order, wish.burn);
+    if (review.objection) throw new NotPossible(review.objection);
+    if (feeMax !== undefined && review.fee > BigInt(feeMax))
+      throw new FeeTooHigh(review.fee, BigInt(feeMax), network.currency);
+    // The approvals of release 0.5.0 would make a fast order, so all members approve again.
+    if (!order.attempt && missingOf(order) > 0) order = { ...order, approvals: [], attempt: draftOfFastFile };
+    if (order.attempt)
+      order = merged(order, {
+        ...order,
+        approvals: [await signApproval(network, await subjectOf(network, order), key)],
+      });
+    const text = writeOrder(network, order);
+    await save?.(text, request.account);
+    return { order: text, missing: missingOf(order) };
   }
 
   /**
-   * Throws AlreadyApproved if a validator holds another complete order. That also protects a member who lost the saved one.
-   * @param {Order} order @param {import("./reader.js").Latest} state @param {Key} key
-   */
-  async #refuseRival(order, state, key) {
-    for (const { request, approved, proof } of await pendingOrders(this.client, state, key, order.group)) {
-      const rival = { request, ...approved, start: proof, newGroup: null };
-      if (!isSameOrder(rival, order)) throw new AlreadyApproved(request, writeOrder(this.client.network, rival));
-    }
-  }
-
-  /**
-   * Submits an order that has enough approvals. Idempotent, and throws as Client.finish does.
-   * @param {OrderFile} file @param {Key} [key] a member's, to finish another order that has claimed the number
+   * Submits an order that has enough approvals. Idempotent. Throws as Client.finish does, or NeedsApprovals.
+   * @param {OrderFile} file @param {Key} [key] a member's, to find and complete another order that was released first
    * @param {{ burn?: boolean }} [options] as for `review`
    * @returns {Promise<Finished>}
    */
@@ -197,24 +170,20 @@ export class SharedAccounts {
     if (missingOf(order) > 0)
       throw new InvalidOrder(`it has ${approvals.length} of the ${group.threshold} approvals that it needs`);
     if (key) requireMember(group, key, request.account);
-    return this.#complete(await groupOrder(order), key, burn === true);
+    const { state, burned } = await checkLoss(client, request, burn === true);
+    const signed = await groupOrder(order);
+    const { attempt } = await subjectOf(client.network, order);
+    const approved =
+      attempt && order.attempt ? { order: { order: signed, attempt }, secret: order.attempt.secret } : signed;
+    const finished = await finishOrder(client, approved, key, state).catch((error) => this.#renew(error, group, order));
+    return {
+      ...(finished.lock ? await announceLock(client, finished.lock) : finished),
+      ...(burned > 0n && { burned }),
+    };
   }
 
   /**
-   * Completes an order, unless it would destroy money and can still be cancelled.
-   * @param {any} order @param {Key | undefined} key @param {boolean} mayBurn @returns {Promise<Finished>}
-   */
-  async #complete(order, key, mayBurn) {
-    const { client } = this;
-    const { request } = order;
-    const loss = await lossOf(client, request).catch((error) => (mayBurn ? null : Promise.reject(error)));
-    if (loss && !mayBurn && !loss.state.blocked) throw await refusalOf(client, loss.state, request, loss.why);
-    const finished = await completeOrder(client, order, key);
-    return loss?.burned ? { ...finished, burned: loss.burned } : finished;
-  }
-
-  /**
-   * Completes the order that other members submitted and left unfinished, without new approvals (S4). null: there is none.
+   * Completes the order that other members released and left unfinished, without new approvals (S4). null: there is none.
    * @param {{ account: string, key: Key, group?: Group, burn?: boolean }} wish `group` saves the search for its
    *   description. `burn`: as for `review`
    * @returns {Promise<Finished | null>}
@@ -230,15 +199,55 @@ export class SharedAccounts {
       throw new NotPossible(`account ${account} is not owned by ${group ? "this" : "a known"} group`);
     requireMember(group, wish.key, account);
     if (!state.begun) return null;
-    const [order] = await pendingOrders(client, state, wish.key, group);
-    if (order) return this.#complete(order, wish.key, wish.burn === true || state.blocked);
+
+    const signer = { key: wish.key, group };
+    const reports = await readCommitments(client, state, signer);
+    const held = reports.flatMap(({ lock, orders }) => (lock ? [lock] : orders).map(requestIn));
+    const losses = [];
+    for (const request of held.filter((it, i) => held.findIndex((other) => isSameRequest(it, other)) === i))
+      losses.push({ request, ...(await checkLoss(client, request, wish.burn === true || state.blocked)) });
+    const finished = await finishOthers(client, state, signer, reports).catch((error) => this.#renew(error, group));
+    const burned = losses.find((it) => isSameRequest(it.request, finished?.request))?.burned;
+    if (finished) return burned ? { ...finished, burned } : finished;
     if (state.pending !== null && (await client.latest(account))?.next === state.next)
       throw new Unavailable(`no validator returned the pending order of account ${account}; retry later`);
     return null;
   }
+
+  /**
+   * Throws the error, or NeedsApprovals with a file for a later round if only that can help.
+   * @param {unknown} error @param {Group} group @param {Order} [submitted] @returns {Promise<never>}
+   */
+  async #renew(error, group, submitted) {
+    const { client } = this;
+    if (!(error instanceof Overtaken)) throw error;
+    const request = error.held ?? submitted?.request;
+    if (!request) throw error;
+    const isOwn = submitted && isSameRequest(request, submitted.request);
+    const instance = !isOwn && request.operation.LockInto?.instance;
+    const start = instance ? (await Instance.find(client, instance)).proof : null;
+    const order = isOwn ? submitted : { request, group, start, newGroup: null };
+    const attempt = newDraft(Math.max(error.round, submitted?.attempt?.round ?? 0));
+    throw new NeedsApprovals(
+      `orders have competed for operation ${request.sequence_number} of account ${request.account}, so ` +
+        (isOwn ? "this order needs new approvals" : "an earlier order must be approved again and completed first"),
+      writeOrder(client.network, { ...order, approvals: [], attempt }),
+    );
+  }
 }
 
-/** What executing a request would destroy now; null: nothing. @param {Client} client @param {any} request */
+/**
+ * Throws if a request would destroy money and can still be cancelled. Returns the account's state, and what is destroyed.
+ * @param {Client} client @param {any} request @param {boolean} mayBurn
+ */
+async function checkLoss(client, request, mayBurn) {
+  const loss = await lossOf(client, request).catch((error) => (mayBurn ? null : Promise.reject(error)));
+  if (loss?.why && loss.state && !mayBurn && !loss.state.blocked)
+    throw await refusalOf(client, loss.state, request, loss.why);
+  return { state: loss?.state, burned: loss?.burned ?? 0n };
+}
+
+/** What executing a request would destroy now, and why; "" if nothing. @param {Client} client @param {any} request */
 async function lossOf(client, request) {
   const { CloseAccount, LockInto, Transfer } = request.operation;
   const settlement = LockInto ? await new Swaps(client).inspect(LockInto.instance) : null;
@@ -246,10 +255,10 @@ async function lossOf(client, request) {
     client.readFresh(request.account, CloseAccount ? "credits" : "operations"),
     recipientsOf(client, request, settlement),
   ]);
-  if (state === null || state.next !== request.sequence_number) return null;
+  if (state === null || state.next !== request.sequence_number) return { state, why: "", burned: 0n };
   const why =
     whyBurns(client.network, request, state, recipients) || (settlement && whyLost(settlement, request.account));
-  if (!why) return null;
+  if (!why) return { state, why: "", burned: 0n };
   /** @type {any[]} */
   const payments = Transfer?.payments ?? [];
   const lost = sum(

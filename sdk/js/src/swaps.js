@@ -4,7 +4,7 @@
 
 import { addressOf, readAddress } from "./address.js";
 import { amountInMessage, unitsOf } from "./amounts.js";
-import { orderOf } from "./copies.js";
+import { orderOf } from "./attempts.js";
 import { LostRace, NotPossible, Unavailable } from "./errors.js";
 import { Instance } from "./instance.js";
 import { checkLimit, checkOptions, onceOptions, signingOf, signingOptions } from "./options.js";
@@ -286,8 +286,9 @@ export class Swaps {
    * participants do; Unavailable names what is missing. Idempotent, also after a crash. An abort may come too late.
    * A settlement that pays a closed account is aborted, unless it may be confirmed already.
    * @param {{ instance: string, wish?: "confirm" | "abort", time?: number,
-   *           locks: { order?: string, account?: string, delegate: import("./keys.js").Key }[] }} what `locks`: what `save` of
-   *   accept() got. Where all know of the lock, the `account` will do in the place of the order
+   *           locks: { order?: string, account?: string, delegate: import("./keys.js").Key,
+   *                    key?: import("./keys.js").Key }[] }} what `locks`: what `save` of accept() got. Where all know of the
+   *   lock, the `account` will do in the place of the order. `key`: the account's, as for Client.finish
    */
   async decide(what) {
     checkOptions(what, ["wish", "time"], ["dryRun"]);
@@ -298,12 +299,12 @@ export class Swaps {
     const delegates = [];
     const named = locks.map((it) => it.account ?? orderOf(it.order ?? "").request.account);
     const given = await Promise.all(named.map((it) => readAddress(this.client.network, it)));
-    for (const [i, { order, delegate }] of locks.entries()) {
+    for (const [i, { order, delegate, key }] of locks.entries()) {
       const account = given[i];
       const place = instance.placeOf(account);
       if (order && !instance.locks[place] && instance.decision !== "Confirmed") {
         // a crash came before all knew of it
-        const finished = await this.client.finish(order).catch((error) => {
+        const finished = await this.client.finish(order, key).catch((error) => {
           if (error instanceof LostRace) return; // the other locks can still abort
           // Its number was skipped or used otherwise, which is all that an abort does.
           if (!(error instanceof NotPossible) || instance.decision !== "Aborted") throw error;

@@ -1,5 +1,5 @@
 // @ts-check
-// The protocol's types, in the order of their fields (docs/reference/protocol.md, sections 1 to 3, 6 and 8).
+// The protocol's types, in the order of their fields (docs/reference/protocol.md, sections 1 to 4, 6 and 8).
 
 import { bool, bytes, fixed, i128, list, option, pair, struct, text, u16, u32, u64, u8, variant } from "./bcs.js";
 
@@ -96,6 +96,12 @@ export const RequestOrder = {
   },
 };
 
+export const Attempt = struct({ round: u32, request: Hash, commitment: Hash });
+const RoundOrder = struct({ order: RequestOrder, attempt: Attempt });
+export const RoundVote = struct({ kind: variant({ Prepare: nothing, Accept: nothing }), epoch: u64, attempt: Attempt });
+const RoundCertificate = struct({ vote: RoundVote, votes });
+export const Release = struct({ order: RoundOrder, secret: fixed(32), certificate: RoundCertificate });
+
 const nonce = fixed(16);
 export const AccountState = struct({
   account: Uid,
@@ -142,6 +148,8 @@ export const Standing = struct({
   pending: list(RequestOrder, 0, 2),
 });
 const SignedStanding = struct({ standing: Standing, validator: u16, signature: BatchSignature });
+export const LockedStanding = struct({ standing: Standing, lock: RoundVote });
+const ShownStanding = struct({ signed_standing: SignedStanding, lock: option(RoundVote) });
 export const Testimony = struct({ account: Uid, sequence_number: SequenceNumber, request: Hash });
 
 const OwnedAccount = struct({ account: Uid, magnitude: u8 });
@@ -198,6 +206,9 @@ export const Query = variant({
   QueryBatch: struct({ shard: u16, queries: list(BatchedQuery, 1, 256) }),
   QueryListing: struct({ shard: u16, listing: u8, epoch: u64, after: option(Uid) }),
   QueryHistories: struct({ shard: u16, accounts: list(struct({ account: Uid, from: SequenceNumber }), 1, 256) }),
+  SubmitAttempt: struct({ order: RoundOrder, carried: option(RoundCertificate) }),
+  SubmitRelease: struct({ release: Release }),
+  ShowLockedStandings: struct({ account: Uid, standings: list(ShownStanding, 1, 256), highest: option(Release) }),
 });
 
 const why = struct({ why: text });
@@ -224,6 +235,7 @@ const Refusal = variant({
   InstanceRefused: struct({ why: text, retry_after_ms: u32, state: InstanceState }),
   AccountLocked: struct({ order: RequestOrder }),
   TestimonyNeeded: struct({ from: u64 }),
+  Contended: struct({ round: u32, lock: option(Release), orders: list(RequestOrder, 0, 2) }),
 });
 
 const Refused = struct({ why: Refusal });
@@ -265,6 +277,9 @@ export const Answer = variant({
   BatchAnswers: struct({ answers: list(BatchedAnswer, 1, 256) }),
   ListingPage: struct({ accounts: list(Uid), more_after: option(Uid) }),
   Histories: struct({ proofs: list(Proof) }),
+  SignedRoundVote: struct({ vote: RoundVote, validator: u16, signature: BatchSignature }),
+  StandingWithLock: struct({ signed_standing: SignedStanding, lock: Release }),
+  PendingLock: struct({ lock: Release }),
 });
 
 export const Genesis = struct({

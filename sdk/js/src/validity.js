@@ -1,7 +1,6 @@
 // @ts-check
 // The rules that refuse a request whatever its account holds (docs/reference/protocol.md: R1, R6 apart from funds, L1,
-// L2). Pure. A faulty validator could name such a request in its standing, so the client signs none for a caller. The
-// one exception is the probe of copies.js, for a number that another request has votes for.
+// L2). Pure. A faulty validator could name such a request in its standing, so the client signs none.
 
 import { amountInMessage } from "./amounts.js";
 import { encode } from "./bcs.js";

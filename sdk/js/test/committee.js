@@ -1,7 +1,8 @@
-// Four validators in memory that vote for every order and execute every proof, and a client that asks them. A test changes
+// Four validators in memory that vote as voter.js does and execute every proof, and a client that asks them. A test changes
 // what one of them answers.
 import { Client, encode, Key, Network, types } from "../src/index.js";
 import { requestsIn } from "../src/proofs.js";
+import { Voter } from "./voter.js";
 
 export const seeded = (byte) => Key.fromSeed(new Uint8Array(32).fill(byte));
 export const keys = await Promise.all([1, 2, 3, 4].map(seeded));
@@ -29,6 +30,7 @@ export class Committee extends Client {
   /** By account; all validators share it. */
   proofs = {};
   credits = [];
+  voters = keys.map((_, i) => new Voter(this.network, i, (domain, value) => this.sign(i, domain, value)));
 
   static async make(options) {
     const urls = keys.map((_, i) => `http://v${i}`);
@@ -76,11 +78,16 @@ export class Committee extends Client {
       owner: alice.publicKey,
       balance: 10n ** 6n,
       closed: false,
-      pending: null,
       received: 0n,
       nonce,
     };
-    const state = { ...fixed, ...(await this.position(account)), ...changes };
+    const position = await this.position(account);
+    const state = {
+      ...fixed,
+      ...position,
+      pending: await this.voters[validator].pendingAt(account, position.next),
+      ...changes,
+    };
     return { SignedAccountState: { state, validator, signature: await this.sign(validator, "AccountState", state) } };
   }
 
@@ -90,17 +97,16 @@ export class Committee extends Client {
   }
 
   async #answer(validator, query) {
-    const [[kind, { account, from, limit, nonce, order, proof, sequence_number }]] = Object.entries(query);
+    const [[kind, { account, from, limit, nonce, proof, sequence_number }]] = Object.entries(query);
     const page = (all = []) => all.slice(Number(from), Number(from) + limit);
     if (kind === "AskEpochs") return { KnownEpochs: { decisions: this.decisions.slice(Number(from) - 1) } };
     if (kind === "QueryAccount") return this.state(validator, account, nonce);
     if (kind === "QueryExecuted") return { ExecutedPage: { proofs: page(this.proofs[account]), more_from: null } };
     if (kind === "QueryReceived")
       return { ReceivedPage: { credits: page(this.credits), total: BigInt(this.credits.length) } };
-    if (kind === "SubmitOrder") {
-      const value = { kind: { Confirm: { request: order.request } } };
-      return { Voted: { vote: { value, validator, signature: await this.sign(validator, "Value", value) } } };
-    }
+    const nextOf = async (it) => (await this.position(it)).next;
+    const vote = await this.voters[validator].answer(query, nextOf, BigInt(this.decisions.length));
+    if (vote) return vote;
     if (kind === "SubmitProof") {
       const last = requestsIn(proof).at(-1);
       const history = (this.proofs[proof.account] ??= []);

@@ -1,101 +1,120 @@
-// What saving round trips must not cost: the claim's window, the limits of a sole signer, and distinct early payments.
+// What saving round trips must not cost: the checks of a payment, the limits of a sole signer, and distinct early payments.
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createServer } from "node:http";
 import { test } from "node:test";
 
-import { fromHex } from "../src/bytes.js";
-import { claimOrder, tryClaim } from "../src/claim.js";
-import { signOrder } from "../src/copies.js";
+import { isRelease, savedOrderOf, signFastOrder } from "../src/attempts.js";
 import { sleep } from "../src/gateways.js";
-import { Chequebook, Cheques, Client, decode, encode, types, withoutTag } from "../src/index.js";
-import { Voting } from "../src/votes.js";
-import { alice, Committee, payment, refuse, transfer } from "./committee.js";
+import { Chequebook, Cheques, Client, encode, types, withoutTag } from "../src/index.js";
+import { alice, Committee, payment, refuse } from "./committee.js";
 import { LockStep } from "./lock_step.js";
 
 const basic = { from: "0", key: alice, to: "1", amount: 50n, save() {} };
 const early = { ...basic, wait: "certificate" };
 
-/** `order`: the validators as account 0 claims its first number. `rival`: another copy's request for it. */
+/** `rival`: another copy's fast order for the first number of account 0. */
 async function start(t, options) {
   const world = await LockStep.start(t);
   const client = await world.client(options);
-  const rival = { epoch: 0n, account: "0", sequence_number: 0n, previous: client.network.id, operation: { Skip: {} } };
-  const own = await signOrder(client, alice, { ...rival, operation: transfer(payment("1", 5n)) });
+  const request = {
+    epoch: 0n,
+    account: "0",
+    sequence_number: 0n,
+    previous: client.network.id,
+    operation: { Skip: {} },
+  };
+  const rival = await signFastOrder(client.network, alice, request);
   const pay = (options) => world.run(client.pay(options));
-  const order = await claimOrder(client.committee, rival);
-  return { world, validators: world.validators, client, rival, own, pay, order };
+  const isFast = async (work) => (await world.run(work)).kinds.flat().includes("SubmitOrder");
+  return { world, validators: world.validators, client, rival, pay, isFast };
 }
 
-test("a claim asks one validator, then two, and none twice", async (t) => {
-  const {
-    pay,
-    order: [a, b, c, d],
-  } = await start(t);
-  assert.deepEqual((await pay(basic)).orders, [[a], [b, c], [d]]);
-});
+const crash = { save: (order) => Promise.reject(order) };
 
-for (const fault of ["silence", "refusal", "forgery"])
-  test(`a claim does not pass two validators without a vote: ${fault}`, async (t) => {
-    const { world, validators, client, own, order } = await start(t);
-    const voting = new Voting(client, own);
-    world.drops = (validator) => fault === "silence" && order.indexOf(validator) < 2;
-    for (const validator of order.slice(0, 2)) {
-      const forged = { Voted: { vote: { value: voting.value, validator, signature: own.signature } } };
-      validators.faults[validator] = () => (fault === "forgery" ? forged : refuse({ InvalidSignature: {} }));
-    }
-    const { result, orders } = await world.run(tryClaim(voting, 1000, true));
-    assert.deepEqual([result.claimed, orders], [false, [[order[0]], [order[1]]]]);
-  });
-
-test("a first validator that ignores orders is asked alone for 100 ms", async (t) => {
-  const { world, pay, order } = await start(t);
-  world.drops = (validator, query) => validator === order[0] && query.SubmitOrder;
-  assert.equal((await pay(basic)).waited, 100);
-});
-
-test("a claim that has yielded sends no more orders", async (t) => {
-  const {
-    world,
-    validators,
-    client,
-    rival,
-    own,
-    order: [a, b, c],
-  } = await start(t);
-  const lacksFunds = refuse({ InsufficientFunds: { balance: 0n, needed: 1n } }); // normally retried
-  validators.faults[Math.min(b, c)] = (query) => query.SubmitOrder && lacksFunds;
-  validators.held[Math.max(b, c)] = rival;
-  const { result, orders } = await world.run(tryClaim(new Voting(client, own), 1000, false).finally(() => sleep(5000)));
-  assert.deepEqual([result.claimed, orders], [false, [[a], [b, c]]]);
-});
-
-test("a sole signer asks a quorum at once, but not with a tag, a saved order or a cheque's key", async (t) => {
-  const { world, client, pay, order } = await start(t, { soleSigner: true });
-  const askedFirst = async (work) => (await world.run(work)).orders[0].length;
-  assert.deepEqual((await pay(basic)).orders, [order.slice(0, 3), order.slice(3)]);
-  assert.equal(await askedFirst(client.pay({ ...basic, tag: true })), 1);
+test("only a sole signer signs a fast order, and not with a tag, a cheque's key or a new account", async (t) => {
+  const { world, client, isFast } = await start(t, { soleSigner: true });
+  assert.equal(await isFast(client.pay(basic)), true);
+  for (const change of [{ tag: true }, { soleSigner: false }])
+    assert.equal(await isFast(client.pay({ ...basic, ...change })), false);
   const cheques = new Cheques(client);
   const { result } = await world.run(cheques.write({ ...basic, chequebook: new Chequebook(new Uint8Array(64)) }));
-  assert.equal(await askedFirst(cheques.claim({ link: result.link, owner: alice.publicKey, save() {} })), 1);
-  const saved = await pay({ ...basic, save: (order) => Promise.reject(order) }).catch((order) => order);
-  assert.equal(await askedFirst(client.finish(saved)), 1);
+  assert.equal(await isFast(cheques.claim({ link: result.link, owner: alice.publicKey, save() {} })), false);
+  const { account } = (await world.run(client.open({ ...basic, owner: alice.publicKey }))).result;
+  for (const expected of [false, true]) assert.equal(await isFast(client.pay({ ...basic, from: account })), expected);
   const copy = await world.client({ tag: true });
-  assert.equal(await askedFirst(copy.pay({ ...basic, tag: false, soleSigner: true })), 1);
+  assert.equal(await isFast(copy.pay({ ...basic, tag: false, soleSigner: true })), false);
+});
+
+test("a sole signer signs one fast order for a number, and only if a quorum has the funds", async (t) => {
+  const { validators, pay } = await start(t, { soleSigner: true });
+  const savesFast = async (from) =>
+    !isRelease(savedOrderOf(await pay({ ...basic, from, ...crash }).catch((order) => order)));
+  assert.deepEqual([await savesFast("0"), await savesFast("0")], [true, false]);
+  for (const i of [0, 1])
+    validators.faults[i] = ({ QueryAccount: it }) => it && validators.state(i, it.account, it.nonce, { balance: 0n });
+  assert.equal(await savesFast("2"), false);
 });
 
 for (const evidence of ["an executed request", "a vote in a read", "a refusal"])
   test(`a sole signer is disabled for one account by ${evidence}`, async (t) => {
-    const { validators, pay, rival, order } = await start(t, { soleSigner: true });
-    const vote = () => (validators.held[order[2]] = rival);
+    const { validators, client, pay, rival, isFast } = await start(t, { soleSigner: true });
+    const vote = () => validators.voters[0].hold(rival);
     if (evidence === "a vote in a read") {
       vote();
       await pay({ ...basic, dryRun: true });
-      validators.held = [];
+      validators.voters[0].slots.clear();
     } else if (evidence === "a refusal") await pay({ ...basic, save: vote });
     else await pay(basic).then(() => validators.record("0", { Skip: {} }));
-    for (const from of ["0", "0", "2"])
-      assert.equal((await pay({ ...basic, from })).orders[0].length, from === "0" ? 1 : 3);
+    for (const from of ["0", "0", "2"]) assert.equal(await isFast(client.pay({ ...basic, from })), from === "2");
+  });
+
+test("a sole signer whose fast order is refused continues with attempts", async (t) => {
+  const { world, validators, pay } = await start(t, { soleSigner: true });
+  await world.run((await world.client()).pay({ ...basic, ...crash })).catch(() => {}); // uses up round 0
+  const saved = [];
+  const { result, kinds } = await pay({ ...basic, amount: 51n, save: (order) => saved.push(order) });
+  assert.deepEqual([kinds[1], saved.length, result.request.sequence_number], [["SubmitOrder"], 1, 0n]);
+  assert.equal(validators.proofs["0"].length, 1);
+});
+
+test("an attempt at a closed recipient is not released, and such refusals use up no further round", async (t) => {
+  const { world, validators, client, pay } = await start(t);
+  await pay(basic);
+  const closed = { closed: true, owner: null };
+  validators.faults = [0, 1, 2, 3].map(
+    (i) =>
+      ({ QueryAccount: it }) =>
+        it?.account === "2" ? validators.state(i, "2", it.nonce, closed) : undefined,
+  );
+  for (let i = 0; i < 3; ++i) {
+    await world.run(client.account("0"));
+    await assert.rejects(pay({ ...basic, to: "2", save: assert.fail }), /account 2 is closed/);
+  }
+  assert.deepEqual(
+    validators.voters.map((it) => it.slotAt("0", 1n)).map((it) => [it.prepared.round, it.lock]),
+    Array(4).fill([0, null]),
+  );
+  assert.equal((await pay(basic)).result.request.sequence_number, 1n);
+});
+
+for (const change of ["another request", "another owner", "a new epoch", "a new credit"])
+  test(`a known position is corrected before anything is saved: ${change}`, async (t) => {
+    const { world, validators, client, pay } = await start(t);
+    await pay({ ...basic, amount: change === "a new credit" ? 999_000n : 50n }); // these validators keep every balance
+    if (change === "another request") await validators.record("0", { Skip: {} });
+    if (change === "another owner")
+      await validators.record("0", { ChangeOwner: { new_owner: validators.members[0].publicKey } });
+    if (change === "a new epoch") await validators.adopt();
+    const saved = [];
+    const paying = world.run(client.pay({ ...basic, amount: 5000n, retries: 0, save: (order) => saved.push(order) }));
+    if (change === "another owner")
+      return assert.rejects(paying, /not owned by this key/).then(() => assert.deepEqual(saved, []));
+    const { request } = (await paying).result;
+    assert.deepEqual(
+      [request.sequence_number, request.epoch, saved.length],
+      [change === "another request" ? 2n : 1n, change === "a new epoch" ? 1n : 0n, 1],
+    );
   });
 
 test("by default, a certificate without execution is no success", async (t) => {
@@ -107,52 +126,38 @@ test("by default, a certificate without execution is no success", async (t) => {
 for (const restarts of [false, true])
   for (const isHidden of [false, true])
     test(`an equal payment after an early result is new: restart ${restarts}, hidden votes ${isHidden}`, async (t) => {
-      const {
-        world,
-        validators,
-        client,
-        pay,
-        order: [a, b, c, d],
-      } = await start(t, { tries: 2 });
-      let order;
-      world.drops = (validator, query) => query.SubmitProof || (validator === d && query.SubmitOrder);
-      const { result } = await pay({ ...early, save: (text) => (order = decode(types.RequestOrder, fromHex(text))) });
+      const { world, validators, client, pay } = await start(t, { tries: 2 });
+      world.drops = (validator, query) => query.SubmitProof || (validator === 3 && query.SubmitRelease);
+      const { result } = await pay(early);
       await world.run(sleep(100_000)); // the execution fails, with no handler of ours
       assert.deepEqual([result.status, validators.proofs["0"]], ["final", undefined]);
       await assert.rejects(result.executed, { name: "Unavailable" });
-      // With one voter silent and one lying, the order looks abandoned.
-      world.drops = (validator) => isHidden && validator === b;
-      if (isHidden) validators.held[c] = null;
-      validators.faults[a] = (query) => query.AskPending && { PendingOrder: { order } };
+      // With one voter silent and one lying, only one validator shows the lock.
+      world.drops = (validator) => isHidden && validator === 1;
+      if (isHidden) validators.voters[2].slots.clear();
       const payer = restarts ? await world.client() : client;
-      if (restarts && isHidden) {
-        // A retry of an abandoned payment looks the same, so the caller must decide.
-        await world.run(assert.rejects(payer.pay(early), { name: "NotPossible", message: /complete as operation 0/ }));
-        assert.equal(validators.proofs["0"].length, 1);
-      }
-      const again = payer.pay(restarts && isHidden ? early : basic);
-      assert.equal((await world.run(again)).result.request.sequence_number, 1n);
+      assert.equal((await world.run(payer.pay(basic))).result.request.sequence_number, 1n);
     });
 
-test("a quote replaces the read only once, for 10 s, for its own payment and for an early result", async (t) => {
+test("a quote replaces the reads only once, for 10 s, for its own payment and for an early result", async (t) => {
   const { world, pay } = await start(t);
   const newQuote = async () => (await pay({ ...basic, dryRun: true })).result;
   let next = 0n;
-  const tripsOf = async (options) => {
-    const { result, trips } = await pay(options);
+  const reads = async (options) => {
+    const { result, kinds } = await pay(options);
     assert.equal(result.request.sequence_number, next++);
     await world.run(result.executed);
-    return trips;
+    return kinds.flat().includes("QueryAccount");
   };
   const [older, quote] = [await newQuote(), await newQuote()];
   world.now += 10_000;
-  assert.equal(await tripsOf({ ...early, quote }), 2);
-  for (const used of [older, quote]) assert.equal(await tripsOf({ ...early, quote: used }), 3);
-  assert.equal(await tripsOf({ ...early, to: "2", quote: await newQuote() }), 3);
-  assert.equal(await tripsOf({ ...basic, quote: await newQuote() }), 4);
+  assert.equal(await reads({ ...early, quote }), false);
+  for (const used of [older, quote]) assert.equal(await reads({ ...early, quote: used }), true);
+  assert.equal(await reads({ ...early, to: "2", quote: await newQuote() }), true);
+  assert.equal(await reads({ ...basic, quote: await newQuote() }), true);
   const expired = await newQuote();
   world.now += 10_001;
-  assert.equal(await tripsOf({ ...early, quote: expired }), 3);
+  assert.equal(await reads({ ...early, quote: expired }), true);
 });
 
 test("a quoted payment whose number another copy has used is signed again", async (t) => {

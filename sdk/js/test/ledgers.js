@@ -4,6 +4,7 @@ import { requestsIn } from "../src/proofs.js";
 import { costOf, creditsTo, sum } from "../src/rules.js";
 import { alice, keys, refuse, seeded } from "./committee.js";
 import { LockStep } from "./lock_step.js";
+import { Voter } from "./voter.js";
 
 export const initialBalance = 10n ** 6n;
 
@@ -11,7 +12,6 @@ class Ledger {
   /** By account. */
   proofs = {};
   credits = {};
-  orders = {};
   /** (query) => an answer that replaces the honest one. */
   fault = () => undefined;
   /** The time until a credit is applied. */
@@ -19,6 +19,7 @@ class Ledger {
 
   constructor(network, seat, key) {
     Object.assign(this, { network, seat, key });
+    this.voter = new Voter(network, seat, (domain, value) => this.#sign(domain, value));
   }
 
   requestsOf(account) {
@@ -29,7 +30,6 @@ class Ledger {
     const request = requestsIn(proof).at(-1);
     const { account: sender, sequence_number, operation } = request;
     (this.proofs[sender] ??= []).push(proof);
-    delete this.orders[sender];
     const paid = operation.Transfer?.payments.flatMap((it) => it.recipient.Account?.uid ?? []) ?? [];
     for (const account of new Set(operation.OpenAccount ? [operation.OpenAccount.new_id] : paid)) {
       const amount = sum(creditsTo(request, account).map((it) => it.amount));
@@ -43,7 +43,6 @@ class Ledger {
     const [requests, credits] = [this.requestsOf(account), this.credits[account] ?? []];
     const closed = requests.some((it) => it.operation.CloseAccount);
     const funds = (account.includes("/") ? 0n : initialBalance) + sum(credits.map((it) => it.amount));
-    const order = this.orders[account];
     const state = {
       account,
       owner: closed ? null : alice.publicKey,
@@ -51,7 +50,7 @@ class Ledger {
       next: BigInt(requests.length),
       head: requests.length > 0 ? await this.network.hashOf(requests.at(-1)) : this.network.id,
       closed,
-      pending: order ? await this.network.hashOf(order.request) : null,
+      pending: await this.voter.pendingAt(account, BigInt(requests.length)),
       received: BigInt(credits.length),
       nonce,
       ...changes,
@@ -66,7 +65,7 @@ class Ledger {
   async ask(query, decisions) {
     const lie = await this.fault(query);
     if (lie) return lie;
-    const [[kind, { account, from, limit, nonce, order, proof, asking, sequence_number }]] = Object.entries(query);
+    const [[kind, { account, from, limit, nonce, proof, sequence_number }]] = Object.entries(query);
     const page = (all = []) => all.slice(Number(from), Number(from) + limit);
     if (kind === "AskEpochs") return { KnownEpochs: { decisions: decisions.slice(Number(from) - 1) } };
     if (kind === "QueryAccount" && (!account.includes("/") || this.credits[account])) return this.state(account, nonce);
@@ -75,30 +74,18 @@ class Ledger {
       const credits = this.credits[account] ?? [];
       return { ReceivedPage: { credits: page(credits), total: BigInt(credits.length) } };
     }
-    if (kind === "SubmitOrder") return this.#vote(order);
+    const vote = await this.voter.answer(query, (it) => BigInt(this.requestsOf(it).length), BigInt(decisions.length));
+    if (vote) return vote;
     if (kind === "SubmitProof") {
       const [number, next] = [requestsIn(proof).at(-1).sequence_number, BigInt(this.requestsOf(proof.account).length)];
       if (number > next) return refuse({ MissingOperations: { next } });
       if (number === next) this.execute(proof);
       return this.state(proof.account);
     }
-    if (kind === "AskPending" && this.orders[asking.account])
-      return { PendingOrder: { order: this.orders[asking.account] } };
     const executed = kind === "AskTestimony" && this.requestsOf(account)[sequence_number];
     if (!executed) return refuse({ NotFound: {} });
     const testimony = { account, sequence_number, request: await this.network.hashOf(executed) };
     return { SignedTestimony: { signature: await this.#sign("Testimony", testimony) } };
-  }
-
-  async #vote(order) {
-    const { request } = order;
-    const expected = BigInt(this.requestsOf(request.account).length);
-    if (request.sequence_number !== expected) return refuse({ UnexpectedSequenceNumber: { expected } });
-    const pending = (this.orders[request.account] ??= order).request;
-    if ((await this.network.hashOf(pending)) !== (await this.network.hashOf(request)))
-      return refuse({ PreviousRequestPending: { pending } });
-    const value = { kind: { Confirm: { request } } };
-    return { Voted: { vote: { value, validator: this.seat, signature: await this.#sign("Value", value) } } };
   }
 }
 

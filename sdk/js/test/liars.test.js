@@ -59,10 +59,15 @@ class Validator {
     return { SignedAccountState: { state, validator, signature } };
   }
   /** @param {any} query @returns {Promise<any>} */
-  async answer({ QueryAccount, SubmitOrder, SubmitProof }) {
+  async answer({ QueryAccount, SubmitAttempt, SubmitRelease, SubmitProof }) {
     if (QueryAccount) return this.state(QueryAccount.account, QueryAccount.nonce);
-    if (SubmitOrder) {
-      const value = { kind: { Confirm: { request: SubmitOrder.order.request } } };
+    if (SubmitAttempt) {
+      const vote = { kind: { Prepare: {} }, epoch: 0n, attempt: SubmitAttempt.order.attempt };
+      const signature = await network.sign(keys[this.index], vote, "RoundVote", types.RoundVote);
+      return { SignedRoundVote: { vote, validator: this.index, signature } };
+    }
+    if (SubmitRelease) {
+      const value = { kind: { Confirm: { request: SubmitRelease.release.order.order.request } } };
       const signature = await network.sign(keys[this.index], value, "Value", types.Value);
       return { Voted: { vote: { value, validator: this.index, signature } } };
     }
@@ -129,10 +134,10 @@ test("who never comes to an end holds up no payment", async () => {
   const liar = committee.validators[2];
   const honestly = liar.answer.bind(liar);
   liar.answer = async (query) => {
-    if (query.SubmitOrder) return { Refused: { why: { InactiveAccount: { account: "0" } } } }; // and wants to be shown it
+    if (query.SubmitAttempt) return { Refused: { why: { InactiveAccount: { account: "0" } } } }; // and wants to be shown it
     return query.QueryAccount?.nonce === "00".repeat(16) ? new Promise(() => {}) : honestly(query);
   };
-  for (let i = 0; i < 4; ++i) await pay(committee); // each asks another one first
+  for (let i = 0; i < 4; ++i) await pay(committee);
 });
 
 test("an answer without an end is left", async () => {

@@ -3,54 +3,31 @@
 import { Client } from "../src/index.js";
 import { requestsIn } from "../src/proofs.js";
 import { confirmedRequests, creatorOf } from "../src/rules.js";
-import { alice, Committee, refuse } from "./committee.js";
+import { alice, Committee } from "./committee.js";
 
-/** Validators that vote once per sequence number, track owners, and decide one swap. */
+const startMs = Date.UTC(2027, 0, 1);
+
+/** Validators that track owners, and decide one swap. */
 class Validators extends Committee {
-  /** By validator: the request of its last vote. */
-  held = [];
-  /** By validator: the first order for that request. */
-  orders = [];
   locks = [];
 
   creation(uid) {
     const creator = creatorOf(uid);
     return creator && this.proofs[creator.account]?.flatMap(requestsIn)[creator.number];
   }
-  async heldBy(validator, account) {
-    const request = this.held[validator];
-    return request?.account === account && request.sequence_number === (await this.position(account)).next
-      ? request
-      : null;
-  }
   async state(validator, account, nonce, changes) {
     const changed = this.proofs[account]?.flatMap(requestsIn).findLast((it) => it.operation.ChangeOwner);
     const given = changed?.operation.ChangeOwner ?? this.creation(account)?.operation.OpenAccount;
-    const held = await this.heldBy(validator, account);
-    const pending = held && (await this.network.hashOf(held));
-    return super.state(validator, account, nonce, { owner: given?.new_owner ?? alice.publicKey, pending, ...changes });
+    return super.state(validator, account, nonce, { owner: given?.new_owner ?? alice.publicKey, ...changes });
   }
 
   async ask(validator, query) {
     const lie = await this.faults[validator]?.(query);
     if (lie) return lie;
-    const [{ order, owners, proposal, certificate, instance = proposal?.instance, locks }] = Object.values(query);
+    const [{ owners, proposal, certificate, instance = proposal?.instance, locks }] = Object.values(query);
     const vote = async (kind) => ({
       Voted: { vote: { value: { kind }, validator, signature: await this.sign(validator, "Value", { kind }) } },
     });
-    if (order) {
-      const { request } = order;
-      const { next } = await this.position(request.account);
-      if (request.sequence_number !== next) return refuse({ UnexpectedSequenceNumber: { expected: next } });
-      const pending = (await this.heldBy(validator, request.account)) ?? request;
-      if ((await this.network.hashOf(pending)) !== (await this.network.hashOf(request)))
-        return refuse({ PreviousRequestPending: { pending } });
-      if (pending === request) this.orders[validator] = order;
-      this.held[validator] = request;
-      return vote({ [request.operation.LockInto ? "Lock" : "Confirm"]: { request } });
-    }
-    if (query.AskPending && (await this.heldBy(validator, query.AskPending.asking.account)) && this.orders[validator])
-      return { PendingOrder: { order: this.orders[validator] } };
     if (owners) {
       const accountsOf = (owner) => (owner === alice.publicKey ? [{ account: "0", magnitude: 20 }] : []);
       return {
@@ -91,7 +68,7 @@ export class LockStep {
       t.after(() => (object[name] = original));
     };
     replace(performance, "now", () => world.now);
-    replace(Date, "now", () => world.now);
+    replace(Date, "now", () => startMs + world.now);
     replace(globalThis, "clearTimeout", (timer) => world.#timers.delete(timer));
     replace(globalThis, "setTimeout", (callback, ms, value) => {
       const timer = { at: world.now + ms, fire: () => callback(value) };
@@ -119,16 +96,15 @@ export class LockStep {
 
   /**
    * Runs the network until `work` ends, and leaves later queries unanswered. `waited`: milliseconds spent on timers.
-   * `orders`: for each round trip that had orders, their validators.
+   * `kinds`: for each round trip, the kinds of its queries.
    */
   async run(work) {
-    const [started, orders] = [this.now, []];
+    const [started, kinds] = [this.now, []];
     let [trips, isOver] = [0, false];
     void Promise.allSettled([work]).then(() => (isOver = true));
     for (await this.#idle(); !isOver; await this.#idle()) {
       const sent = this.#queries.splice(0);
-      const ordered = sent.filter((it) => it.query.SubmitOrder).map((it) => it.validator);
-      if (ordered.length > 0) orders.push(ordered);
+      if (sent.length > 0) kinds.push([...new Set(sent.flatMap((it) => Object.keys(it.query)))].sort());
       const arrived = sent.filter((it) => !this.drops(it.validator, it.query));
       if (arrived.length > 0) ++trips;
       else this.#fireTimer();
@@ -137,7 +113,7 @@ export class LockStep {
         await this.#idle();
       }
     }
-    return { result: await work, trips, waited: this.now - started, orders };
+    return { result: await work, trips, waited: this.now - started, kinds };
   }
 
   #fireTimer() {

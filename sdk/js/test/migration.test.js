@@ -1,5 +1,5 @@
 // Accounts that have votes, locks or faulty validators in their way when the epoch changes. ZEF_NETWORK describes a network of
-// its own with 16 accounts, as in network.test.js, and also has `zef` (the program) and `dir`; tests/e2e/sdk.py provides it.
+// its own with 21 accounts, as in network.test.js, and also has `zef` (the program) and `dir`; tests/e2e/sdk.py provides it.
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { readFile } from "node:fs/promises";
@@ -7,15 +7,15 @@ import process from "node:process";
 import { test } from "node:test";
 import { promisify } from "node:util";
 
-import { fromHex } from "../src/bytes.js";
+import { isRelease, requestIn, savedOrderOf, signFastOrder } from "../src/attempts.js";
 import { sleep } from "../src/gateways.js";
-import { Client, decode, keysOf, Network, NotPossible, objection, Swaps, types, Unavailable } from "../src/index.js";
+import { Client, keysOf, Network, NotPossible, objection, Swaps, Unavailable } from "../src/index.js";
 import { Instance } from "../src/instance.js";
 
 const given = JSON.parse(process.env.ZEF_NETWORK ?? "null");
 
 test("a change of epoch in a real network", { skip: !given?.dir }, async (t) => {
-  const keys = await keysOf(given.phrase, 20);
+  const keys = await keysOf(given.phrase, 21);
   const genesis = await readFile(given.genesis, "utf8");
   const zef = (...words) => promisify(execFile)(given.zef, words);
   const epoch = (...words) => zef("epoch", ...words, "--dir", given.dir);
@@ -49,15 +49,20 @@ test("a change of epoch in a real network", { skip: !given?.dir }, async (t) => 
       throw new Error("crash");
     };
     await assert.rejects(operation(save), /crash/);
-    const order = decode(types.RequestOrder, fromHex(text));
-    const vote = () => Promise.all(validators.map((it) => client.ask(it, { SubmitOrder: { order } })));
-    return { text, order, vote: async () => (await vote()).map((it) => it.Voted.vote) };
+    const order = savedOrderOf(text);
+    const query = isRelease(order) ? { SubmitRelease: { release: order } } : { SubmitOrder: { order } };
+    const vote = () => Promise.all(validators.map((it) => client.ask(it, query)));
+    return { text, request: requestIn(order), vote: async () => (await vote()).map((it) => it.Voted?.vote) };
   }
-  const abandonPayment = (account, amount, validators) =>
-    abandon((save) => pay(client, account, { amount, save }), validators);
+  const abandonPayment = (account, amount, validators, more) =>
+    abandon((save) => pay(client, account, { amount, save, ...more }), validators);
+  /** Two fast orders, with one vote each. */
   async function splitVotes(account) {
-    const both = [await abandonPayment(account, 10n, [0]), await abandonPayment(account, 11n, [1])];
-    for (const { vote } of both) await vote();
+    for (const validator of [0, 1]) {
+      const { request } = await pay(client, account, { amount: 10 + validator, dryRun: true });
+      const order = await signFastOrder(client.network, keys[account], request);
+      assert.ok((await client.ask(validator, { SubmitOrder: { order } })).Voted);
+    }
   }
   /** A swap of two accounts, with a lock of the second one that only these validators have voted for. */
   async function abandonLock(proposer, account, validators) {
@@ -88,6 +93,14 @@ test("a change of epoch in a real network", { skip: !given?.dir }, async (t) => 
   for (const account of ["1", "2", "3"]) await splitVotes(account);
   const saved = await abandonPayment("4", 10n, [0, 1]);
   await saved.vote();
+  const fast = await abandonPayment("16", 10n, [0, 1], { soleSigner: true });
+  const inherited = await abandonPayment("17", 10n, [0, 1, 2]);
+  const lower = await abandonPayment("18", 10n, [0]);
+  await lower.vote();
+  const higher = await abandonPayment("18", 11n, [1]);
+  const misnamed = await abandonPayment("19", 10n, [0, 1]);
+  for (const { vote } of [fast, inherited, higher, misnamed]) await vote();
+  const unsent = await abandonPayment("20", 10n, []);
   const swept = await abandonLock("5", "6", [0, 1]);
   const certified = await abandonLock("7", "8", [0, 1, 2]);
   await abort((await abandonLock("9", "10", [0])).instance, "9");
@@ -107,25 +120,22 @@ test("a change of epoch in a real network", { skip: !given?.dir }, async (t) => 
     assert.equal((await needing.decide({ instance: missed, locks, wish: "abort", time: 5000 })).decided, "Aborted");
   });
 
-  await t.test(
-    "one of two split transfers is completed, as the standing of a slow validator is waited for",
-    async () => {
-      const shown = [];
-      const slow = await newClient(async (validator, query, ask) => {
-        if (query.ShowStandings) shown.push(query.ShowStandings.standings.length);
-        if (query.AskStanding && validator === 3) await sleep(2000);
-        return ask();
-      });
-      assert.equal((await pay(slow, "1")).request.sequence_number, 1n);
-      assert.deepEqual(new Set(shown), new Set([4]));
-    },
-  );
+  await t.test("two split fast orders lapse, as the standing of a slow validator is waited for", async () => {
+    const shown = [];
+    const slow = await newClient(async (validator, query, ask) => {
+      if (query.ShowStandings) shown.push(query.ShowStandings.standings.length);
+      if (query.AskStanding && validator === 3) await sleep(2000);
+      return ask();
+    });
+    assert.equal((await pay(slow, "1")).request.sequence_number, 0n);
+    assert.deepEqual(new Set(shown), new Set([4]));
+  });
 
-  await t.test("split votes stay unbound while a validator is offline, and nothing is signed", async () => {
+  await t.test("split votes stay unbound while a validator is offline, and nothing is saved", async () => {
     const save = () => assert.fail("it was signed");
     const isAwaited = (error) => error instanceof Unavailable && /only validator-3 can confirm/.test(error.message);
     await assert.rejects(pay(await newClient(without(3)), "2", { save }), isAwaited);
-    assert.equal((await pay(await newClient(), "2")).request.sequence_number, 1n);
+    assert.equal((await pay(await newClient(), "2")).request.sequence_number, 0n);
   });
 
   await t.test("a bound that three standings have set is narrowed by all four", async () => {
@@ -136,10 +146,35 @@ test("a change of epoch in a real network", { skip: !given?.dir }, async (t) => 
     assert.equal((await pay(await newClient(), "3")).request.sequence_number, 0n);
   });
 
-  await t.test("an order of the epoch before is finished as it was signed", async () => {
-    const { request, proof } = await (await newClient()).finish(saved.text, keys[4]);
-    assert.deepEqual([request, proof.certificate.value.kind.Late.epoch], [saved.order.request, 1n]);
-    assert.equal(await nextOf("4"), 1n);
+  for (const [name, order, key] of [
+    ["a release", saved, undefined],
+    ["a release that no validator has", unsent, undefined],
+    ["a fast order", fast, keys[16]],
+  ])
+    await t.test(`${name} of the epoch before is finished as it was signed`, async () => {
+      const { request, proof } = await (await newClient()).finish(order.text, key);
+      assert.deepEqual([request, proof.certificate.value.kind.Late.epoch], [order.request, 1n]);
+      assert.equal(await nextOf(request.account), 1n);
+    });
+
+  await t.test("a new payment first completes an inherited lock", async () => {
+    assert.equal((await pay(await newClient(without(0)), "17")).request.sequence_number, 1n);
+    assert.deepEqual((await client.executed("17", 0n)).request, inherited.request);
+  });
+
+  await t.test("of two locks in the standings, the higher one is inherited", async () => {
+    const limited = await newClient(without(3));
+    await assert.rejects(limited.finish(lower.text, keys[18]), NotPossible);
+    assert.deepEqual((await limited.finish(higher.text)).request, higher.request);
+  });
+
+  await t.test("a standing with an invalid lock is dropped", async () => {
+    const deceived = await newClient(async (validator, _, ask) => {
+      const answer = await ask();
+      if (validator === 1 && answer.StandingWithLock) answer.StandingWithLock.lock.secret = "00".repeat(32);
+      return answer;
+    });
+    assert.deepEqual((await deceived.finish(misnamed.text)).request, misnamed.request);
   });
 
   await t.test("a lock that a quorum has voted for still locks in the next epoch", async () => {

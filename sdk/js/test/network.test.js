@@ -7,8 +7,8 @@ import { readFile, writeFile } from "node:fs/promises";
 import { createServer } from "node:http";
 import { test } from "node:test";
 
+import { savedOrderOf } from "../src/attempts.js";
 import { list, rawBytes } from "../src/bcs.js";
-import { fromHex } from "../src/bytes.js";
 import {
   Client,
   credits,
@@ -79,8 +79,8 @@ test("a real network", { skip: given === null }, async (t) => {
       throw new Error("crash");
     };
     await assert.rejects(client.pay({ from: given.account, key, to: "1", amount: 3, save }), /crash/);
-    const order = decode(types.RequestOrder, fromHex(kept));
-    for (const validator of [0, 3]) assert.ok((await client.ask(validator, { SubmitOrder: { order } })).Voted);
+    const release = savedOrderOf(kept);
+    for (const validator of [0, 3]) assert.ok(!(await client.ask(validator, { SubmitRelease: { release } })).Refused);
     const before = await client.account(given.account);
     assert.ok(before?.pending);
     await client.pay({ from: given.account, key, to: "1", amount: 4, save: () => {} });
@@ -100,7 +100,7 @@ test("a real network", { skip: given === null }, async (t) => {
 
   await t.test("equal payments of copies that tag them arrive as often as they are reported done", async () => {
     const before = await client.account(given.account);
-    // Both have signed before either sends.
+    // Both have a release for one number before either sends it.
     /** @type {(() => void)[]} */
     const waiting = [];
     const save = () => new Promise((resolve) => waiting.push(() => resolve(undefined)) >= 2 && waiting.forEach((it) => it()));

@@ -6,6 +6,7 @@ import { hexOf } from "../src/bcs.js";
 import { describeGroup, descriptionsIn } from "../src/descriptions.js";
 import { groupOrder, isAuthorised } from "../src/group.js";
 import { groupKey, InvalidOrder, makeGroup, mergeOrders, readOrder, types } from "../src/index.js";
+import { subjectOf } from "../src/order_file.js";
 import { isUsableKey } from "../src/verify.js";
 import { alice, payment, seeded } from "./committee.js";
 import { approvedBlindly, treasury } from "./shared.js";
@@ -79,7 +80,13 @@ test("a bad order file gets a clear error, and nothing is signed", async () => {
     [Buffer.from(file, "utf16le"), /save it as UTF-8/],
     [file + " ".repeat(65536), /larger than 64 KiB/],
     ["null", /not an order file/],
-    [edited({ format: "zef-order-2" }), /newer release/],
+    [edited({ format: "zef-order-3" }), /newer release/],
+    [edited({ format: "zef-order-1" }), /unknown key "round"/],
+    [edited({ secret: undefined }), /lacks the key "secret"/],
+    [edited({ secret: fields.secret.slice(2) }), /"secret" is cut or edited/],
+    [edited({ secret: other.secret }), /not that member's signature/],
+    [edited({ round: fields.round + 1 }), /not that member's signature/],
+    ...[-1, 1.5, 2 ** 32, "7"].map((round) => [edited({ round }), /"round" is not a whole number/]),
     [edited({ network: "11".repeat(32) }), /for network 1111111111111111, but this is network/],
     [edited({ "note\u001b": "pays the rent" }), /unknown key "note\?"/],
     [edited({ group: undefined }), /lacks the key "group"/],
@@ -122,15 +129,19 @@ test("copies of one order merge, and different orders do not", async () => {
   const all = await mergeOrders(network, [proposed, ...copies, file]);
   assert.equal(all, await approvedBlindly(network, proposed, ann, ben, cat));
   await assert.rejects(mergeOrders(network, [file, await propose()]), /different requests/);
+  const renewed = edited({ round: fields.round + 1, approvals: [] });
+  await assert.rejects(mergeOrders(network, [file, renewed]), /different attempts/);
   await assert.rejects(mergeOrders(network, []), /no order files/);
 });
 
 test("a group order is authorised exactly as rule S2 says", async () => {
   const read = await readOrder(network, await approvedBlindly(network, proposed, ann, ben, cat));
   const order = await groupOrder(read);
+  const { attempt } = await subjectOf(network, read);
   const [first, second, third] = read.approvals;
   const having = (...approvals) => ({ ...order, approved: { group, approvals } });
-  for (const good of [order, having(first, third)]) assert.equal(await isAuthorised(network, good), true);
+  for (const good of [order, having(first, third)]) assert.equal(await isAuthorised(network, good, attempt), true);
+  for (const other of [null, { ...attempt, round: 0 }]) assert.equal(await isAuthorised(network, order, other), false);
   for (const bad of [
     having(first),
     having(first, first),
@@ -140,7 +151,6 @@ test("a group order is authorised exactly as rule S2 says", async () => {
     having(first, { ...second, member: 200 }),
     { ...order, owner: alice.publicKey },
     { ...order, signature: { ...order.signature, size: 1 } },
-    { ...order, request: { ...order.request, epoch: 1n } },
   ])
-    assert.equal(await isAuthorised(network, bad), false);
+    assert.equal(await isAuthorised(network, bad, attempt), false);
 });

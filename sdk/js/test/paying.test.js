@@ -5,7 +5,7 @@ import { createServer } from "node:http";
 import { test } from "node:test";
 
 import { Client, FeeTooHigh, NotPossible, textOfMemo } from "../src/index.js";
-import { alice, Committee, payment, refuse, transfer } from "./committee.js";
+import { alice, Committee, payment, transfer } from "./committee.js";
 
 const basic = { from: "0", key: alice, to: "1", amount: 50n };
 
@@ -34,12 +34,6 @@ async function racing(losses, afterLoss = async () => {}) {
     await client.record("0", transfer(payment("2", 7n)));
     await afterLoss(client);
   };
-  const fault = async (query) => {
-    const { next } = await client.position("0");
-    if (query.SubmitOrder?.order.request.sequence_number < next)
-      return refuse({ UnexpectedSequenceNumber: { expected: next } });
-  };
-  client.faults = [fault, fault, fault, fault];
   return { client, saved, save };
 }
 

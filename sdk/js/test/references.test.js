@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { orderOf } from "../src/copies.js";
+import { savedOrderOf } from "../src/attempts.js";
 import { sleep } from "../src/gateways.js";
 import { Chequebook, Cheques, operations, Swaps } from "../src/index.js";
 import { referenceTag } from "../src/references.js";
@@ -24,12 +24,15 @@ async function start(t) {
   return { ...parts, pay, tagged };
 }
 
-test("a reference pays once, in four round trips, and belongs to one payment of one account", async (t) => {
+test("a reference pays once, without another round trip, and belongs to one payment of one account", async (t) => {
   const { world, newClient, pay } = await start(t);
   const client = await newClient({ tag: true });
-  for (const reference of ["invoice 6", "invoice 7"]) {
+  for (const [reference, expected] of [
+    ["invoice 6", 4],
+    ["invoice 7", 3],
+  ]) {
     const { result, trips } = await world.run(client.pay({ ...basic, reference, memo: "AB" }));
-    assert.deepEqual([result.repeated, result.request.operation.Transfer.payments.length, trips], [false, 2, 4]);
+    assert.deepEqual([result.repeated, result.request.operation.Transfer.payments.length, trips], [false, 2, expected]);
   }
   const again = { ...basic, ...unsigned, memo: "AB" };
   assert.deepEqual(outcome(await pay(again)), [1n, true]);
@@ -82,20 +85,20 @@ test("a quote does not skip the search, and is not used for another reference", 
   await record("0", { Skip: {} });
   await record("0", tagged);
   assert.deepEqual(outcome(await result(client.pay({ ...early, quote }))), [1n, true]);
-  const tripsOf = async (quoted, reference) => {
+  const reads = async (quoted, reference) => {
     const quote = await result(client.pay({ ...basic, reference: quoted, dryRun: true }));
     const run = await world.run(client.pay({ ...early, reference, quote }));
     await world.run(run.result.executed);
-    return run.trips;
+    return run.kinds.flat().includes("QueryAccount");
   };
-  assert.deepEqual([await tripsOf("a", "a"), await tripsOf("b", "c")], [2, 3]);
+  assert.deepEqual([await reads("a", "a"), await reads("b", "c")], [false, true]);
 });
 
 for (const voters of [[], [0], [0, 1, 2]])
   test(`after a restart, an order with ${voters.length} votes pays its reference once`, async (t) => {
     const { ledgers, newClient, result, pay } = await start(t);
     const saved = await pay({ ...basic, save: (order) => Promise.reject(order) }).catch((order) => order);
-    for (const voter of voters) ledgers[voter].orders["0"] = orderOf(saved);
+    for (const voter of voters) ledgers[voter].voter.hold(savedOrderOf(saved));
     assert.deepEqual(outcome(await pay(basic)), [0n, voters.length > 0]);
     await result((await newClient()).finish(saved));
     assert.equal(ledgers[0].proofs["0"].length, 1);
@@ -118,7 +121,7 @@ for (const [first, second] of [
   test(`an abandoned order is not taken over by an equal payment with reference ${second.reference}`, async (t) => {
     const { ledgers, pay } = await start(t);
     const saved = await pay({ ...first, save: (order) => Promise.reject(order) }).catch((order) => order);
-    ledgers[0].orders["0"] = orderOf(saved);
+    for (const voter of [0, 1]) ledgers[voter].voter.hold(savedOrderOf(saved));
     assert.equal((await pay(second)).request.sequence_number, 1n);
   });
 
@@ -160,7 +163,7 @@ test("a shared account proposes a reference until it has paid", async () => {
   const { client, network, shared, group, ann, ben } = await treasury();
   const proposal = { from: "0", to: "1", amount: 50n, reference: "invoice 7", proposeTo: group };
   const { order } = await client.pay(proposal);
-  assert.equal((await client.pay(proposal)).order, order);
+  assert.equal(JSON.parse((await client.pay(proposal)).order).request, JSON.parse(order).request);
   await shared.submit(await approvedBlindly(network, order, ann, ben));
   const again = await client.pay(proposal);
   assert.deepEqual([again.repeated, again.order], [true, undefined]);

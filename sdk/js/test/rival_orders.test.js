@@ -2,132 +2,240 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { signOrder } from "../src/copies.js";
+import { attemptAt, isRelease, ownerSigning, savedOrderOf, signFastOrder, textOf } from "../src/attempts.js";
 import { LostRace } from "../src/errors.js";
-import { Swaps } from "../src/index.js";
+import { Chequebook, Cheques, Swaps } from "../src/index.js";
 import { requestsIn } from "../src/proofs.js";
 import { alice, Committee, keys, payment, refuse, transfer } from "./committee.js";
 import { startLedgers } from "./ledgers.js";
 import { LockStep } from "./lock_step.js";
 
 const basic = { from: "0", key: alice, to: "1", amount: 50n, save() {} };
+const unsaved = { save: () => assert.fail("it was saved") };
+const skip = { account: "0", key: alice, operation: () => ({ Skip: {} }), save() {} };
 
-test("a claim stops after more than f refusals, and its order stays pending", async () => {
-  const client = await Committee.make();
-  const asked = new Set();
-  const lacksFunds = refuse({ InsufficientFunds: { balance: 0n, needed: 1n } });
-  client.faults = [0, 1, 2, 3].map((validator) => (query) => query.SubmitOrder && asked.add(validator) && lacksFunds);
-  let saved;
-  await assert.rejects(client.pay({ ...basic, save: (order) => (saved = order) }), { name: "Refused" });
-  assert.equal(asked.size, 2);
-  client.faults = [];
-  assert.ok((await client.finish(saved)).proof);
-});
-
-test("a claim in a new epoch sends no order to a member that could still vote in the old one", async () => {
-  const client = await Committee.make();
-  const left = new Set();
-  const early = [];
-  client.faults = [0, 1, 2, 3].map((validator) => (query) => {
-    if (query.AskStanding) left.add(validator);
-    if (query.SubmitOrder) early.push(!left.has(validator));
-    return query.SubmitOrder && refuse({ NotSupportedYet: {} });
+/** Validators with their own ledgers. Every call uses a client that has just started. */
+async function start(t) {
+  const parts = await startLedgers(t);
+  const { ledgers, newClient, result, authority } = parts;
+  const call = async (name, ...given) => result((await newClient({ tries: 2 }))[name](...given));
+  const first = (operation) => ({
+    epoch: 0n,
+    account: "0",
+    sequence_number: 0n,
+    previous: authority.network.id,
+    operation,
   });
-  const save = () => client.adopt().then(() => client.meet(true));
-  await assert.rejects(client.pay({ ...basic, save }));
-  assert.deepEqual(new Set(early), new Set([false]));
-});
-
-test("nothing is signed until a quorum has the funds", async (t) => {
-  const client = await Committee.make({ timeout: 20_000 });
-  // Each read takes 2 s on the client's clock, so the wait for funds ends without a short timeout for responses.
-  let elapsed = 0;
-  const now = performance.now.bind(performance);
-  const clock = t.mock.method(performance, "now", () => now() + elapsed);
-  let poorReads = Infinity;
-  const poor = (validator) => (query) =>
-    query.QueryAccount?.account === "0" && poorReads-- > 0
-      ? client.state(validator, "0", query.QueryAccount.nonce, { balance: 0n })
-      : undefined;
-  client.faults = [poor(0), poor(1), () => void (elapsed += 2000)];
-  await assert.rejects(client.pay({ ...basic, save: assert.fail }), {
-    name: "NotPossible",
-    message: /not reached a quorum/,
-  });
-  clock.mock.restore();
-  poorReads = 20;
-  await client.pay({ ...basic, save: () => assert.ok(poorReads < 0) });
-});
-
-/** A client whose validator 3 has voted for an order that another copy of the key abandoned. */
-async function abandoned(operation, edit = (order) => order) {
-  const client = await Committee.make();
-  const request = { epoch: 0n, account: "0", sequence_number: 0n, previous: client.network.id, operation };
-  const order = edit(await signOrder(client, alice, request));
-  const pending = await client.network.hashOf(order.request);
-  client.faults[3] = ({ QueryAccount, AskPending }) => {
-    if (client.proofs["0"]) return undefined;
-    if (QueryAccount?.account === "0") return client.state(3, "0", QueryAccount.nonce, { pending });
-    return AskPending?.member === 0 ? { PendingOrder: { order } } : undefined;
+  /** The saved release of a payment whose client died after it had reached these validators. */
+  const abandon = async (voters, options) => {
+    const saved = await call("pay", { ...basic, ...options, save: (order) => Promise.reject(order) }).catch(
+      (order) => order,
+    );
+    for (const voter of voters) ledgers[voter].voter.hold(savedOrderOf(saved));
+    return saved;
   };
-  return client;
+  /** The same for a fast order, as release 0.5.0 saves it. */
+  const abandonFast = async (voters, operation = transfer(payment("2", 7n))) => {
+    const order = await signFastOrder(authority.network, alice, first(operation));
+    for (const voter of voters) ledgers[voter].voter.hold(order);
+    return textOf(order);
+  };
+  const paid = () => ledgers[0].requestsOf("0").map((it) => it.operation.Transfer?.payments[0].amount);
+  return { ...parts, call, first, abandon, abandonFast, paid };
 }
 
-test("an abandoned transfer is completed before another order is signed", async () => {
-  const client = await abandoned(transfer(payment("2", 7n)));
-  assert.equal((await client.pay(basic)).request.sequence_number, 1n);
+test("a release is saved after a quorum has prepared its attempt, and before it is sent", async (t) => {
+  const { asked, call } = await start(t);
+  const count = (kind) => asked.filter((it) => it[kind]).length;
+  let seen;
+  await call("pay", {
+    ...basic,
+    save: (order) => (seen = [isRelease(savedOrderOf(order)), count("SubmitAttempt") >= 3, count("SubmitRelease")]),
+  });
+  assert.deepEqual(seen, [true, true, 0]);
 });
 
-test("repeating an abandoned transfer pays once, unless it is tagged", async () => {
-  for (const tag of [false, true]) {
-    const client = await abandoned(transfer(payment("1", 50n)));
-    assert.equal((await client.pay({ ...basic, tag })).request.sequence_number, tag ? 1n : 0n);
+test("a payment that is interrupted before its release is never paid later", async (t) => {
+  const { world, ledgers, asked, call, paid } = await start(t);
+  world.drops = (validator, query) => validator > 1 && query.SubmitAttempt;
+  await assert.rejects(call("pay", { ...basic, ...unsaved }), { name: "Unavailable" });
+  world.drops = () => false;
+  // Neither does it help that a relay completes the attempt's votes.
+  for (const ledger of ledgers)
+    await ledger.ask(
+      asked.find((it) => it.SubmitAttempt),
+      [],
+    );
+  await call("pay", { ...basic, amount: 51n });
+  assert.deepEqual(paid(), [51n]);
+});
+
+for (const voters of [[], [0], [0, 1], [0, 1, 2]]) {
+  test(`a release that reached ${voters.length} validators is finished without a key, once`, async (t) => {
+    const { call, abandon, paid } = await start(t);
+    const saved = await abandon(voters);
+    for (let i = 0; i < 2; ++i) assert.ok((await call("finish", saved)).proof);
+    assert.deepEqual(paid(), [50n]);
+  });
+
+  test(`beside a release that reached ${voters.length} validators, both payments report their outcome`, async (t) => {
+    const { call, abandon, paid } = await start(t);
+    const saved = await abandon(voters);
+    await call("pay", { ...basic, amount: 51n, retries: 0 });
+    const isPaid = await call("finish", saved).then(Boolean, (error) =>
+      error instanceof LostRace ? false : Promise.reject(error),
+    );
+    assert.deepEqual([isPaid, paid()], voters.length > 1 ? [true, [50n, 51n]] : [false, [51n]]);
+  });
+
+  test(`a skip cancels a release that reached ${voters.length} validators, unless it may be certified`, async (t) => {
+    const { call, abandon, paid } = await start(t);
+    await abandon(voters);
+    if (voters.length > 1) await assert.rejects(call("run", skip), /nothing was cancelled/);
+    else await call("run", skip);
+    assert.deepEqual(paid(), [voters.length > 1 ? 50n : undefined]);
+  });
+
+  for (const key of [alice, undefined])
+    test(`a fast order of release 0.5.0 with ${voters.length} votes is finished: with a key ${!!key}`, async (t) => {
+      const { asked, call, abandonFast, paid } = await start(t);
+      await call("finish", await abandonFast(voters), key);
+      assert.deepEqual([paid(), asked.some((it) => it.SubmitOrder)], [[7n], !key]);
+    });
+}
+
+test("a release whose round is overtaken is pending until its key finishes it", async (t) => {
+  const { call, abandon, paid } = await start(t);
+  const saved = await abandon([0]);
+  await abandon([], { amount: 51n });
+  await assert.rejects(call("finish", saved), { name: "Unavailable", message: /with the account's key/ });
+  await call("finish", saved, alice);
+  assert.deepEqual(paid(), [50n]);
+});
+
+test("an equal payment only helps with another signer's lock, and then pays itself", async (t) => {
+  for (const voters of [[0], [0, 1]])
+    await t.test(`${voters.length} locks`, async (t) => {
+      const { call, abandon, paid } = await start(t);
+      await abandon(voters);
+      assert.equal((await call("pay", basic)).request.sequence_number, 1n);
+      assert.deepEqual(paid(), [50n, 50n]);
+    });
+});
+
+test("two prepared attempts with half of the votes each do not block the account", async (t) => {
+  const { world, call, paid } = await start(t);
+  for (const half of [0, 1]) {
+    world.drops = (validator, query) => validator % 2 === half && query.SubmitAttempt;
+    await assert.rejects(call("pay", { ...basic, ...unsaved }), { name: "Unavailable" });
   }
+  world.drops = (validator) => validator === 3;
+  await call("pay", { ...basic, amount: 51n });
+  assert.deepEqual(paid(), [51n]);
 });
 
-test("an abandoned transfer to a closed account is not completed", async () => {
-  const client = await abandoned(transfer(payment("2", 7n)));
-  for (const validator of [0, 1, 2])
-    client.faults[validator] = ({ QueryAccount }) =>
-      QueryAccount?.account === "2"
-        ? client.state(validator, "2", QueryAccount.nonce, { closed: true, owner: null })
-        : undefined;
-  assert.equal((await client.pay(basic)).request.sequence_number, 0n);
+test("eight copies pay at once, and each payment arrives once", async (t) => {
+  const { newClient, result, paid } = await start(t);
+  const amounts = [11n, 12n, 13n, 14n, 15n, 16n, 17n, 18n];
+  await result(
+    Promise.all(
+      amounts.map(async (amount, i) =>
+        (await newClient({ delays: [0, 1, 2, 3].map((it) => 5 * ((it + i) % 4)) })).pay({ ...basic, amount }),
+      ),
+    ),
+  );
+  assert.deepEqual(paid().sort(), amounts);
 });
 
-test("a skip cancels an abandoned transfer", async () => {
-  const client = await abandoned(transfer(payment("2", 7n)));
-  const { request } = await client.run({ account: "0", key: alice, operation: () => ({ Skip: {} }), save() {} });
-  assert.equal(request.sequence_number, 0n);
+test("of two copies that claim a cheque for one key, one reports it", async (t) => {
+  const world = await LockStep.start(t);
+  const copies = [new Cheques(await world.client()), new Cheques(await world.client())];
+  const { result } = await world.run(copies[0].write({ ...basic, chequebook: new Chequebook(new Uint8Array(64)) }));
+  const claims = copies.map((it) => it.claim({ link: result.link, owner: alice.publicKey, save() {} }));
+  const outcomes = (await world.run(Promise.allSettled(claims))).result;
+  assert.deepEqual(outcomes.map((it) => it.reason?.message ?? "").sort(), ["", "cheque 0/0 was already claimed"]);
 });
 
-test("an order that is invented, invalid, unfunded or names a key is not completed", async () => {
-  const invent = (order) => ({ ...order, request: { ...order.request, operation: transfer(payment("2", 900n)) } });
-  for (const client of [
-    await abandoned({ Skip: {} }, invent),
-    await abandoned(transfer(payment("2", 0n))),
-    await abandoned(transfer(payment("2", 10n ** 7n))),
-    await abandoned({ ChangeOwner: { new_owner: alice.publicKey } }),
-  ])
-    assert.equal((await client.pay(basic)).request.sequence_number, 0n);
+test("another signer's fast order is completed only if it may be certified", async (t) => {
+  for (const voters of [[0], [0, 1]])
+    await t.test(`${voters.length} votes`, async (t) => {
+      const { call, abandonFast, paid } = await start(t);
+      await abandonFast(voters);
+      await call("pay", basic);
+      assert.deepEqual(paid(), voters.length > 1 ? [7n, 50n] : [50n]);
+    });
 });
 
-test("beside an order that is not completed, another is signed only if a quorum is free to vote", async (t) => {
-  const { world, ledgers, newClient, result } = await startLedgers(t);
-  const client = await newClient();
-  const operation = { ChangeOwner: { new_owner: alice.publicKey } };
-  const request = { epoch: 0n, account: "0", sequence_number: 0n, previous: client.network.id, operation };
-  ledgers[0].orders["0"] = await signOrder(client, alice, request);
-  const patient = await newClient({ delays: { 3: 3000 } });
-  await assert.rejects(result(patient.pay({ ...basic, save: () => Promise.reject(new Error("saved")) })), /saved/);
-  world.drops = (ledger) => ledger === 3;
-  const save = () => assert.fail("it was signed");
-  await assert.rejects(result(client.pay({ ...basic, save })), { name: "Unavailable", message: /nothing was signed/ });
-  const skip = { account: "0", key: alice, operation: () => ({ Skip: {} }), save };
-  await assert.rejects(result(client.run(skip)), { name: "Unavailable", message: /nothing was signed/ });
-  // The same request is no rival.
-  const done = await result(client.run({ account: "0", key: alice, operation: () => operation, save() {} }));
-  assert.equal(done.request.sequence_number, 0n);
+test("split fast votes are explained, and nothing is saved", async (t) => {
+  const { call, abandonFast } = await start(t);
+  await abandonFast([0, 1]);
+  await abandonFast([2, 3], { Skip: {} });
+  await assert.rejects(call("pay", { ...basic, ...unsaved }), { name: "Unavailable", message: /account 0 is stuck/ });
+});
+
+for (const lie of [
+  "a round",
+  "a lock without a quorum",
+  "a lock with another secret",
+  "an order of another key",
+  "a vote",
+])
+  test(`a validator that invents ${lie} redirects no payment`, async (t) => {
+    const { world, ledgers, authority, newClient, first, abandon, paid } = await start(t);
+    const { network } = authority;
+    const real = savedOrderOf(await abandon([], { amount: 9n })); // so round 0 fails, and the reports are read
+    const request = first(transfer(payment("2", 900n)));
+    const attempt = await attemptAt(network, request, 7, real.secret);
+    const vote = { ...real.certificate.vote, attempt };
+    const certificate = { vote, votes: [[0, await authority.sign(0, "RoundVote", vote)]] };
+    const order = { order: await ownerSigning(network, alice)(request, attempt), attempt };
+    const report = {
+      "a round": { round: 2 ** 32 - 1 },
+      "a lock without a quorum": { lock: { order, secret: real.secret, certificate } },
+      "a lock with another secret": { lock: { ...real, secret: "00".repeat(32) } },
+      "an order of another key": { orders: [await signFastOrder(network, keys[0], request)] },
+    }[lie];
+    ledgers[0].fault = ({ SubmitAttempt, SubmitRelease, QueryAccount: it }) =>
+      it
+        ? ledgers[0].state(it.account, it.nonce, { pending: "5a".repeat(32) })
+        : (SubmitAttempt ?? SubmitRelease) && refuse({ Contended: { round: 0, lock: null, orders: [], ...report } });
+    ledgers[1].voter.slotAt("0", 0n).prepared = { round: 1 }; // without the liar, no quorum is free in round 1
+    const { waited } = await world.run((await newClient()).pay(basic));
+    assert.deepEqual(paid(), [50n]);
+    assert.ok(waited <= 200, `${waited} ms`);
+  });
+
+test("a payment waits for funds that an honest validator has, and saves nothing without them", async (t) => {
+  const { world, ledgers, call, paid } = await start(t);
+  let arrivesAt = Infinity;
+  const lacksFunds = refuse({ InsufficientFunds: { balance: 0n, needed: 50n } });
+  for (const ledger of ledgers.slice(2))
+    ledger.fault = (query) => query.SubmitAttempt && world.now < arrivesAt && lacksFunds;
+  await assert.rejects(call("pay", { ...basic, ...unsaved }), { name: "NotPossible", message: /insufficient funds/ });
+  arrivesAt = world.now + 3000;
+  await call("pay", basic);
+  assert.deepEqual(paid(), [50n]);
+});
+
+for (const why of [{ Malformed: { why: "" } }, { NotSupportedYet: { what: "" } }])
+  test(`validators without rounds are named as the cause: ${Object.keys(why)}`, async () => {
+    const client = await Committee.make();
+    client.faults = [0, 1].map(() => (query) => query.SubmitAttempt && refuse(why));
+    await assert.rejects(client.pay({ ...basic, ...unsaved }), { name: "Unavailable", message: /zef store upgrade/ });
+  });
+
+test("a vote from before store format 3 gets its signature, and is completed", async (t) => {
+  const { ledgers, call, abandonFast, first, paid } = await start(t);
+  await abandonFast([0, 1]);
+  for (const ledger of ledgers.slice(0, 2))
+    ledger.fault = (query) => {
+      if (query.SubmitOrder) ledger.fault = () => undefined;
+      if (query.SubmitAttempt)
+        return refuse({ PreviousRequestPending: { pending: first(transfer(payment("2", 7n))) } });
+      return query.AskPending && refuse({ NotFound: {} });
+    };
+  await call("pay", basic);
+  assert.deepEqual(paid(), [7n, 50n]);
 });
 
 for (const isLost of [true, false])

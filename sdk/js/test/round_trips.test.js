@@ -10,28 +10,28 @@ import { memberWith } from "./shared.js";
 const signing = { key: alice, save() {} };
 const basic = { ...signing, from: "0", to: "1", amount: 50n };
 
-/** By operation: without a fault, and with one silent validator that the operation would have asked early. */
+/** By operation. A payment is final one round trip before it is executed, which "early" leaves out. */
 const expected = {
-  account: [1, 1],
-  quote: [1, 1],
-  pay: [4, 5],
-  "pay, sole signer": [3, 4],
-  "pay, early": [3, 4],
-  "pay, early, sole signer": [2, 3],
-  "pay, quoted": [2, 3],
-  "pay, quoted, sole signer": [1, 2],
-  open: [4, 5],
-  "pay from a new account": [4, 5],
-  "write a cheque": [4, 5],
-  "claim a cheque": [7, 8],
-  findAccounts: [2, 2],
-  "propose a swap": [4, 5],
-  "inspect a swap": [3, 3],
-  "accept a swap": [7, 8],
-  "decide a swap": [8, 8],
-  "propose an order": [1, 1],
-  approve: [1, 1],
-  "submit an order": [4, 5],
+  account: 1,
+  quote: 1,
+  pay: 3,
+  "pay, sole signer": 3,
+  "pay, early": 2,
+  "pay, early, sole signer": 2,
+  "pay, quoted": 2,
+  "pay, quoted, sole signer": 1,
+  open: 4,
+  "pay from a new account": 4,
+  "write a cheque": 4,
+  "claim a cheque": 6,
+  findAccounts: 2,
+  "propose a swap": 4,
+  "inspect a swap": 3,
+  "accept a swap": 7,
+  "decide a swap": 8,
+  "propose an order": 1,
+  approve: 1,
+  "submit an order": 5,
 };
 
 /** Runs every operation with one client. */
@@ -84,25 +84,29 @@ async function measure(world) {
   return trips;
 }
 
-const column = (i) => Object.fromEntries(Object.entries(expected).map(([name, counts]) => [name, counts[i]]));
-
 test("without faults, no operation takes more round trips or waits for a timer", async (t) => {
   const world = await LockStep.start(t);
-  assert.deepEqual(await measure(world), column(0));
+  assert.deepEqual(await measure(world), expected);
   assert.equal(world.now, 0);
 });
 
-test("a silent validator adds at most one round trip, and is waited for once", async (t) => {
-  const worst = {};
-  // A request asks only one validator last, so one of any two is asked early.
-  for (const silent of [0, 2])
-    await t.test(`validator ${silent}`, async (t) => {
-      const world = await LockStep.start(t);
-      world.drops = (validator) => validator === silent;
-      for (const [name, trips] of Object.entries(await measure(world))) worst[name] = Math.max(worst[name] ?? 0, trips);
-      assert.equal(world.now, 150);
-    });
-  assert.deepEqual(worst, column(1));
+for (const silent of [0, 1, 2, 3])
+  test(`silent validator ${silent} adds no round trip, and is waited for once`, async (t) => {
+    const world = await LockStep.start(t);
+    world.drops = (validator) => validator === silent;
+    assert.deepEqual(await measure(world), expected);
+    assert.equal(world.now, 150);
+  });
+
+test("a payment from a known position reads its recipient together with its first attempt", async (t) => {
+  const world = await LockStep.start(t);
+  const client = await world.client();
+  await world.run(client.pay(basic));
+  assert.deepEqual((await world.run(client.pay({ ...basic, to: "2" }))).kinds, [
+    ["AskEpochs", "QueryAccount", "SubmitAttempt"],
+    ["SubmitRelease"],
+    ["SubmitProof"],
+  ]);
 });
 
 test("a payment to a busy account does not wait for a silent validator again", async (t) => {
@@ -127,7 +131,7 @@ test("a late validator is waited for again once it has responded in time", async
   assert.deepEqual(waits, [150, 0, 0, 150]);
 });
 
-test("a client's first payment takes no extra round trip, and a new epoch repeats the read", async (t) => {
+test("a client's first payment reads its account first, and a new epoch repeats the read", async (t) => {
   const world = await LockStep.start(t);
   const client = await world.client();
   assert.equal((await world.run(client.pay(basic))).trips, 4);

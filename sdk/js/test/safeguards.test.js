@@ -3,9 +3,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
+import { signFastOrder } from "../src/attempts.js";
 import { boundSize } from "../src/bound.js";
 import { bring } from "../src/catch_up.js";
-import { signOrder } from "../src/copies.js";
 import { sleep } from "../src/gateways.js";
 import { Chequebook, Cheques, credits, NotPossible, operations, Unavailable } from "../src/index.js";
 import { proves, requestsIn } from "../src/proofs.js";
@@ -28,7 +28,7 @@ test("nothing is signed until a quorum has answered which epoch it is", async ()
   assert.equal((await pay(client)).request.epoch, 1n);
 });
 
-test("a new account signs only after the certificate of its opening is verified", async () => {
+test("a new account saves no request for an epoch before that of its opening", async () => {
   const client = await Committee.make({ tries: 1 });
   await client.adopt();
   const opening = { OpenAccount: { new_id: "0/0", new_owner: alice.publicKey, funding: 1000n } };
@@ -36,7 +36,8 @@ test("a new account signs only after the certificate of its opening is verified"
   const certificate = await client.certify({ Confirm: { request } });
   client.proofs["0"] = [{ account: "0", earlier: [], certificate, lock: null }];
   client.faults = keys.map(() => noEpochs); // the workers that are asked have not heard of it yet
-  await assert.rejects(pay(client, { from: "0/0", ...unsigned }), Unavailable);
+  for (const soleSigner of [false, true])
+    await assert.rejects(pay(client, { from: "0/0", soleSigner, ...unsigned }), Unavailable);
   client.faults = [];
   assert.equal((await pay(client, { from: "0/0" })).request.epoch, 1n);
 });
@@ -122,9 +123,9 @@ test("credits have the amounts of their certificates, once each, whatever one va
 
 test("a slow validator outvotes a quick one that denies the money and refuses", async () => {
   const client = await Committee.make({ tries: 3 });
-  client.faults[0] = ({ QueryAccount, SubmitOrder }) => {
+  client.faults[0] = ({ QueryAccount, SubmitAttempt, SubmitRelease }) => {
     if (QueryAccount) return client.state(0, QueryAccount.account, QueryAccount.nonce, { balance: 0n });
-    return SubmitOrder && refuse({ InvalidOwner: {} });
+    return (SubmitAttempt ?? SubmitRelease) && refuse({ InvalidOwner: {} });
   };
   client.faults[3] = (query) => query.QueryAccount && sleep(400);
   assert.equal((await client.account("0")).balance, 10n ** 6n);
@@ -170,14 +171,8 @@ test("a silent source does not keep a validator from catching up", async () => {
 test("a pending request is finished although only one of its voters shows it", async () => {
   const client = await Committee.make();
   const [request] = requestsIn(await client.prove("0", skip));
-  const pending = await client.network.hashOf(request);
-  const voter = (validator, refusal) => (query) => {
-    if (client.proofs["0"]) return undefined;
-    if (query.QueryAccount)
-      return client.state(validator, query.QueryAccount.account, query.QueryAccount.nonce, { pending });
-    return query.SubmitOrder?.order.request.operation.Transfer && refuse(refusal);
-  };
-  client.faults = [voter(0, { InvalidSignature: {} }), voter(1, { PreviousRequestPending: { pending: request } })];
+  for (const voter of client.voters.slice(0, 2)) voter.hold(await signFastOrder(client.network, alice, request));
+  client.faults[0] = (query) => (query.AskPending ?? query.SubmitAttempt) && refuse({ InvalidSignature: {} });
   assert.equal((await pay(client)).request.sequence_number, 1n);
 });
 
@@ -193,7 +188,10 @@ test("the bound counts what the owner signed and validators may have voted for",
   const client = await Committee.make();
   const state = await client.account("0");
   const order = async (amount, key = alice, epoch = 0n) =>
-    signOrder(client, key, { ...requestsIn(await client.prove("0", transfer(payment("1", amount))))[0], epoch });
+    signFastOrder(client.network, key, {
+      ...requestsIn(await client.prove("0", transfer(payment("1", amount))))[0],
+      epoch,
+    });
   const [x, y, refused] = [await order(10n), await order(11n), await order(0n)];
   const [foreign, early] = [await order(12n, keys[0]), await order(13n, alice, 1n)];
   for (const [named, size] of [
@@ -225,7 +223,7 @@ test("a cancelled cheque is not refunded to an account that was given away, or m
   assert.equal(await kindOf({}), "Transfer");
   assert.equal(await kindOf({ refund: false }), "ChangeOwner");
   const given = await world.validators.prove("0", { ChangeOwner: { new_owner: stranger } });
-  world.validators.held[1] = requestsIn(given)[0];
+  world.validators.voters[1].hold({ request: requestsIn(given)[0] });
   for (const options of [{}, { refund: true }, { owner: undefined }])
     assert.equal(await kindOf(options), "ChangeOwner");
   world.validators.proofs[0].push(given);

@@ -1,9 +1,9 @@
 // What the tests of shared accounts have in common: members who store their approvals, and a committee in memory that
-// tracks owners and gives one vote per validator and sequence number.
-import { isNextOrder } from "../src/bound.js";
-import { groupOrder, signApproval } from "../src/group.js";
+// tracks owners.
+import { groupOrder, isAuthorised, signApproval } from "../src/group.js";
 import { readOrder, SharedAccounts } from "../src/index.js";
-import { writeOrder } from "../src/order_file.js";
+import { subjectOf, writeOrder } from "../src/order_file.js";
+import { Poll } from "../src/poll.js";
 import { requestsIn } from "../src/proofs.js";
 import { alice, Committee, refuse, seeded } from "./committee.js";
 
@@ -16,20 +16,32 @@ export function memberWith(key) {
 /** An order file with the approvals of these members, who check nothing. */
 export async function approvedBlindly(network, file, ...members) {
   const order = await readOrder(network, file);
-  const approvals = await Promise.all(members.map(({ key }) => signApproval(network, order.group, order.request, key)));
+  const subject = await subjectOf(network, order);
+  const approvals = await Promise.all(members.map(({ key }) => signApproval(network, subject, key)));
   return writeOrder(network, { ...order, approvals });
 }
 
-/** Has these validators vote for a complete order, as a submitter that dies would. Returns their responses. */
+/** The same order as release 0.5.0 writes it, without approvals. */
+export const inFirstFormat = async (network, file) =>
+  writeOrder(network, { ...(await readOrder(network, file)), approvals: [], attempt: null });
+
+/** Releases a complete order to these validators only, as a submitter that dies would. Returns their responses. */
 export async function abandon(client, file, validators) {
   const read = await readOrder(client.network, file);
   const order = { ...(await groupOrder(read)), proof: read.start };
-  return Promise.all(validators.map((it) => client.ask(it, { SubmitOrder: { order } })));
+  let query = { SubmitOrder: { order } };
+  if (read.attempt) {
+    const attempt = { order, attempt: (await subjectOf(client.network, read)).attempt };
+    const certificate = await new Poll(client, client.network.epoch, { patienceMs: 0, graceMs: 5000 }).prepare(
+      attempt,
+      null,
+    );
+    query = { SubmitRelease: { release: { order: attempt, secret: read.attempt.secret, certificate } } };
+  }
+  return Promise.all(validators.map((it) => client.ask(it, query)));
 }
 
 class SharingCommittee extends Committee {
-  /** By validator: its last vote's order. */
-  held = [];
   /** By account: fields of its state. */
   overrides = {};
 
@@ -38,32 +50,14 @@ class SharingCommittee extends Committee {
     const owner = requests.findLast((it) => it.operation.ChangeOwner)?.operation.ChangeOwner.new_owner;
     return { account, owner: owner ?? alice.publicKey, ...(await this.position(account)), ...this.overrides[account] };
   }
-  async heldBy(validator, account) {
-    const order = this.held[validator];
-    return order && (await isNextOrder(this.network, order, await this.current(account))) ? order : null;
-  }
   async state(validator, account, nonce, changes) {
-    const held = await this.heldBy(validator, account);
-    const pending = held && (await this.network.hashOf(held.request));
-    return super.state(validator, account, nonce, { ...(await this.current(account)), pending, ...changes });
+    return super.state(validator, account, nonce, { ...(await this.current(account)), ...changes });
   }
 
   async ask(validator, query) {
-    const lie = await this.faults[validator]?.(query);
-    if (lie) return lie;
-    if (query.AskPending) {
-      const order = await this.heldBy(validator, query.AskPending.asking.account);
-      return order ? { PendingOrder: { order } } : refuse({ NotFound: {} });
-    }
-    if (query.SubmitOrder) {
-      const { order } = query.SubmitOrder;
-      const { account } = order.request;
-      if (!(await isNextOrder(this.network, order, await this.current(account)))) return refuse({ InvalidOwner: {} });
-      const pending = ((await this.heldBy(validator, account)) ?? order).request;
-      if ((await this.network.hashOf(pending)) !== (await this.network.hashOf(order.request)))
-        return refuse({ PreviousRequestPending: { pending } });
-      this.held[validator] = order;
-    }
+    const { order, attempt } = query.SubmitAttempt?.order ?? query.SubmitOrder ?? {};
+    if (order && order.owner !== (await this.current(order.request.account)).owner) return refuse({ InvalidOwner: {} });
+    if (order && !(await isAuthorised(this.network, order, attempt))) return refuse({ InvalidSignature: {} });
     return super.ask(validator, query);
   }
 }

@@ -4,10 +4,10 @@ import { test } from "node:test";
 
 import { boundSize } from "../src/bound.js";
 import { groupOrder } from "../src/group.js";
-import { AlreadyApproved, FeeTooHigh, groupKey, makeGroup, readOrder, Refused } from "../src/index.js";
+import { FeeTooHigh, groupKey, makeGroup, mergeOrders, NeedsApprovals, readOrder, Refused } from "../src/index.js";
 import { writeOrder } from "../src/order_file.js";
-import { alice, payment, transfer } from "./committee.js";
-import { abandon, approvedBlindly, memberWith, treasury, unshared } from "./shared.js";
+import { alice, payment, refuse, transfer } from "./committee.js";
+import { abandon, approvedBlindly, inFirstFormat, memberWith, treasury, unshared } from "./shared.js";
 
 const unsigned = { save: () => assert.fail("it was signed") };
 const kindsOf = (review) => review.warnings.map((it) => it.kind);
@@ -45,29 +45,76 @@ test("two of three members pay, once", async () => {
   await assert.rejects(shared.approve({ order: rival, ...ann }), /another request became operation 2/);
 });
 
-test("a member approves one request per number, unless told otherwise", async () => {
-  const { shared, ann, ben, propose } = await treasury();
-  const [x, y] = [await propose(), await propose()];
-  await assert.rejects(shared.approve({ order: x, key: ann.key, save: ann.save }), /load and save/);
-  await assert.rejects(shared.approve({ order: x, ...ann, save: () => Promise.reject(new Error("full")) }), /full/);
-  const outcomes = await Promise.allSettled([x, y].map((order) => shared.approve({ order, ...ann })));
-  assert.deepEqual(outcomes.map((it) => it.status).sort(), ["fulfilled", "rejected"]);
-  const [approved, other] = outcomes[0].value ? [x, y] : [y, x];
-  const saved = ann.saved.get("0");
+test("a member may approve rival orders, of which one is executed", async () => {
+  const { client, shared, ann, ben, propose } = await treasury();
+  const approved = async (order) => {
+    for (const { key } of [ann, ben]) ({ order } = await shared.approve({ order, key }));
+    return order;
+  };
+  const orders = [await approved(await propose()), await approved(await propose())];
   await assert.rejects(
-    shared.approve({ order: other, ...ann }),
-    (it) => it instanceof AlreadyApproved && it.order === saved,
+    shared.approve({ order: orders[0], ...ann, save: () => Promise.reject(new Error("full")) }),
+    /full/,
   );
-  await assert.rejects(shared.approve({ order: other, ...ann, instead: "false" }), TypeError);
-  await assert.rejects(
-    shared.approve({ order: other, ...ann, load: () => saved.slice(1) }),
-    /saved approval .* damaged/,
-  );
-  assert.equal((await shared.approve({ order: approved, ...ann })).order, saved);
+  assert.equal((await shared.approve({ order: orders[0], ...ann, instead: true })).order, orders[0]);
+  await shared.submit(orders[0]);
+  await assert.rejects(shared.submit(orders[1]), { name: "NotPossible" });
+  assert.equal((await client.account("0")).next, 3n);
+});
 
-  const { order } = await shared.approve({ order: other, ...ann, instead: true });
-  await shared.submit((await shared.approve({ order, ...ben })).order);
-  assert.equal((await shared.approve({ order: await propose(), ...ann })).missing, 1, "the next number is free");
+/** The same file in another round, with the approvals of these members. */
+async function inRound(network, file, round, ...members) {
+  const order = await readOrder(network, file);
+  return approvedBlindly(network, writeOrder(network, { ...order, attempt: { ...order.attempt, round } }), ...members);
+}
+
+test("an order whose round is overtaken gets a new file, which completes it", async () => {
+  const { client, network, shared, ann, ben, propose } = await treasury();
+  const file = await inRound(network, await propose(), 5, ann, ben);
+  await abandon(client, await inRound(network, await propose(), 6, ann, ben), []);
+  const error = await shared.submit(file, ann.key).catch((it) => it);
+  assert.ok(error instanceof NeedsApprovals && error instanceof Refused);
+  const { request } = await shared.submit(await approvedBlindly(network, error.order, ann, ben));
+  assert.deepEqual(request, (await readOrder(network, file)).request);
+});
+
+for (const hasKey of [true, false])
+  test(`an overtaken lock that may be certified is approved again first: with a key ${hasKey}`, async () => {
+    const { client, network, shared, ann, ben, cat, propose } = await treasury();
+    const key = hasKey ? cat.key : undefined;
+    const locked = await inRound(network, await propose(), 5, ann, ben);
+    const later = await inRound(network, await propose(), 7, ann, ben);
+    await abandon(client, locked, [0, 1]);
+    for (const voter of client.voters.slice(2)) voter.slotAt("0", 2n).prepared = { round: 6 };
+    if (hasKey) await assert.rejects(shared.finish({ account: "0", key }), NeedsApprovals);
+    const error = await shared.submit(later, key).catch((it) => it);
+    assert.match(error.message, /an earlier order must be approved again/);
+    let { order } = error;
+    for (const member of [ann, cat]) ({ order } = await shared.approve({ order, ...member }));
+    assert.deepEqual((await shared.submit(order, key)).request, (await readOrder(network, locked)).request);
+  });
+
+test("a complete file of release 0.5.0 is submitted, and an incomplete one is approved anew", async () => {
+  const { network, shared, ann, ben, cat, propose } = await treasury();
+  const complete = await approvedBlindly(network, await inFirstFormat(network, await propose()), ann, ben);
+  assert.equal(JSON.parse(complete).format, "zef-order-1");
+  assert.equal((await shared.approve({ order: complete, ...cat })).order, complete);
+  assert.ok((await shared.submit(complete)).proof);
+
+  const half = await approvedBlindly(network, await inFirstFormat(network, await propose()), ann);
+  assert.deepEqual(kindsOf(await shared.review(half)), ["earlier-format"]);
+  const { order, missing } = await shared.approve({ order: half, ...ben });
+  assert.deepEqual([JSON.parse(order).format, missing], ["zef-order-2", 1]);
+  const copy = await shared.approve({ order: half, ...cat });
+  assert.ok((await shared.submit(await mergeOrders(network, [order, copy.order]))).proof);
+});
+
+test("a file from a clock that was ahead says when it can be submitted", async () => {
+  const { client, network, shared, ann, ben, propose } = await treasury();
+  const file = await inRound(network, await propose(), Math.floor(Date.now() / 1000) + 3600, ann, ben);
+  const early = (query) => query.SubmitAttempt && refuse({ Overloaded: { retry_after_ms: 3_600_000 } });
+  client.faults = [early, early, early, early];
+  await assert.rejects(shared.submit(file), { name: "Unavailable", message: /accept it only in 3[56]\d\d s/ });
 });
 
 test("a review believes the validators, not the file", async () => {
@@ -138,16 +185,16 @@ test("a resumed order burns without consent only if it cannot be cancelled", asy
 
 test("a Skip cancels an order with one vote whose recipient has closed", async () => {
   const { client, network, shared, group, ann, ben, cat, propose } = await treasury();
-  await abandon(client, await approvedBlindly(network, await propose(), ann, ben), [1]);
+  await abandon(client, await approvedBlindly(network, await inFirstFormat(network, await propose()), ann, ben), [1]);
   client.overrides["1"] = { owner: null, closed: true };
   let { order } = await client.run({ account: "0", operation: () => ({ Skip: {} }), proposeTo: group });
-  for (const member of [ann, cat]) ({ order } = await shared.approve({ order, ...member, instead: true }));
+  for (const member of [ann, cat]) ({ order } = await shared.approve({ order, ...member }));
   assert.ok((await shared.submit(order, cat.key)).request.operation.Skip);
 });
 
-test("split votes are explained", async () => {
+test("split fast votes are explained", async () => {
   const { client, network, shared, ann, ben, cat, propose } = await treasury();
-  const [one, other] = [await propose(), await propose()];
+  const [one, other] = [await inFirstFormat(network, await propose()), await inFirstFormat(network, await propose())];
   await abandon(client, await approvedBlindly(network, one, ann, ben), [0, 1]);
   await abandon(client, await approvedBlindly(network, other, ann, ben), [2, 3]);
   await assert.rejects(shared.finish({ account: "0", key: cat.key }), /account 0 is stuck: its members have approved/);
@@ -217,8 +264,12 @@ test("one member finishes what others began, whatever one validator returns", as
       if (QueryAccount) return client.state(0, QueryAccount.account, QueryAccount.nonce, { pending });
       return AskPending && { PendingOrder: { order: invented } };
     };
-    const refusal = voters.length === 1 ? AlreadyApproved : /finish that one first/;
-    await assert.rejects(shared.approve({ order: other, ...cat }), refusal);
+    assert.deepEqual(kindsOf(await shared.review(other)), ["rival"]);
+    if (voters.length === 2)
+      await assert.rejects(
+        shared.approve({ order: await forged(network, other, { operation: { Skip: {} } }), ...cat }),
+        /finish that one first/,
+      );
     if (voters.length === 2) await assert.rejects(propose(), /a member must finish it first/);
     await assert.rejects(shared.finish({ account: "0", key: alice }), /not a member/);
     const { request } = await shared.finish({ account: "0", key: cat.key });
@@ -251,7 +302,12 @@ test("an order of an earlier epoch is approved only if it can still get votes", 
 test("the bound counts group orders that have all their approvals", async () => {
   const { client, network, ann, ben, propose } = await treasury();
   const orderBy = async (...members) =>
-    groupOrder(await readOrder(network, await approvedBlindly(network, await propose(), ...members)));
+    groupOrder(
+      await readOrder(
+        network,
+        await approvedBlindly(network, await inFirstFormat(network, await propose()), ...members),
+      ),
+    );
   const [x, y, short] = [await orderBy(ann, ben), await orderBy(ann, ben), await orderBy(ann)];
   const state = await client.account("0");
   for (const [named, size] of [

@@ -6,12 +6,12 @@ import process from "node:process";
 import { test } from "node:test";
 import { promisify } from "node:util";
 
-import { addressOf, Client, keysOf, Network, NotPossible, objection, readOrder } from "../src/index.js";
+import { addressOf, Client, keysOf, NeedsApprovals, Network, NotPossible, objection, readOrder } from "../src/index.js";
 import { SharedAccounts, Swaps } from "../src/index.js";
 import { Instance } from "../src/instance.js";
 import { writeOrder } from "../src/order_file.js";
 import { seeded } from "./committee.js";
-import { abandon, approvedBlindly, memberWith } from "./shared.js";
+import { abandon, approvedBlindly, inFirstFormat, memberWith } from "./shared.js";
 
 const given = JSON.parse(process.env.ZEF_NETWORK ?? "null");
 
@@ -36,7 +36,8 @@ test("shared accounts in a real network", { skip: !given?.dir }, async (t) => {
   }
   const execute = async (order, ...members) => shared.submit(await approve(order, ...members));
   async function voteOnly(order, validators) {
-    for (const response of await abandon(client, order, validators)) assert.ok(response.Voted);
+    for (const response of await abandon(client, order, validators))
+      assert.ok(response.Voted ?? response.SignedRoundVote);
     return (await readOrder(network, order)).request;
   }
 
@@ -75,11 +76,20 @@ test("shared accounts in a real network", { skip: !given?.dir }, async (t) => {
     const outcomes = await Promise.all(
       orders.map(async (order) => {
         const complete = await approvedBlindly(network, order, ann, ben);
-        return new SharedAccounts(await newClient()).submit(complete, ann.key).catch((error) => error);
+        const own = new SharedAccounts(await newClient());
+        // Files of one second share a round, so the loser may have to be approved again.
+        const submit = (file) =>
+          own
+            .submit(file, ann.key)
+            .catch(async (error) =>
+              error instanceof NeedsApprovals ? submit(await approvedBlindly(network, error.order, ann, ben)) : error,
+            );
+        return submit(complete);
       }),
     );
-    assert.equal(outcomes.filter((it) => it.proof).length, 1);
-    assert.equal(outcomes.filter((it) => it instanceof NotPossible).length, 1);
+    for (const outcome of outcomes) assert.ok(outcome.proof || outcome instanceof NotPossible, String(outcome));
+    const reviews = await Promise.all(orders.map((it) => shared.review(it)));
+    assert.deepEqual(reviews.map((it) => it.status).sort(), ["executed", "superseded"]);
     assert.equal(await nextOf("1"), next + 1n);
   });
 
@@ -128,6 +138,16 @@ test("shared accounts in a real network", { skip: !given?.dir }, async (t) => {
     assert.equal((await wallet("approve", file, "--yes")).state, "done");
     assert.equal(await nextOf("4"), 4n);
 
+    // A file of release 0.5.0 is submitted if it is complete, and otherwise approved anew.
+    const old = async (...approvers) =>
+      approvedBlindly(network, await inFirstFormat(network, await propose("4", mixed)), ...approvers);
+    await writeFile(file, await old(ann, ben));
+    assert.equal((await wallet("approve", file, "--yes")).state, "done");
+    await writeFile(file, await old(ann));
+    assert.equal((await wallet("approve", file, "--yes")).state, "waiting");
+    await execute(await readFile(file), ann);
+    assert.equal(await nextOf("4"), 6n);
+
     const change = `${given.dir}/change.json`;
     const successors = [...members.slice(1), dan.key.publicKey].sort();
     await wallet("share", "4", ...successors.flatMap((it) => ["--member", it]), "--threshold", "2", "--out", change);
@@ -139,7 +159,9 @@ test("shared accounts in a real network", { skip: !given?.dir }, async (t) => {
   const open = await voteOnly(await approve(await propose("1"), ann, ben), [0, 1]);
   const halfApproved = await approve(await propose("5"), ann);
   for (const validator of [0, 1])
-    await voteOnly(await approvedBlindly(network, await propose("6"), ann, ben), [validator]);
+    await voteOnly(await approvedBlindly(network, await inFirstFormat(network, await propose("6")), ann, ben), [
+      validator,
+    ]);
   const proposal = `${given.dir}/epoch-1.json`;
   await zef("epoch", "draft", "--out", proposal, "--fees-by", "2");
   await zef("epoch", "approve", proposal, "--yes");
@@ -155,7 +177,7 @@ test("shared accounts in a real network", { skip: !given?.dir }, async (t) => {
     assert.equal((await execute(halfApproved, ben)).request.epoch, 0n);
   });
 
-  await t.test("split votes do not freeze the account in the next epoch", async () => {
+  await t.test("split fast votes do not freeze the account in the next epoch", async () => {
     await client.move("6");
     assert.equal((await execute(await propose("6"), ben, cat)).request.sequence_number, 2n);
   });

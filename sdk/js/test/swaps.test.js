@@ -4,10 +4,9 @@ import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { test } from "node:test";
 
-import { fromHex } from "../src/bytes.js";
+import { savedOrderOf } from "../src/attempts.js";
 import {
   Client,
-  decode,
   findAccounts,
   Key,
   keysOf,
@@ -15,7 +14,6 @@ import {
   NotPossible,
   objection,
   Swaps,
-  types,
   Unavailable,
 } from "../src/index.js";
 
@@ -123,7 +121,7 @@ test("swaps in a real network", { skip: given === null }, async (t) => {
     await assert.rejects(accept({ save }, instance, "2"), /crash/);
     const [{ order, delegate }] = lost.locks;
     for (const validator of [0, 3])
-      assert.ok((await client.ask(validator, { SubmitOrder: { order: decode(types.RequestOrder, fromHex(order)) } })).Voted);
+      assert.ok((await client.ask(validator, { SubmitRelease: { release: savedOrderOf(order) } })).Voted);
     await assert.rejects(
       client.pay({ from: "2", key: await keyOf("2"), to: "1", amount: 5, save: () => {} }),
       /locked into/,

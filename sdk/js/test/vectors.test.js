@@ -85,7 +85,7 @@ test("a group and its order match the vectors, byte by byte", async () => {
   const request = decode(types.Request, fromHex(listing("group-request")));
   const description = { ...request, operation: { Transfer: { payments: describeGroup(group) } } };
   assert.ok(toHex(encode(types.Request, description)).endsWith(listing("description")));
-  const approvals = await Promise.all([keys[0], keys[2]].map((key) => signApproval(network, group, request, key)));
+  const approvals = await Promise.all([keys[0], keys[2]].map((key) => signApproval(network, { group, request }, key)));
   assert.equal(toHex(encode(types.RequestOrder, await groupOrder({ request, group, approvals }))), listing("group-order"));
   assert.equal(await isAuthorised(network, decode(types.RequestOrder, fromHex(listing("group-order")))), true);
   assert.equal(toHex(encode(types.Query, await askPending(network, group, keys[1], request))), listing("ask-pending"));

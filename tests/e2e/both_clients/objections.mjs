@@ -4,7 +4,7 @@ import { writeFile } from "node:fs/promises";
 import { after, test } from "node:test";
 
 import { groupKey, InvalidOrder, makeGroup, NotPossible, SharedAccounts, Swaps } from "../../../sdk/js/src/index.js";
-import { writeOrder } from "../../../sdk/js/src/order_file.js";
+import { newDraft, writeOrder } from "../../../sdk/js/src/order_file.js";
 import { abandon, approvedBlindly, memberWith } from "../../../sdk/js/test/shared.js";
 import { attempt, client, close, key, net, network, newAccount, nextRequest, paying } from "./network.mjs";
 import { seededKey, signing, wallet } from "./network.mjs";
@@ -19,7 +19,13 @@ const closed = await newAccount(5000);
 await close(closed);
 
 async function draft(account, operation, { request = {}, signers = 1, ...rest } = {}) {
-  const order = { request: { ...(await nextRequest(account, operation)), ...request }, group, approvals: [], ...rest };
+  const order = {
+    request: { ...(await nextRequest(account, operation)), ...request },
+    group,
+    approvals: [],
+    attempt: newDraft(),
+    ...rest,
+  };
   return approvedBlindly(network, writeOrder(network, order), ...others.slice(0, signers));
 }
 

@@ -2,7 +2,8 @@
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
 
-import { signOrder } from "../../../sdk/js/src/copies.js";
+import { signFastOrder } from "../../../sdk/js/src/attempts.js";
+import { bring } from "../../../sdk/js/src/catch_up.js";
 import { Cheques, NotPossible, SharedAccounts } from "../../../sdk/js/src/index.js";
 import { abandon, approvedBlindly } from "../../../sdk/js/test/shared.js";
 import { attempt, client, key, net, network, newAccount, newClient, nextRequest } from "./network.mjs";
@@ -20,8 +21,11 @@ async function adopted() {
 }
 
 async function leaveVotes(account, amount, validators) {
-  const order = await signOrder(client, key, await nextRequest(account, paying(amount, "1")));
-  for (const validator of validators) await client.askWithPast(validator, { SubmitOrder: { order } });
+  const order = await signFastOrder(network, key, await nextRequest(account, paying(amount, "1")));
+  for (const validator of validators) {
+    await bring(client, validator, account, order.request.sequence_number);
+    await client.ask(validator, { SubmitOrder: { order } });
+  }
 }
 
 function assertCompleted({ status, out, err }, expectedStatus) {

@@ -10,9 +10,10 @@ import { Buffer } from "node:buffer";
 import { readFileSync } from "node:fs";
 import * as net from "node:net";
 import process from "node:process";
+import { setTimeout as sleep } from "node:timers/promises";
 
 import { Client, decode, encode, Key, Network, types, Unavailable } from "../../../sdk/js/src/index.js";
-import { Voting } from "../../../sdk/js/src/votes.js";
+import { Poll } from "../../../sdk/js/src/poll.js";
 
 const timeoutMs = 4000;
 const headerBytes = 12;
@@ -46,6 +47,16 @@ class DirectClient extends Client {
   }
 }
 
+/** The first validator's last response to a fast order. A poll migrates the account if it is in an earlier epoch. */
+async function askWithHelp(client, order) {
+  const poll = new Poll(client, client.network.epoch, { patienceMs: 0, graceMs: 0 });
+  for (let helps = 0; ; ++helps) {
+    const response = await client.ask(0, { SubmitOrder: { order } });
+    if (helps === 4 || !(await poll.help(0, order, response, helps).catch(() => false))) return response;
+    await sleep(25 * 2 ** helps);
+  }
+}
+
 async function vote({ addresses, others, account }) {
   const network = await Network.fromGenesis(readFileSync("genesis.json", "utf8"));
   const ask = (address) => exchange(address, { AskEpochs: { from: 1n } }).catch(() => null);
@@ -57,9 +68,8 @@ async function vote({ addresses, others, account }) {
   const submit = async (previous) => {
     const request = { epoch: network.epoch, account, sequence_number: 0n, previous, operation };
     const order = { request, owner: key.publicKey, signature: await network.sign(key, request), proof: null };
-    const voting = new Voting(client, order); // which migrates the account if it is in an earlier epoch
-    const response = await voting.ask(0).catch(String);
-    const voted = !!(await network.signatureOf(response?.Voted?.vote, voting.value, 0));
+    const response = await askWithHelp(client, order).catch(String);
+    const voted = !!(await network.signatureOf(response?.Voted?.vote, { kind: { Confirm: { request } } }, 0));
     return { epoch: network.epoch, voted, response: response?.Voted ? "a vote" : response };
   };
   // The refusal of a wrong head names the right one, so the probe needs no signed state.

@@ -32,18 +32,18 @@ class Actor {
     client.ask = (validator, query, ...more) => {
       this.watch(query);
       if (query.AskEpochs && performance.now() < deafUntil) return Promise.reject(new zef.Unavailable("no response"));
-      if (command.killAt !== "vote" || !query.SubmitOrder) return ask(validator, query, ...more);
-      const send = () => ask(validator, query, ...more).then((it) => (it.Voted ? die() : it));
+      if (command.killAt !== "vote" || !query.SubmitRelease) return ask(validator, query, ...more);
+      const send = () => ask(validator, query, ...more).then((it) => (it.Refused ? it : die()));
       return (lastOrder = lastOrder.then(send, send));
     };
   }
 
-  watch({ SubmitOrder, SubmitProof }) {
+  watch({ SubmitRelease, SubmitProof }) {
     const { from, killAt } = this.command;
-    if (SubmitOrder?.order.request.account === from) ++this.ordersSent;
+    if (SubmitRelease?.release.order.order.request.account === from) ++this.ordersSent;
     if (this.ordersSent === 0) return;
     this.isCertified ||= SubmitProof?.proof.account === from;
-    if ({ votes: true, certificate: this.isCertified, "next-order": this.isCertified && SubmitOrder }[killAt]) die();
+    if ({ votes: true, certificate: this.isCertified, "next-order": this.isCertified && SubmitRelease }[killAt]) die();
   }
 
   /** Records what a call has reported. The SDK's `fee` omits the units that tags burn. */
@@ -68,7 +68,7 @@ class Actor {
     const { burn, saved } = this.command;
     let order = readFileSync(saved, "utf8");
     if ((await zef.readOrder(this.client.network, order)).approvals.length < 2)
-      for (const key of this.keys) ({ order } = await shared.approve({ order, key, burn, load() {}, save: this.save }));
+      for (const key of this.keys) ({ order } = await shared.approve({ order, key, burn, save: this.save }));
     const finished = await shared.submit(order, this.keys[1], { burn });
     this.finished = finished.request;
     return this.command.instance ? {} : this.record({ ...finished, fee }); // a lock is never executed itself

@@ -62,8 +62,8 @@ export function mistakes(client: Client, key: Key): void {
   void client.pay({ ...payment, memo: "00", memoText: "a", dryRun: true });
   // @ts-expect-error: a misspelt option
   void client.pay({ ...payment, memotext: "a", dryRun: true });
-  // @ts-expect-error: an approval must be saved
-  void new SharedAccounts(client).approve({ order: "", key });
+  // @ts-expect-error: an approval needs a key
+  void new SharedAccounts(client).approve({ order: "" });
   // @ts-expect-error: IDs are strings
   void client.account(3);
 }

@@ -1,0 +1,80 @@
+// @ts-check
+// What validators are committed to at one sequence number, as far as a client has verified it (rules P2, P3 and S4).
+// Locks and fast orders prove themselves by their signatures, so one validator's report is enough.
+
+import { isValidRelease, requestIn } from "./attempts.js";
+import { isNextOrder } from "./bound.js";
+import { askPending } from "./group.js";
+import { hintWaitMs } from "./sources.js";
+import { whyMalformed } from "./validity.js";
+
+/**
+ * @typedef {import("./attempts.js").Release} Release
+ * @typedef {import("./attempts.js").RequestOrder} RequestOrder
+ * @typedef {Pick<import("./reader.js").Account, "account" | "owner" | "next" | "head">} Position
+ *
+ * `round` is unverified. `orders`: of the validator's fast vote or bound; two orders permit no request.
+ * @typedef {{ round: number, lock: Release | null, orders: RequestOrder[] }} Report
+ * @typedef {Report & { weight: bigint }} Commitment whose lock and orders the owner has authorised, at this position
+ *
+ * A key that may ask what validators are committed to: the owner's, or a member's of `group`.
+ * @typedef {{ key: import("./keys.js").Key, group?: import("./group.js").Group }} Signer
+ */
+
+/** @type {Report} */
+export const noCommitment = { round: 0, lock: null, orders: [] };
+
+/** The position that an order continues. @param {RequestOrder} order @returns {Position} */
+export function positionOf({ owner, request }) {
+  return { account: request.account, owner, next: request.sequence_number, head: request.previous };
+}
+
+/**
+ * Drops whatever in a validator's report is not the owner's at this position.
+ * @param {import("./network.js").Network} network @param {Position} position @param {Report} report
+ * @returns {Promise<Report>}
+ */
+export async function verifiedReport(network, position, { round, lock, orders }) {
+  const isAtPosition = (/** @type {RequestOrder} */ order) =>
+    Object.entries(positionOf(order)).every(
+      ([name, value]) => position[/** @type {keyof Position} */ (name)] === value,
+    );
+  const isLock = lock && isAtPosition(lock.order.order) && (await isValidRelease(network, lock));
+  const authorised = [];
+  for (const order of orders) {
+    const isPossible = order.request.epoch <= network.epoch && !whyMalformed(order.request);
+    if (isPossible && (await isNextOrder(network, order, position))) authorised.push({ ...order, proof: null });
+  }
+  return { round, lock: isLock ? lock : null, orders: authorised };
+}
+
+/**
+ * The commitments at an account's next number, of the validators that respond (S4).
+ * @param {import("./client.js").Client} client @param {import("./reader.js").Latest} state @param {Signer} signer
+ * @returns {Promise<Commitment[]>}
+ */
+export async function readCommitments(client, state, { key, group }) {
+  const { network } = client;
+  const query = await askPending(network, group, key, { account: state.account, sequence_number: state.next });
+  const ask = async (/** @type {number} */ validator) => {
+    if (!client.isAsked(validator)) return null;
+    const { PendingLock, PendingOrder, Refused } = await client.ask(validator, query);
+    if (Refused && !Refused.why.NotFound) return null;
+    const report = { round: 0, lock: PendingLock?.lock ?? null, orders: PendingOrder ? [PendingOrder.order] : [] };
+    return { ...(await verifiedReport(network, state, report)), weight: network.validators[validator].weight };
+  };
+  const enough = (/** @type {(Commitment | null)[]} */ reports) =>
+    client.weigh(reports, Boolean) >= network.quorum && state.states.every((it, i) => !it?.pending || reports[i]);
+  return (await client.survey(ask, { enough, grace: hintWaitMs })).flatMap((it) => it ?? []);
+}
+
+/**
+ * The request whose hash is `state.pending`; null if no validator shows it.
+ * @param {import("./client.js").Client} client @param {import("./reader.js").Latest} state @param {Signer} signer
+ */
+export async function pendingRequest(client, state, signer) {
+  for (const { lock, orders } of await readCommitments(client, state, signer))
+    for (const request of (lock ? [lock] : orders).map(requestIn))
+      if ((await client.network.hashOf(request)) === state.pending) return request;
+  return null;
+}

@@ -1,0 +1,324 @@
+// @ts-check
+// One call that signs: it finds the account's position, builds and checks the request, and has it decided (orders.js).
+// If another signer takes the sequence number, it starts again at the next one.
+//
+// A payment from a known position (positions.js) sends its first attempt together with the reads of the recipient and
+// the epoch, so it is final after two round trips. Any other operation reads first. So does a sole signer, because a
+// fast order cannot be abandoned. A quote replaces all reads.
+
+import { insufficientFunds } from "./amounts.js";
+import { ownerSigning, signFastOrder, textOf } from "./attempts.js";
+import { decode, encode } from "./bcs.js";
+import { lossOfClosing } from "./closing.js";
+import { Outdated } from "./contest.js";
+import { check, FeeTooHigh, LostRace, NotPossible, Refused, Unavailable } from "./errors.js";
+import { sleep } from "./gateways.js";
+import { groupKey } from "./group.js";
+import { newDraft, writeOrder } from "./order_file.js";
+import { decide, finishOthers, whyLocked } from "./orders.js";
+import { handled } from "./overlap.js";
+import { costOf, costOfLock, creatorOf, feeOf, feeOfLock, newOwnerOf } from "./rules.js";
+import { unreferencedTag, withTag } from "./tags.js";
+import { Request } from "./types.js";
+import { whyNetworkId, whyNever, whyNoLock, whyNotShared } from "./validity.js";
+
+/**
+ * @typedef {import("./client.js").Client} Client
+ * @typedef {import("./client.js").Done} Done
+ * @typedef {import("./keys.js").Key} Key
+ * @typedef {import("./positions.js").Position} Position
+ * @typedef {import("./reader.js").Latest} Latest
+ */
+
+const retriesDefault = 16;
+const startsMax = 256; // sequence numbers that other signers may take first
+const searchMaxMs = 1000; // for a reference; after a longer search, the checks are repeated
+const epochLeadMaxMs = 1000; // E8: an account that is read much later than the epochs may be in a newer epoch
+const unprovenReadsMax = 8; // while at most f of the weight reports the funds
+
+export class Operation {
+  /** Whether an order was saved for the current sequence number. */
+  #isSaved = false;
+  #hasLost = false;
+  #mustRead = false;
+
+  /** @param {Client} client @param {import("./client.js").Run} wish @param {import("./client.js").Plan} plan */
+  constructor(client, wish, plan) {
+    this.client = client;
+    this.wish = wish;
+    this.plan = plan;
+    this.isTagged = wish.tag ?? (client.tag || !!wish.proposeTo); // two members' equal payments must stay two
+    this.isSoleSigner = (wish.soleSigner ?? client.soleSigner) && !this.isTagged && !client.tag;
+    this.start = plan.start ?? (wish.start?.proof ? wish.start : null); // a record may have a `start` of its own
+  }
+
+  /** @returns {Promise<Done>} */
+  async run() {
+    let { retries = retriesDefault } = this.wish;
+    for (let starts = 1; starts <= startsMax; ++starts) {
+      this.#isSaved = false;
+      try {
+        return await this.#runOnce();
+      } catch (error) {
+        this.#hasLost ||= error instanceof LostRace;
+        this.#mustRead = error instanceof Outdated;
+        check(!this.#mustRead || !this.#isSaved, "a saved request is never built anew");
+        if (error instanceof Outdated || (error instanceof LostRace && (!this.#isSaved || retries-- > 0))) continue;
+        // The payment itself may be why the funds are gone, and it stands though an account has closed since.
+        const earlier = error instanceof NotPossible && this.plan.recall && (await this.#recallAnyway());
+        if (earlier) return earlier;
+        throw error;
+      }
+    }
+    throw new NotPossible(`other clients keep signing for account ${this.wish.account}; nothing was paid, retry later`);
+  }
+
+  async #runOnce() {
+    const { client, wish, plan } = this;
+    const { account, key, proposeTo, dryRun } = wish;
+    if (!key && !proposeTo) {
+      await plan.check?.();
+      throw new TypeError("the key option is required, or proposeTo for a shared account");
+    }
+    const keepQuote = dryRun && plan.terms ? client.quotes.begin(account, plan.terms) : null;
+    const quoted = dryRun ? undefined : client.quotes.take(account, plan, client.network.epoch);
+    const known = client.positions.take(account);
+    const mayGuess = plan.terms && !dryRun && !proposeTo && !this.isSoleSigner && !this.#mustRead;
+    if (key && known && mayGuess && !quoted) return this.#payAt(known, key);
+
+    const read = await this.#checkAuthority(quoted ?? (await this.#read()));
+    const readAt = performance.now();
+    client.otherSigners.watch(read);
+    client.otherSigners.observe(read);
+    const earlier = await this.#recall(read);
+    if (earlier) return earlier;
+    if (key && !proposeTo && !dryRun) await this.#yieldToPending(read, key);
+    // The first search of a long history can outlast the epoch, and the recipient.
+    if (plan.recall && performance.now() - readAt > searchMaxMs) await this.#checkOthers();
+
+    const draft = await this.#build(read);
+    const state = await this.#awaitFunds(read, draft.cost);
+    const { request } = draft;
+    if (request.operation.CloseAccount) draft.burned = await lossOfClosing(client, read, draft.fee, wish.burn);
+    if (proposeTo) {
+      const order = { request, group: proposeTo, approvals: [], start: this.start?.proof ?? null, newGroup: null };
+      return { ...draft, order: writeOrder(client.network, { ...order, attempt: newDraft() }) };
+    }
+    keepQuote?.(draft, state);
+    if (dryRun || !key) return draft;
+    return this.#sign(draft, state, key, { isFast: this.#mayBeFast(state, draft.cost) });
+  }
+
+  /** Pays from a position that may be out of date. Only a read may refuse the payment. @param {Position} known @param {Key} key */
+  async #payAt(known, key) {
+    if (known.closed || known.owner !== key.publicKey) throw new Outdated();
+    this.client.otherSigners.watch(known);
+    const earlier = await this.#recall(known);
+    if (earlier) return earlier;
+    const draft = await this.#build(known).catch((error) =>
+      error instanceof NotPossible ? null : Promise.reject(error),
+    );
+    if (!draft || draft.cost > known.available) throw new Outdated();
+    const checkOthers = async () => {
+      await this.#checkOthers();
+      if (this.client.network.epoch !== draft.request.epoch) throw new Outdated();
+    };
+    return this.#sign(draft, known, key, { check: checkOthers }).catch((error) => {
+      throw error instanceof Refused && !this.#isSaved ? new Outdated() : error;
+    });
+  }
+
+  // ---- reads
+
+  /** Runs the plan's check, such as that of a recipient, with the committee of the confirmed epoch. */
+  async #checkOthers() {
+    const { client, plan } = this;
+    const { epoch } = client.network;
+    const confirming = handled(client.confirmEpoch());
+    await plan.check?.();
+    await confirming;
+    if (client.network.epoch !== epoch) await plan.check?.();
+  }
+
+  /**
+   * Reads the epochs, the account and the other accounts in one round trip. Errors take precedence in this order: the
+   * other accounts, the signer's authority, the epoch.
+   */
+  async #read() {
+    const { client, wish, plan } = this;
+    /** @template T @param {Promise<T>} step */
+    const stamped = (step) =>
+      handled(step.then((value) => ({ value, epoch: client.network.epoch, at: performance.now() })));
+    for (;;) {
+      const epochs = stamped(client.confirmEpoch());
+      const checking = stamped(Promise.resolve(plan.check?.()));
+      const reading = stamped(client.readFresh(wish.account, "operations", wish.proposeTo ? "votes" : "balance"));
+      const [others, own] = [await checking, await reading];
+      await this.#checkAuthority(own.value);
+      if (own.at - (await epochs).at > epochLeadMaxMs) await client.confirmEpoch();
+      if (others.epoch === client.network.epoch && own.epoch === client.network.epoch) return own.value;
+    }
+  }
+
+  /** Returns the state if the caller may sign or propose for it. @param {Latest | null} state */
+  async #checkAuthority(state) {
+    const { account, key, proposeTo } = this.wish;
+    if (state?.closed) throw new NotPossible(`account ${account} is closed`);
+    if (!state || state.owner !== (proposeTo ? await groupKey(proposeTo) : key?.publicKey))
+      throw new NotPossible(`account ${account} is not owned by this ${proposeTo ? "group" : "key"}`);
+    if (proposeTo && state.pending !== null)
+      throw new NotPossible(
+        `operation ${state.next} of account ${account} is unfinished; a member must finish it first`,
+      );
+    return state;
+  }
+
+  /**
+   * Completes the request that more than f of the weight holds, and then throws LostRace.
+   * @param {Latest} state @param {Key} key
+   */
+  async #yieldToPending(state, key) {
+    const other = state.pending !== null && (await finishOthers(this.client, state, { key }));
+    if (!other) return;
+    if (other.lock) throw new NotPossible(whyLocked(other.request));
+    throw new LostRace(`account ${state.account} has executed an earlier order as operation ${state.next}`);
+  }
+
+  /** The state once an honest validator has the funds. Throws NotPossible. @param {Latest} state @param {bigint} cost */
+  async #awaitFunds(state, cost) {
+    const { account, next } = state;
+    for (let reads = 0; state.available < cost; ++reads) {
+      // A credit that some validator has applied may be on its way in the others.
+      const isOnItsWay = state.states.some((it) => it?.next >= next && it.balance >= cost);
+      if (reads === unprovenReadsMax || (reads > 0 && !isOnItsWay))
+        throw new NotPossible(insufficientFunds(account, state.available, cost, this.client.network.currency));
+      if (reads > 0) await sleep(100);
+      state = (await this.client.readFresh(account, "credits")) ?? state;
+      if (state.next > next) throw new LostRace(`account ${account} has executed another request; nothing was signed`);
+    }
+    return state;
+  }
+
+  // ---- references
+
+  /** The payment that the plan's reference has made, or null. @param {Position} position @returns {Promise<Done | null>} */
+  async #recall(position) {
+    const { client, wish, plan } = this;
+    const found = await plan.recall?.(position);
+    if (!found) return null;
+    const { request, proof } = found;
+    if (!wish.dryRun) await client.executeVerified(proof);
+    const [fee, cost] = [feeOf(client.network, request), costOf(client.network, request)];
+    return { request, fee, cost, proof: wish.dryRun ? null : proof, lock: null, repeated: true };
+  }
+
+  /** The same, for a payment that cannot be signed now. Its earlier order may still be unfinished. */
+  async #recallAnyway() {
+    const { client } = this;
+    const { account, key, dryRun } = this.wish;
+    const state = await client.latest(account);
+    if (state === null) return null;
+    const earlier = await this.#recall(state);
+    if (earlier || dryRun || !state.begun || key?.publicKey !== state.owner) return earlier;
+    await finishOthers(client, state, { key });
+    return this.#recall((await client.latest(account)) ?? state);
+  }
+
+  // ---- the request
+
+  /** The request at this position, with its fee and cost. Throws NotPossible. @param {Position} position @returns {Promise<Done>} */
+  async #build({ account, next, head }) {
+    const { wish, plan, start } = this;
+    const { network } = this.client;
+    const wanted = await wish.operation(next);
+    if (wanted.Skip && this.#hasLost)
+      throw new NotPossible(
+        `nothing was cancelled: another order of account ${account} had been sent, and is now executed`,
+      );
+    const addsTag = this.isTagged && !plan.recall;
+    const operation = addsTag ? withTag(wanted, wish.proposeTo ? unreferencedTag() : undefined) : wanted;
+    const request = { epoch: network.epoch, account, sequence_number: next, previous: head, operation };
+    const never =
+      whyNetworkId(network, [newOwnerOf(request)]) ||
+      whyNever(network, request) ||
+      whyNoLock(request, start?.request) ||
+      (wish.proposeTo && whyNotShared(request, start?.terms));
+    if (never) throw new NotPossible(never);
+
+    const sequel = plan.sequel && { ...request, operation: plan.sequel(wanted) };
+    const fee = feeOf(network, request) + (sequel ? feeOf(network, sequel) : 0n);
+    const charged = start ? feeOfLock(network, start.terms, request) : fee;
+    if (wish.feeMax !== undefined && charged > BigInt(wish.feeMax))
+      throw new FeeTooHigh(charged, BigInt(wish.feeMax), network.currency);
+    const ownCost = start ? costOfLock(network, start.terms, request) : costOf(network, request);
+    const cost = ownCost + (sequel ? costOf(network, sequel) : 0n);
+    return { request, fee, cost, proof: null, lock: null, ...(plan.recall && { repeated: false }) };
+  }
+
+  /** P5: whether the caller is a sole signer, and a quorum is ready to vote. @param {Latest} state @param {bigint} cost */
+  #mayBeFast({ account, next, states }, cost) {
+    const { client } = this;
+    // E8: validators refuse the first request of a new account if it is of an earlier epoch than the opening.
+    const isFirst = next === 0n && creatorOf(account) !== null;
+    const ready = client.weigh(states, (it) => it?.next === next && it.pending === null && it.balance >= cost);
+    return (
+      this.isSoleSigner &&
+      !isFirst &&
+      ready >= client.network.quorum &&
+      client.otherSigners.allowsFastOrder(account, next)
+    );
+  }
+
+  /**
+   * @param {Done} draft @param {Position} position @param {Key} key
+   * @param {{ isFast?: boolean, check?: () => Promise<void> }} how `check`: as in a Contender
+   * @returns {Promise<Done>}
+   */
+  async #sign(draft, position, key, { isFast, check }) {
+    const { client, wish, plan } = this;
+    const { network } = client;
+    const { account, next: number } = position;
+    const store = wish.save;
+    if (!store) throw new TypeError("the save option is required: an order must be stored before it is sent");
+    /** @type {import("./attempts.js").Request} in its canonical form */
+    const request = decode(Request, encode(Request, draft.request));
+    const [head, start] = [await network.hashOf(request), this.start?.proof ?? null];
+    const save = async (/** @type {import("./attempts.js").SavedOrder} */ order) => {
+      client.otherSigners.expect(account, number, head);
+      this.#isSaved = true; // even if `save` throws, the order may be stored
+      await store(textOf(order));
+    };
+    const saved = isFast
+      ? { ...(await signFastOrder(network, key, request, plan.secondLeaf)), proof: start }
+      : undefined;
+    if (saved) await save(saved);
+    const sign = ownerSigning(network, key, plan.secondLeaf);
+    const contender = { account, number, request, start, saved, isFresh: true, sign, check, save };
+    const finished = await decide(client, contender, { key, isEarly: plan.isEarly }).catch((error) => {
+      throw this.#isSaved ? error : this.#explain(error, draft.cost);
+    });
+    if (!request.operation.LockInto) {
+      client.references.note(request);
+      const { ChangeOwner, CloseAccount } = request.operation;
+      const after = { next: number + 1n, head, available: position.available - costOf(network, request) };
+      client.positions.observe({
+        account,
+        owner: ChangeOwner?.new_owner ?? key.publicKey,
+        closed: !!CloseAccount,
+        ...after,
+      });
+    }
+    return { ...draft, ...finished };
+  }
+
+  /** The error for a request that was never released. @param {unknown} error @param {bigint} cost */
+  #explain(error, cost) {
+    const { account } = this.wish;
+    if (!(error instanceof Refused)) return error;
+    if (error.refusal.WrongEpoch)
+      return new Unavailable(`too few validators can move account ${account} into the newest epoch; retry later`);
+    if (!error.refusal.InsufficientFunds) return error;
+    const { balance } = error.refusal.InsufficientFunds;
+    return new NotPossible(insufficientFunds(account, balance, cost, this.client.network.currency));
+  }
+}
