@@ -34,6 +34,15 @@ std::optional<Round> highest_credible_round(const Committee& committee, std::vec
   return std::nullopt;
 }
 
+// Keeps only a quorum, with the lowest rounds.
+void drop_highest_rounds(const Committee& committee, std::vector<Commitment>& reports) {
+  std::ranges::sort(reports, {}, &Commitment::round);
+  Weight kept = 0;
+  auto end = reports.begin();
+  while (end != reports.end() && kept < committee.quorum()) kept += (end++)->weight;
+  reports.erase(end, reports.end());
+}
+
 }  // namespace
 
 void Rivals::add_own(const SavedOrder& order) {
@@ -59,6 +68,9 @@ void Rivals::add(const Committee& committee, std::vector<Commitment> reports, Wa
   }
   is_quorum_free_ = free >= committee.quorum();
   choose_order(committee, reports);
+  // A wallet whose clock is ahead would follow a faulty validator into a round that the others refuse (P8). So it first
+  // tries a round that suffices for a quorum. The next poll believes all reports, in case that quorum was not honest.
+  if (!std::exchange(has_doubted_, true) && !mutant("highest_round_at_once")) drop_highest_rounds(committee, reports);
   if (const auto round = highest_credible_round(committee, reports, now)) use(*round);
 }
 

@@ -51,6 +51,7 @@ class Rivals {
   std::optional<RequestOrder> order_;
   std::vector<Request> sent_;     // as fast orders
   std::vector<Request> dropped_;  // by drop_order()
+  bool has_doubted_ = false;      // it has ignored the highest rounds of one poll
   bool avoids_order_ = false;
   bool is_quorum_free_ = false;
   std::vector<Commitment> split_;
