@@ -3,9 +3,9 @@
 # Whatever gets neither is compiled exactly as in the release build, so the compiler cache already has it. With
 # ZEF_SANITIZE_ALL=OFF that holds for the modules below and for tests, which would be half of the build.
 
-# Clients, commands, start-up, supervision and auditing, and what is never shipped. `make asan THOROUGH=1` sanitizes them
+# Commands, start-up, supervision and auditing, and what is never shipped. `make asan THOROUGH=1` sanitizes them
 # too. If one of them has a parser with a fuzzer, name that file under FUZZED in src/CMakeLists.txt.
-set(ZEF_UNSANITIZED_MODULES client wallet controller audit logs metrics terminal wallet_app daemon inspection localnet setup
+set(ZEF_UNSANITIZED_MODULES controller audit logs metrics terminal wallet_app daemon inspection localnet setup
   demo drills cli measurements model sim)
 # Much of their code is templates, which only their tests instantiate. A test of `net` also uses up all descriptors, and
 # must let UBSan inspect some classes before that.
