@@ -106,6 +106,7 @@ rehearsal: setup-test ## MINUTES=60 of payments, faults and operators' tasks, wi
 
 sim: setup-test ## test the simulation, then simulate SEEDS=100 networks with faults and Byzantine participants, from seed FIRST=1
 	@scripts/test mutants
+	@scripts/cached build/mutants/zef_sim --seeds $$(($(SEEDS) / 2 + 1)) --first $(FIRST) --scenario contention
 	@scripts/cached build/mutants/zef_sim --seeds $(SEEDS) --first $(FIRST) --scenario groups
 	@scripts/cached build/mutants/zef_sim --seeds $$(($(SEEDS) / 5 + 1)) --first $(FIRST) --scenario flood
 	@scripts/cached build/mutants/zef_sim --seeds $$(($(SEEDS) / 5 + 1)) --first $(FIRST) --scenario rounds
@@ -115,10 +116,10 @@ sim: setup-test ## test the simulation, then simulate SEEDS=100 networks with fa
 	@scripts/cached build/mutants/zef_sim --seeds $$(($(SEEDS) / 5 + 1)) --first $(FIRST) --scenario cooling
 	@scripts/cached build/mutants/zef_sim --seeds $(SEEDS) --first $(FIRST)
 
-soak: setup-build ## the same for MINUTES=60, with new seeds, in nine scenarios
+soak: setup-build ## the same for MINUTES=60, with new seeds, in ten scenarios
 	@scripts/build mutants zef_simulate
-	@status=0; for scenario in '' epochs copies groups rounds flood storage cooling handover; do \
-	  build/mutants/zef_sim --minutes $$((($(MINUTES) + 8) / 9)) --first $$(date +%s) $${scenario:+--scenario $$scenario} || status=1; \
+	@status=0; for scenario in '' epochs copies contention groups rounds flood storage cooling handover; do \
+	  build/mutants/zef_sim --minutes $$((($(MINUTES) + 9) / 10)) --first $$(date +%s) $${scenario:+--scenario $$scenario} || status=1; \
 	done; exit $$status
 
 mutants: setup-test ## break each rule in turn: its pinned seed or unit test must detect the fault; THOROUGH=1: and pass otherwise

@@ -201,6 +201,7 @@ zef_program(zef_model_search NAME zef_model MODULE model)
 # changing a pinned seed takes seconds.
 zef_module(sim APART "/(signatures|mutants|unit_mutants)\\.cpp$"
   USES base codec crypto protocol shard net store ledger tables books upgrade audit worker balancer controller client
+    wallet
   LIBRARIES CLI11::CLI11 nlohmann_json::nlohmann_json)
 target_link_options(zef_sim INTERFACE
   "LINKER:--wrap=zef_verify_path,--wrap=crypto_sign_detached,--wrap=crypto_sign_verify_detached"

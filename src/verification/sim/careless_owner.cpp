@@ -11,14 +11,15 @@ using std::chrono::milliseconds;
 
 CarelessOwner::CarelessOwner(User::World world, const Committees& committees,
                              const std::vector<net::Address>& validators, std::uint64_t account, const KeySeed& seed,
-                             SimRng rng)
+                             RoundArchive::Accomplices accomplices, SimRng rng)
     : world_(world),
       committees_(committees),
       uid_(Uid::genesis(account)),
       seed_(seed),
       rules_(world.genesis),
       process_(world.schedule, world.network, world.network.new_site(), rules_, world.validators, rng),
-      unclaimed_(process_.executor, world.network, validators) {}
+      lost_wallet_(process_.executor, world.network, validators),
+      archive_(committees.rules(), std::move(accomplices), process_.rng.fork()) {}
 CarelessOwner::~CarelessOwner() { process_.executor.kill(); }
 
 Task<void> CarelessOwner::live() {
@@ -44,8 +45,10 @@ Task<void> CarelessOwner::live() {
   if (process_.rng.chance(300'000)) {
     co_await abandon_lock(last, true);
     (void)co_await pay();
-  } else if (const auto state = co_await process_.quorum.query_account(uid_); state && process_.rng.chance(400'000)) {
-    co_await split_votes({last, uid_, state->next, state->head, Skip{}}, process_.rng.between(1, 2));
+  } else if (const auto state = co_await process_.quorum.query_account(uid_); state && process_.rng.chance(700'000)) {
+    const Request request{last, uid_, state->next, state->head, Skip{}};
+    co_await (process_.rng.chance(500'000) ? abandon_rivals(request)
+                                           : split_votes(request, process_.rng.between(1, 2)));
     (void)co_await pay();
   }
   idle_ = true;
@@ -53,7 +56,7 @@ Task<void> CarelessOwner::live() {
 
 Task<void> CarelessOwner::have_accident(Request request) {
   SimRng& rng = process_.rng;
-  const std::uint64_t kind = rng.pick(4);
+  const std::uint64_t kind = rng.pick(7);
   world_.journal.event("the owner of account {} has an accident of kind {}", uid_.text(), kind);
   world_.journal.count("accidents of owners");
   std::vector<std::size_t> validators = committees_.members(request.epoch);
@@ -62,7 +65,37 @@ Task<void> CarelessOwner::have_accident(Request request) {
     request.operation = payment(rng.chance(500'000) ? 0 : 1ULL << 40);
     co_return co_await send(request, validators, std::nullopt);
   }
-  co_await split_votes(request, rng.between(1, 4));
+  if (kind <= 4) co_await abandon_rivals(request);
+  if (kind >= 4) co_await split_votes(request, kind == 4 ? 1 : rng.between(1, 4));
+}
+
+// Each copy of the key dies somewhere in its round.
+Task<void> CarelessOwner::abandon_rivals(Request request) {
+  std::uint32_t round = 0;
+  for (std::uint64_t copies = process_.rng.between(1, 4); copies > 0; --copies) {
+    request.operation = payment(10 + copies);
+    co_await abandon_attempt(request, Round(round), std::nullopt);
+    if (process_.rng.chance(300'000)) continue;
+    co_await sleep_for(process_.executor, milliseconds(100 << round++));  // P8
+  }
+}
+
+Task<void> CarelessOwner::abandon_attempt(Request request, Round round, std::optional<Proof> start) {
+  const crypto::SigningKey key = crypto::SigningKey::from_seed(seed_);
+  Secret secret;
+  process_.rng.fill(secret.bytes);
+  const Attempt attempt{round, hash_of(rules_.id, request), commitment_to(secret)};
+  const RoundOrder order{{request, key.public_key(), sign_value(rules_.id, key, attempt), std::move(start)}, attempt};
+  archive_.add(order);
+  archive_.add(secret);
+  std::vector<Query> next{SubmitAttempt{order, {}}};
+  while (!next.empty() && !std::holds_alternative<SubmitProof>(next.front())) {
+    std::vector<std::size_t> validators = committees_.members(request.epoch);
+    const std::uint64_t omitted = std::holds_alternative<SubmitAttempt>(next.front()) ? 150'000 : 550'000;
+    std::erase_if(validators, [&](std::size_t) { return process_.rng.chance(omitted); });
+    next = archive_.learn(co_await lost_wallet_.ask(next.front(), std::move(validators)));
+    if (process_.rng.chance(100'000)) break;
+  }
 }
 
 // Any split may result. The oracle decides which ones must recover.
@@ -97,7 +130,11 @@ Task<void> CarelessOwner::abandon_lock(Epoch epoch, bool aborted) {
   const client::ChainState& chain = wallet->chain();
   const LockInto lock{std::get<StartInstance>(started->request.operation).new_id, chain.owner};
   if (aborted && !co_await abort_as(other, lock.instance, started->proof)) co_return;
-  co_await send({epoch, uid_, chain.next, chain.head, lock}, std::move(validators), started->proof);
+  const Request request{epoch, uid_, chain.next, chain.head, lock};
+  if (process_.rng.chance(500'000))
+    co_await send(request, std::move(validators), started->proof);
+  else
+    co_await abandon_attempt(request, Round(static_cast<std::uint32_t>(process_.rng.pick(2))), started->proof);
 }
 
 Task<bool> CarelessOwner::abort_as(client::ChainState other, Uid instance, Proof start) {
@@ -114,7 +151,7 @@ Task<bool> CarelessOwner::abort_as(client::ChainState other, Uid instance, Proof
 Task<void> CarelessOwner::send(Request request, std::vector<std::size_t> validators, std::optional<Proof> start) {
   const crypto::SigningKey key = crypto::SigningKey::from_seed(seed_);
   const SubmitOrder order{{request, key.public_key(), sign_value(rules_.id, key, request), std::move(start)}};
-  (void)co_await unclaimed_.ask(order, std::move(validators));
+  (void)co_await lost_wallet_.ask(order, std::move(validators));
 }
 
 Task<bool> CarelessOwner::pay() {
@@ -129,7 +166,7 @@ Task<bool> CarelessOwner::pay() {
       co_return true;
     }
     world_.liveness.payment_failed(uid_, paid.error().message);
-    if (world_.liveness.excuses(uid_, wallet->pending() ? &wallet->pending()->request : nullptr)) {
+    if (world_.liveness.excuses(uid_)) {
       accident_ = world_.workload.decided;
       if (!co_await world_.workload.await_next_epoch(process_.executor)) co_return false;
     }

@@ -1,7 +1,7 @@
 // An honest owner who has an accident before each change of the committee: a signed request that all validators refuse,
-// copies of the key that split the votes, or a lock that is abandoned with some of its votes. The wallet is lost
-// afterwards. In the next epoch, a restored wallet with the real account driver must be able to pay. In the last epoch,
-// where no sweep helps, it splits the votes, or abandons a lock into a swap that the other party has aborted.
+// copies of the key that abandon rival attempts or split fast votes, or a lock that is abandoned with some of its votes. The
+// wallet is lost afterwards. In the next epoch, a restored wallet with the real account driver must be able to pay. In the
+// last epoch, where no sweep helps, it abandons rivals, or a lock into a swap that the other party has aborted.
 //
 // Thread rule: the simulation's thread.
 #pragma once
@@ -10,7 +10,8 @@
 #include <vector>
 
 #include "sim/committees.h"
-#include "sim/hostile_client.h"
+#include "sim/round_archive.h"
+#include "sim/user.h"
 
 namespace zef::sim {
 
@@ -18,7 +19,7 @@ class CarelessOwner {
  public:
   // The committees outlive it. `validators`: of all epochs.
   CarelessOwner(User::World world, const Committees& committees, const std::vector<net::Address>& validators,
-                std::uint64_t account, const KeySeed& seed, SimRng rng);
+                std::uint64_t account, const KeySeed& seed, RoundArchive::Accomplices accomplices, SimRng rng);
   CarelessOwner(const CarelessOwner&) = delete;
   CarelessOwner& operator=(const CarelessOwner&) = delete;
   ~CarelessOwner();
@@ -31,6 +32,8 @@ class CarelessOwner {
  private:
   Task<void> live();
   Task<void> have_accident(protocol::Request request);
+  Task<void> abandon_rivals(protocol::Request request);
+  Task<void> abandon_attempt(protocol::Request request, protocol::Round round, std::optional<protocol::Proof> start);
   Task<void> split_votes(protocol::Request request, std::uint64_t copies);
   Task<void> abandon_lock(protocol::Epoch epoch, bool aborted);
   Task<bool> abort_as(client::ChainState other, protocol::Uid instance, protocol::Proof start);
@@ -46,7 +49,8 @@ class CarelessOwner {
   KeySeed seed_;
   const protocol::Network rules_;  // with the epochs that it has heard of
   ClientProcess process_;
-  HostileClient unclaimed_;
+  HostileClient lost_wallet_;
+  RoundArchive archive_;
   std::optional<protocol::Epoch> accident_;
   bool idle_ = false;
   TaskScope scope_;

@@ -2,7 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "net/rpc.h"
-#include "protocol/testing/fixture.h"
+#include "protocol/testing/test_attempt.h"
 #include "sim/chronicle.h"
 #include "sim/witness.h"
 
@@ -38,11 +38,14 @@ class Checkers : public ::testing::Test {
     append(frame, codec::encode(answer));
     witness_.sent({.listening = address_, .connection = 1, .to_listener = false, .frame = frame});
   }
+  void arrives(const Query& query) {
+    Bytes frame(net::request_id_bytes, 0);
+    append(frame, codec::encode(query));
+    witness_.sent({.listening = address_, .connection = 1, .to_listener = true, .frame = frame});
+  }
   // It answers this proof with the state after that request.
   void acknowledges(const Proof& proof, const Request& executed) {
-    Bytes frame(net::request_id_bytes, 0);
-    append(frame, codec::encode(Query(SubmitProof{proof})));
-    witness_.sent({.listening = address_, .connection = 1, .to_listener = true, .frame = frame});
+    arrives(SubmitProof{proof});
     const AccountState state{.account = executed.account,
                              .next = SequenceNumber(executed.sequence_number.value() + 1),
                              .head = hash_of(net_.id(), executed)};
@@ -103,6 +106,30 @@ TEST_F(Checkers, see_votes_for_two_requests_of_one_number) {
   appears(shard_of_alice(), {VoteMade{alice_.peek(pay(net_.uid(1), 10))}});
   appears(shard_of_alice(), {VoteMade{alice_.peek(pay(net_.uid(2), 10))}}, 2);
   EXPECT_EQ(violated(), "votes");
+}
+
+TEST_F(Checkers, see_a_prepare_vote_that_is_not_durable) {
+  for (const std::uint32_t round : {0U, 1U}) {
+    EXPECT_EQ(violated(), "");
+    const protocol::testing::TestAttempt attempt(net_, alice_.peek(Skip{}), alice_.key(), round);
+    if (round == 0) appears(shard_of_alice(), {shard::AttemptPrepared{net_.uid(0), attempt.order.attempt}});
+    arrives(SubmitAttempt{attempt.order, {}});
+    const RoundCertificate certificate = attempt.certificate();
+    leaves(SignedRoundVote{certificate.vote, ValidatorIndex(0), certificate.votes.front().second});
+  }
+  EXPECT_EQ(violated(), "I5");
+}
+
+TEST_F(Checkers, see_a_vote_whose_lock_is_not_durable) {
+  const Request request = alice_.peek(Skip{});
+  for (const std::uint32_t round : {0U, 1U}) {
+    EXPECT_EQ(violated(), "");
+    const Release release = protocol::testing::TestAttempt(net_, request, alice_.key(), round).release(Accept{});
+    if (round == 0) appears(shard_of_alice(), {shard::LockTaken{release}});
+    arrives(SubmitRelease{release});
+    leaves(Voted{net_.vote(Value{Confirm{request}}, 0)});
+  }
+  EXPECT_EQ(violated(), "I5");
 }
 
 TEST_F(Checkers, see_a_state_that_is_not_durable) {

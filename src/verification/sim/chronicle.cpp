@@ -79,7 +79,7 @@ void Chronicle::take(ShardId /*shard*/, const VoteMade& record) {
   if (is_first) votes.push_back(hash);
   protocol::Epoch epoch = record.request.epoch;
   if (const auto entered = entered_.find(key.account); entered != entered_.end())
-    epoch = std::max(epoch, entered->second.second);
+    epoch = std::max(epoch, entered->second.epoch);
   journal_.event("{} logs a vote in epoch {} for number {} of account {}", name_, epoch.value(), key.at.value(),
                  key.account.text());
   if (on_vote_) on_vote_(record.request, epoch);
@@ -206,24 +206,68 @@ void Chronicle::take(ShardId /*shard*/, const shard::Left& record) {
   left_.insert(record.account);
 }
 
-// Votes of earlier epochs no longer bind here, but requests that may have been certified do.
-void Chronicle::take(ShardId /*shard*/, const shard::Entered& record) {
+void Chronicle::take(ShardId /*shard*/, const shard::AttemptPrepared& record) {
+  const RequestKey next{record.account, SequenceNumber(next_of(record.account))};
+  journal_.event("{} prepares {:02x}{:02x} in round {}, number {} of account {}", name_,
+                 record.attempt.request.bytes[0], record.attempt.request.bytes[1], record.attempt.round.value(),
+                 next.at.value(), next.account.text());
+  if (record.attempt.round > Round(0)) journal_.count("attempts: prepared after round 0");
+  prepared_[next].push_back(record.attempt);
+}
+
+void Chronicle::take(ShardId /*shard*/, const shard::LockTaken& record) {
+  const Release& lock = *record.lock;
+  const RequestKey key{lock.request().account, lock.request().sequence_number};
+  if (highest_lock(key) >= lock.rank())
+    journal_.violation("P2", key.account.text(),
+                       fmt::format("{} replaces a lock of account {} with no higher one", name_, key.account.text()));
+  prepared_[key].push_back(lock.attempt());
+  add_lock(lock);
+}
+
+void Chronicle::take(ShardId /*shard*/, const shard::LockInherited& record) {
+  const RoundVote& lock = record.lock->certificate.vote;
+  journal_.count("attempts: locks inherited");
+  add_lock(*record.lock);
+  const auto entered = entered_.find(record.entry.account);
+  if (entered == entered_.end() || entered->second.epoch < record.entry.epoch) return enter(record.entry, lock);
+  entered->second.newest_lock = lock;
+  narrow(record.entry.account, record.entry.bound);
+}
+
+void Chronicle::add_lock(const Release& lock) {
+  const RequestKey key{lock.request().account, lock.request().sequence_number};
+  const Hash& request = lock.attempt().request;
+  journal_.event("{} locks on {:02x}{:02x} (operation {}) of epoch {}, round {}, number {} of account {}", name_,
+                 request.bytes[0], request.bytes[1], lock.request().operation.index(), lock.rank().epoch.value(),
+                 lock.rank().round.value(), key.at.value(), key.account.text());
+  locks_[key].push_back(lock.certificate.vote);
+  if (on_lock_) on_lock_(key, lock.certificate.vote);
+}
+
+void Chronicle::take(ShardId /*shard*/, const shard::Entered& record) { enter(record, std::nullopt); }
+void Chronicle::take(ShardId /*shard*/, const shard::Narrowed& record) { narrow(record.account, record.bound); }
+
+// Fast votes of earlier epochs no longer bind here, but requests that may have been certified do.
+void Chronicle::enter(const shard::Entered& record, const std::optional<RoundVote>& lock) {
   left_.insert(record.account);
   const RequestKey next{record.account, SequenceNumber(next_of(record.account))};
   free_[next] = votes_[next].size();
   journal_.event("{} enters epoch {} at {}, bound to {} requests of account {}", name_, record.epoch.value(),
                  next.at.value(), record.bound.size(), record.account.text());
   check_bound(record.bound, record.epoch);
-  entered_.insert_or_assign(record.account, std::pair(next, record.epoch));
-  if (on_bound_) on_bound_(next, record.epoch, record.bound);
+  const EpochEntry entry{next, record.epoch, record.bound, lock, lock};
+  entered_.insert_or_assign(record.account, entry);
+  if (on_entry_) on_entry_(entry);
 }
 
-void Chronicle::take(ShardId /*shard*/, const shard::Narrowed& record) {
-  journal_.event("{} narrows the bound to {} requests of account {}", name_, record.bound.size(),
-                 record.account.text());
-  check_bound(record.bound, rules_.newest().epoch);
-  if (const auto entered = entered_.find(record.account); on_bound_ && entered != entered_.end())
-    on_bound_(entered->second.first, entered->second.second, record.bound);
+void Chronicle::narrow(const Uid& account, const std::vector<RequestOrder>& bound) {
+  journal_.event("{} narrows the bound to {} requests of account {}", name_, bound.size(), account.text());
+  check_bound(bound, rules_.newest().epoch);
+  const auto entered = entered_.find(account);
+  if (entered == entered_.end()) return;
+  entered->second.bound = bound;
+  if (on_entry_) on_entry_(entered->second);
 }
 
 // E5: an account that is bound to one request has to be able to finish it, given the funds.
@@ -244,8 +288,32 @@ bool Chronicle::is_bound(const Uid& account, const Hash& request) const {
 }
 
 bool Chronicle::has_vote(const Uid& account, SequenceNumber at, const Hash& request) const {
+  if (const auto locks = locks_.find({account, at}); locks != locks_.end())
+    for (const RoundVote& lock : locks->second)
+      if (lock.attempt.request == request) return true;
   const auto found = votes_.find({account, at});
   return found != votes_.end() && std::ranges::count(found->second, request) > 0;
+}
+
+bool Chronicle::has_prepared(const RequestKey& key, const Attempt& attempt) const {
+  const auto found = prepared_.find(key);
+  return found != prepared_.end() && std::ranges::count(found->second, attempt) > 0;
+}
+
+bool Chronicle::has_round_above(const RequestKey& key, Round round) const {
+  const auto found = prepared_.find(key);
+  return found != prepared_.end() && std::ranges::max(found->second, {}, &Attempt::round).round > round;
+}
+
+std::optional<Rank> Chronicle::highest_lock(const RequestKey& key) const {
+  const auto found = locks_.find(key);
+  if (found == locks_.end()) return std::nullopt;
+  return std::ranges::max(found->second, {}, &RoundVote::rank).rank();
+}
+
+const EpochEntry* Chronicle::entry(const RequestKey& key, protocol::Epoch epoch) const {
+  const auto found = entered_.find(key.account);
+  return found != entered_.end() && found->second.key == key && found->second.epoch == epoch ? &found->second : nullptr;
 }
 
 const Hash* Chronicle::executed_at(const Uid& account, SequenceNumber at) const {

@@ -14,6 +14,7 @@
 
 #include "ledger/segment.h"
 #include "shard/shard.h"
+#include "sim/epoch_entry.h"
 #include "sim/journal.h"
 #include "sim/request_key.h"
 #include "sim/table_oracle.h"
@@ -50,15 +51,23 @@ class Chronicle {
   }
 
   // Called when an account enters an epoch, and when its bound there is narrowed.
-  using OnBound = std::function<void(const RequestKey&, protocol::Epoch, std::span<const protocol::RequestOrder>)>;
-  void on_bound(OnBound callback) { on_bound_ = std::move(callback); }
-  // Called for each durable vote, also if a crash keeps it from being sent.
+  void on_entry(std::function<void(const EpochEntry&)> callback) { on_entry_ = std::move(callback); }
+  // Called for each durable lock, inherited ones included.
+  using OnLock = std::function<void(const RequestKey&, const protocol::RoundVote&)>;
+  void on_lock(OnLock callback) { on_lock_ = std::move(callback); }
+  // Called for each durable fast vote, also if a crash keeps it from being sent.
   using OnVote = std::function<void(const protocol::Request&, protocol::Epoch)>;
   void on_vote(OnVote callback) { on_vote_ = std::move(callback); }
 
-  // Whether that request has a vote in any epoch.
+  // Whether that request has a fast vote or a lock in any epoch.
   [[nodiscard]] bool has_vote(const protocol::Uid& account, protocol::SequenceNumber at,
                               const protocol::Hash& request) const;
+  [[nodiscard]] bool has_prepared(const RequestKey& key, const protocol::Attempt& attempt) const;
+  // Whether it has entered a round above this one, in any epoch.
+  [[nodiscard]] bool has_round_above(const RequestKey& key, protocol::Round round) const;
+  [[nodiscard]] std::optional<protocol::Rank> highest_lock(const RequestKey& key) const;
+  // Null unless that was the account's last entry.
+  [[nodiscard]] const EpochEntry* entry(const RequestKey& key, protocol::Epoch epoch) const;
   // The executed request there.
   [[nodiscard]] const protocol::Hash* executed_at(const protocol::Uid& account, protocol::SequenceNumber at) const;
   [[nodiscard]] std::uint64_t next_of(const protocol::Uid& account) const;
@@ -110,6 +119,12 @@ class Chronicle {
   void take(protocol::ShardId shard, const shard::Left& record);
   void take(protocol::ShardId shard, const shard::Entered& record);
   void take(protocol::ShardId shard, const shard::Narrowed& record);
+  void take(protocol::ShardId shard, const shard::AttemptPrepared& record);
+  void take(protocol::ShardId shard, const shard::LockTaken& record);
+  void take(protocol::ShardId shard, const shard::LockInherited& record);
+  void add_lock(const protocol::Release& lock);
+  void enter(const shard::Entered& record, const std::optional<protocol::RoundVote>& lock);
+  void narrow(const protocol::Uid& account, const std::vector<protocol::RequestOrder>& bound);
   void check_bound(const std::vector<protocol::RequestOrder>& bound, protocol::Epoch entered);
   template <class Other>
   void take(protocol::ShardId, const Other&) {}
@@ -121,7 +136,8 @@ class Chronicle {
   std::function<void(const protocol::Request&, const protocol::Hash&)> on_executed_;
   std::function<void(const protocol::Uid&, const protocol::Decision&)> on_decided_;
   std::function<void(const protocol::Value&)> on_certified_;
-  OnBound on_bound_;
+  std::function<void(const EpochEntry&)> on_entry_;
+  OnLock on_lock_;
   OnVote on_vote_;
   bool byzantine_ = false;
   std::optional<TableOracle> tables_;
@@ -133,7 +149,9 @@ class Chronicle {
   std::unordered_map<RequestKey, std::vector<protocol::Uid>, RequestKeyHash>
       received_;  // by the request: who was credited
   std::set<protocol::Uid> left_;
-  std::map<protocol::Uid, std::pair<RequestKey, protocol::Epoch>> entered_;  // where it entered last
+  std::map<protocol::Uid, EpochEntry> entered_;  // the last entry of each account
+  std::unordered_map<RequestKey, std::vector<protocol::Attempt>, RequestKeyHash> prepared_;
+  std::unordered_map<RequestKey, std::vector<protocol::RoundVote>, RequestKeyHash> locks_;
   std::unordered_map<RequestKey, std::size_t, RequestKeyHash>
       free_;  // how many of the votes there are of earlier epochs
   std::map<protocol::Uid, std::set<protocol::Hash>> bound_;

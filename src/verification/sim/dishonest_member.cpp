@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "client/order_file.h"
 #include "sim/generator.h"
 
 namespace zef::sim {
@@ -12,24 +13,31 @@ using std::chrono::milliseconds;
 namespace {
 
 constexpr const char* forged_orders = "groups: refusals of forged orders";
+constexpr int rivals_max = 2;  // for one sequence number; a threshold that approves without end can stall its account
+
+Attempt attempt_at(const NetworkId& network, const Request& request, Round round) {
+  return {round, hash_of(network, request), commitment_to(Secret{})};
+}
+
+Hash hash_to_approve(const NetworkId& network, const Request& request, std::optional<Round> round) {
+  return round ? hash_of(network, attempt_at(network, request, *round)) : hash_of(network, request);
+}
 
 }  // namespace
 
-DishonestMember::DishonestMember(World world, SimRng rng)
+DishonestMember::DishonestMember(World world, RoundArchive::Accomplices accomplices, SimRng rng)
     : world_(std::move(world)),
       rng_(rng),
       process_(world_.schedule.make_process()),
-      transport_(world_.network.transport(process_, world_.network.new_hostile_site())) {
-  for (const net::Address& address : world_.validators)
-    validators_.push_back(std::make_unique<net::RpcClient>(process_, *transport_, address));
-}
+      client_(process_, world_.network, world_.validators),
+      archive_(world_.committees.rules(), std::move(accomplices), rng_.fork()) {}
 DishonestMember::~DishonestMember() { process_.kill(); }
 
 Task<void> DishonestMember::live() {
   while (true) {
     co_await sleep_for(process_, rng_.between(milliseconds(1), milliseconds(300)));
     act();
-    if (rng_.chance(500'000)) collect_standings(rng_.one_of(world_.accounts));
+    if (rng_.chance(500'000)) scope_.spawn(collect_standings(rng_.one_of(world_.accounts)));
   }
 }
 
@@ -40,17 +48,36 @@ void DishonestMember::act() {
   const Request request = theft_from(rng_.one_of(world_.accounts));
   const Group* group = world_.judge.group_at({request.account, request.sequence_number});
   if (group == nullptr) return;
-  if (choice < 35) return pry(*group, request);
+  if (choice < 30) return pry(*group, request);
   if (choice < 42) return propose_rival(*group, request);
-  if (choice < 55) return relay_pending(*group, request);
-  send(SubmitOrder{order_with(request, forge(*group, request))}, forged_orders);
+  if (choice < 55) return scope_.spawn(relay_pending(*group, request));
+  if (choice >= 68) return send_forged(*group, request);
+  if (auto replay = archive_.some_replay(request.account)) scope_.spawn(spoil(std::move(*replay)));
+}
+
+void DishonestMember::send_forged(const Group& group, const Request& request) {
+  if (rng_.chance(500'000)) return send(SubmitOrder{order_with(request, forge(group, request, {}))}, forged_orders);
+  const Round round(static_cast<std::uint32_t>(rng_.pick(3)));
+  send(SubmitAttempt{{order_with(request, forge(group, request, round)), attempt_at(network(), request, round)}, {}},
+       forged_orders);
+}
+
+void DishonestMember::receive(const client::ApprovedAttempt& file) {
+  archive_.add(file.order);
+  archive_.add(file.secret);
+  if (rng_.chance(500'000)) scope_.spawn(spoil(SubmitAttempt{file.order, {}}));
+}
+
+Task<void> DishonestMember::spoil(Query query) {
+  world_.journal.count("groups: rounds attacked");
+  (void)co_await pursue(client_, archive_, world_.committees, std::move(query), 300'000, rng_.fork());
 }
 
 RequestOrder DishonestMember::invent_order(const Standing& standing) {
   const Request request{standing.epoch, standing.account, standing.next, standing.head, Skip{}};
   const Group* owner = world_.judge.group_at({standing.account, standing.next});
   const Group group = owner != nullptr ? *owner : world_.members.some_group(rng_);
-  return {request, group_key(group), zero_signature(), {}, forge(group, request)};
+  return {request, group_key(group), zero_signature(), {}, forge(group, request, {})};
 }
 
 Request DishonestMember::theft_from(const Uid& account) {
@@ -59,39 +86,43 @@ Request DishonestMember::theft_from(const Uid& account) {
           Transfer{{Payment{Account{world_.malformed}, Amount(rng_.between(10, 500)), {}}}}};
 }
 
-Approvals DishonestMember::tricked(const NetworkId& network, const Group& group, const Request& request) const {
+Approvals DishonestMember::tricked(const NetworkId& network, const Group& group, const Request& request,
+                                   OptionalRound round) const {
   Approvals approved{.group = group, .approvals = {}};
   for (std::size_t member = 0; member <= Members::dishonest && approved.approvals.size() < group.threshold; ++member)
-    if (const auto approval = approve(network, group, hash_of(network, request), world_.members.key(member)))
+    if (const auto approval =
+            approve(network, group, hash_to_approve(network, request, round), world_.members.key(member)))
       approved.approvals.push_back(*approval);
   std::ranges::sort(approved.approvals, {}, &MemberApproval::member);
   return approved;
 }
 
 // If it is no member, it claims to be the first.
-Approvals DishonestMember::own_approvals(const Group& group, const Request& request, std::size_t copies) {
+Approvals DishonestMember::own_approvals(const Group& group, const Request& request, std::size_t copies,
+                                         OptionalRound round) {
   const crypto::SigningKey& key = world_.members.key(Members::dishonest);
-  world_.judge.approved(key.public_key(), group, request);
-  const GroupApproval approval{group_key(group), hash_of(network(), request)};
+  world_.judge.approved(key.public_key(), group, request,
+                        round ? std::optional(attempt_at(network(), request, *round)) : std::nullopt);
+  const GroupApproval approval{group_key(group), hash_to_approve(network(), request, round)};
   Approvals approved{.group = group, .approvals = {}};
   approved.approvals.assign(
       copies, {member_index(group, key.public_key()).value_or(0), sign_value(network(), key, approval).signature});
   return approved;
 }
 
-Approvals DishonestMember::forge(const Group& group, const Request& request) {
+Approvals DishonestMember::forge(const Group& group, const Request& request, OptionalRound round) {
   Request other_request = request;
   NetworkId other_network = network();
   Group other_group = group;
   switch (rng_.pick(8)) {
-    case 0: return own_approvals(group, request, 1);
-    case 1: return own_approvals(group, request, group.threshold);
+    case 0: return own_approvals(group, request, 1, round);
+    case 1: return own_approvals(group, request, group.threshold, round);
     case 2:  // it presents a weaker group, and signs for that group or for the owner
       other_group.threshold = 1;
-      return {other_group, own_approvals(rng_.chance(500'000) ? group : other_group, request, 1).approvals};
+      return {other_group, own_approvals(rng_.chance(500'000) ? group : other_group, request, 1, round).approvals};
     case 3:  // as the group that owned the account before
       other_group = world_.members.some_group(rng_);
-      if (other_group != group) return tricked(network(), other_group, request);
+      if (other_group != group) return tricked(network(), other_group, request, round);
       [[fallthrough]];
     case 4: ++other_group.salt; break;
     case 5: other_request.sequence_number = SequenceNumber(request.sequence_number.value() ^ 1); break;
@@ -100,7 +131,7 @@ Approvals DishonestMember::forge(const Group& group, const Request& request) {
       break;
     default: ++other_network.bytes[0]; break;
   }
-  return {group, tricked(other_network, other_group, other_request).approvals};
+  return {group, tricked(other_network, other_group, other_request, round).approvals};
 }
 
 RequestOrder DishonestMember::order_with(const Request& request, Approvals approved) const {
@@ -110,7 +141,8 @@ RequestOrder DishonestMember::order_with(const Request& request, Approvals appro
 // S1: one key approves as two members.
 void DishonestMember::use_repeated_key() {
   const Request request = theft_from(world_.malformed);
-  Approvals approved = own_approvals(*world_.judge.group_at({request.account, request.sequence_number}), request, 2);
+  Approvals approved =
+      own_approvals(*world_.judge.group_at({request.account, request.sequence_number}), request, 2, {});
   ++approved.approvals.back().member;
   send(SubmitOrder{order_with(request, std::move(approved))}, forged_orders);
 }
@@ -137,52 +169,47 @@ void DishonestMember::pry(const Group& group, const Request& request) {
        "groups: refusals of forged AskPending");
 }
 
-// S4 gives a member every order that has a vote.
-void DishonestMember::relay_pending(const Group& group, const Request& request) {
+// S4 gives a member every lock, and every fast order that has a vote.
+Task<void> DishonestMember::relay_pending(Group group, Request request) {
   const auto query =
       ask_pending(network(), group, {request.account, request.sequence_number}, world_.members.key(Members::dishonest));
-  if (!query) return;
-  validators_[rng_.one_of(world_.committees.recent())]->call(
-      codec::encode(Query(*query)), milliseconds(300), [this](const Result<Bytes>& response) {
-        const auto answer = codec::decode<Answer>(response.value_or(Bytes()));
-        if (const auto* pending = answer ? std::get_if<PendingOrder>(&*answer) : nullptr)
-          send(SubmitOrder{pending->order}, "groups: refusals of relayed orders", 500'000);
-      });
+  if (!query) co_return;
+  const auto answers = co_await client_.ask(*query, world_.committees.recent());
+  (void)archive_.learn(answers);
+  for (const auto& [validator, answer] : answers)
+    if (const auto* pending = std::get_if<PendingOrder>(&answer))
+      co_return send(SubmitOrder{pending->order}, "groups: refusals of relayed orders", 500'000);
 }
 
-// S6: honest members approve it if it is their first request for this number. Some validators get the order.
+// Honest members approve its order file, whose round competes with that of their own.
 void DishonestMember::propose_rival(const Group& group, const Request& request) {
-  if (!member_index(group, world_.members.key(Members::dishonest).public_key())) return;
+  if (!member_index(group, world_.members.key(Members::dishonest).public_key()) ||
+      ++rivals_[{request.account, request.sequence_number}] > rivals_max)
+    return;
   std::vector<std::size_t> asked = world_.members.honest_in(group, rng_);
   asked.resize(group.threshold - 1);
   asked.push_back(Members::dishonest);
-  std::vector<MemberApproval> approvals;
-  for (const std::size_t member : asked)
-    if (const auto approval = world_.members.approve(world_.judge, network(), member, group, request, false))
-      approvals.push_back(*approval);
-  world_.journal.event("a rival for number {} of account {} has {} approvals", request.sequence_number.value(),
-                       request.account.text(), approvals.size());
-  world_.journal.count("groups: second approvals refused", asked.size() - approvals.size());
-  if (auto order = group_order(network(), request, group, std::move(approvals)))
-    send(SubmitOrder{std::move(*order)}, "groups: refusals of rival orders", rng_.between(0, 1'000'000));
+  const client::DraftRound draft = client::draft_round(process_.wall_now(), rng_);
+  const Attempt attempt{draft.round, hash_of(network(), request), commitment_to(draft.secret)};
+  world_.journal.event("a rival for number {} of account {} is approved", request.sequence_number.value(),
+                       request.account.text());
+  receive({{world_.members.approve(world_.judge, network(), asked, group, request, attempt), attempt}, draft.secret});
 }
 
 // S3: it races the members and the sweep into a new epoch.
-void DishonestMember::collect_standings(const Uid& account) {
+Task<void> DishonestMember::collect_standings(Uid account) {
   const Epoch newest = world_.committees.rules().newest().epoch;
-  if (newest == first_epoch) return;
+  if (newest == first_epoch) co_return;
   const Epoch left(newest.value() - 1);
-  const std::vector<std::size_t> members = world_.committees.members(left);
-  const auto standings = std::make_shared<std::vector<SignedStanding>>();
-  const auto due = std::make_shared<std::size_t>(members.size());
-  const Bytes query = codec::encode(Query(AskStanding{account, left, {}}));
-  for (const std::size_t validator : members)
-    validators_[validator]->call(query, milliseconds(300), [=, this](const Result<Bytes>& response) {
-      const auto answer = response ? codec::decode<Answer>(*response) : std::unexpected(codec::DecodeError::truncated);
-      if (const auto* reported = answer ? std::get_if<SignedStanding>(&*answer) : nullptr)
-        standings->push_back(*reported);
-      if (--*due == 0) show_fewest(account, left, std::move(*standings));
-    });
+  const auto answers = co_await client_.ask(AskStanding{account, left, {}}, world_.committees.members(left));
+  (void)archive_.learn(answers);
+  std::vector<SignedStanding> standings;
+  for (const auto& [validator, answer] : answers)
+    if (const auto* reported = std::get_if<SignedStanding>(&answer)) standings.push_back(*reported);
+  show_fewest(account, left, std::move(standings));
+  if (const auto shown = some_standings(world_.committees.rules(), left, answers, rng_);
+      shown && std::holds_alternative<ShowLockedStandings>(*shown))
+    send(*shown, "groups: refusals of standings", 500'000);
 }
 
 // A bare quorum, with those that name group orders first: missing members count for whatever one standing names.
@@ -205,14 +232,14 @@ void DishonestMember::show_fewest(const Uid& account, Epoch left, std::vector<Si
 }
 
 void DishonestMember::send(const Query& query, const char* refusals, std::uint64_t chance) {
-  const Bytes bytes = codec::encode(query);
-  for (const std::size_t validator : world_.committees.recent())
-    if (rng_.chance(chance))
-      validators_[validator]->call(bytes, std::chrono::seconds(1), [this, refusals](const Result<Bytes>& response) {
-        const auto answer =
-            response ? codec::decode<Answer>(*response) : std::unexpected(codec::DecodeError::truncated);
-        if (answer && std::holds_alternative<Refused>(*answer)) world_.journal.count(refusals);
-      });
+  std::vector<std::size_t> validators = world_.committees.recent();
+  std::erase_if(validators, [&](std::size_t) { return !rng_.chance(chance); });
+  scope_.spawn(count_refusals(query, refusals, std::move(validators)));
+}
+
+Task<void> DishonestMember::count_refusals(Query query, const char* name, std::vector<std::size_t> validators) {
+  for (const auto& [validator, answer] : co_await client_.ask(std::move(query), std::move(validators)))
+    if (std::holds_alternative<Refused>(answer)) world_.journal.count(name);
 }
 
 }  // namespace zef::sim

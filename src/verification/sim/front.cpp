@@ -35,7 +35,8 @@ void Front::on_query(net::ConnectionId connection, std::uint64_t id, ByteView bo
   if (rng_.chance(honest_chance_)) return forward(connection, id, body, Twist::none);
   if (rng_.chance(400'000)) return forward(connection, id, body, Twist::generated);
   if (rng_.chance(150'000)) return server_->forget(connection);  // silence
-  if (rng_.chance(100'000)) return forward(connection, id, body, Twist::broken);
+  const bool asks_standing = !body.empty() && body[0] == Query(AskStanding{}).index();
+  if (rng_.chance(asks_standing ? 500'000 : 100'000)) return forward(connection, id, body, Twist::broken);
   if (const auto query = codec::decode<Query>(body)) {
     if (const auto answer = lie(*query)) {
       journal_.count("lies");
@@ -63,11 +64,23 @@ void Front::forward(net::ConnectionId connection, std::uint64_t id, ByteView bod
 
 bool Front::vote_blindly(net::ConnectionId connection, std::uint64_t id, ByteView body) {
   const auto query = codec::decode<Query>(body);
-  const auto* submit = query ? std::get_if<SubmitOrder>(&*query) : nullptr;
-  if (submit == nullptr) return false;
-  const Request& request = submit->order.request;
-  server_->respond(connection, id, codec::encode(vote(value_of(request, request.epoch))));
-  return true;
+  const auto answer = query ? blind_vote(*query) : std::nullopt;
+  if (answer) server_->respond(connection, id, codec::encode(*answer));
+  return answer.has_value();
+}
+
+// The vote that this query requests, if it is an order.
+std::optional<Answer> Front::blind_vote(const Query& query) {
+  const auto round_vote = [this](const RoundVote& it) { return SignedRoundVote{it, validator_.seat(), sign(it)}; };
+  if (const auto* fast = std::get_if<SubmitOrder>(&query))
+    return vote(value_of(fast->order.request, fast->order.request.epoch));
+  if (const auto* attempt = std::get_if<SubmitAttempt>(&query))
+    return round_vote({Prepare{}, rules_.newest().epoch, attempt->order.attempt});
+  const auto* submit = std::get_if<SubmitRelease>(&query);
+  if (submit == nullptr) return std::nullopt;
+  const RoundVote& certified = submit->release.certificate.vote;
+  if (earns_final_vote(certified)) return vote(value_of(submit->release.request(), certified.epoch));
+  return round_vote({Accept{}, certified.epoch, certified.attempt});
 }
 
 bool Front::withhold_vote(net::ConnectionId connection, std::uint64_t id, ByteView body) {
@@ -124,6 +137,8 @@ void Front::respond(const Caller& caller, Bytes answer) {
     if (auto reported = codec::decode<Answer>(answer); reported && std::holds_alternative<SignedStanding>(*reported)) {
       invent_pending(*reported);
       answer = codec::encode(*reported);
+    } else if (reported && std::holds_alternative<StandingWithLock>(*reported)) {
+      answer = codec::encode(twist_lock(std::get<StandingWithLock>(std::move(*reported))));
     } else if (!answer.empty()) {
       answer[rng_.pick(answer.size())] ^= static_cast<std::uint8_t>(1U << rng_.pick(8));
     }
@@ -173,6 +188,51 @@ std::optional<Answer> Front::lie_to(const SubmitOrder& query) {
   if (rng_.chance(200'000)) return vote(value_of(request, some_epoch()));
   const bool lock = std::holds_alternative<LockInto>(request.operation) != rng_.chance(30'000);
   return vote(lock ? Value{Lock{std::move(request)}} : Value{Confirm{std::move(request)}});
+}
+
+std::optional<Answer> Front::lie_to(const SubmitAttempt& query) {
+  if (rng_.chance(500'000)) return invent_contention(query.order);
+  if (rng_.chance(100'000)) return Refused{Overloaded{UINT32_MAX}};
+  if (rng_.chance(100'000)) return Refused{InsufficientFunds{0, 1}};
+  return blind_vote(query);
+}
+
+std::optional<Answer> Front::lie_to(const SubmitRelease& query) {
+  std::vector<Release>& seen = releases_[query.release.request().account];
+  if (!seen.empty() && seen.back().request().sequence_number != query.release.request().sequence_number) seen.clear();
+  if (std::ranges::count(seen, query.release) == 0) seen.push_back(query.release);
+  return rng_.chance(400'000) ? invent_contention(query.release.order) : blind_vote(query);
+}
+
+// Reports any round, with no lock, a lock that it has seen, or a forged one. It may pass the attempt off as a fast order.
+Answer Front::invent_contention(const RoundOrder& order) {
+  const auto now = static_cast<std::uint32_t>(process_.wall_now().time_since_epoch() / std::chrono::seconds(1));
+  const std::vector<std::uint32_t> rounds{0, order.attempt.round.value() + 1, now, now + 3600, UINT32_MAX};
+  Contended contended{.round = Round(rng_.one_of(rounds)), .lock = {}, .orders = {}};
+  if (const auto& seen = releases_[order.order.request.account]; !seen.empty() && rng_.chance(600'000))
+    contended.lock = rng_.one_of(seen);
+  if (rng_.chance(250'000)) {
+    Release forged = contended.lock ? *contended.lock : Release{order, {}, {}};
+    if (rng_.chance(500'000)) forged.order.order.request.operation = Transfer{{Payment{Burn{}, Amount(999), {}}}};
+    forged.order.attempt = {contended.round, hash_of(rules_.id, forged.request()), commitment_to(forged.secret)};
+    forged.certificate = {{Prepare{}, rules_.newest().epoch, forged.attempt()}, {}};
+    forged.certificate.votes.emplace_back(validator_.seat(), sign(forged.certificate.vote));
+    contended.lock = std::move(forged);
+  }
+  if (rng_.chance(100'000)) contended.orders.push_back(order.order);
+  return Refused{std::move(contended)};
+}
+
+// Hides its lock, names a lock that it has seen earlier, or names a higher one than it can show.
+Answer Front::twist_lock(StandingWithLock standing) {
+  SignedStanding& made = standing.signed_standing;
+  if (rng_.chance(300'000)) return SignedStanding{made.standing, made.validator, sign(made.standing)};
+  if (const auto& seen = releases_[made.standing.account]; !seen.empty() && rng_.chance(500'000))
+    standing.lock = rng_.one_of(seen);
+  else
+    standing.lock.order.attempt.round = standing.lock.certificate.vote.attempt.round = Round(UINT32_MAX);
+  made.signature = sign(LockedStanding{made.standing, standing.lock.certificate.vote});
+  return standing;
 }
 
 Epoch Front::some_epoch() { return Epoch(rng_.between(0, rules_.newest().epoch.value())); }

@@ -1,6 +1,6 @@
 // A proxy that makes a validator Byzantine. It listens at the validator's address and holds its key. It forwards the
-// real response, votes for anything or for another value, corrupts signatures, returns stale or invented data, or stays
-// silent. It may also mutate any field of the real response (generator.h) and sign the result. It favours no side and
+// real response, votes for anything or for another value, corrupts signatures, returns stale or invented data, invents rounds and
+// locks, hides its lock, or stays silent. It may also mutate any field of the real response (generator.h) and sign the result. It favours no side and
 // never stops.
 //
 // Thread rule: the simulation's thread.
@@ -61,6 +61,8 @@ class Front {
   // A forged response, if it has one for this query.
   std::optional<protocol::Answer> lie(const protocol::Query& query);
   std::optional<protocol::Answer> lie_to(const protocol::SubmitOrder& query);
+  std::optional<protocol::Answer> lie_to(const protocol::SubmitAttempt& query);
+  std::optional<protocol::Answer> lie_to(const protocol::SubmitRelease& query);
   std::optional<protocol::Answer> lie_to(const protocol::SubmitProof& query);
   std::optional<protocol::Answer> lie_to(const protocol::QueryAccount& query);
   std::optional<protocol::Answer> lie_to(const protocol::QueryExecuted& query);
@@ -78,6 +80,9 @@ class Front {
   }
   template <class T>
   [[nodiscard]] protocol::BatchSignature sign(const T& value) const;
+  [[nodiscard]] std::optional<protocol::Answer> blind_vote(const protocol::Query& query);
+  [[nodiscard]] protocol::Answer invent_contention(const protocol::RoundOrder& order);
+  [[nodiscard]] protocol::Answer twist_lock(protocol::StandingWithLock standing);
   void invent_pending(protocol::Answer& answer);
   [[nodiscard]] protocol::Epoch some_epoch();
   [[nodiscard]] protocol::Answer vote(protocol::Value value);
@@ -98,7 +103,7 @@ class Front {
   bool withholds_ = false;
   InventOrder invent_group_order_;
   protocol::Uid target_;
-  std::map<protocol::Uid, Bytes> old_answers_;
+  std::map<protocol::Uid, std::vector<protocol::Release>> releases_;  // that it was sent for the latest number
 };
 
 }  // namespace zef::sim

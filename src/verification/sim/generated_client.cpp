@@ -19,7 +19,8 @@ constexpr std::uint64_t follow_up_chance = 950'000;
 
 // Kinds that get signatures from validators, or hand them in, lead furthest. Every other kind has the weight 1.
 std::uint64_t weight_of_kind(const Shape* kind) {
-  if (kind == &shape_of<SubmitOrder>()) return 30;
+  if (kind == &shape_of<SubmitOrder>()) return 25;
+  if (kind == &shape_of<SubmitAttempt>()) return 15;
   return kind == &shape_of<SubmitProof>() || kind == &shape_of<AskStanding>() ? 10 : 1;
 }
 
@@ -32,6 +33,7 @@ GeneratedClient::GeneratedClient(World world, const Keyring& keys, const std::ve
       generator_(rules(), world.pool, keys, rng_.fork()),
       process_(world.schedule.make_process()),
       client_(process_, world.network, world.validators),
+      archive_(rules(), {}, rng_.fork()),
       pauses_(rng_.chance(300'000)),
       burst_left_(queries_of_a_burst) {
   for (const Uid& account : accounts) generator_.accounts()[account].head.bytes = rules().id.bytes;
@@ -68,7 +70,7 @@ const Shape& GeneratedClient::some_kind() {
 
 Task<void> GeneratedClient::act() {
   const Shape& kind = some_kind();
-  const bool signs = &kind == &shape_of<SubmitOrder>();
+  const bool signs = &kind == &shape_of<SubmitOrder>() || &kind == &shape_of<SubmitAttempt>();
   const Uid subject = generator_.some_subject(signs ? 950'000 : 500'000);
   if (signs && generator_.accounts().contains(subject)) co_await look_up(subject);
   const Bytes made = generator_.make(kind, subject);
@@ -79,6 +81,7 @@ Task<void> GeneratedClient::act() {
     ZEF_CHECK(query);
     if (const auto* shown = std::get_if<SubmitProof>(&*query); shown && step == 0)
       world_.workload.receipts.push_back(shown->proof);
+    if (const auto* attempt = std::get_if<SubmitAttempt>(&*query)) archive_.add(attempt->order);
     const Uid about = subject_of(shape_of<Query>(), bytes).value_or(subject);
     world_.journal.event("the generated client sends a query of kind {} about account {} ", query->index(),
                          about.text());
@@ -111,14 +114,15 @@ std::vector<std::size_t> GeneratedClient::audience() {
 
 void GeneratedClient::follow(const Uid& subject, const Answers& answers, Agenda& agenda) {
   std::vector<Value> values;
-  std::map<ValidatorIndex, SignedStanding> standings;
+  std::optional<Epoch> left;
   std::vector<const Refusal*> refusals;
   for (const auto& [validator, answer] : answers) {
     if (const auto* voted = std::get_if<Voted>(&answer); voted && verify_vote(rules(), caches_, voted->vote)) {
       follow_vote(voted->vote);
       if (std::ranges::count(values, voted->vote.value) == 0) values.push_back(voted->vote.value);
     }
-    if (const auto* standing = std::get_if<SignedStanding>(&answer)) standings.emplace(standing->validator, *standing);
+    if (const auto* standing = std::get_if<SignedStanding>(&answer)) left = standing->standing.epoch;
+    if (const auto* locked = std::get_if<StandingWithLock>(&answer)) left = locked->signed_standing.standing.epoch;
     if (const auto* refused = std::get_if<Refused>(&answer)) refusals.push_back(&refused->why);
   }
   for (const Value& value : values) {
@@ -131,13 +135,10 @@ void GeneratedClient::follow(const Uid& subject, const Answers& answers, Agenda&
     const auto chosen = some_signers(votes, committee, rng_);
     use(Certificate{value, {chosen.begin(), chosen.end()}}, agenda);
   }
-  for (std::uint64_t left = rng_.between(0, 2); left > 0 && !standings.empty(); --left) {
-    ShowStandings shown{.account = subject, .standings = {}};
-    for (auto& [seat, standing] :
-         some_signers(standings, rules().in(standings.begin()->second.standing.epoch).committee, rng_))
-      shown.standings.push_back(std::move(standing));
-    agenda.emplace_back(std::move(shown));
-  }
+  for (Query& possible : archive_.learn(answers))
+    if (std::holds_alternative<SubmitRelease>(possible) && rng_.chance(900'000)) agenda.push_front(std::move(possible));
+  for (std::uint64_t count = rng_.between(0, 2); count > 0 && left; --count)
+    if (auto shown = some_standings(rules(), *left, answers, rng_)) agenda.push_back(std::move(*shown));
   if (agenda.empty() && !refusals.empty()) follow_refusal(subject, *rng_.one_of(refusals), agenda);
 }
 
@@ -150,6 +151,8 @@ void GeneratedClient::follow_refusal(const Uid& subject, const Refusal& refusal,
   if (std::holds_alternative<AccountClosed>(refusal)) generator_.accounts().erase(subject);
   if (const auto* pending = std::get_if<PreviousRequestPending>(&refusal))
     agenda.emplace_back(order_of(pending->pending));
+  if (auto replay = std::holds_alternative<Contended>(refusal) ? archive_.some_replay(subject) : std::nullopt)
+    agenda.push_back(std::move(*replay));
   if (const Epoch newest = rules().newest().epoch; std::holds_alternative<WrongEpoch>(refusal) && newest > first_epoch)
     agenda.emplace_back(AskStanding{subject, Epoch(newest.value() - 1), {}});
   if (const auto* number = std::get_if<UnexpectedSequenceNumber>(&refusal))

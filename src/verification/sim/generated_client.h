@@ -1,6 +1,6 @@
 // A Byzantine client without a script. It sends generated queries of every kind, about its own accounts and those of
 // others, to all validators or to some. Then it follows through on the answers as any client could, or withholds what it
-// got: it makes certificates of votes, shows subsets of standings, joins its own instances and uses the accounts that it
+// got: it releases attempts, makes certificates of votes, shows subsets of standings, joins its own instances and uses the accounts that it
 // opens.
 //
 // It sends a burst at the start, when an epoch is decided, and when its sweep is over. In most worlds it continues in
@@ -17,8 +17,8 @@
 #include "net/rpc.h"
 #include "protocol/verification.h"
 #include "sim/committees.h"
-#include "sim/generator.h"
-#include "sim/hostile_client.h"
+#include "sim/round_archive.h"
+#include "sim/workload.h"
 
 namespace zef::sim {
 
@@ -68,6 +68,7 @@ class GeneratedClient {
   Generator generator_;
   SimExecutor& process_;
   HostileClient client_;
+  RoundArchive archive_;
   protocol::RootCaches caches_{crypto::RootCache(512), crypto::RootCache(16)};
   std::map<Bytes, std::map<protocol::ValidatorIndex, protocol::BatchSignature>> votes_;  // by encoded value
   std::map<std::pair<protocol::Uid, protocol::SequenceNumber>, protocol::Proof> released_;

@@ -78,6 +78,7 @@ std::optional<Bytes> Generator::fitting(const Shape::Field& field, const Uid& su
     const std::uint64_t back = rng_.chance(500'000) ? 0 : rng_.chance(800'000) ? 1 : rng_.between(0, newest);
     return number_bytes(*shape, newest - std::min(back, newest));
   }
+  if (is<Round>(shape)) return number_bytes(*shape, rng_.chance(500'000) ? 0 : rng_.between(1, 5));
   if (is<ShardId>(shape)) return codec::encode(shard_of(subject));
   if (is<PublicKey>(shape)) return codec::encode(keys_.owner->public_key());
   if (is<Uid>(shape) && (field.name == "account" || field.name == "from")) return codec::encode(subject);
@@ -212,6 +213,14 @@ const crypto::SigningKey* Generator::signer_of(const std::vector<Part>& parts) {
 }
 
 Bytes Generator::join_signed(const Shape& shape, std::vector<Part> parts) {
+  if (is<RoundOrder>(&shape)) {  // P1: its order's signature covers the attempt
+    RoundOrder made = *codec::decode<RoundOrder>(join(shape, parts));
+    if (made.order.owner == keys_.owner->public_key()) {
+      made.attempt = {made.attempt.round, hash_of(rules_.id, made.order.request), commitment_to(Secret{})};
+      made.order.signature = sign_value(rules_.id, *keys_.owner, made.attempt);
+    }
+    return codec::encode(made);
+  }
   const auto signature = std::ranges::find(parts, &shape_of<BatchSignature>(), &Part::shape);
   const crypto::SigningKey* key = signature == parts.end() ? nullptr : signer_of(parts);
   if (key == nullptr) return join(shape, parts);

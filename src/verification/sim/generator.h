@@ -1,6 +1,6 @@
 // Makes and changes well-typed messages by their shapes. A field gets a value that fits the account at hand, one that was
-// seen in the run, or a boundary value. Whatever it makes or changes is signed again with the keys that it holds. It knows
-// no rule of the protocol and no attack.
+// seen in the run, or a boundary value. Whatever it makes or changes is signed again with the keys that it holds. The
+// secret of its attempts is all zeros. It knows no rule of the protocol and no attack.
 //
 // Thread rule: the simulation's thread.
 #pragma once

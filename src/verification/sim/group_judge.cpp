@@ -26,23 +26,12 @@ GroupJudge::GroupJudge(const Genesis& genesis, const protocol::Network& rules, J
 
 void GroupJudge::add_group(const Group& group) { groups_.emplace(group_key(group), group); }
 
-void GroupJudge::approved(const PublicKey& member, const Group& group, const Request& request) {
+void GroupJudge::approved(const PublicKey& member, const Group& group, const Request& request,
+                          const std::optional<Attempt>& attempt) {
   Approvers& approvers = numbers_[key_of_request(request)].requests[hash_of(rules_.id, request)];
-  approvers.by_group[group_key(group)].insert(member);
+  approvers.members[{group_key(group), attempt ? hash_of(rules_.id, *attempt) : hash_of(rules_.id, request)}].insert(
+      member);
   approvers.locks = std::holds_alternative<LockInto>(request.operation);
-}
-
-void GroupJudge::check_first_approval(const PublicKey& member, const Request& request) {
-  const Number& number = numbers_[key_of_request(request)];
-  const auto has_signed = [&](const Approvers& approvers) {
-    const auto members = approvers.by_group.find(number.owner);
-    return members != approvers.by_group.end() && members->second.contains(member);
-  };
-  if (const auto same = number.requests.find(hash_of(rules_.id, request));
-      same != number.requests.end() && has_signed(same->second))
-    return;
-  if (std::ranges::any_of(number.requests, [&](const auto& other) { return has_signed(other.second); }))
-    violation("S6", key_of_request(request), "an honest member approves a second request");
 }
 
 // An instance decides which request is executed in the place of an approved lock.
@@ -54,7 +43,7 @@ void GroupJudge::executed(const Request& request) {
     journal_.count("groups: orders executed");
     const Number& number = *find(key);
     const bool locked = std::ranges::any_of(
-        number.requests, [&](const auto& one) { return one.second.locks && is_complete(number, one.second); });
+        number.requests, [&](const auto& one) { return one.second.locks && complete_orders(number, one.second) > 0; });
     if (locked) journal_.count("groups: locks settled");
     if (is_contested(key)) journal_.count("groups: races of two approved requests");
     if (!locked && !is_approved(request)) violation("S2", key, "a request is executed without enough approvals");
@@ -67,10 +56,9 @@ void GroupJudge::executed(const Request& request) {
     move_to(open->new_id, {SequenceNumber(0), hash, open->new_owner});
 }
 
-// A bound names approved requests only, and allows each request that the Byzantine members could have certified.
-void GroupJudge::bound(std::size_t validator, const RequestKey& key, Epoch epoch,
-                       std::span<const RequestOrder> orders) {
-  entered_.emplace(validator, key.account);
+// A bound names approved requests only. It or the inherited lock keeps each request that the Byzantine members could have certified.
+void GroupJudge::entered(std::size_t validator, const EpochEntry& entry) {
+  const auto& [key, epoch, orders, first_lock, lock] = entry;
   if (group_at(key) == nullptr) return;
   for (const RequestOrder& order : orders)
     if (!is_approved(order.request))
@@ -83,7 +71,9 @@ void GroupJudge::bound(std::size_t validator, const RequestKey& key, Epoch epoch
   std::map<Hash, unsigned __int128> weights;
   for (const auto& [voter, request] : votes->second) weights[request] += committee.find(voter)->weight;
   for (const auto& [request, weight] : weights) {
-    const bool allowed = orders.size() == 2 || (orders.size() == 1 && hash_of(rules_.id, orders[0].request) == request);
+    const bool allowed = orders.size() == 2 ||
+                         (orders.size() == 1 && hash_of(rules_.id, orders[0].request) == request) ||
+                         (lock && lock->attempt.request == request);
     if (!allowed && weight + committee.faulty_max() >= committee.quorum())
       violation("S3", key,
                 fmt::format("the bound of validator {} omits a group order that may be certified", validator));
@@ -94,27 +84,41 @@ void GroupJudge::sent(std::size_t validator, const Sent& sent) {
   const auto call = [&] { return std::pair(sent.connection, to_bytes(sent.frame.first(net::request_id_bytes))); };
   if (sent.to_listener) {
     if (auto query = message_in<AskPending>(sent)) asked_.insert_or_assign(call(), std::move(*query));
+    if (const auto attempt = message_in<SubmitAttempt>(sent))
+      attempted_.emplace(hash_of(rules_.id, attempt->order.order.request), attempt->order.order.request);
+  } else if (const auto prepared = message_in<SignedRoundVote>(sent)) {
+    if (const auto request = attempted_.find(prepared->vote.attempt.request); request != attempted_.end())
+      check_approvals(validator, request->second);
   } else if (const auto voted = message_in<Voted>(sent)) {
     check_vote(validator, voted->vote);
-  } else if (const auto pending = message_in<PendingOrder>(sent)) {
+  } else {
+    const auto pending = message_in<PendingOrder>(sent);
+    const auto locked = message_in<PendingLock>(sent);
+    if (!pending && !locked) return;
+    const RequestOrder& order = pending ? pending->order : locked->lock.order.order;
     const auto query = asked_.find(call());
-    if (query != asked_.end()) return check_disclosure(validator, query->second, pending->order);
-    violation("S4", key_of_request(pending->order.request), "an order is disclosed without AskPending");
+    if (query != asked_.end()) return check_disclosure(validator, query->second, order);
+    violation("S4", key_of_request(order.request), "an order is disclosed without AskPending");
   }
 }
 
 void GroupJudge::check_vote(std::size_t validator, const Vote& vote) {
   const Request* request = request_in(vote.value);
   if (request == nullptr) return;
-  const RequestKey key = key_of_request(*request);
+  check_approvals(validator, *request);
+  if (const RequestKey key = key_of_request(*request); group_at(key) != nullptr)
+    numbers_[key].votes[epoch_of(vote.value)].insert_or_assign(vote.validator, hash_of(rules_.id, *request));
+}
+
+void GroupJudge::check_approvals(std::size_t validator, const Request& request) {
+  const RequestKey key = key_of_request(request);
   const auto voter = [&](std::string_view what) { return fmt::format("validator {} votes {}", validator, what); };
   if (dormant_.contains(key.account)) violation("R3", key, voter("for a request that the owner did not sign"));
   const Group* group = group_at(key);
   if (group == nullptr) return;
   const bool has_repeated_key = std::set(group->keys.begin(), group->keys.end()).size() < group->keys.size();
-  if (!is_approved(*request))
+  if (!is_approved(request))
     violation(has_repeated_key ? "S1" : "S2", key, voter("for a request that too few members approved"));
-  numbers_[key].votes[epoch_of(vote.value)].emplace(vote.validator, hash_of(rules_.id, *request));
 }
 
 void GroupJudge::check_disclosure(std::size_t validator, const AskPending& query, const RequestOrder& order) {
@@ -137,13 +141,20 @@ const Group* GroupJudge::group_at(const RequestKey& key) const {
 
 bool GroupJudge::is_contested(const RequestKey& key) const {
   const Number* number = find(key);
-  return number != nullptr &&
-         std::ranges::count_if(number->requests, [&](const auto& one) { return is_complete(*number, one.second); }) > 1;
+  return number != nullptr && std::ranges::count_if(number->requests, [&](const auto& one) {
+                                return complete_orders(*number, one.second) > 0;
+                              }) > 1;
 }
 
-bool GroupJudge::has_open_vote(const RequestKey& key) const {
+bool GroupJudge::has_unrivalled_votes(const RequestKey& key) const {
+  const protocol::Network& newest = rules_.newest();
   const Number* number = find(key);
-  return number != nullptr && number->votes.contains(rules_.newest().epoch);
+  if (number == nullptr || !number->votes.contains(newest.epoch)) return false;
+  std::size_t orders = 0;
+  for (const auto& [hash, approvers] : number->requests) orders += complete_orders(*number, approvers);
+  unsigned __int128 weight = 0;
+  for (const auto& [voter, request] : number->votes.at(newest.epoch)) weight += newest.committee.find(voter)->weight;
+  return orders == 1 && weight > newest.committee.faulty_max();
 }
 
 bool GroupJudge::was_disclosed(const RequestKey& key) const {
@@ -157,19 +168,21 @@ const GroupJudge::Number* GroupJudge::find(const RequestKey& key) const {
 }
 
 // Each key counts once, and only if it belongs to the group that owns the account.
-bool GroupJudge::is_complete(const Number& number, const Approvers& approvers) const {
+std::size_t GroupJudge::complete_orders(const Number& number, const Approvers& approvers) const {
   const auto group = groups_.find(number.owner);
-  const auto signers = approvers.by_group.find(number.owner);
-  if (group == groups_.end() || signers == approvers.by_group.end()) return false;
+  if (group == groups_.end()) return 0;
   const auto is_member = [&](const PublicKey& key) { return std::ranges::count(group->second.keys, key) > 0; };
-  return std::ranges::count_if(signers->second, is_member) >= group->second.threshold;
+  return static_cast<std::size_t>(std::ranges::count_if(approvers.members, [&](const auto& entry) {
+    return entry.first.first == number.owner &&
+           std::ranges::count_if(entry.second, is_member) >= group->second.threshold;
+  }));
 }
 
 bool GroupJudge::is_approved(const Request& request) const {
   const Number* number = find(key_of_request(request));
   if (number == nullptr) return false;
   const auto approvers = number->requests.find(hash_of(rules_.id, request));
-  return approvers != number->requests.end() && is_complete(*number, approvers->second);
+  return approvers != number->requests.end() && complete_orders(*number, approvers->second) > 0;
 }
 
 void GroupJudge::move_to(const Uid& account, const Position& position) {

@@ -1,4 +1,4 @@
-// The oracle for shared accounts (rules S1 to S6). Members tell it what they sign, so it counts real approvals and never
+// The oracle for shared accounts (rules S1 to S5). Members tell it what they sign, so it counts real approvals and never
 // relies on the checks of a validator. It also sees executed requests, stored bounds, and the frames of honest validators.
 //
 // Thread rule: the simulation's thread.
@@ -9,6 +9,7 @@
 #include <unordered_map>
 
 #include "protocol/messages.h"
+#include "sim/epoch_entry.h"
 #include "sim/journal.h"
 #include "sim/network.h"
 #include "sim/request_key.h"
@@ -25,16 +26,14 @@ class GroupJudge {
   void add_group(const protocol::Group& group);
   // The owner of this ordinary account signs no request.
   void add_dormant(const protocol::Uid& account) { dormant_.insert(account); }
-  // A member releases its approval of the request, on this network and for this group.
-  void approved(const protocol::PublicKey& member, const protocol::Group& group, const protocol::Request& request);
-  // Before approved(), for an honest member that did not override S6.
-  void check_first_approval(const protocol::PublicKey& member, const protocol::Request& request);
+  // A member releases its approval of the request or of an attempt at it, on this network and for this group.
+  void approved(const protocol::PublicKey& member, const protocol::Group& group, const protocol::Request& request,
+                const std::optional<protocol::Attempt>& attempt = std::nullopt);
 
   // ---- what validators do
   void executed(const protocol::Request& request);
   // An honest validator has entered the epoch at this number, or has narrowed its bound there.
-  void bound(std::size_t validator, const RequestKey& key, protocol::Epoch epoch,
-             std::span<const protocol::RequestOrder> orders);
+  void entered(std::size_t validator, const EpochEntry& entry);
   // A frame between a client and the balancer of an honest validator.
   void sent(std::size_t validator, const Sent& sent);
 
@@ -50,14 +49,16 @@ class GroupJudge {
   [[nodiscard]] const protocol::Group* group_at(const RequestKey& key) const;
   // Two requests have enough approvals.
   [[nodiscard]] bool is_contested(const RequestKey& key) const;
-  // An honest member of the newest committee has voted at this number in the newest epoch.
-  [[nodiscard]] bool has_open_vote(const RequestKey& key) const;
+  // Only one order has enough approvals, and honest members of the newest committee with more than f weight have cast final
+  // votes for it.
+  [[nodiscard]] bool has_unrivalled_votes(const RequestKey& key) const;
   // A validator has returned its order for this number to a member.
   [[nodiscard]] bool was_disclosed(const RequestKey& key) const;
 
  private:
   struct Approvers {
-    std::map<protocol::PublicKey, std::set<protocol::PublicKey>> by_group;  // members, by the group key that they named
+    // The members, by the group key that they named and the hash that they approved.
+    std::map<std::pair<protocol::PublicKey, protocol::Hash>, std::set<protocol::PublicKey>> members;
     bool locks = false;
   };
   // One sequence number of an account.
@@ -68,9 +69,11 @@ class GroupJudge {
     bool disclosed = false;
   };
   [[nodiscard]] const Number* find(const RequestKey& key) const;
-  [[nodiscard]] bool is_complete(const Number& number, const Approvers& approvers) const;
+  // How many orders for this request have enough approvals.
+  [[nodiscard]] std::size_t complete_orders(const Number& number, const Approvers& approvers) const;
   [[nodiscard]] bool is_approved(const protocol::Request& request) const;
   void move_to(const protocol::Uid& account, const Position& position);
+  void check_approvals(std::size_t validator, const protocol::Request& request);
   void check_vote(std::size_t validator, const protocol::Vote& vote);
   void check_disclosure(std::size_t validator, const protocol::AskPending& query, const protocol::RequestOrder& order);
   void violation(std::string rule, const RequestKey& key, std::string_view what);
@@ -81,7 +84,7 @@ class GroupJudge {
   std::set<protocol::Uid> dormant_;
   std::map<protocol::Uid, Position> positions_;
   std::unordered_map<RequestKey, Number, RequestKeyHash> numbers_;
-  std::set<std::pair<std::size_t, protocol::Uid>> entered_;
+  std::map<protocol::Hash, protocol::Request> attempted_;  // by its hash, which is all that a Prepare vote names
   std::map<std::pair<std::uint64_t, Bytes>, protocol::AskPending> asked_;  // by connection and request id
 };
 

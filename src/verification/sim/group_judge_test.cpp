@@ -86,9 +86,11 @@ TEST_F(JudgedGroup, sees_an_execution_without_enough_approvals) {
 }
 
 TEST_F(JudgedGroup, sees_a_bound_that_omits_a_possibly_certified_order) {
-  judge.bound(2, key(), second_epoch, std::vector{possibly_certified()});
+  judge.entered(2, {key(), second_epoch, {possibly_certified()}});
+  const RoundVote lock{Prepare{}, first_epoch, {Round(0), hash_of(fixture.id(), payment(1)), {}}};
+  judge.entered(1, {key(), second_epoch, {}, lock, lock});
   EXPECT_EQ(violated(), "");
-  judge.bound(3, key(), second_epoch, {});
+  judge.entered(3, {key(), second_epoch});
   EXPECT_EQ(violated(), "S3");
 }
 
@@ -101,13 +103,11 @@ TEST_F(JudgedGroup, sees_an_order_disclosed_to_a_non_member) {
   EXPECT_EQ(violated(), "S4");
 }
 
-TEST_F(JudgedGroup, sees_a_second_approval_for_one_number) {
-  approve_by({0}, payment(1));
-  judge.check_first_approval(board.group.keys[0], payment(1));
-  judge.check_first_approval(board.group.keys[1], payment(2));
-  EXPECT_EQ(violated(), "");
-  judge.check_first_approval(board.group.keys[0], payment(2));
-  EXPECT_EQ(violated(), "S6");
+TEST_F(JudgedGroup, sees_approvals_that_are_for_different_attempts) {
+  for (const std::uint32_t member : {0U, 1U})
+    judge.approved(board.group.keys[member], board.group, payment(1), Attempt{Round(member), {}, {}});
+  vote(0, payment(1));
+  EXPECT_EQ(violated(), "S2");
 }
 
 }  // namespace

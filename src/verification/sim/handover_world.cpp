@@ -5,7 +5,6 @@
 #include <numeric>
 
 #include "base/concurrent.h"
-#include "client/closed_recipients.h"
 #include "client/newcomer_catch_up.h"
 #include "client/sweeper.h"
 #include "sim/chronicle.h"
@@ -16,6 +15,7 @@
 #include "sim/money.h"
 #include "sim/shop.h"
 #include "sim/sparse_census.h"
+#include "wallet/recipients.h"
 
 namespace zef::sim {
 namespace {
@@ -101,9 +101,11 @@ class HandoverWorld {
     }
     // As `zef wallet transfer`.
     Task<Outcome<void>> checked_transfer(client::AccountDriver& from, Uid to, std::uint64_t amount) {
-      const Request request{.operation = Transfer{{Payment{Account{std::move(to)}, Amount(amount), {}}}}};
-      ZEF_CO_TRY_ASSIGN(const bool is_closed, co_await client::pays_closed_account(executor, quorum, request));
-      if (!is_closed || from.pending()) ZEF_CO_TRY(co_await from.run(request.operation));
+      const client::LastCheck check = [&] { return zef::wallet::check_recipient(quorum, to); };
+      const Operation transfer = Transfer{{Payment{Account{to}, Amount(amount), {}}}};
+      const auto paid = co_await from.run(transfer, check);
+      const bool is_closed = !paid && paid.error().kind == client::FailureKind::closed;
+      if (!is_closed) ZEF_CO_TRY(paid);
       world.journal_.count(is_closed ? "payments to closed accounts refused" : "payments");
       co_return Outcome<void>{};
     }

@@ -33,7 +33,7 @@ Judge::Judge(World world, SimRng rng)
       witness_(world.rules, world.journal),
       money_(world.genesis, world.rules, world.journal) {
   witness_.on_vote([this](std::size_t validator, const Request& request, Epoch epoch) {
-    if (honest(validator)) world_.rivals.voted(validator, request, epoch);
+    if (honest(validator) && !world_.beyond_f) world_.rivals.cast_final_vote(validator, request, epoch);
   });
   for (std::size_t v = 0; v < world_.validators.size(); ++v) {
     Validator& validator = *world_.validators[v];
@@ -44,15 +44,14 @@ Judge::Judge(World world, SimRng rng)
     if (!world_.beyond_f) chronicles_.back()->on_certified([this](const Value& value) { money_.certified(value); });
     if (!honest(v)) chronicles_.back()->set_byzantine();
     if (validator.cools()) chronicles_.back()->watch_tables();
-    if (honest(v))
-      chronicles_.back()->on_bound(
-          [this, v](const RequestKey& request_key, Epoch epoch, std::span<const RequestOrder> orders) {
-            world_.rivals.bound(v, request_key, epoch, orders);
-            if (world_.groups != nullptr) world_.groups->bound(v, request_key, epoch, orders);
-          });
-    if (honest(v))
-      chronicles_.back()->on_vote(
-          [this, v](const Request& request, Epoch epoch) { world_.rivals.logged(v, request, epoch); });
+    if (honest(v)) {
+      chronicles_.back()->on_entry([this, v](const EpochEntry& entry) {
+        world_.rivals.entered(v, entry);
+        if (world_.groups != nullptr) world_.groups->entered(v, entry);
+      });
+      chronicles_.back()->on_vote(std::bind_front(&RivalJudge::logged_fast_vote, &world_.rivals, v));
+      chronicles_.back()->on_lock(std::bind_front(&RivalJudge::logged_lock, &world_.rivals, v));
+    }
     chronicles_.back()->on_decided([this, v](const Uid& instance, const Decision& decision) {
       if (world_.beyond_f || !honest(v)) return;
       const auto [known, first] = decisions_.try_emplace(instance, decision);
@@ -89,6 +88,7 @@ void Judge::executed(std::size_t validator, const Request& request, const Hash& 
     world_.reports.executed(request);
   if (world_.beyond_f) return;
   if (honest(validator)) world_.rivals.executed(request);
+  world_.payments.executed(request);
   world_.rounds.executed(request);
   if (const auto by_owner = world_.is_signed(request, hash); by_owner && !*by_owner)
     world_.journal.violation("R3", request.account.text(),

@@ -18,6 +18,8 @@
 #include "sim/committees.h"
 #include "sim/group_judge.h"
 #include "sim/money.h"
+#include "sim/payment_judge.h"
+#include "sim/reports.h"
 #include "sim/rival_judge.h"
 #include "sim/round_judge.h"
 #include "sim/validator.h"
@@ -43,6 +45,7 @@ class Judge {
     GroupJudge* groups;                                         // null: the world has no shared accounts
     RivalJudge& rivals;
     RoundJudge& rounds;
+    PaymentJudge& payments;
     Reports& reports;
     Journal& journal;
   };

@@ -21,7 +21,7 @@ class Liveness {
   static constexpr int payments_before_excuse = 3;  // a faulty validator may help after all
 
   // RivalJudge::excuses.
-  using Excuses = std::function<bool(const protocol::Uid&, const protocol::Request*)>;
+  using Excuses = std::function<bool(const protocol::Uid&)>;
   explicit Liveness(Journal& journal, Excuses excuses = {}) : journal_(journal), excuses_(std::move(excuses)) {}
 
   void faults_stopped() { counts_ = true; }
@@ -38,9 +38,9 @@ class Liveness {
       journal_.violation("stuck", account.text(),
                          fmt::format("the honest owner of account {} cannot pay: {}", account.text(), why));
   }
-  // After payment_failed(): whether the owner may wait for the next epoch. `own`: the order in its wallet, or null.
-  [[nodiscard]] bool excuses(const protocol::Uid& account, const protocol::Request* own) {
-    if (payments_[account] < payments_before_excuse || !excuses_(account, own)) return false;
+  // After payment_failed(): whether the owner may wait for the next epoch.
+  [[nodiscard]] bool excuses(const protocol::Uid& account) {
+    if (payments_[account] < payments_before_excuse || !excuses_(account)) return false;
     journal_.count("owners excused for an epoch");
     payments_[account] = payments_before_excuse;
     return true;

@@ -22,7 +22,7 @@ std::vector<std::size_t> honest_members_shuffled(SimRng& rng) {
 
 }  // namespace
 
-Members::Members(SimRng& rng) : seeds_(honest_count + 1), storages_(seeds_.size()) {
+Members::Members(SimRng& rng) : seeds_(honest_count + 1) {
   for (KeySeed& seed : seeds_) {
     rng.fill(seed);
     keys_.push_back(crypto::SigningKey::from_seed(seed));
@@ -65,20 +65,16 @@ std::vector<std::size_t> Members::honest_in(const Group& group, SimRng& rng) con
   return members;
 }
 
-std::optional<MemberApproval> Members::approve(GroupJudge& judge, const NetworkId& network, std::size_t member,
-                                               const Group& group, const Request& request, bool instead) {
-  instead |= member == dishonest;
-  const auto approvals = client::approve_once(network, membership(member, group), request, storages_[member], instead);
-  if (!approvals) return std::nullopt;
-  if (!instead) judge.check_first_approval(key(member).public_key(), request);
-  judge.approved(key(member).public_key(), group, request);
-  return approvals->front();
-}
-
-Result<void> Members::Storage::save_approval(const Request& request) {
-  std::vector<Request>& saved = requests_[{request.account, request.sequence_number}];
-  if (std::ranges::count(saved, request) == 0) saved.push_back(request);
-  return {};
+RequestOrder Members::approve(GroupJudge& judge, const NetworkId& network, const std::vector<std::size_t>& members,
+                              const Group& group, const Request& request, const std::optional<Attempt>& attempt) const {
+  const Hash approved = attempt ? hash_of(network, *attempt) : hash_of(network, request);
+  std::vector<MemberApproval> approvals;
+  for (const std::size_t member : members) {
+    approvals.push_back(protocol::approve(network, group, approved, key(member)).value());
+    judge.approved(key(member).public_key(), group, request, attempt);
+  }
+  return attempt ? group_order(network, request, *attempt, group, std::move(approvals)).value().order
+                 : group_order(network, request, group, std::move(approvals)).value();
 }
 
 }  // namespace zef::sim

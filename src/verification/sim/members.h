@@ -1,15 +1,12 @@
-// The people behind the groups of shared accounts: five honest members and a dishonest one. An honest member keeps its
-// approvals across crashes, and asks the real client code whether it may give another one (S6).
+// The people behind the groups of shared accounts: five honest members and a dishonest one.
 //
 // Thread rule: the simulation's thread.
 #pragma once
 
 #include <deque>
-#include <unordered_map>
 #include <vector>
 
 #include "client/membership.h"
-#include "sim/request_key.h"
 #include "sim/user.h"
 
 namespace zef::sim {
@@ -33,27 +30,16 @@ class Members {
   // In random order.
   [[nodiscard]] std::vector<std::size_t> honest_in(const protocol::Group& group, SimRng& rng) const;
 
-  // Empty if an honest member has approved another request for this number, and is not told to approve this one instead.
-  [[nodiscard]] std::optional<protocol::MemberApproval> approve(GroupJudge& judge, const protocol::NetworkId& network,
-                                                                std::size_t member, const protocol::Group& group,
-                                                                const protocol::Request& request, bool instead);
+  // An order with the approvals of these members, who must reach the threshold. Without an attempt it is a fast order, as
+  // release 0.5.0 writes them. The judge learns of each approval.
+  [[nodiscard]] protocol::RequestOrder approve(GroupJudge& judge, const protocol::NetworkId& network,
+                                               const std::vector<std::size_t>& members, const protocol::Group& group,
+                                               const protocol::Request& request,
+                                               const std::optional<protocol::Attempt>& attempt) const;
 
  private:
-  class Storage final : public client::ApprovalStorage {
-   public:
-    Result<std::vector<protocol::Request>> approved(const protocol::Uid& account,
-                                                    protocol::SequenceNumber number) override {
-      return requests_[{account, number}];
-    }
-    Result<void> save_approval(const protocol::Request& request) override;
-
-   private:
-    std::unordered_map<RequestKey, std::vector<protocol::Request>, RequestKeyHash> requests_;
-  };
-
   std::vector<KeySeed> seeds_;
   std::deque<crypto::SigningKey> keys_;
-  std::vector<Storage> storages_;
 };
 
 }  // namespace zef::sim

@@ -40,6 +40,7 @@ Nemesis::Nemesis(World world, SimRng rng) : world_(world), rng_(rng), machine_(w
     for (const FaultKind kind : {lose_worker, crash_controller, stall_controller, change_load}) weights_[kind] = 0;
   disturb_chance_ = rng_.chance(500'000) ? rng_.between(0, 20'000) : 0;
   pause_max_ = milliseconds(rng_.between(100, 1500));
+  users_may_be_ahead_ = rng_.chance(400'000) && std::ranges::none_of(world_.validators, &Validator::is_single);
 }
 
 void Nemesis::start() {
@@ -64,6 +65,7 @@ void Nemesis::stop() {
   disturb_chance_ = 0;
   set_fault_rates(true);
   world_.network.heal();
+  for (const auto& validator : world_.validators) validator->correct_slow_clocks();
 }
 
 Task<void> Nemesis::rage() {
@@ -126,8 +128,9 @@ void Nemesis::strike() {
       const Duration by = std::chrono::hours(static_cast<long>(rng_.pick(2000)) - 1000);
       world_.journal.event("fault: clocks of validator {} jump", v);
       world_.journal.count("fault: clocks jump");
-      validator.jump_clocks(by);
-      return user.jump_clock(-by);
+      // If a wallet's clock and a validator's are both ahead, a faulty validator can lead them into a future round.
+      validator.jump_clocks(users_may_be_ahead_ ? -std::chrono::abs(by) : by);
+      return user.jump_clock(users_may_be_ahead_ ? -by : -std::chrono::abs(by));
     }
     case move_shards: {
       const std::size_t to = another(w, validator);

@@ -48,6 +48,7 @@ class Nemesis {
   std::vector<std::uint64_t> weights_;  // by kind of fault
   std::uint64_t disturb_chance_ = 0;    // of a controller's command
   Duration pause_max_;
+  bool users_may_be_ahead_ = false;  // otherwise the clocks of validators may
   std::uint64_t injected_ = 0;
   TaskScope scope_;
 };

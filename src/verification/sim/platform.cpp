@@ -207,6 +207,10 @@ void Platform::jump_clocks(Duration by) {
   if (!instances_.empty()) instances_[rng_.pick(instances_.size())]->executor.jump_wall(by);
 }
 
+void Platform::correct_slow_clocks() {
+  for (const auto& instance : instances_) instance->executor.correct_slow_wall();
+}
+
 void Platform::query() {
   if (rough_ && machine_.now() < quiet_until_) return;
   if (instances_.empty() || instances_.back()->stopping) return add_instance();

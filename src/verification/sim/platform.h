@@ -48,6 +48,7 @@ class Platform {
   void freeze(Duration time);
   void add_instance();
   void jump_clocks(Duration by);
+  void correct_slow_clocks();
 
   // The worker, if there is only one and it serves; else nullptr.
   [[nodiscard]] const worker::Worker* only_worker() const;

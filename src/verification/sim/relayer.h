@@ -1,5 +1,6 @@
 // A client without any key, which never stops. It asks about accounts, takes every order, standing and proof from its own
-// responses, and submits them wherever they may do harm. Obtaining an order of the newest epoch is a violation.
+// responses, and submits them wherever they may do harm. Obtaining an order of the newest epoch that way is a violation.
+// It also overhears attempts and releases, which it races and replays, and has the votes of the Byzantine validators.
 //
 // Thread rule: the simulation's thread.
 #pragma once
@@ -8,8 +9,8 @@
 #include <vector>
 
 #include "sim/committees.h"
-#include "sim/generator.h"
-#include "sim/hostile_client.h"
+#include "sim/round_archive.h"
+#include "sim/workload.h"
 
 namespace zef::sim {
 
@@ -25,19 +26,22 @@ class Relayer {
     Journal& journal;
   };
   // It prefers the `targets`, whose owners may sign rival orders.
-  Relayer(World world, std::vector<protocol::Uid> targets, SimRng rng);
+  Relayer(World world, std::vector<protocol::Uid> targets, RoundArchive::Accomplices accomplices, SimRng rng);
   Relayer(const Relayer&) = delete;
   Relayer& operator=(const Relayer&) = delete;
   ~Relayer() { process_.kill(); }
 
-  void start() { scope_.spawn(live()); }
-  void stop() { scope_.clear(); }
+  void start();
+  void stop();
+  // A frame between any client and a validator.
+  void overhear(const Sent& sent);
 
  private:
   Task<void> live();
+  Task<void> replay(protocol::Uid account, Duration delay);
   Task<void> attack(protocol::Uid account);
   Task<HostileClient::Answers> collect(protocol::Query query);
-  void relay_standings(const protocol::Uid& account, protocol::Epoch epoch, const HostileClient::Answers& answers);
+  void relay_standings(protocol::Epoch epoch, HostileClient::Answers answers);
   void even_votes(const protocol::Uid& account, const std::map<std::size_t, protocol::AccountState>& states);
   [[nodiscard]] const protocol::Network& rules() const { return world_.committees.rules(); }
 
@@ -47,6 +51,8 @@ class Relayer {
   bool waits_for_rival_;  // it keeps an order until another one has a vote
   SimExecutor& process_;
   HostileClient client_;
+  RoundArchive archive_;
+  bool is_active_ = false;
   std::map<protocol::Uid, std::map<protocol::Hash, protocol::RequestOrder>> orders_;
   TaskScope scope_;
 };

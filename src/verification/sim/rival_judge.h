@@ -1,17 +1,20 @@
-// The oracle for rival orders. It alone may excuse an honest owner who cannot pay, and only by a limit that
-// docs/reference/epoch-rules.md states under "Split votes": the votes or bounds of honest validators block the number,
-// and a faulty validator or a client that does not claim has had a part in that.
+// The oracle for rival orders. No two requests for one sequence number may both be certifiable.
+//
+// It alone may excuse an honest owner who cannot pay, and only for the price of fast orders: the owner has signed two of
+// them, or one beside a rival lock at an epoch change, and the honest validators can now prepare no request. Nothing
+// excuses an owner who signs only attempts.
 //
 // Thread rule: the simulation's thread.
 #pragma once
 
 #include <map>
 #include <set>
-#include <span>
+#include <unordered_map>
 
 #include "client/verdict.h"
 #include "sim/committees.h"
-#include "sim/request_key.h"
+#include "sim/epoch_entry.h"
+#include "sim/journal.h"
 
 namespace zef::sim {
 
@@ -21,56 +24,36 @@ class RivalJudge {
   RivalJudge(const Committees& committees, const std::vector<bool>& byzantine, Journal& journal)
       : committees_(committees), byzantine_(byzantine), journal_(journal) {}
 
-  // Only wallets sign for this account, so each order waits for the funds at a quorum, and claims its number.
-  void watch_wallets(const protocol::Uid& account) { wallets_.insert(account); }
-  // One wallet at a time signs for this account, and may have lost its earlier orders.
-  void watch_restores(const protocol::Uid& account) { restored_.insert(account); }
-  void faults_stopped() { is_calm_ = true; }
-
-  // ---- what honest validators do
-  void sent(std::size_t validator, const Sent& sent);  // a frame between a client and a balancer
-  void logged(std::size_t validator, const protocol::Request& request, protocol::Epoch epoch);
-  void voted(std::size_t validator, const protocol::Request& request, protocol::Epoch epoch);
-  void bound(std::size_t validator, const RequestKey& key, protocol::Epoch epoch,
-             std::span<const protocol::RequestOrder> orders);
+  // ---- what honest validators log
+  void logged_fast_vote(std::size_t validator, const protocol::Request& request, protocol::Epoch epoch);
+  void logged_lock(std::size_t validator, const RequestKey& key, const protocol::RoundVote& lock);
+  void entered(std::size_t validator, const EpochEntry& entry);
   void executed(const protocol::Request& request);
+  // ---- what they send
+  void cast_final_vote(std::size_t validator, const protocol::Request& request, protocol::Epoch epoch);
 
-  // Whether the account may be unable to pay in the newest epoch. `own`: the order in the caller's wallet, or null.
-  [[nodiscard]] bool excuses(const protocol::Uid& account, const protocol::Request* own) const;
-  // After an undisturbed sweep: it has offered each transfer that standings disclose to the new committee.
-  void check_swept(const std::function<bool(const protocol::Uid&)>& has_honest_owner);
+  // Whether the account may be unable to pay in the newest epoch.
+  [[nodiscard]] bool excuses(const protocol::Uid& account) const;
 
  private:
-  using Weights = std::map<protocol::Hash, client::Weight>;
-  // One unexecuted sequence number in one epoch.
+  // One sequence number in one epoch. The maps are by validator.
   struct Votes {
-    std::map<std::size_t, protocol::Hash> cast;    // by validator
-    std::map<std::size_t, protocol::Hash> logged;  // includes votes that were never sent
-    std::map<std::size_t, MonotonicTime> cast_at;
+    std::map<std::size_t, protocol::Hash> fast;
     std::map<std::size_t, std::vector<protocol::Hash>> bounds;
-    bool unclaimed = false;  // a hostile client has submitted an order
   };
   struct Number {
     std::map<protocol::Epoch, Votes> epochs;
-    // A wallet that has lost such a request recovers it from a single vote.
-    std::map<protocol::Hash, protocol::Transfer> transfers;  // a skip counts as an empty one
-    std::set<protocol::Hash> group_orders;
-    std::set<protocol::Hash> submitted;
-    std::map<std::size_t, protocol::Balance> balances;  // the highest that each validator has reported
+    std::map<std::size_t, protocol::RoundVote> locks;  // the highest of each validator
+    std::set<protocol::Hash> fast_orders;
   };
-  struct Chain {
-    protocol::SequenceNumber next;
-    std::map<protocol::SequenceNumber, Number> numbers;
+  struct Finals {
+    std::map<std::pair<protocol::Epoch, protocol::Hash>, std::set<std::size_t>> voters;
+    std::optional<protocol::Hash> certifiable;
   };
 
-  Number& number_at(const RequestKey& key) { return chains_[key.account].numbers[key.at]; }
-  [[nodiscard]] bool has_claimed(const Number& number, const protocol::Hash& request) const;
-  void check_claim(std::size_t validator, const protocol::Request& request, const Votes& votes);
-  [[nodiscard]] MonotonicTime last_read(const protocol::Uid& account, Site client);
-  void check_no_rival(const protocol::Request& request, Number& number, MonotonicTime read_at);
-  void check_funds(const protocol::Request& request);
-  [[nodiscard]] bool must_complete(const Number& number, const protocol::Hash& abandoned) const;
-  [[nodiscard]] bool is_blocked(const Number& number, const protocol::Request* own, bool by_bounds) const;
+  [[nodiscard]] bool would_prepare(const Number& number, std::size_t validator, const protocol::Hash& request,
+                                   bool by_bounds) const;
+  [[nodiscard]] bool is_blocked(const Number& number, bool by_bounds) const;
   [[nodiscard]] bool is_undecidable(const Votes& votes, protocol::Epoch epoch) const;
   [[nodiscard]] client::Weight faulty_weight(protocol::Epoch epoch) const;
   [[nodiscard]] const protocol::Network& rules() const { return committees_.rules(); }
@@ -78,13 +61,9 @@ class RivalJudge {
   const Committees& committees_;
   const std::vector<bool>& byzantine_;
   Journal& journal_;
-  std::map<protocol::Uid, Chain> chains_;
-  std::set<protocol::Uid> closed_;
-  std::set<protocol::Uid> wallets_;
-  std::set<protocol::Uid> restored_;
-  // When a client last asked each validator for the state of such an account.
-  std::map<std::pair<protocol::Uid, Site>, std::map<std::size_t, MonotonicTime>> reads_;
-  bool is_calm_ = false;
+  std::map<protocol::Uid, protocol::SequenceNumber> next_;
+  std::unordered_map<RequestKey, Number, RequestKeyHash> numbers_;
+  std::unordered_map<RequestKey, Finals, RequestKeyHash> finals_;
 };
 
 }  // namespace zef::sim

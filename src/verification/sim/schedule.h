@@ -43,6 +43,7 @@ class SimExecutor final : public Executor {
   // Stalls it, and optionally stops each clock, as in a suspended machine. False: already stalled.
   bool freeze(Duration time, bool monotonic_stops, bool wall_stops);
   void jump_wall(Duration by) { wall_offset_ += by; }
+  void correct_slow_wall() { wall_offset_ = std::max(wall_offset_, Duration::zero()); }
   // Marks a server, whose iterations are measured (Schedule::on_stall).
   void serve_as(std::string who) { who_ = std::move(who); }
 

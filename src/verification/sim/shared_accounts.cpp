@@ -18,12 +18,12 @@ GroupPlan::GroupPlan(SimRng& rng, SimGenesis& made, std::size_t first_account) :
   give(treasuries + 1, group_key(members.group_with_repeated_key()));
 }
 
-SharedAccounts::SharedAccounts(World world, SimRng rng)
+SharedAccounts::SharedAccounts(World world, RoundArchive::Accomplices accomplices, SimRng rng)
     : world_(world),
       rng_(rng),
       dishonest_({world.clients.schedule, world.clients.network, world.committees, world.validators, accounts_,
                   world.plan.dormant(), world.plan.malformed(), world.plan.members, world.judge, world.clients.journal},
-                 rng_.fork()) {
+                 std::move(accomplices), rng_.fork()) {
   const GroupPlan& plan = world_.plan;
   world_.judge.add_group(plan.members.group_with_repeated_key());
   world_.judge.add_dormant(plan.dormant());
@@ -33,7 +33,12 @@ SharedAccounts::SharedAccounts(World world, SimRng rng)
 
 // Only genesis accounts open others, which bounds their number.
 Treasury& SharedAccounts::add(const client::ChainState& chain, const Group& group) {
-  Treasury::World its{world_.clients, world_.committees.rules(), world_.plan.members, world_.judge, nullptr};
+  Treasury::World its{world_.clients,
+                      world_.committees.rules(),
+                      world_.plan.members,
+                      world_.judge,
+                      nullptr,
+                      std::bind_front(&DishonestMember::receive, &dishonest_)};
   if (chain.account.depth() == 1)
     its.on_opened = [this](const client::ChainState& child, const Group& owner) {
       world_.clients.journal.count("groups: accounts opened");

@@ -41,7 +41,7 @@ class SharedAccounts {
     GroupPlan& plan;
     GroupJudge& judge;
   };
-  SharedAccounts(World world, SimRng rng);
+  SharedAccounts(World world, RoundArchive::Accomplices accomplices, SimRng rng);
 
   // The Byzantine validator names the dishonest member's forgeries in its standings.
   void collude_with(Front& front);

@@ -30,9 +30,8 @@ Spoiler::Spoiler(World world, std::vector<std::size_t> accounts, SimRng rng)
                world.clients.validators, rng),
       client_(process_.executor, world.clients.network, world.validators) {
   for (const std::size_t account : accounts_)
-    wallets_
-        .emplace_back(process_.quorum, client::genesis_chain(world.clients.genesis, known_, account),
-                      crypto::SigningKey::from_seed(world.genesis.account_seeds[account]))
+    wallets_.emplace_back(process_.quorum, client::genesis_chain(world.clients.genesis, known_, account),
+                          crypto::SigningKey::from_seed(world.genesis.account_seeds[account]));
 }
 
 void Spoiler::start() {

@@ -1,6 +1,8 @@
 #include "sim/treasury.h"
 
+#include "client/order_file.h"
 #include "protocol/instance_rules.h"
+#include "sim/round_archive.h"
 
 namespace zef::sim {
 
@@ -56,6 +58,7 @@ void Treasury::replace_submitter() {
   world_.clients.journal.event("the submitter of account {} dies", account().text());
   world_.clients.journal.count("groups: submitters that died");
   file_->lost = true;
+  file_->approved.reset();
   start();
 }
 
@@ -66,9 +69,7 @@ Task<void> Treasury::live(Process& process) {
     const auto done = co_await step(process);
     if (done) continue;
     clients.liveness.payment_failed(account(), done.error().message);
-    if (clients.liveness.excuses(account(), file_ ? &file_->request : nullptr) &&
-        !co_await clients.workload.await_next_epoch(process.executor))
-      break;
+    if (clients.liveness.excuses(account()) && !co_await clients.workload.await_next_epoch(process.executor)) break;
     co_await sleep_for(process.executor, milliseconds(300));
   }
   finished_ = true;
@@ -84,9 +85,13 @@ Task<Outcome<void>> Treasury::step(Process& process) {
     ZEF_CO_TRY_ASSIGN(const auto& closed, co_await recover(driver));
     if (closed) co_return Outcome<void>{};
   }
-  RequestOrder order = collect_approvals();
   const bool first = !std::exchange(file_->submitted, true);
-  if (first && orders_left_ == 0 && world_.clients.workload.epochs_to_come) {
+  const bool abandons = first && orders_left_ == 0 && world_.clients.workload.epochs_to_come;
+  if (!file_->approved) file_->approved = collect_approvals(process, abandons && rng_.chance(400'000));
+  client::ApprovedOrder order = *file_->approved;
+  if (const auto* attempt = std::get_if<client::ApprovedAttempt>(&order); attempt && first && rng_.chance(500'000))
+    world_.on_first_file(*attempt);
+  if (abandons) {
     co_await abandon(process, std::move(order));
     co_return Outcome<void>{};
   }
@@ -96,6 +101,14 @@ Task<Outcome<void>> Treasury::step(Process& process) {
                                                       : TimerId::none;
   auto submitted = co_await submit(process, driver, std::move(order));
   machine_.cancel(death);
+  if (const auto* contended =
+          !submitted && submitted.error().refusal ? std::get_if<Contended>(&*submitted.error().refusal) : nullptr) {
+    world_.clients.journal.count("groups: files that needed new approvals");
+    file_->approved.reset();
+    file_->round = std::max(file_->round, contended->round);
+    file_->locked.reset();
+    if (contended->lock && contended->lock->request() != file_->request) file_->locked = contended->lock->request();
+  }
   co_return submitted;
 }
 
@@ -158,37 +171,48 @@ Task<Outcome<bool>> Treasury::recover(AccountDriver& driver) {
     close_file(examined ? &**examined : nullptr);
     co_return true;
   }
-  // Only the delegate can end a lock. If no validator holds a vote, the members approve the same request again.
-  if (file_->start || !file_->lost || !is_open || !world_.judge.has_open_vote(key())) co_return false;
+  // Only the delegate can end a lock. A file that may have rivals needs new approvals.
+  if (file_->start || !file_->lost || !is_open || !world_.judge.has_unrivalled_votes(key())) co_return false;
   if (!finished) co_return std::unexpected(finished.error());
   co_return client::failed(FailureKind::unavailable, "a member does not finish the order that a validator holds");
 }
 
-// Members who have approved a rival request are asked last, and then approve this one instead.
-RequestOrder Treasury::collect_approvals() {
-  std::vector<MemberApproval> approvals;
-  std::vector<std::size_t> refused;
-  const auto approve = [&](std::size_t member, bool instead) {
-    if (approvals.size() == group_.threshold) return;
-    const auto approval = world_.members.approve(world_.judge, rules_.id, member, group_, file_->request, instead);
-    if (approval)
-      approvals.push_back(*approval);
-    else
-      refused.push_back(member);
-  };
-  for (const std::size_t member : world_.members.honest_in(group_, rng_)) approve(member, false);
-  world_.clients.journal.count("groups: second approvals refused", refused.size());
-  for (const std::size_t member : std::exchange(refused, {})) approve(member, true);
-  return group_order(rules_.id, file_->request, group_, std::move(approvals), file_->start).value();
+// As `zef wallet approve`: the round is the time of drafting, and above any that the members know of.
+client::ApprovedOrder Treasury::collect_approvals(Process& process, bool is_fast) {
+  const Request& request = file_->locked ? *file_->locked : file_->request;
+  const client::DraftRound draft = client::draft_round(process.executor.wall_now(), process.rng);
+  file_->round = std::max(draft.round, Round(file_->round.value() + 1));
+  const Attempt attempt{file_->round, hash_of(rules_.id, request), commitment_to(draft.secret)};
+  RequestOrder order = world_.members.approve(world_.judge, rules_.id, world_.members.honest_in(group_, rng_), group_,
+                                              request, is_fast ? std::nullopt : std::optional(attempt));
+  if (!file_->locked) order.proof = file_->start;
+  if (is_fast) return client::SavedOrder(std::move(order));
+  return client::ApprovedAttempt{{std::move(order), attempt}, draft.secret};
 }
 
 // Some or all validators vote, and the order stays open until the next epoch is decided or swept.
-Task<void> Treasury::abandon(Process& process, RequestOrder order) {
+Task<void> Treasury::abandon(Process& process, client::ApprovedOrder order) {
   const Epoch epoch = world_.rules.newest().epoch;
   const std::uint64_t chance = rng_.between(400'000, 1'100'000);
-  client::QuorumDriver& committee = process.quorum.in(order.request.epoch);
-  for (std::size_t i = 0; i < committee.size(); ++i)
-    if (rng_.chance(chance)) (void)co_await committee.validator(i).ask(SubmitOrder{order}, milliseconds(300));
+  client::QuorumDriver& committee = process.quorum.in(file_->request.epoch);
+  RoundArchive archive(world_.rules, {}, rng_.fork());
+  std::vector<Query> next{SubmitOrder{client::order_in(order)}};
+  if (const auto* attempt = std::get_if<client::ApprovedAttempt>(&order)) {
+    archive.add(attempt->order);
+    archive.add(attempt->secret);
+    next = {SubmitAttempt{attempt->order, {}}};
+  }
+  while (!next.empty() && !std::holds_alternative<SubmitProof>(next.front())) {
+    HostileClient::Answers answers;
+    for (std::size_t i = 0; i < committee.size(); ++i) {
+      if (!std::holds_alternative<SubmitAttempt>(next.front()) && !rng_.chance(chance)) continue;
+      if (auto answer = co_await committee.validator(i).ask(next.front(), milliseconds(300)))
+        answers.emplace(i, std::move(*answer));
+    }
+    next = archive.learn(answers);
+    if (rng_.chance(100'000)) break;
+  }
+  file_->approved.reset();
   world_.clients.journal.event("an order of account {} is abandoned", account().text());
   world_.clients.journal.count("groups: orders abandoned before an epoch change");
   file_->lost = true;
@@ -198,15 +222,19 @@ Task<void> Treasury::abandon(Process& process, RequestOrder order) {
   orders_left_ = rng_.between(1, orders_per_epoch_max);
 }
 
-Task<Outcome<void>> Treasury::submit(Process& process, AccountDriver& driver, RequestOrder order) {
+Task<Outcome<void>> Treasury::submit(Process& process, AccountDriver& driver, client::ApprovedOrder order) {
+  if (file_->locked) {  // the next step finds out what became of the members' own request
+    ZEF_CO_TRY(co_await driver.submit(std::move(order)));
+    co_return Outcome<void>{};
+  }
   if (file_->start) co_return co_await lock_and_abort(process, driver, std::move(order));
   ZEF_CO_TRY_ASSIGN(const auto& completed, co_await driver.submit(std::move(order)));
   close_file(&completed);
   co_return Outcome<void>{};
 }
 
-Task<Outcome<void>> Treasury::lock_and_abort(Process& process, AccountDriver& driver, RequestOrder order) {
-  const Uid instance = std::get<LockInto>(order.request.operation).instance;
+Task<Outcome<void>> Treasury::lock_and_abort(Process& process, AccountDriver& driver, client::ApprovedOrder order) {
+  const Uid instance = std::get<LockInto>(file_->request.operation).instance;
   ZEF_CO_TRY_ASSIGN(const auto& lock, co_await driver.submit_lock(std::move(order)));
   client::InstanceDriver instances(process.quorum);
   ZEF_CO_TRY_ASSIGN(const auto& view,

@@ -1,9 +1,10 @@
 // The honest members of one shared account, with the real account driver. They pay, change their group, hand the account
 // to one key and share it again, open accounts for other groups, and lock into instances.
 //
-// One member at a time drafts and submits. It may die at any moment of a submission, and before each epoch change it
-// abandons an order with some of its votes. The next member does not have that order: while an honest validator holds a
-// vote, it must finish through AskPending (S4). The members give up only if the oracle excuses them (rival_judge.h).
+// One member at a time drafts an order file and submits it. It may die at any moment of a submission, and before each epoch
+// change it abandons an order with some of its votes. The next member does not have that order: if it has no rival and may
+// be certified, that member must finish it through AskPending (S4). Otherwise the members approve another round. The
+// dishonest member gets the first file of each request, and none of the later ones.
 //
 // Thread rule: the simulation's thread.
 #pragma once
@@ -25,6 +26,7 @@ class Treasury {
     Members& members;
     GroupJudge& judge;
     std::function<void(const client::ChainState&, const protocol::Group&)> on_opened;  // empty: it opens no account
+    std::function<void(const client::ApprovedAttempt&)> on_first_file;
   };
   // If the group does not own the account yet, honest member 0 does.
   Treasury(World world, client::ChainState chain, protocol::Group group, SimRng rng);
@@ -43,8 +45,11 @@ class Treasury {
   // The request in progress. All members know it, as from an order file without approvals.
   struct File {
     protocol::Request request;
-    std::optional<protocol::Proof> start{};      // of a lock
-    std::optional<protocol::Group> new_group{};  // of ChangeOwner and OpenAccount
+    std::optional<protocol::Proof> start{};           // of a lock
+    std::optional<protocol::Group> new_group{};       // of ChangeOwner and OpenAccount
+    std::optional<client::ApprovedOrder> approved{};  // until its round is spoilt or its submitter dies
+    std::optional<protocol::Request> locked{};        // a rival that must be completed instead
+    protocol::Round round{};                          // the highest that is known to be used
     bool submitted = false;
     bool lost = false;  // its submitter has died
   };
@@ -56,11 +61,11 @@ class Treasury {
   Task<client::Outcome<void>> draft(Process& process, client::AccountDriver& driver);
   // True: a request has been executed at the file's number, and the file is closed.
   Task<client::Outcome<bool>> recover(client::AccountDriver& driver);
-  [[nodiscard]] protocol::RequestOrder collect_approvals();
-  Task<void> abandon(Process& process, protocol::RequestOrder order);
-  Task<client::Outcome<void>> submit(Process& process, client::AccountDriver& driver, protocol::RequestOrder order);
+  [[nodiscard]] client::ApprovedOrder collect_approvals(Process& process, bool is_fast);
+  Task<void> abandon(Process& process, client::ApprovedOrder order);
+  Task<client::Outcome<void>> submit(Process& process, client::AccountDriver& driver, client::ApprovedOrder order);
   Task<client::Outcome<void>> lock_and_abort(Process& process, client::AccountDriver& driver,
-                                             protocol::RequestOrder order);
+                                             client::ApprovedOrder order);
   // Null: another request has its number.
   void close_file(const client::Completed* completed);
   [[nodiscard]] RequestKey key() const { return {account(), file_->request.sequence_number}; }

@@ -180,6 +180,7 @@ void User::begin(Process& process, const Uid& uid) {
   auto driver =
       std::make_unique<AccountDriver>(process.quorum, saved.chain, key_of(saved.chain.owner), process.storage.get());
   driver->tag_transfers(shared_.contains(uid) && number_ > 0);  // the first user has the original
+  driver->set_sole_signer(!shared_.contains(uid) && number_ % 3 == 2);
   if (saved.pending) {
     const auto* change = std::get_if<ChangeOwner>(&saved.pending->request.operation);
     driver->restore(*saved.pending, saved.proof, change ? key_of(change->new_owner) : std::nullopt);
@@ -196,7 +197,6 @@ Task<void> User::live(Process& process, Uid uid) {
   co_await sleep_for(process.executor, milliseconds(process.rng.between(0, 200)));
   std::size_t attempts = 0;
   while (true) {
-    if (is_excused(driver) && !co_await world_.workload.await_next_epoch(process.executor)) break;
     if (driver.pending()) {
       const bool locked = driver.locked_into().has_value();
       if (!(locked ? co_await get_out(process, driver, attempts++) : co_await finish(driver))) {
@@ -237,7 +237,6 @@ Task<void> User::pay_last(Process& process, AccountDriver& driver) {
     const auto paid = co_await driver.run(std::move(transfer));
     if (paid || (paid.error().kind == FailureKind::insufficient_funds && !driver.pending())) break;
     world_.liveness.payment_failed(driver.uid(), paid.error().message);
-    if (is_excused(driver)) break;
     co_await sleep_for(process.executor, milliseconds(300));
   }
   --process.running;
@@ -271,11 +270,6 @@ void User::settle(AccountDriver& driver, const Outcome<void>& outcome) {
   if (why.kind != FailureKind::insufficient_funds) return world_.liveness.payment_failed(driver.uid(), why.message);
   ++world_.workload.poor;
   if (world_.workload.poor % 4 == 0) world_.workload.take();  // a network of beggars comes to its end too
-}
-
-bool User::is_excused(const AccountDriver& driver) {
-  return shared_.contains(driver.uid()) &&
-         world_.liveness.excuses(driver.uid(), driver.pending() ? &driver.pending()->request : nullptr);
 }
 
 KeySeed User::new_key(Process& process) {

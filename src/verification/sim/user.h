@@ -1,7 +1,7 @@
 // Honest clients: the real quorum and account drivers, with storage that survives crashes. A user drives several
 // accounts concurrently: it pays singly and in batches, opens and closes accounts, rotates keys, passes on
-// certificates, and proposes and joins swaps and settlements. It always completes what it signed, and never signs two
-// requests for one number.
+// certificates, and proposes and joins swaps and settlements. It always completes what it released, and never saves
+// two requests for one number. Every third user is the sole signer of the accounts that it does not share.
 //
 // Thread rule: the simulation's thread.
 #pragma once
@@ -25,14 +25,14 @@ namespace zef::sim {
 struct Disk {
   struct Saved {
     client::ChainState chain;
-    std::optional<protocol::RequestOrder> pending;
+    std::optional<client::SavedOrder> pending;
     std::optional<protocol::Proof> proof;
     std::optional<protocol::Certificate> lock;  // of `pending`, a LockInto
     bool begun = false;                         // `pending` counts as an operation of the workload
   };
   std::map<protocol::Uid, Saved> accounts;
   std::map<protocol::PublicKey, KeySeed> keys;
-  // What was signed: an honest owner never signs twice.
+  // What was released or signed as a fast order. Nothing else may be executed.
   struct Signed {
     protocol::Hash hash;
     bool locks = false;  // an instance decides what is executed in its place
@@ -90,7 +90,6 @@ class User {
   Task<void> consider_offers(Process& process, client::AccountDriver& driver);
   Task<bool> get_out(Process& process, client::AccountDriver& driver, std::size_t attempts);
   void receive_account(Process& process, const client::InstanceView& view, std::size_t index);
-  [[nodiscard]] bool is_excused(const client::AccountDriver& driver);
   void settle(client::AccountDriver& driver, const client::Outcome<void>& outcome);
   void adopt_children(Process& process);
   void begin(Process& process, const protocol::Uid& uid);

@@ -376,6 +376,12 @@ void Validator::fail_over_worker(std::size_t victim, std::size_t new_owner) {
   rescuers_.spawn(fail_over_shards(supervisor_, *rescuers_store_, rng_, dead->worker.id(), next->worker.id()));
 }
 
+void Validator::correct_slow_clocks() {
+  if (platform_) platform_->correct_slow_clocks();
+  for (const Slot& slot : slots_)
+    if (slot.process) slot.process->executor.correct_slow_wall();
+}
+
 void Validator::jump_clocks(Duration by) {
   if (platform_) platform_->jump_clocks(by);
   for (const Slot& slot : slots_)

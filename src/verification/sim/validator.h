@@ -121,7 +121,10 @@ class Validator {
   void move_shards(std::size_t from, std::size_t to);
   // Reassigns a worker's shards, as a controller that suspects it would. A live victim continues until it notices.
   void fail_over_worker(std::size_t victim, std::size_t new_owner);
+  [[nodiscard]] bool is_single() const { return options_.single != nullptr; }  // its platform moves its clock
   void jump_clocks(Duration by);
+  // P8: while its clock is behind, a validator refuses the rounds of order files. A clock that is ahead stays wrong.
+  void correct_slow_clocks();
   // CPU time that its workers use together, in hundredths of a core: what controllers act upon.
   void set_load(std::uint64_t percent);
 

@@ -32,8 +32,23 @@ const Proof* proof_in(const Query& query) {
 // The account that an order or proof is about.
 const Uid* account_of(const Query& query) {
   if (const auto* order = std::get_if<SubmitOrder>(&query)) return &order->order.request.account;
+  if (const auto* attempt = std::get_if<SubmitAttempt>(&query)) return &attempt->order.order.request.account;
+  if (const auto* release = std::get_if<SubmitRelease>(&query)) return &release->release.request().account;
   const Proof* proof = proof_in(query);
   return proof ? &proof->account : nullptr;
+}
+
+template <class... Kinds>
+bool is_query_of(ByteView body) {
+  static const std::array indexes{Query(std::in_place_type<Kinds>).index()...};
+  return std::ranges::count(indexes, body[0]) > 0;
+}
+
+template <class Kind>
+std::optional<Kind> query_as(const std::shared_ptr<const Bytes>& query) {
+  if (!query || !is_query_of<Kind>(*query)) return std::nullopt;
+  auto decoded = codec::decode<Query>(*query);
+  return decoded ? std::optional(std::get<Kind>(std::move(*decoded))) : std::nullopt;
 }
 
 }  // namespace
@@ -49,7 +64,8 @@ void Witness::sent(const Sent& sent) {
   const std::uint64_t id = request_id_of(sent.frame);
   const ByteView body = sent.frame.subspan(net::request_id_bytes);
   if (sent.to_listener) {
-    const bool is_order_or_proof = body[0] <= 1 || body[0] == Query(SubmitTestified{}).index();
+    const bool is_order_or_proof =
+        is_query_of<SubmitOrder, SubmitAttempt, SubmitRelease, SubmitProof, SubmitTestified>(body);
     if (!is_order_or_proof) hears(found->second, body);
     if (!is_order_or_proof && id % other_kinds_one_in != 0) return;
     const auto query = std::make_shared<const Bytes>(to_bytes(body));
@@ -93,6 +109,7 @@ void Witness::answered(const Watched& watched, ByteView body, const std::shared_
     }
   }
   if (const auto* voted = std::get_if<protocol::Voted>(&*answer)) return check_vote(watched, voted->vote, query);
+  if (const auto* vote = std::get_if<SignedRoundVote>(&*answer)) return check_round_vote(watched, vote->vote, query);
   if (const auto* state = std::get_if<SignedAccountState>(&*answer)) {
     check_state(watched, state->state);
     if (query) check_acknowledgement(watched, *query);
@@ -132,16 +149,50 @@ void Witness::check_vote(const Watched& watched, const Vote& vote, const std::sh
                  watched.validator, epoch_of(vote.value).value(), hash.bytes[0], hash.bytes[1],
                  request->operation.index(), request->epoch.value(), request->sequence_number.value(),
                  request->account.text());
-  const auto [known, added] = votes_[{watched.validator, epoch_of(vote.value)}].try_emplace(
-      RequestKey{request->account, request->sequence_number}, hash);
-  if (!added && known->second != hash)
-    journal_.violation("votes", request->account.text(),
-                       fmt::format("validator {} votes for two requests of account {} at number {}", watched.validator,
-                                   request->account.text(), request->sequence_number.value()));
-  if (!watched.chronicle->has_vote(request->account, request->sequence_number, hash))
-    not_durable(watched, request->account, "a vote");
-  if (added && on_vote_) on_vote_(watched.validator, *request, epoch_of(vote.value));
-  if (added && query) voted_.push_back({watched.validator, query, request->account, request->sequence_number, hash});
+  const Epoch epoch = epoch_of(vote.value);
+  std::optional<Round> round;
+  if (const auto submit = query_as<SubmitRelease>(query)) {
+    round = submit->release.attempt().round;
+    if (submit->release.request() != *request)
+      journal_.violation(
+          "P4", request->account.text(),
+          fmt::format("validator {} votes for another request than the released one", watched.validator));
+    check_lock(watched, submit->release, epoch, true);
+  } else {
+    if (query && !is_query_of<SubmitOrder>(*query))
+      journal_.violation("P4", request->account.text(),
+                         fmt::format("validator {} casts a final vote without a release", watched.validator));
+    vote_judge_.fast_vote(watched.validator, *request, epoch);
+    if (!watched.chronicle->has_vote(request->account, request->sequence_number, hash))
+      not_durable(watched, request->account, "a vote");
+  }
+  if (!final_votes_.emplace(watched.validator, epoch, hash).second) return;
+  if (on_vote_) on_vote_(watched.validator, *request, epoch);
+  if (query) voted_.push_back({watched.validator, query, request->account, request->sequence_number, hash, round});
+}
+
+void Witness::check_round_vote(const Watched& watched, const RoundVote& vote,
+                               const std::shared_ptr<const Bytes>& query) {
+  const bool prepares = std::holds_alternative<Prepare>(vote.kind);
+  if (const auto submit = prepares ? query_as<SubmitAttempt>(query) : std::nullopt) {
+    const RequestKey key{submit->order.order.request.account, submit->order.order.request.sequence_number};
+    if (submit->carried) journal_.count("attempts: prepared with a carried certificate");
+    vote_judge_.prepare_vote(watched.validator, *submit, vote, watched.chronicle->entry(key, vote.epoch));
+    if (!watched.chronicle->has_prepared(key, vote.attempt)) not_durable(watched, key.account, "a Prepare vote");
+    return;
+  }
+  const auto submit = prepares ? std::nullopt : query_as<SubmitRelease>(query);
+  if (submit && submit->release.attempt() == vote.attempt)
+    return check_lock(watched, submit->release, vote.epoch, false);
+  const std::string validator = fmt::format("validator {}", watched.validator);
+  journal_.violation("P4", validator, validator + " casts a round vote that its query does not request");
+}
+
+void Witness::check_lock(const Watched& watched, const Release& release, Epoch epoch, bool is_final) {
+  const Request& request = release.request();
+  vote_judge_.release_vote(watched.validator, release, epoch, is_final);
+  if (watched.chronicle->highest_lock({request.account, request.sequence_number}) < release.rank())
+    not_durable(watched, request.account, "a vote");
 }
 
 // L5: round 0 ends 1 s after the first message about the instance, at the earliest.
@@ -191,6 +242,11 @@ void Witness::check_refusal(const Watched& watched, const Refusal& refusal, cons
       not_durable(watched, request.account, "a pending request");
     return;
   }
+  if (const auto* contended = std::get_if<Contended>(&refusal); contended != nullptr && contended->lock) {
+    const Request& request = contended->lock->request();
+    if (watched.chronicle->highest_lock({request.account, request.sequence_number}) < contended->lock->rank())
+      not_durable(watched, request.account, "a lock");
+  }
   if (const auto* unknown = std::get_if<InactiveAccount>(&refusal);
       unknown && watched.chronicle->always_knows(unknown->account))
     journal_.violation(
@@ -233,7 +289,18 @@ void Witness::judge_again(const Voted& voted, ByteView body) {
   if (is(static_cast<std::variant<WrongEpoch, PreviousRequestPending>*>(nullptr)))
     for (const auto& [host, watched] : watched_)
       if (watched.validator == voted.validator && watched.chronicle->has_left(voted.account)) return;
-  wrong("says: " + describe(refused->why));
+  if (!is_superseded(voted, refused->why)) wrong("says: " + describe(refused->why));
+}
+
+// P2: a lock voids a fast vote. P4: a later round ends the votes for a Prepare certificate.
+bool Witness::is_superseded(const Voted& voted, const Refusal& refusal) const {
+  const RequestKey key{voted.account, voted.at};
+  return std::ranges::any_of(watched_, [&](const auto& entry) {
+    const auto& [validator, chronicle] = entry.second;
+    if (validator != voted.validator) return false;
+    if (voted.round) return std::holds_alternative<Contended>(refusal) && chronicle->has_round_above(key, *voted.round);
+    return std::holds_alternative<PreviousRequestPending>(refusal) && chronicle->highest_lock(key).has_value();
+  });
 }
 
 }  // namespace zef::sim

@@ -9,6 +9,7 @@
 #include "sim/auditing.h"
 #include "sim/careless_owner.h"
 #include "sim/collectors.h"
+#include "sim/equivocator.h"
 #include "sim/fleet_world.h"
 #include "sim/flood_world.h"
 #include "sim/flooder.h"
@@ -27,6 +28,7 @@
 #include "sim/shop.h"
 #include "sim/spoiler.h"
 #include "sim/storage_world.h"
+#include "sim/wallet_machine.h"
 #include "sim/world_plan.h"
 
 namespace zef::sim {
@@ -42,7 +44,8 @@ constexpr std::size_t long_accounts = 4;
 constexpr std::size_t shop_accounts = 3;
 constexpr std::size_t wallet_copies = 3;
 constexpr std::uint64_t group_scenario_divisor = 40;  // its ordinary user makes this fraction of the operations
-constexpr Duration busy_time_min = seconds(4);        // with faults, if there is that much to do
+constexpr std::uint64_t contention_scenario_divisor = 16;
+constexpr Duration busy_time_min = seconds(4);  // with faults, if there is that much to do
 constexpr Duration busy_time_max = seconds(14);
 // Of a world to have controllers, which cost time: reports all the time, and recoveries and moves of all shards.
 constexpr std::uint64_t controlled_chance = 333'000;
@@ -69,6 +72,7 @@ class World : WorldPlan {
   void make_copies();
   void make_generated_client();
   void make_relayer_and_spoiler();
+  [[nodiscard]] RoundArchive::Accomplices accomplices() const;
   void start_attacks();
   void stop_attacks();
   [[nodiscard]] bool has_honest_owner(const Uid& account) const;
@@ -107,6 +111,7 @@ class World : WorldPlan {
   Reports reports_{journal_};
   RivalJudge rival_judge_{committees_, genesis_.byzantine, journal_};
   RoundJudge round_judge_{committees_, journal_};
+  PaymentJudge payment_judge_{Uid::genesis(wallet_account()), journal_};
   Liveness liveness_{journal_, std::bind_front(&RivalJudge::excuses, &rival_judge_)};
   std::map<std::string, Validator*> by_balancer_;  // by its host
   std::vector<std::unique_ptr<Validator>> validators_;
@@ -119,6 +124,8 @@ class World : WorldPlan {
   std::unique_ptr<Operators> operators_;
   std::vector<std::unique_ptr<Attacker>> attackers_;
   std::vector<std::unique_ptr<CarelessOwner>> careless_;
+  std::deque<WalletMachine> wallets_;
+  std::deque<Equivocator> equivocators_;
   std::unique_ptr<GeneratedClient> generated_;
   std::unique_ptr<Relayer> relayer_;
   std::unique_ptr<Spoiler> spoiler_;
@@ -154,13 +161,15 @@ World::World(const WorldOptions& options)
           [this](const PublicKey& key) {
             return std::ranges::any_of(users_, [&](const auto& user) { return user->disk().keys.contains(key); });
           },
-          group_judge_.get(), rival_judge_, round_judge_, reports_, journal_},
+          group_judge_.get(), rival_judge_, round_judge_, payment_judge_, reports_, journal_},
       rng_.fork());
   network_.on_sent([this](const Sent& sent) {
     journal_.mix(sent.connection);
     journal_.mix(static_cast<std::uint64_t>(machine_.now().time_since_epoch().count()));
     journal_.mix(without_request_id(sent.frame));
     judge_->witness().sent(sent);
+    for (WalletMachine& wallet : wallets_) wallet.overhear(sent);
+    if (relayer_) relayer_->overhear(sent);
     overhear(sent);
   });
   make_clients();
@@ -188,7 +197,6 @@ void World::overhear(const Sent& sent) {
   if (sent.to_listener) validator->second->on_query(message);
   if (const std::size_t index = validator->second->index(); !genesis_.byzantine[index] && !beyond_f()) {
     if (group_judge_) group_judge_->sent(index, sent);
-    rival_judge_.sent(index, sent);
     round_judge_.sent(sent);
   }
   if (calm() || carries_forgery(message)) return;
@@ -231,7 +239,9 @@ void World::make_validators() {
 }
 
 void World::make_clients() {
-  workload_.operations_left = options().operations / (groups() || rounds() ? group_scenario_divisor : 1);
+  workload_.operations_left = options().operations / (contention()           ? contention_scenario_divisor
+                                                      : groups() || rounds() ? group_scenario_divisor
+                                                                             : 1);
   const std::size_t accounts = first_shared();
   for (std::size_t i = 0; i < accounts; ++i) workload_.book.push_back(Uid::genesis(i));
   workload_.accounts_max = accounts * 2;
@@ -253,16 +263,22 @@ void World::make_clients() {
     workload_.strangers.push_back(Uid::genesis(account));
     give(*attackers_.back(), accounts_per_attacker);
   }
-  if (!calm() && !rounds()) make_generated_client();
+  if (!calm() && !is_bare()) make_generated_client();
+  for (account = first_equivocator(); account < first_generated() && !calm() && !rounds(); ++account)
+    equivocators_.emplace_back(
+        Equivocator::World{schedule_, network_, committees_, all_addresses_, workload_, journal_}, accomplices(),
+        Uid::genesis(account), genesis_.account_seeds[account], rng_.fork());
   if (beyond_f()) return;
+  for (std::size_t i = 0; i < wallet_copies && copies(); ++i)
+    wallets_.emplace_back(user_world(), payment_judge_, wallet_account(), genesis_.account_seeds[wallet_account()], i,
+                          rng_.fork());
   if (groups()) make_shared_accounts();
   if (!calm()) make_relayer_and_spoiler();
-  for (account = first_careless(); account < first_generated() && genesis_.committees.size() > 1; ++account) {
-    rival_judge_.watch_restores(Uid::genesis(account));
+  for (account = first_careless(); account < wallet_account() && genesis_.committees.size() > 1; ++account) {
     careless_.push_back(std::make_unique<CarelessOwner>(user_world(), committees_, all_addresses_, account,
-                                                        genesis_.account_seeds[account], rng_.fork()));
+                                                        genesis_.account_seeds[account], accomplices(), rng_.fork()));
   }
-  if (rounds()) return;
+  if (is_bare()) return;
   shop_ = std::make_unique<Shop>(
       user_world(), std::vector(workload_.book.begin(), workload_.book.begin() + shop_accounts), rng_.fork());
 }
@@ -276,7 +292,6 @@ void World::make_copies() {
     for (const std::size_t account : {std::size_t{0}, reward_account}) {
       user.add_account(client::genesis_chain(genesis_.genesis, rules_, account, true), genesis_.account_seeds[account]);
       user.share_account(Uid::genesis(account));
-      rival_judge_.watch_wallets(Uid::genesis(account));
     }
   }
 }
@@ -284,12 +299,12 @@ void World::make_copies() {
 void World::make_relayer_and_spoiler() {
   std::vector<Uid> targets;
   if (copies()) targets = {Uid::genesis(0), Uid::genesis(reward_account)};
-  for (std::size_t account = first_shared(); account < first_generated(); ++account)
+  for (std::size_t account = first_shared(); account < first_equivocator(); ++account)
     targets.push_back(Uid::genesis(account));
-  if (!rounds() && rng_.chance(genesis_.committees.size() > 1 ? 700'000 : 100'000))
+  if (contention() || (!rounds() && rng_.chance(genesis_.committees.size() > 1 || copies() ? 700'000 : 100'000)))
     relayer_ = std::make_unique<Relayer>(
         Relayer::World{schedule_, network_, committees_, all_addresses_, genesis_.byzantine, workload_, journal_},
-        targets, rng_.fork());
+        targets, accomplices(), rng_.fork());
   if (!rounds() && !rng_.chance(250'000)) return;
   std::vector<std::size_t> accounts(rounds() ? rng_.between(2, 3) : 0);
   std::iota(accounts.begin(), accounts.end(), first_generated());
@@ -298,7 +313,15 @@ void World::make_relayer_and_spoiler() {
   for (const auto& front : fronts_) front->withhold_instance_votes();
 }
 
+RoundArchive::Accomplices World::accomplices() const {
+  RoundArchive::Accomplices seats;
+  for (const auto& validator : validators_)
+    if (genesis_.byzantine[validator->index()]) seats.push_back({validator->seat(), &validator->key()});
+  return seats;
+}
+
 void World::start_attacks() {
+  for (Equivocator& equivocator : equivocators_) equivocator.start();
   for (const auto& attacker : attackers_) attacker->start();
   if (generated_) generated_->start();
   if (relayer_) relayer_->start();
@@ -307,6 +330,7 @@ void World::start_attacks() {
 }
 
 void World::stop_attacks() {
+  for (Equivocator& equivocator : equivocators_) equivocator.stop();
   for (const auto& attacker : attackers_) attacker->stop();
   if (generated_) generated_->stop();
   if (relayer_) relayer_->stop();
@@ -316,7 +340,7 @@ void World::stop_attacks() {
 }
 
 bool World::has_honest_owner(const Uid& account) const {
-  if (const std::uint64_t root = account.parts().front(); root >= first_shared()) return root < first_generated();
+  if (const std::uint64_t root = account.parts().front(); root >= first_shared()) return root < first_equivocator();
   return std::ranges::any_of(users_, [&](const auto& user) {
     const auto saved = user->disk().accounts.find(account);
     return saved != user->disk().accounts.end() && user->disk().keys.contains(saved->second.chain.owner);
@@ -330,9 +354,7 @@ std::vector<Uid> World::generated_uids(std::size_t count) const {
 }
 
 void World::make_generated_client() {
-  Keyring keys{.owner = &generated_key_, .validators = {}};
-  for (const auto& validator : validators_)
-    if (genesis_.byzantine[validator->index()]) keys.validators.push_back({validator->seat(), &validator->key()});
+  const Keyring keys{.owner = &generated_key_, .validators = accomplices()};
   generated_ = std::make_unique<GeneratedClient>(
       GeneratedClient::World{schedule_, network_, committees_, all_addresses_, workload_, pool_, journal_}, keys,
       generated_uids(generated_accounts), rng_.fork());
@@ -347,7 +369,8 @@ void World::start_flooder() {
 
 void World::make_shared_accounts() {
   shared_ = std::make_unique<SharedAccounts>(
-      SharedAccounts::World{user_world(), committees_, all_addresses_, *group_plan_, *group_judge_}, rng_.fork());
+      SharedAccounts::World{user_world(), committees_, all_addresses_, *group_plan_, *group_judge_}, accomplices(),
+      rng_.fork());
   for (const auto& front : fronts_) shared_->collude_with(*front);
 }
 
@@ -359,8 +382,8 @@ bool World::may_change() const {
 
 bool World::all_idle() const {
   return (!operators_ || operators_->idle()) && std::ranges::all_of(careless_, &CarelessOwner::idle) &&
-         (!generated_ || generated_->idle()) && (!shared_ || shared_->idle()) &&
-         std::ranges::all_of(users_, [](const auto& user) { return user->idle(); });
+         std::ranges::all_of(wallets_, &WalletMachine::idle) && (!generated_ || generated_->idle()) &&
+         (!shared_ || shared_->idle()) && std::ranges::all_of(users_, [](const auto& user) { return user->idle(); });
 }
 
 // By the honest owner of the account; nothing if it has none.
@@ -394,6 +417,8 @@ void World::let_users_finish() {
   if (shared_) shared_->report_unfinished();
   if (!std::ranges::all_of(careless_, &CarelessOwner::idle))
     journal_.violation("I6", "owner", "an owner who had an accident does not come to an end");
+  if (!std::ranges::all_of(wallets_, &WalletMachine::idle))
+    journal_.violation("I6", Uid::genesis(wallet_account()).text(), "a wallet does not finish its payments");
   for (const auto& user : users_)
     if (!user->idle()) journal_.violation("I6", "user", "a user does not come to an end: " + user->state());
 }
@@ -414,6 +439,7 @@ void World::run() {
     add_long_history(schedule_, network_, genesis_, rules_, validators_, generated_uids(long_accounts), journal_);
   for (const auto& user : users_) user->start();
   for (const auto& owner : careless_) owner->start();
+  for (WalletMachine& wallet : wallets_) wallet.start();
   if (shared_) shared_->start();
   if (shop_) shop_->start(true);
   start_attacks();
@@ -428,10 +454,10 @@ void World::run() {
   if (beyond_f()) return;
   liveness_.faults_stopped();
   round_judge_.faults_stopped();
-  rival_judge_.faults_stopped();
   let_users_finish();
   if (broken()) return;
   for (const auto& user : users_) user->pay_once_more();
+  for (WalletMachine& wallet : wallets_) wallet.pay_once_more();
   if (shared_) shared_->order_once_more();
   let_users_finish();
   if (broken()) return;

@@ -53,6 +53,19 @@ TEST_F(Worlds, nothing_is_violated_when_shared_accounts_cross_epochs_under_open_
     EXPECT_GT(counters[name], 0U) << name;
 }
 
+TEST_F(Worlds, no_account_freezes_and_no_wallet_pays_twice_under_contention) {
+  std::map<std::string, std::uint64_t> counters;
+  for (std::uint64_t seed = 1; seed <= 4; ++seed) {
+    const WorldResult result = run_world({.seed = seed, .scenario = "contention"});
+    EXPECT_EQ(first_violation(result), "") << "seed " << seed;
+    for (const auto& [name, count] : result.counters) counters[name] += count;
+  }
+  for (const char* name : {"attempts: prepared with a carried certificate", "attempts: locks inherited",
+                           "attempts: replayed without a key", "groups: rounds attacked", "wallets: kills",
+                           "wallets: restores", "wallets: payments executed"})
+    EXPECT_GT(counters[name], 0U) << name;
+}
+
 TEST_F(Worlds, collectors_that_are_frozen_at_any_requests_delete_nothing_that_is_needed) {
   const WorldResult result = run_world({.scenario = "collectors"});
   EXPECT_EQ(first_violation(result), "");
