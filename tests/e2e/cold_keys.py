@@ -42,17 +42,17 @@ class ColdKeys(WithMembers):
         self.do("empty", "transfer", 0, 11, 700, "--memo", "rent", "--out", self.order)
         self.assertIn("has signed the same as operation 1", self.offline("alice", self.order, "--dry-run").out)
 
-    def test_a_key_signs_one_order_for_a_number(self):
+    def test_one_of_several_signed_orders_for_a_number_is_executed(self):
         self.watch(1)
         self.do("empty", "transfer", 1, 10, 5, "--out", self.order)
         self.assertTrue(self.do("empty", "transfer", 1, 10, 6, "--out", self.second)["warnings"])
         self.sign("alice")
-        self.assertIn("--instead", self.offline("alice", self.second, "--yes").err)
-        self.assertEqual(read(self.second)["approvals"], [])
+        self.assertEqual(self.offline("alice", self.second, "--yes").status, 0)
+        self.assertEqual(len(read(self.second)["approvals"]), 1)
         self.do("alice", "adopt", 1)
-        self.refused(2, "has signed an order file", "alice", "transfer", 1, 10, 7)
         self.do("alice", "skip", 1)
-        self.refused(1, "operation 1", "empty", "approve", self.order, "--yes")
+        for order in (self.order, self.second):
+            self.refused(1, "operation 1", "empty", "approve", order, "--yes")
 
     def test_a_cold_wallet_is_restored_offline(self):
         self.watch(7)

@@ -497,7 +497,7 @@ class Upgraded(WithShop):
         self.assertEqual(len(stores), 4)
         for store in stores:
             self.assertEqual(done("store", "upgrade", "--store", "file://" + store).out, "the store has format 5\n")
-            self.assertEqual(format_of(store), 5)
+            self.assertEqual(format_of(store), 6)
             for kind in ("archive", "history"):
                 remove(os.path.join(store, kind))
         if cools:

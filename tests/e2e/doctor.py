@@ -177,7 +177,7 @@ class Running(Bundling):
         )
 
     def test_status_shows_the_format_of_the_store(self):
-        self.assertEqual((self.healthy.json["store_format"], self.healthy.json["healthy"]), (5, True))
+        self.assertEqual((self.healthy.json["store_format"], self.healthy.json["healthy"]), (6, True))
 
     def test_the_bundle_has_status_and_metrics_but_no_secret(self):
         validator = self.validator

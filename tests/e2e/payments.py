@@ -129,7 +129,7 @@ class Payments(unittest.TestCase):
                                       stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
             self.addCleanup(paying.stderr.close)
             self.addCleanup(paying.stdout.close)
-            self.assertIn("reading the accounts", paying.stderr.readline())  # it says so after a second
+            self.assertIn("transferring", paying.stderr.readline())  # it says so after a second
             paying.send_signal(signal.SIGINT)
             said = paying.stderr.read()
             self.assertEqual(paying.wait(patience), 130)

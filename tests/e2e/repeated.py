@@ -1,16 +1,11 @@
 """Signing commands that are killed after signing and then repeated: each operation happens once."""
-import contextlib
-import select
-import socket
-import struct
-import subprocess
+import itertools
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
-from shared_accounts import WithMembers, members, read, write
-from support import done, patience, zef
-
-SUBMIT_ORDER, SUBMIT_PROOF = 0, 1
+from relay import SUBMIT_ATTEMPT, SUBMIT_PROOF, SUBMIT_RELEASE, first_held
+from shared_accounts import WithMembers, members
+from support import done
 
 
 class Interrupting(WithMembers):
@@ -18,39 +13,9 @@ class Interrupting(WithMembers):
 
     def interrupt(self, name, *words, at=SUBMIT_PROOF, after=0):
         """Runs a command through a relay, and kills it at a query of kind `at`, once `after` such have passed."""
-        network = read(f"{self.net.dir}/network.json")
-        host, port = network["validators"][0]["address"].rsplit(":", 1)
-        with contextlib.ExitStack() as stack:
-            listener = stack.enter_context(socket.create_server(("127.0.0.1", 0)))
-            network["validators"][0]["address"] = f"127.0.0.1:{listener.getsockname()[1]}"
-            files = (*self.people.files(name)[:-1], write(self.people.path("relayed.json"), network))
-            command = [zef, "wallet", *map(str, words), *files]
-            quiet = subprocess.DEVNULL
-            process = stack.enter_context(subprocess.Popen(command, stdin=quiet, stdout=quiet, stderr=quiet))
-            stack.callback(process.kill)
-            peers, unsent = {}, {}
-            while True:
-                ready = select.select([listener, *peers], [], [], patience)[0]
-                self.assertTrue(ready, "the command sends its query")
-                source = ready[0]
-                if source is listener:
-                    client = stack.enter_context(listener.accept()[0])
-                    validator = stack.enter_context(socket.create_connection((host, int(port)), patience))
-                    peers.update({client: validator, validator: client})
-                    unsent[client] = b""
-                    continue
-                data = source.recv(1 << 16)
-                self.assertTrue(data, "the command runs until it is killed")
-                if source not in unsent:
-                    peers[source].sendall(data)
-                    continue
-                data = unsent[source] + data
-                while len(data) >= 4 and len(data) >= (size := 4 + struct.unpack_from("<I", data)[0]):
-                    if data[12] == at and (after := after - 1) < 0:
-                        return
-                    peers[source].sendall(data[:size])
-                    data = data[size:]
-                unsent[source] = data
+        *files, _, network = self.people.files(name)
+        seen = itertools.count()
+        first_held(network, ("wallet", *words, *files), lambda variant: variant == at and next(seen) >= after)
 
     def next_of(self, account):
         return self.people.show("bank", account)["next"]
@@ -65,7 +30,7 @@ class Interrupting(WithMembers):
 
 class Alone(Interrupting):
     def test_each_command_happens_once(self):
-        for at in (SUBMIT_ORDER, SUBMIT_PROOF):
+        for at in (SUBMIT_ATTEMPT, SUBMIT_RELEASE, SUBMIT_PROOF):
             for words in (
                 ("open", 0, "--funding", 11),
                 ("open", 0, "--owner", self.keys[0], "--funding", 12),
@@ -86,21 +51,29 @@ class Alone(Interrupting):
     def test_the_proposal_of_an_ended_epoch_is_made_again(self):
         # Sorts last in its class, whose other cases need the first epoch.
         words, proposal = ("swap", "propose", 0, 1), self.people.path("epoch.json")
-        self.interrupt("bank", *words, at=SUBMIT_ORDER)
+        self.interrupt("bank", *words, at=SUBMIT_RELEASE)
         done("epoch", "draft", "--dir", self.net.dir, "--out", proposal, "--fees-by", 10)
         done("epoch", "approve", proposal, "--dir", self.net.dir, "--yes")
         done("epoch", "adopt", proposal, "--dir", self.net.dir)
         self.assertFalse(self.do("bank", "swap", "status", self.do("bank", *words)["instance"])["expired"])
 
-    def test_skip_does_not_send_the_order_that_it_should_cancel(self):
-        self.do("bank", "backup", self.people.path("canceller"))
-        self.interrupt("bank", "transfer", 9, 0, 900, at=SUBMIT_ORDER)
-        self.refused(1, "nothing was cancelled or sent", "bank", "skip", 9)
-        self.assertEqual(self.do("canceller", "skip", 9)["sequence_number"], 0)
+    def test_skip_cancels_a_release_that_was_not_sent(self):
+        before = self.next_of(9)
+        self.interrupt("bank", "transfer", 9, 0, 900, at=SUBMIT_RELEASE)
+        self.assertEqual(self.do("bank", "skip", 9)["sequence_number"], before)
+        self.do("bank", "sync", 9)
+        self.assertEqual(self.next_of(9), before + 1)
+        self.assertGreater(int(self.people.show("bank", 9)["balance"]), 1_000_000 - 900)
+
+    def test_a_payment_that_was_not_released_is_never_paid(self):
+        before = self.next_of(1)
+        self.interrupt("bank", "transfer", 1, 0, 900, at=SUBMIT_ATTEMPT)
+        self.do("bank", "sync", 1)
+        self.assertEqual(self.next_of(1), before)
 
     def test_an_own_account_is_not_paid_before_its_opening_is_certified(self):
         child = f"8/{self.next_of(8)}"
-        self.interrupt("bank", "open", 8, at=SUBMIT_ORDER)
+        self.interrupt("bank", "open", 8, at=SUBMIT_RELEASE)
         self.refused(2, "is not open", "bank", "transfer", 6, child, 5)
         self.assertEqual(self.do("bank", "open", 8)["new_account"], child)
         self.do("bank", "transfer", 8, child, 5)
@@ -122,7 +95,7 @@ class Alone(Interrupting):
             self.refused(1, "has expired", "bank", "transfer", 8, link + "1")
             self.assertEqual(self.next_of(8), before)
             if operations == 1:
-                self.interrupt("bank", "transfer", 8, link + "9000000000", at=SUBMIT_ORDER)
+                self.interrupt("bank", "transfer", 8, link + "9000000000", at=SUBMIT_RELEASE)
             else:
                 self.do("bank", "transfer", 8, link + "9000000000")
             self.do("bank", "transfer", 8, link + "1")

@@ -3,12 +3,12 @@ import json
 import os
 import pty
 import shutil
-import socket
 import struct
 import subprocess
 import unittest
 from unittest import mock
 
+from relay import SUBMIT_RELEASE, deliver, first_held, validators_of
 from support import Network, done, patience, remove, run, temporary_folder, wait_until, zef
 
 
@@ -187,20 +187,14 @@ class Everyday(WithMembers):
 class Operations(WithMembers):
     network_flags = ("--validators", 1)
 
-    def test_a_member_approves_one_order_for_a_number(self):
+    def test_one_of_several_orders_for_a_number_is_executed(self):
         self.share(3)
-        self.do("alice", "backup", self.people.path("old-alice"))
         first = self.do("alice", "transfer", 3, 0, 500, "--out", self.order)
         self.assertEqual(self.do("alice", "transfer", 3, 0, 500, "--out", self.order), first)
-        self.refused(1, "freeze the account", "alice", "transfer", 3, 0, 600, "--out", self.second)
         self.do("bob", "adopt", 3)
         self.refused(4, "already exists", "bob", "skip", 3, "--out", self.order)
         self.do("bob", "skip", 3, "--out", self.second)
-        self.refused(1, "--instead", "alice", "approve", self.second, "--yes")
-        # A backup cannot know, and says so. It learns from a file that has its approval.
-        self.assertIn("copy", self.do("old-alice", "approve", self.second, "--dry-run")["warnings"][0])
-        self.approve("old-alice")
-        self.refused(1, "--instead", "old-alice", "approve", self.second, "--yes")
+        self.assertIn("approved_before", self.do("alice", "approve", self.second, "--dry-run"))
         self.assertEqual(self.approve("alice", self.second, "--instead")["state"], "done")
         self.refused(1, "can never be executed", "carol", "approve", self.order, "--yes")
 
@@ -305,21 +299,6 @@ class Safeguards(WithMembers):
         self.change_epoch()
         self.assertEqual(self.people.attempt(*command).err, summary)
 
-    def test_a_copy_warns_before_it_proposes(self):
-        self.share(1)
-        self.do("alice", "backup", self.people.path("old-alice"))
-        self.assertEqual(self.do("alice", "transfer", 1, 0, 10, "--out", self.order)["warnings"], [])
-        proposal = ("transfer", "1", "0", "20", "--out", self.second)
-        keyboard, terminal = pty.openpty()
-        self.addCleanup(os.close, keyboard)
-        self.addCleanup(os.close, terminal)
-        os.write(keyboard, b"n\n")
-        command = [zef, "wallet", *proposal, *self.people.files("old-alice")]
-        asked = subprocess.run(command, stdin=terminal, capture_output=True, text=True, timeout=patience)
-        self.assertEqual((asked.returncode, os.path.exists(self.second)), (1, False), asked)
-        self.assertIn("is a copy or was restored", asked.stderr)
-        self.assertIn("is a copy or was restored", self.do("old-alice", *proposal)["warnings"][0])
-
     def test_money_that_arrives_before_a_close_needs_burn(self):
         self.share(2)
         self.do("alice", "close", 2, "--to", 0, "--out", self.order)
@@ -347,15 +326,12 @@ class Safeguards(WithMembers):
         write(self.order, {**order, "request": order["request"].replace(party, shared), "approvals": []})
         self.refused(2, "cannot join a swap", "bob", "approve", self.order, "--yes")
 
-    def test_an_expired_lock_is_named(self):
+    def test_an_expired_lock_is_no_obstacle(self):
         self.share(7)
         settlement = self.do("bank", "settle", "propose", "--leg", "8:7:5", "--leg", "7:8:6")["instance"]
         self.do("alice", "settle", "accept", settlement, "--account", 7, "--yes", "--out", self.order)
         self.change_epoch()
-        for reason in ("expired with its epoch", f"The other order locks into instance {settlement}"):
-            self.refused(1, reason, "alice", "skip", 7, "--out", self.second)
-        self.do("bob", "adopt", 7)
-        self.do("bob", "skip", 7, "--out", self.second)
+        self.do("alice", "skip", 7, "--out", self.second)
         self.assertEqual(self.approve("carol", self.second)["state"], "done")
 
     def test_an_order_after_an_aborted_lock_survives_an_epoch(self):
@@ -391,19 +367,15 @@ class Treasury(WithMembers):
         sweep = ("epoch", "sweep", "--dir", self.net.dir)
         wait_until(lambda: run(*sweep).status == 0, "all accounts move")
 
-    def begin_and_die(self, account, amount, validators):
-        """Alice and Bob approve a payment, whose submitter dies after these validators have voted."""
-        owner = self.do("alice", "transfer", account, 1, amount, "--out", self.order)["group"]["key"]
-        order = read(self.order)
-        self.approve("bob", write(self.second, {**order, "approvals": []}))
-        approvals = sorted(order["approvals"] + read(self.second)["approvals"], key=lambda one: one["member"])
-        listed = "".join(f"{one['member']:02x}{one['signature']}" for one in approvals)
-        query = bytes.fromhex(f"00{order['request']}{owner}{'00' * 73}02{order['group']}02{listed}00")
-        for validator in read(f"{self.net.dir}/network.json")["validators"][:validators]:
-            host, port = validator["address"].rsplit(":", 1)
-            with socket.create_connection((host, int(port)), patience) as connection:
-                connection.sendall(struct.pack("<IQ", len(query) + 8, 1) + query)
-                self.assertEqual(connection.makefile("rb").read(13)[12], 1, "the response is a vote")
+    def begin_and_die(self, account, amount):
+        """Alice and Bob approve a payment, whose submitter dies after two validators have its release."""
+        self.do("alice", "transfer", account, 1, amount, "--out", self.order)
+        self.do("bob", "backup", self.people.path(f"bob-{amount}"))
+        *files, _, network = self.people.files(f"bob-{amount}")
+        approval = ("wallet", "approve", self.order, "--yes", *files)
+        release = first_held(network, approval, lambda variant: variant == SUBMIT_RELEASE)
+        for address in validators_of(network)[:2]:
+            self.assertNotEqual(deliver(release, address), 0, "the response is a vote")
 
     def test_the_life_of_a_2_of_3_account(self):
         people, received = self.people, 10**6
@@ -449,20 +421,20 @@ class Treasury(WithMembers):
             self.assertEqual(self.do(name, *accept, account)["state"], "confirmed")
         expect_payment(3000)
 
-        self.begin_and_die(account, 4000, validators=1)
+        self.begin_and_die(account, 4000)
         self.do("dave", "sync")
         expect_payment(4000)
 
-        # One epoch begins under an order that waits for its second approval, the next under an open vote.
-        self.do("alice", "transfer", account, 1, 5000, "--out", self.order)
-        self.next_epoch()
-        self.sweep()
-        self.assertIn("written in epoch 0", self.approve("bob")["warnings"][0])
-        expect_payment(5000)
-        self.begin_and_die(account, 6000, validators=2)
+        # One epoch begins under an open vote, the next under an order that waits for its second approval.
+        self.begin_and_die(account, 6000)
         self.next_epoch()
         self.sweep()  # no member acts, so only the operator can have completed the payment
         expect_payment(6000)
+        self.do("alice", "transfer", account, 1, 5000, "--out", self.order)
+        self.next_epoch()
+        self.sweep()
+        self.assertIn("written in epoch 1", self.approve("bob")["warnings"][0])
+        expect_payment(5000)
 
         for name in ("bob", "dave"):
             self.assertEqual(people.restore(name, "--account", account)["shared"], [account])

@@ -26,6 +26,7 @@ class Validator:
     def __init__(self, folder, earlier):
         self.folder = folder
         self.earlier_program = earlier
+        self.payer = earlier  # wallets are upgraded last
         self.processes = {}
         self.store = os.path.join(folder, "store")
         store = "file://" + self.store
@@ -83,8 +84,8 @@ class Validator:
             return {}
         return {worker["name"]: worker["shards"] for worker in outcome.json["workers"] if worker["state"] == "serves"}
 
-    def pay(self, program=zef):
-        return subprocess.run([program, "wallet", "transfer", "0", "1", "1", "--dir", self.folder],
+    def pay(self):
+        return subprocess.run([self.payer, "wallet", "transfer", "0", "1", "1", "--dir", self.folder],
                               stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=90)
 
 
@@ -139,7 +140,8 @@ class Restart(unittest.TestCase):
             paid = self.paid
             wait_until(lambda: self.paid > paid, "the load has started")
             done("store", "upgrade", *validator.access[:2])
-        self.assertEqual(format_of(validator.store), 5)
+        self.assertEqual(format_of(validator.store), 6)
+        validator.payer = zef
         with self.load():
             validator.end("w0", signal.SIGKILL)
             wait_until(lambda: validator.shards() == {"w1": 1024}, "w1 takes over")

@@ -244,7 +244,7 @@ void add_bench_command(Program& program) {
   add_ranged(app, "--round-trip-ms", flags.round_trip_ms, 0, 2000,
              "Added round trip between clients and validators, in milliseconds. 0: none");
   app.add_flag("--wallet", flags.wallet,
-               "Pay as a wallet does: read both accounts, claim the operation number, and save each step to disk");
+               "Pay as a wallet does: read the recipient, send an attempt and its release, and save each step to disk");
   app.add_option("--flush-delay-ms", flags.flush_delay_ms,
                  "Time for which a worker batches WAL records, in milliseconds. 0: write at once. Default: 2")
       ->check(CLI::Range(0, 10'000));

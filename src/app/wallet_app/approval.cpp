@@ -3,8 +3,8 @@
 #include <fmt/core.h>
 
 #include "client/groups.h"
-#include "wallet_app/instance_text.h"
 #include "files/files.h"
+#include "wallet_app/instance_text.h"
 #include "wallet_app/order_text.h"
 #include "wallet_app/signing.h"
 #include "wallet_app/wrong_file.h"
@@ -126,9 +126,13 @@ class Approving {
     const bool is_same = next.request == order_.request;
     const std::string path = flags_.files.front() + (is_same ? "" : ".first");
     ZEF_TRY(files::write_file(path, as_bytes(client::order_file_text(next, session_.network.id))));
-    why.message += is_same ? fmt::format(". {0} now holds a new attempt: have it approved again, with 'zef wallet approve {0}'", path)
-                           : fmt::format(". That order must be completed, and this one then written anew. Have it approved "
-                                         "again, with 'zef wallet approve {}'", path);
+    why.message +=
+        is_same
+            ? fmt::format(". {0} now holds a new attempt: have it approved again, with 'zef wallet approve {0}'", path)
+            : fmt::format(
+                  ". That order must be completed, and this one then written anew. Have it approved "
+                  "again, with 'zef wallet approve {}'",
+                  path);
     return reject(why);
   }
 

@@ -58,16 +58,5 @@ TEST_F(ApprovalChecks, a_loss_needs_burn_even_with_yes) {
   EXPECT_EQ(check().value(), "");
 }
 
-TEST_F(ApprovalChecks, a_rival_order_needs_instead_even_with_yes) {
-  review.rival = order.request;
-  review.rival->operation = protocol::ChangeOwner{};
-  flags.yes = true;
-  ASSERT_FALSE(check());
-  EXPECT_EQ(check().error().kind, client::FailureKind::other_pending);
-  flags.yes = false;
-  flags.instead = true;
-  EXPECT_THAT(check().value(), ::testing::HasSubstr("freeze the account"));
-}
-
 }  // namespace
 }  // namespace zef::wallet_app

@@ -28,14 +28,14 @@ struct OrderOptions {
 
   void add_to(CLI::App& app);
 };
-inline constexpr const char* instead_help = "Has no effect: a later order for a sequence number always replaces an earlier one";
+inline constexpr const char* instead_help =
+    "Has no effect: several orders may be drafted for one sequence number, and at most one is executed";
 
 // Whether a command would sign this operation.
 using Repeats = std::function<bool(const wallet::Unfinished&)>;
 // The outcome of the account's unfinished operation, if the command repeats it. Empty if the command must sign its own.
 using Resumed = std::optional<client::Outcome<client::Completed>>;
 [[nodiscard]] Resumed resume_repeated(WalletSession& session, const protocol::Uid& account, const Repeats& repeats);
-
 
 // Whether the operation needs the approval of keys in other wallets. Fails if the options contradict that.
 [[nodiscard]] Result<bool> needs_order(WalletSession& session, const protocol::Uid& account,

@@ -181,8 +181,8 @@ Result<wallet::KeyPayment> parse_key_payment(const std::vector<std::string>& wor
 // The first attempt shares its round trip with the read of the recipients. A bad recipient is reported before any other
 // failure, unless the payment is pending.
 static Task<client::Outcome<client::Completed>> pay_if_checked(wallet::Wallet& wallet, Uid from,
-                                                        std::vector<client::Payment> payments,
-                                                        Concurrent<client::Outcome<void>>& recipients) {
+                                                               std::vector<client::Payment> payments,
+                                                               Concurrent<client::Outcome<void>>& recipients) {
   auto done = co_await wallet.transfer(from, std::move(payments), [&] { return recipients.result(); });
   if (done) co_return done;
   const auto checked = co_await recipients.result();

@@ -188,6 +188,11 @@ class Contest {
       rivals_.repeat();
       co_return Outcome<void>{};
     }
+    if (const Duration early = time_until_round(); early > give_up_ - now() && why.kind == FailureKind::unavailable)
+      co_return failed(FailureKind::invalid,
+                       fmt::format("the order was proposed with a clock that was ahead, so validators accept it only "
+                                   "in {} s: wait until then, or correct the clock and propose it again",
+                                   early / std::chrono::seconds(1)));
     const bool is_refused = why.kind == FailureKind::insufficient_funds || why.kind == FailureKind::invalid;
     if (is_refused && (step == Step::attempt_order || is_fast) && !rivals_.is_own(rivals_.order()->request)) {
       rivals_.drop_order();
@@ -198,6 +203,13 @@ class Contest {
     rivals_.repeat();
     has_insisted_ &= step != Step::attempt_own;
     co_return Outcome<void>{};
+  }
+
+  // P8: the round of an order file is the time of its drafting.
+  [[nodiscard]] Duration time_until_round() const {
+    if (!own_.approved) return Duration::min();
+    return std::chrono::seconds(own_.approved->order.attempt.round.value()) -
+           quorum_.executor().wall_now().time_since_epoch();
   }
 
   Outcome<void> start_epoch() {

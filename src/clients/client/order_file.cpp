@@ -226,7 +226,9 @@ Result<DraftOrder> read_order_file(const std::filesystem::path& path, const Netw
 Result<void> write_order_file(const std::filesystem::path& path, DraftOrder& order, const NetworkId& network) {
   if (auto before = read_order_file(path, network); before && !order.merge(*before)) {
     const auto has_approved = [&](const MemberApproval& one) { return before->is_approved_by(one.member); };
-    if (before->attempt && before->request == order.request && before->group == order.group &&
+    // A later round than the new one comes from a clock that was ahead.
+    if (before->attempt && order.attempt && before->attempt->round <= order.attempt->round &&
+        before->request == order.request && before->group == order.group &&
         std::ranges::all_of(order.approvals, has_approved))
       order = std::move(*before);
   }

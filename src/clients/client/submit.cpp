@@ -170,6 +170,9 @@ Task<void> QuorumDriver::Impl::ask_again_for_vote(std::shared_ptr<Submission> su
       if (is_transient(refusal) && !is_permanent(refusal)) {
         submission->verdict.add_silent(describe(refusal));
         delay = std::max(delay, asked_delay(refusal));
+        const auto* overloaded = std::get_if<Overloaded>(&refusal);
+        if (overloaded != nullptr && std::chrono::milliseconds(overloaded->retry_after_ms) > options.operation_time_max)
+          break;
         // While validators start, one query with retries is enough.
         if (first_refresh && !first_refresh->is_set()) co_await first_refresh->wait_for(until(submission->deadline));
       } else if (helps < vote_helps_max &&

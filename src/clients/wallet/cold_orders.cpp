@@ -9,7 +9,6 @@
 
 #include "client/groups.h"
 #include "client/tags.h"
-#include "net/system_rng.h"
 #include "wallet/drafting.h"
 #include "wallet/openings.h"
 #include "wallet/recovery.h"
@@ -104,8 +103,9 @@ Outcome<void> SharedAccounts::sign(DraftOrder& order) {
   if (order.is_complete()) return {};
   if (!order.attempt) {  // the approvals of release 0.5.0 would make a fast order, so all members approve again
     order.approvals.clear();
-    order.attempt = {Round(1), {}};  // an offline machine's clock may be wrong
-    net::SystemRng().fill(order.attempt->secret.bytes);
+    // Copies of the file must get the same attempt, so that their approvals merge. Like a fast order, this one can then
+    // be completed by whoever sees it.
+    order.attempt = {Round(1), {}};
   }
   for (const crypto::SigningKey& key : keys) order.add(std::array{approval_of(order, key, impl_.network.id)});
   return {};

@@ -77,6 +77,31 @@ TEST_F(SharedWallets, show_a_dry_run_the_group_that_other_members_have_set) {
   EXPECT_TRUE(carol->account(shared)->needs_approvals()) << "the file is unchanged";
 }
 
+TEST_F(SharedWallets, name_a_clock_that_was_ahead_and_replace_its_order) {
+  DraftOrder early = propose(alice, pay(5)).value().front();
+  early.attempt->round = Round(early.attempt->round.value() + 3600);
+  early.approvals.clear();
+  for (Person* member : {&alice, &bob}) ASSERT_TRUE(net.run(SharedAccounts(member->wallet()).approve(early)));
+  const MonotonicTime began = net.executor.now();
+  EXPECT_TRUE(net.run(SharedAccounts(bob.wallet()).submit(early)).error().message.contains("clock that was ahead"));
+  EXPECT_LT(net.executor.now() - began, std::chrono::seconds(1));
+
+  ASSERT_TRUE(write_order_file(directory / "order", early, net.network.id()));
+  DraftOrder again = propose(alice, pay(5)).value().front();
+  ASSERT_TRUE(write_order_file(directory / "order", again, net.network.id()));
+  complete(bob, read_order_file(directory / "order", net.network.id()).value());
+}
+
+TEST_F(SharedWallets, merge_approvals_of_copies_of_a_version_1_file) {
+  DraftOrder first = forged(pay(5).front().operation);
+  DraftOrder second = first;
+  ASSERT_TRUE(net.run(SharedAccounts(alice.wallet()).approve(first)));
+  ASSERT_TRUE(net.run(SharedAccounts(bob.wallet()).approve(second)));
+  ASSERT_TRUE(first.merge(second));
+  EXPECT_TRUE(first.attempt);
+  EXPECT_TRUE(net.run(SharedAccounts(bob.wallet()).submit(first)));
+}
+
 TEST_F(SharedWallets, remember_an_approval_after_a_crash) {
   const DraftOrder order = propose(alice, pay(5)).value().front();
   alice.restart();

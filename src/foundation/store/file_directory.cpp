@@ -175,7 +175,7 @@ StoreResult<std::optional<files::Descriptor>> FileDirectory::link_temp(const Tem
   for (int tries = 1;; ++tries) {
     auto directory = open_for_names(directory_of(location));
     if (directory) {
-      ZEF_TRY_ASSIGN(const bool packed, is_packed(unless_packed));  // P3: only now that the directory is open
+      ZEF_TRY_ASSIGN(const bool packed, is_packed(unless_packed));  // Q3: only now that the directory is open
       if (packed) return std::nullopt;
       if (::linkat(temps_.get(), temp.name.c_str(), directory->get(), name.c_str(), 0) == 0)
         return std::move(*directory);

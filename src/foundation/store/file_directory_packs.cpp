@@ -1,19 +1,19 @@
 // How a pack (file_pack.h) and the files of other writers share a key. A paused writer delays the SEAL
 // that fences it only by a short wait.
 //
-//   P1  A file with the key takes precedence over a record.
-//   P2  The pack's writer writes and syncs a record, then commits it only if the directory of the key's group does not
+//   Q1  A file with the key takes precedence over a record.
+//   Q2  The pack's writer writes and syncs a record, then commits it only if the directory of the key's group does not
 //       exist (append_to_pack). Otherwise it abandons the pack and creates a file.
-//   P3  Any other writer opens the group's directory, then looks into the pack, then links its file into that open
+//   Q3  Any other writer opens the group's directory, then looks into the pack, then links its file into that open
 //       directory (link_temp). If the pack holds the key, the key is taken.
-//   P4  A reader of an undecided record links a copy of it, and the first link decides (get_packed). Syncing the pack
+//   Q4  A reader of an undecided record links a copy of it, and the first link decides (get_packed). Syncing the pack
 //       would prove nothing: after a failed sync, Linux keeps the unwritten pages and reports success. The copy
 //       goes through the key's stage, or it could undo a deletion (try_unpack).
 //
-// Each side writes before it reads what the other writes, so at least one sees the other. If the check of P2 finds
-// no directory, every later link goes into a directory made after the record, so its writer has seen the record (P3): no
+// Each side writes before it reads what the other writes, so at least one sees the other. If the check of Q2 finds
+// no directory, every later link goes into a directory made after the record, so its writer has seen the record (Q3): no
 // file with other bytes can appear. If the check finds one, link() alone decides. A power cut may lose the commit mark,
-// but then the record is undecided and P4 finds the same bytes.
+// but then the record is undecided and Q4 finds the same bytes.
 //
 // After a failed write to a pack, the writer uses one file per object for the rest of that group of 4,096.
 
@@ -157,7 +157,7 @@ StoreResult<std::optional<Object>> FileDirectory::get_packed(const std::string& 
     // A copy makes a live writer abandon its pack, so it gets a moment to commit.
     if (pause > std::min(commit_pause_max, options_.rival_wait) || !has_no_group(root_, key) ||
         ::flock(pack->file().get(), LOCK_SH | LOCK_NB) == 0) {
-      ZEF_TRY(unpack(key, object->bytes));  // P4
+      ZEF_TRY(unpack(key, object->bytes));  // Q4
       return get_file(key, std::nullopt);
     }
     std::this_thread::sleep_for(pause);

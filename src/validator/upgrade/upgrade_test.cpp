@@ -222,7 +222,7 @@ TEST_F(StoredValidator, servers_refuse_an_interrupted_upgrade_and_its_repetition
 
 TEST_F(StoredValidator, a_worker_of_format_1_makes_a_raised_store_outdated) {
   Contents stored = read_stored("0.5.0", "killed");
-  for (const Bytes& declared : {codec::encode(std::pair(store_format, std::uint32_t{1})), to_bytes("damaged")}) {
+  for (const Bytes& declared : {codec::encode(std::pair(5U, 1U)), to_bytes("damaged")}) {
     for (auto& [key, bytes] : stored)
       if (key.starts_with("formats/")) bytes = declared;
     load(stored);
@@ -273,16 +273,56 @@ TEST_F(StoredValidator, small_books_and_a_faulty_store_give_the_same_history) {
   EXPECT_TRUE(recover() == expected);
 }
 
-TEST_F(StoredValidator, a_current_store_gets_its_marker_and_keeps_its_workers) {
+TEST_F(StoredValidator, format_5_is_served_and_its_upgrade_fences_only_earlier_workers) {
   for (const char* version : {"5", "0.5.0"}) {
-    Contents stored = read_stored(version, "killed");
+    const Contents stored = read_stored(version, "killed");
     load(stored);
-    EXPECT_TRUE(check());
+    EXPECT_EQ(check(), 5U);
     EXPECT_TRUE(contents() == stored);
+    EXPECT_EQ(upgrade(), true);
+    EXPECT_EQ(check(), store_format);
+    expect_all_fenced();
+    const Contents upgraded = contents();
     EXPECT_EQ(upgrade(), false);
-    stored[upgraded_key] = get(upgraded_key);
-    EXPECT_TRUE(contents() == stored);
+    EXPECT_TRUE(contents() == upgraded);
+
+    load(stored);
+    const auto current = random_id<WorkerId>(rng);
+    ASSERT_TRUE(run(declare_worker(*store, current)));
+    ASSERT_TRUE(run(begin_worker(executor, *store, rng, {current, "w0", "a:1", "a:2"}, {.all_shards = true})));
+    EXPECT_EQ(upgrade(), true);
+    EXPECT_TRUE(run(check_active(*store, current)));
   }
+}
+
+TEST_F(StoredValidator, format_6_is_served_only_after_earlier_workers_are_fenced) {
+  const Contents stored = read_stored("0.5.0", "killed");
+  for (std::size_t writes = 0;; ++writes) {
+    SCOPED_TRACE(writes);
+    load(stored);
+    std::optional<Result<bool>> ended;
+    {
+      PausingStore pausing(executor, *store, writes);
+      TaskScope process;
+      process.spawn(await_into(upgrade_store(executor, pausing, rng), ended));
+      executor.run_until_idle();
+    }
+    if (check().value() == store_format) expect_all_fenced();
+    ASSERT_TRUE(upgrade());
+    EXPECT_EQ(check(), store_format);
+    expect_all_fenced();
+    if (ended) break;
+  }
+}
+
+// The missing declaration may have been that of a worker of format 1, whose history is in no checkpoint yet.
+TEST_F(StoredValidator, a_running_worker_without_a_declaration_makes_format_5_outdated) {
+  Contents stored = read_stored("0.5.0", "killed");
+  std::erase_if(stored, [](const auto& object) { return object.first.starts_with("formats/"); });
+  load(stored);
+  EXPECT_TRUE(needs_upgrade(check().error()));
+  EXPECT_EQ(upgrade(), true);
+  expect_all_fenced();
 }
 
 TEST_F(StoredValidator, format_5_with_an_unfinished_conversion_is_refused_unchanged) {

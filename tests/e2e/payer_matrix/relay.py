@@ -11,13 +11,13 @@ import struct
 import threading
 import time
 
-SUBMIT_ORDER, SUBMIT_PROOF, ASK_EPOCHS = 0, 1, 12
+SUBMIT_ORDER, SUBMIT_PROOF, ASK_EPOCHS, SUBMIT_RELEASE = 0, 1, 12, 29
 KIND_AT = 12  # in a frame, after the length and the query's ID
 
 
 def subject_of(frame):
-    """Returns the kind and the account of an order or a proof, and otherwise None."""
-    kind = frame[KIND_AT]
+    """Returns the kind and the account of an order or a proof, and otherwise None. A release counts as an order."""
+    kind = SUBMIT_ORDER if frame[KIND_AT] == SUBMIT_RELEASE else frame[KIND_AT]
     if kind not in (SUBMIT_ORDER, SUBMIT_PROOF):
         return None
     at = 21 if kind == SUBMIT_ORDER else 13  # a request starts with its epoch

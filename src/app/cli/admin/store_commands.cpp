@@ -317,7 +317,8 @@ void add_store_commands(Program& program) {
 
   auto [upgrading, upgrade] = add_command(
       program, group, "upgrade",
-      "Convert the store of an earlier release. Stop the validator first, and repeat the command if it is interrupted",
+      "Convert the store of an earlier release, and repeat the command if it is interrupted. Stop the validator first, "
+      "unless it already runs this release",
       run_upgrade);
   add_anchor_option(upgrading, upgrade.anchor);
   upgrade.add_to(upgrading);

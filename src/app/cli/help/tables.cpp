@@ -20,7 +20,7 @@ constexpr ExitStatus exit_status_table[] = {
      "Correct the command."},
     {ExitCode::unavailable, "unavailable",
      "No quorum of validators responded, the store is unreachable, or a demo, benchmark or drill was interrupted.",
-     "Retry. A wallet keeps any request that it has signed and completes it next time."},
+     "Retry. If the message reports an operation as pending, the wallet completes it next time."},
     {ExitCode::refused, "refused",
      "A wrong network, store or passphrase; a secret file that others can read; an existing output file; a wallet that "
      "stays in use.",

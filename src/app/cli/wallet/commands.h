@@ -30,9 +30,9 @@ inline constexpr const char* show_phrase_help =
 inline constexpr const char* all_accounts_help =
     "Add up to 100,000 accounts per key, even those that cannot pay a fee. Default: 20 of those, and 1,024 in all";
 inline constexpr const char* sole_signer_help =
-    "Save a round trip by declaring that no other wallet has the account's key. If others do sign at the same time, "
+    "Pay with fast orders, which need one round of votes instead of two. If another wallet signs for the account at "
     "the "
-    "account can freeze permanently";
+    "same time, the account can freeze permanently";
 inline constexpr const char* new_account_help =
     "Allow recipients that are not open yet. The money is lost unless the account is opened later";
 
