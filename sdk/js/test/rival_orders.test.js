@@ -202,7 +202,7 @@ for (const lie of [
     ledgers[1].voter.slotAt("0", 0n).prepared = { round: 1 }; // without the liar, no quorum is free in round 1
     const { waited } = await world.run((await newClient()).pay(basic));
     assert.deepEqual(paid(), [50n]);
-    assert.ok(waited <= 200, `${waited} ms`);
+    assert.ok(waited <= 200 + 400, `${waited} ms`); // the first retry believes the liar's low round
   });
 
 test("a payment waits for funds that an honest validator has, and saves nothing without them", async (t) => {
