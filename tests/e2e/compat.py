@@ -287,9 +287,10 @@ class WithCheque(WithShop):
                 self.file("network.json"), "--passphrase-file", self.file("passphrase"), "--json")
 
     def finish_order(self):
-        """The stored order has one of the two approvals that account 11 needs."""
+        """The stored order has one of two approvals. That is for a fast order, so both members approve the attempt."""
         before = self.balance("4")
-        paid = done(*self.as_bob("approve", self.file("order.json"), "--yes")).json
+        self.assertEqual(done(*self.as_bob("approve", self.file("order.json"), "--yes")).json["state"], "waiting")
+        paid = done("wallet", "approve", self.file("order.json"), "--yes", "--dir", self.dir, "--json").json
         self.assertEqual((paid["account"], paid["sequence_number"]), ("11", 2))
         wait_until(lambda: self.balance("4") == before + 321, "account 4 receives the order's payment")
 
@@ -430,6 +431,8 @@ class Anchored(Stored):
 
     def test_the_current_store_is_whole_and_continues(self):
         self.assertEqual(self.enrol().status, 0)  # adds the URL at which the store is unpacked
+        self.assertIn("upgrade_due", run("doctor", "--json", *self.store, *self.anchor).out)
+        done("store", "upgrade", *self.store, *self.anchor)
         self.assertIn(INTACT, run("doctor", "--json", *self.store, *self.anchor).out)
         with open(self.file("expected.json")) as file:
             expected = {account["account"]: account for account in json.load(file)["accounts"]}
@@ -496,7 +499,7 @@ class Upgraded(WithShop):
         stores = glob.glob(self.file("validator-*/store"))
         self.assertEqual(len(stores), 4)
         for store in stores:
-            self.assertEqual(done("store", "upgrade", "--store", "file://" + store).out, "the store has format 5\n")
+            self.assertEqual(done("store", "upgrade", "--store", "file://" + store).out, "the store has format 6\n")
             self.assertEqual(format_of(store), 6)
             for kind in ("archive", "history"):
                 remove(os.path.join(store, kind))

@@ -1,4 +1,4 @@
-"""A store of format 5 with every kind of object, the ways to damage one, and the check of what is left afterwards."""
+"""A store with every kind of object, the ways to damage one, and the check of what is left afterwards."""
 import unittest
 
 from equivocator import EXECUTED, MOVED, PENDING, UNAVAILABLE, VOTED, group_of
