@@ -39,6 +39,17 @@ bool permits(const AccountRecord& account, const Request& request, const std::op
          mutant("attempt_ignores_bound");
 }
 
+// P8: the wait after a validator's k-th round. Validators enter rounds at different times. Once their waits outlast a wallet's
+// operation, no attempt finds a quorum of them open, and each retry doubles a wait. So the wait stays short for more rounds
+// than honest rivals need, and only then doubles without a cap.
+std::uint64_t wait_ms_after(std::uint32_t entered) {
+  constexpr std::uint32_t short_doublings = 4;  // 800 ms
+  constexpr std::uint32_t doublings_max = 40;   // 1,700 years
+  const std::uint32_t short_rounds = mutant("waits_double_at_once") ? short_doublings : 64;
+  const std::uint32_t doublings = std::min(entered, short_doublings) + (entered - std::min(entered, short_rounds));
+  return round_wait_unit_ms << std::min(doublings, doublings_max);
+}
+
 // P8: how long the attempt must wait. If the clock is behind the last round's start, it was set back, and a wait could
 // last for years.
 std::uint64_t wait_ms_of(const AccountRecord& account, const Attempt& attempt, std::uint64_t now_ms) {
@@ -48,8 +59,7 @@ std::uint64_t wait_ms_of(const AccountRecord& account, const Attempt& attempt, s
   if (rounds == nullptr || !rounds->prepared || attempt.round <= rounds->round() || now_ms < rounds->entered_ms ||
       mutant("rounds_without_wait"))
     return 0;
-  constexpr std::uint32_t doublings_max = 40;  // 1,700 years
-  const std::uint64_t wait_ms = round_wait_unit_ms << std::min(rounds->entered, doublings_max);
+  const std::uint64_t wait_ms = wait_ms_after(rounds->entered);
   return wait_ms - std::min(wait_ms, now_ms - rounds->entered_ms);
 }
 

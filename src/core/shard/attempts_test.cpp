@@ -122,7 +122,7 @@ TEST_F(RoundsTest, no_round_exceeds_the_unix_time) {
   EXPECT_TRUE(is_round_vote<Prepare>(prepare_now(1, attempt(x, 1'800'000'000))));
 }
 
-TEST_F(RoundsTest, a_flood_gets_ten_rounds_in_a_minute_across_restarts) {
+TEST_F(RoundsTest, a_flood_gets_67_rounds_in_a_minute_across_restarts) {
   std::uint32_t round = 0;
   for (const WallTime end = now + 1min; now < end; now += 50ms) {
     const ShardOutput outcome = shards[0].handle(verify(net, SubmitAttempt{attempt(x, round).order, {}}).value(), now);
@@ -131,9 +131,15 @@ TEST_F(RoundsTest, a_flood_gets_ten_rounds_in_a_minute_across_restarts) {
     shards[0] = make_copy(0);
     ++round;
   }
-  EXPECT_EQ(round, 10);
-  EXPECT_EQ(refusal_in<Overloaded>(prepare_now(0, attempt(x, round))), Overloaded{102'300 - 60'000});
-  EXPECT_TRUE(is_round_vote<Accept>(release(0, attempt(y, 20).release())));  // a certificate never waits
+  EXPECT_EQ(round, 67);
+  EXPECT_EQ(refusal_in<Overloaded>(prepare_now(0, attempt(x, round))), Overloaded{60'700 - 60'000});
+  EXPECT_TRUE(is_round_vote<Accept>(release(0, attempt(y, 100).release())));  // a certificate never waits
+}
+
+TEST_F(RoundsTest, rivals_wait_less_than_a_second_for_each_of_64_rounds) {
+  for (std::uint32_t round = 0; round <= 64; ++round, now += 800ms)
+    ASSERT_TRUE(is_round_vote<Prepare>(prepare_now(0, attempt(round % 2 == 0 ? x : y, round)))) << round;
+  EXPECT_EQ(refusal_in<Overloaded>(prepare_now(0, attempt(x, 65))), Overloaded{800});
 }
 
 TEST_F(RoundsTest, a_clock_that_was_set_back_delays_no_round) {
