@@ -3,7 +3,7 @@
 #   zef         the program, the manual page, completion for shells, systemd units, and what it is made of (SPDX)
 #   libzef-dev  the modules of `development` as libraries, for find_package(zef) (docs/develop/cpp.md)
 
-set(development base files codec crypto protocol net http client wallet)
+set(development base files codec crypto protocol net http sqlite client wallet)
 
 # ---- the program
 

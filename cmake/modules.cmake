@@ -16,7 +16,8 @@
 #
 # Configuring and building fail when a file includes a module that is not in USES. USES may name only modules that were
 # declared earlier, so there can be no cycle and no edge to a higher layer. PARTS applies the same rule inside a module,
-# whose top level may include every part. Tests, benchmarks, fuzzers and testing/ are exempt from PARTS.
+# whose top level may include every part. A header at the top level belongs to the part that holds its .cpp, so that supported
+# headers keep short names. Tests, benchmarks, fuzzers and testing/ are exempt from PARTS.
 #
 # Each module is one unity build, and so are its tests: file-local names must be unique within a module.
 #

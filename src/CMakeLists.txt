@@ -31,6 +31,9 @@ zef_optimize_under_sanitizers(crypto "/(ed25519/(kernel/)?[a-z0-9_]*|sha256_many
 zef_module(net USES base files LIBRARIES Boost::headers OpenSSL::SSL OpenSSL::Crypto Threads::Threads
   APART "/(fair_shares|rpc_server)\\.cpp$")
 
+# SQLite databases with typed bindings, for wallets, shops and auditors.
+zef_module(sqlite OPTIMIZE size USES base files LIBRARIES SQLite::SQLite3)
+
 # Asynchronous HTTP client.
 zef_module(http OPTIMIZE size USES base LIBRARIES CURL::libcurl Threads::Threads)
 
@@ -91,13 +94,14 @@ zef_module(controller OPTIMIZE size USES base files codec crypto protocol shard 
 
 zef_layer(clients)
 
-# Connections to validators, the quorum driver, and operations on accounts and instances.
+# One validator (connection), one committee (quorum), and one account without a file (account).
 zef_module(client OPTIMIZE size HOT "/(submit|execute|gathering|validator_connection|quorum_driver|verdict|account_driver|account_orders|order_signer|transport)\\.cpp$"
-  FUZZED "/order_file\\.cpp$" USES base files codec crypto protocol net http TEST_USES shard)
+  FUZZED "/order_file\\.cpp$" USES base files codec crypto protocol net http TEST_USES shard migration
+  PARTS "connection" "quorum: connection" "account: connection quorum")
 
 # A person's accounts, keys, orders and certificates in one file, and operations that survive a crash.
 zef_module(wallet OPTIMIZE size FUZZED "/([a-z]+_link|payout_(amounts|file|layout)|spreadsheet_values)\\.cpp$"
-  USES base files codec crypto protocol net client LIBRARIES SQLite::SQLite3 TEST_USES shard)
+  USES base files codec crypto protocol net sqlite client TEST_USES shard migration)
 
 zef_layer(services)
 
@@ -109,19 +113,23 @@ zef_module(gateway USES base codec crypto protocol net rest http balancer LIBRAR
 zef_data_trees(gateway page "${PROJECT_SOURCE_DIR}/web" page "${ZEF_WEB_LIBRARIES}" sdk "${PROJECT_SOURCE_DIR}/sdk/js/src")
 
 # Wallets served over HTTP: to a shop's back end, with idempotent payments, invoices and events, and as a faucet.
-zef_module(shop OPTIMIZE none USES base files codec crypto protocol net rest http store client wallet
+zef_module(shop OPTIMIZE none USES base files codec crypto protocol net rest http sqlite store client wallet
   LIBRARIES nlohmann_json::nlohmann_json PkgConfig::qrcodegen)
 
-# Checks the books that validators publish, using the genesis alone, and reads them for catch-ups.
-zef_module(audit COLD "/(auditor|bucket_history|follower|head_chain|heads|legacy_state|mirror|public_reader|readers|rounds|source|source_report|verdict|workspace)\\.cpp$"
-  USES base files codec crypto protocol store ledger books client wallet TEST_USES net shard)
+# Checks the books that validators publish, using the genesis alone.
+zef_module(audit COLD "/(auditor|head_chain|heads|legacy_state|mirror|public_reader|readers|rounds|source|source_report|verdict|workspace)\\.cpp$"
+  USES base files codec crypto protocol sqlite store ledger books client TEST_USES net shard)
+
+# Sweeps and joins: moves all accounts into a new epoch, and gives a new validator their history from peers and buckets.
+zef_module(migration OPTIMIZE size COLD "/(bucket_history|follower)\\.cpp$"
+  USES base files codec crypto protocol net store ledger books client audit TEST_USES shard)
 
 # Resource usage of a validator's processes: their registry in the store, price sheets, bills, and fees that cover them.
 zef_module(costs OPTIMIZE none USES base files codec crypto protocol store ledger LIBRARIES nlohmann_json::nlohmann_json)
 zef_data_files(costs NAME_WE "${CMAKE_CURRENT_SOURCE_DIR}/services/costs/data/*")
 
 # Reconfiguration: the proposal for the next epoch with its votes, and whether its validators are ready.
-zef_module(reconfig OPTIMIZE none USES base files codec crypto protocol net client costs LIBRARIES nlohmann_json::nlohmann_json)
+zef_module(reconfig OPTIMIZE none USES base files codec crypto protocol net client migration costs LIBRARIES nlohmann_json::nlohmann_json)
 
 # Service logs in the object store: spooling, shipping, reading.
 zef_module(logs OPTIMIZE none USES base files codec crypto store ledger LIBRARIES zstd::libzstd_shared)
@@ -158,7 +166,7 @@ zef_module(localnet OPTIMIZE none USES base files codec crypto protocol net stor
   terminal daemon)
 
 # An operator's tasks: creating a validator, joining, voting on epochs, catching up, and replacing a lost store.
-zef_module(setup OPTIMIZE none USES base files codec crypto protocol net store ledger signer worker client wallet audit reconfig
+zef_module(setup OPTIMIZE none USES base files codec crypto protocol net store ledger signer worker client wallet audit migration reconfig
   config terminal wallet_app daemon localnet TEST_USES cli)
 
 # The demo, and what it shares with the drills: a temporary network, a steady load, and checks of the result.
@@ -170,8 +178,8 @@ zef_module(drills OPTIMIZE none HOT "/bench_load\\.cpp$"
 
 # The commands of the program `zef`.
 zef_module(cli OPTIMIZE none USES base files codec crypto protocol net http rest store costs ledger logs books audit signer worker
-  balancer gateway controller client health metrics wallet shop reconfig config terminal wallet_app daemon inspection localnet setup demo
-  drills)
+  balancer gateway controller client health metrics wallet shop migration reconfig config terminal wallet_app daemon inspection localnet
+  setup demo drills TEST_USES sqlite)
 zef_program(zef NAME zef MODULE cli)
 target_link_options(zef PRIVATE "LINKER:-Map=${PROJECT_BINARY_DIR}/zef.map")  # for tests/build/inline_copies.py
 
@@ -201,7 +209,7 @@ zef_program(zef_model_search NAME zef_model MODULE model)
 # changing a pinned seed takes seconds.
 zef_module(sim APART "/(signatures|mutants|unit_mutants)\\.cpp$"
   USES base codec crypto protocol shard net store ledger tables books upgrade audit worker balancer controller client
-    wallet
+    wallet migration
   LIBRARIES CLI11::CLI11 nlohmann_json::nlohmann_json)
 target_link_options(zef_sim INTERFACE
   "LINKER:--wrap=zef_verify_path,--wrap=crypto_sign_detached,--wrap=crypto_sign_verify_detached"

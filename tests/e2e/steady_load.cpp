@@ -7,7 +7,7 @@
 #include <csignal>
 
 #include "client/account_driver.h"
-#include "client/transport.h"
+#include "client/connection/transport.h"
 #include "demo/steady_pace.h"
 #include "localnet/network_directory.h"
 #include "net/flow.h"

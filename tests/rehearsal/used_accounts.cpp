@@ -10,14 +10,14 @@
 #include <csignal>
 
 #include "client/account_driver.h"
-#include "client/batch_link.h"
-#include "client/census.h"
+#include "client/connection/transport.h"
 #include "client/genesis_file.h"
 #include "client/network_file.h"
-#include "client/transport.h"
 #include "crypto/batch_signer.h"
 #include "daemon/validator_key.h"
 #include "ledger/parallel.h"
+#include "migration/batch_link.h"
+#include "migration/census.h"
 #include "net/flow.h"
 #include "net/system_rng.h"
 
@@ -137,9 +137,9 @@ class UsedAccounts {
 
   Task<Result<void>> execute_at(std::size_t seat, const std::vector<std::vector<Proof>>& by_shard) {
     ZEF_CO_TRY(co_await ledger::run_until_error(loop_, shard_count, 32, [&](std::size_t i) {
-      return submit(seat, by_shard[client::spread_shard(i).value()]);
+      return submit(seat, by_shard[migration::spread_shard(i).value()]);
     }));
-    co_await client::wait_for_effects(quorum_, quorum_.validator(seat));
+    co_await migration::wait_for_effects(quorum_, quorum_.validator(seat));
     co_return Result<void>{};
   }
 
@@ -182,7 +182,7 @@ class UsedAccounts {
   const Network& network_;
   std::unique_ptr<net::Transport> transport_ = client::make_transport(loop_);
   client::QuorumDriver quorum_;
-  client::BatchLinks links_{quorum_};
+  migration::BatchLinks links_{quorum_};
   std::size_t count_;
   std::vector<crypto::SigningKey> voters_;
   std::vector<Hash> heads_;

@@ -1,6 +1,6 @@
 // @ts-check
 // The wallet's procedure for one sequence number, as a pure function (docs/reference/protocol.md, section 7).
-// src/clients/client/next_step.cpp is the same function, and both pass the table in next_step_cases.json there.
+// src/clients/client/account/next_step.cpp is the same function, and both pass the table in next_step_cases.json there.
 //
 // A wallet signs an *attempt* for its request in round 0. If a quorum prepares it, the wallet *releases* it, and the
 // validators answer with final votes. Without rivals, that is all.

@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "base/testing/temp_directory.h"
-#include "client/survey.h"
+#include "client/quorum/survey.h"
 #include "daemon/store_setup.h"
 #include "net/asio_transport.h"
 #include "net/flow.h"

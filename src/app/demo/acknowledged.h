@@ -6,7 +6,7 @@
 #include <map>
 #include <vector>
 
-#include "client/validator_connection.h"
+#include "client/connection/validator_connection.h"
 #include "demo/drill_report.h"
 
 namespace zef::demo {

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "base/parallel.h"
-#include "client/transport.h"
+#include "client/connection/transport.h"
 #include "demo/direct_orders.h"
 #include "demo/network_check.h"
 

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "client/account_driver.h"
-#include "client/validator_connection.h"
+#include "client/connection/validator_connection.h"
 #include "demo/acknowledged.h"
 #include "demo/drill_report.h"
 #include "demo/results.h"

@@ -2,8 +2,8 @@
 // helpers for flags and results. Thread rule: the main thread.
 #pragma once
 
+#include "client/connection/transport.h"
 #include "client/quorum_driver.h"
-#include "client/transport.h"
 #include "demo/results.h"
 #include "localnet/local_network.h"
 #include "localnet/scratch_directory.h"

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "client/survey.h"
+#include "client/quorum/survey.h"
 #include "controller/controller.h"
 #include "controller/fleet.h"
 #include "costs/process_registry.h"

@@ -3,8 +3,8 @@
 #include <fmt/core.h>
 
 #include "base/log.h"
+#include "client/connection/transport.h"
 #include "client/epochs_file.h"
-#include "client/transport.h"
 #include "codec/json.h"
 #include "crypto/passphrase.h"
 #include "crypto/private_file.h"

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "client/endpoints.h"
+#include "client/connection/endpoints.h"
 #include "store/public_store.h"
 #include "terminal/command.h"
 #include "terminal/stop_signals.h"
@@ -51,15 +51,15 @@ void add_local_sources(FollowRequest& request, const Target& to) {
 struct Source {
   std::string url;
   std::unique_ptr<store::ObjectStore> store{};  // both once it could be opened
-  std::unique_ptr<audit::Follower> follower{};
+  std::unique_ptr<migration::Follower> follower{};
 };
 
 struct Following {
   wallet::Session& session;
-  client::BatchLinks links;
+  migration::BatchLinks links;
   client::ValidatorConnection& target;
   std::vector<Source> sources{};
-  audit::Follower::Metrics from_committee{};
+  migration::Follower::Metrics from_committee{};
   std::optional<StopSignals> stop{};  // only while watching: otherwise Ctrl-C ends the process
 
   // Empty if it was stopped.
@@ -74,16 +74,16 @@ Result<void> follow_source(Following& following, Source& source) {
   wallet::Session& session = following.session;
   if (!source.store) {
     ZEF_TRY_SET(source.store, store::open_public_store(session.loop, session.rng, source.url, "certified"));
-    source.follower = std::make_unique<audit::Follower>(following.links, following.target, *source.store);
+    source.follower = std::make_unique<migration::Follower>(following.links, following.target, *source.store);
   }
   return following.run(source.follower->follow()).value_or(Result<void>());
 }
 
 std::optional<Error> follow_committee(Following& following) {
-  const auto outcome = following.run(client::catch_up_newcomer(*following.session.quorum, following.target, 0));
-  const auto& report = outcome.value_or(client::CatchUpReport{});
+  const auto outcome = following.run(migration::catch_up_newcomer(*following.session.quorum, following.target, 0));
+  const auto& report = outcome.value_or(migration::CatchUpReport{});
   if (!report) return client::as_error(report.error());
-  audit::Follower::Metrics& total = following.from_committee;
+  migration::Follower::Metrics& total = following.from_committee;
   total.proofs += report->proofs;
   total.accounts += report->brought;
   total.waiting = report->left.size();
@@ -95,8 +95,8 @@ std::optional<Error> follow_committee(Following& following) {
 // A source that fails is reported, and the others are read all the same. Returns the first error.
 std::optional<Error> follow_all(Following& following) {
   TaskScope watching;
-  watching.spawn(client::watch_catch_up(*following.session.quorum, following.target,
-                                        progress_line(following.session.loop, "catching up")));
+  watching.spawn(migration::watch_catch_up(*following.session.quorum, following.target,
+                                           progress_line(following.session.loop, "catching up")));
   std::vector<Source>& sources = following.sources;
   if (sources.empty()) return follow_committee(following);
   std::optional<Error> first;
@@ -116,11 +116,11 @@ std::optional<Error> follow_all(Following& following) {
   return first;
 }
 
-audit::Follower::Metrics sum_of(const Following& following) {
-  audit::Follower::Metrics sum = following.from_committee;
+migration::Follower::Metrics sum_of(const Following& following) {
+  migration::Follower::Metrics sum = following.from_committee;
   for (const Source& source : following.sources) {
     if (!source.follower) continue;
-    const audit::Follower::Metrics& own = source.follower->metrics();
+    const migration::Follower::Metrics& own = source.follower->metrics();
     sum.books += own.books;
     sum.proofs += own.proofs;
     sum.accounts += own.accounts;
@@ -147,7 +147,7 @@ Result<void> follow_books(FollowRequest request, const OnFollowPass& on_pass) {
   net::Loop& loop = session->loop;
   protocol::RootCaches caches = protocol::make_caches(network.newest().committee, 16, 16, 0);
   client::ValidatorConnection validator(loop, *session->transport, network.newest(), caches, to.index, to.address);
-  Following following{*session, client::BatchLinks(*session->quorum), validator};
+  Following following{*session, migration::BatchLinks(*session->quorum), validator};
   if (request.watch) following.stop.emplace(loop);
   for (const std::string& url : request.from) following.sources.push_back({url});
   for (;;) {
@@ -174,13 +174,13 @@ PreferredBuckets::PreferredBuckets(wallet::Session& session, const std::vector<s
       print_err("warning: skipping {}: {}\n", visible(url), visible(opened.error().message));
 }
 
-client::CatchUpOptions PreferredBuckets::options(double accounts_per_second) const {
-  return {accounts_per_second, sources_, [this](const client::HistorySource& source, const std::string& why) {
+migration::CatchUpOptions PreferredBuckets::options(double accounts_per_second) const {
+  return {accounts_per_second, sources_, [this](const migration::HistorySource& source, const std::string& why) {
             print_err("warning: avoiding {} for a while: {}\n", visible(urls_.at(&source)), visible(why));
           }};
 }
 
-client::CatchUpProgress progress_line(const Clock& clock, std::string what) {
+migration::CatchUpProgress progress_line(const Clock& clock, std::string what) {
   return [line = std::make_shared<Progress>(clock, std::move(what), time_left_line)](
              std::uint64_t done, std::uint64_t total) { line->update(done, total); };
 }

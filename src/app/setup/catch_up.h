@@ -1,8 +1,8 @@
 // Opens what a catch-up needs: its target, and the buckets that others publish. Thread rule: the main thread; blocking.
 #pragma once
 
-#include "audit/follower.h"
-#include "client/newcomer_catch_up.h"
+#include "migration/follower.h"
+#include "migration/newcomer_catch_up.h"
 #include "setup/peers.h"
 
 namespace zef::setup {
@@ -14,7 +14,7 @@ struct FollowRequest : NetworkFlags {
   std::uint64_t every = 60;  // seconds
 };
 
-using OnFollowPass = std::function<void(const audit::Follower::Metrics& total, bool failed)>;
+using OnFollowPass = std::function<void(const migration::Follower::Metrics& total, bool failed)>;
 // Without a bucket, it reads from the committee. With `watch`, continues until Ctrl-C. Otherwise it reads every source
 // once, and returns the first error.
 [[nodiscard]] Result<void> follow_books(FollowRequest request, const OnFollowPass& on_pass);
@@ -23,16 +23,16 @@ using OnFollowPass = std::function<void(const audit::Follower::Metrics& total, b
 class PreferredBuckets {
  public:
   PreferredBuckets(wallet::Session& session, const std::vector<std::string>& urls);
-  [[nodiscard]] client::CatchUpOptions options(double accounts_per_second) const;
+  [[nodiscard]] migration::CatchUpOptions options(double accounts_per_second) const;
 
  private:
   std::vector<std::unique_ptr<store::ObjectStore>> stores_;
-  std::deque<audit::BucketHistory> buckets_;
-  std::vector<client::HistorySource*> sources_;
-  std::map<const client::HistorySource*, std::string> urls_;
+  std::deque<migration::BucketHistory> buckets_;
+  std::vector<migration::HistorySource*> sources_;
+  std::map<const migration::HistorySource*, std::string> urls_;
 };
 
 // Shows the percentage and the time left on stderr, for as long as the result exists.
-[[nodiscard]] client::CatchUpProgress progress_line(const Clock& clock, std::string what);
+[[nodiscard]] migration::CatchUpProgress progress_line(const Clock& clock, std::string what);
 
 }  // namespace zef::setup

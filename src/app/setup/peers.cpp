@@ -1,6 +1,6 @@
 #include "setup/peers.h"
 
-#include "client/endpoints.h"
+#include "client/connection/endpoints.h"
 #include "client/genesis_file.h"
 #include "reconfig/readiness.h"
 

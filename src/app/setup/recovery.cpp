@@ -3,11 +3,11 @@
 #include <algorithm>
 
 #include "client/account_driver.h"
-#include "client/sweeper.h"
 #include "daemon/store_access.h"
 #include "daemon/store_setup.h"
 #include "files/files.h"
 #include "ledger/reserved_store.h"
+#include "migration/sweeper.h"
 #include "reconfig/descriptor.h"
 #include "reconfig/newcomer.h"
 #include "reconfig/proposal.h"
@@ -33,7 +33,7 @@ Result<crypto::SigningKey> open_key_file(const daemon::KeyFlags& flags) {
 }
 
 // What keeps the validator `name` from being up to date; empty if nothing does.
-std::string remainder_of(const client::SweepReport& report, const std::string& name) {
+std::string remainder_of(const migration::SweepReport& report, const std::string& name) {
   for (const auto* accounts : {&report.left, &report.unfinished})
     if (!accounts->empty())
       return fmt::format("account {}: {}", accounts->front().account.text(), accounts->front().why);
@@ -258,14 +258,14 @@ class Recovery {
     const auto key = swept ? std::optional<crypto::SigningKey>() : open_member_key();
     std::string reported;
     for (Duration delay = poll_period;; delay = std::min<Duration>(2 * delay, sweep_pause_max)) {
-      client::Sweeper sweeper(*peers_.quorum, {.at_once = reconfig::sweep_at_once, .member = key ? &*key : nullptr});
-      const client::SweepReport report = peers_.run(swept ? sweeper.settle_bounds() : sweeper.run());
+      migration::Sweeper sweeper(*peers_.quorum, {.at_once = reconfig::sweep_at_once, .member = key ? &*key : nullptr});
+      const migration::SweepReport report = peers_.run(swept ? sweeper.settle_bounds() : sweeper.run());
       if (swept || is_swept()) {
         if (const std::string text = reconfig::bound_accounts_hazard(report); !text.empty()) output_.warning(text);
         return {};
       }
       if (epoch() != current) return {};
-      const auto only_owner = [this](const client::SweepReport::Left& one) { return awaits_owner(one.account); };
+      const auto only_owner = [this](const migration::SweepReport::Left& one) { return awaits_owner(one.account); };
       if (!report.left.empty() && std::ranges::all_of(report.left, only_owner))
         return fail(ErrorKind::refused,
                     fmt::format("{} accounts wait for their owners, such as {}. If they never finish, run 'zef epoch "
@@ -329,13 +329,14 @@ class Recovery {
     const auto key = open_member_key();
     for (int attempt = 1;; ++attempt) {
       (void)peers_.run(peers_.quorum->teach_all());
-      const auto show = [line = progress_line(peers_.loop, "migrating accounts")](const client::SweepReport& so_far) {
+      const auto show = [line =
+                             progress_line(peers_.loop, "migrating accounts")](const migration::SweepReport& so_far) {
         constexpr std::uint64_t steps = 1'000'000;
         line(static_cast<std::uint64_t>(so_far.share_done * steps), steps);
       };
-      client::Sweeper sweeper(*peers_.quorum,
-                              {.at_once = reconfig::sweep_at_once, .member = key ? &*key : nullptr, .progress = show});
-      const client::SweepReport report = peers_.run(sweeper.run());
+      migration::Sweeper sweeper(
+          *peers_.quorum, {.at_once = reconfig::sweep_at_once, .member = key ? &*key : nullptr, .progress = show});
+      const migration::SweepReport report = peers_.run(sweeper.run());
       const std::string remainder = remainder_of(report, seat().name);
       if (remainder.empty()) {
         ZEF_TRY(peers_.run(reconfig::check_swept(*peers_.quorum, output_.warning)));

@@ -2,7 +2,7 @@
 
 #include <fmt/core.h>
 
-#include "client/groups.h"
+#include "client/account/groups.h"
 #include "files/files.h"
 #include "wallet_app/instance_text.h"
 #include "wallet_app/order_text.h"

@@ -3,7 +3,7 @@
 #include <fmt/core.h>
 
 #include "base/overload.h"
-#include "client/groups.h"
+#include "client/account/groups.h"
 #include "client/tags.h"
 #include "protocol/signing.h"
 #include "wallet_app/instance_text.h"

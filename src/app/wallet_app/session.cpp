@@ -9,7 +9,7 @@
 
 #include "client/epochs_file.h"
 #include "client/genesis_file.h"
-#include "client/survey.h"
+#include "client/quorum/survey.h"
 #include "protocol/address.h"
 #include "wallet/spending.h"
 #include "wallet_app/text.h"

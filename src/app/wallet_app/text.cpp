@@ -6,7 +6,7 @@
 #include <ctime>
 
 #include "base/overload.h"
-#include "client/groups.h"
+#include "client/account/groups.h"
 #include "client/tags.h"
 #include "protocol/address.h"
 #include "wallet_app/order_text.h"

@@ -22,7 +22,7 @@
 #include <optional>
 #include <utility>
 
-#include "client/membership.h"
+#include "client/account/membership.h"
 #include "client/quorum_driver.h"
 #include "crypto/keys.h"
 

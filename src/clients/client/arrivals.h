@@ -17,7 +17,7 @@
 #include <string_view>
 #include <vector>
 
-#include "client/arrivals_start.h"
+#include "client/account/arrivals_start.h"
 #include "client/quorum_driver.h"
 
 namespace zef::client {

@@ -28,9 +28,9 @@
 #include <vector>
 
 #include "base/task.h"
-#include "client/commitments.h"
-#include "client/saved_order.h"
-#include "client/validator_connection.h"
+#include "client/connection/validator_connection.h"
+#include "client/quorum/commitments.h"
+#include "client/quorum/saved_order.h"
 #include "crypto/keys.h"
 
 namespace zef::client {

@@ -7,7 +7,7 @@
 #pragma once
 
 #include "base/executor.h"
-#include "client/outcome.h"
+#include "client/connection/outcome.h"
 #include "protocol/messages.h"
 
 namespace zef::client {

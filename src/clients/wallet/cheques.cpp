@@ -7,7 +7,7 @@
 #include <fmt/core.h>
 
 #include "base/unix_time.h"
-#include "client/verdict.h"
+#include "client/quorum/verdict.h"
 #include "protocol/effects.h"
 #include "protocol/verification.h"
 #include "wallet/cheque_file.h"

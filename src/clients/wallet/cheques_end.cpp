@@ -6,7 +6,7 @@
 #include <fmt/core.h>
 
 #include "base/backoff.h"
-#include "client/groups.h"
+#include "client/account/groups.h"
 #include "protocol/effects.h"
 #include "protocol/signing.h"
 #include "wallet/cheque_file.h"

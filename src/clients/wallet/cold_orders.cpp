@@ -7,7 +7,7 @@
 
 #include <algorithm>
 
-#include "client/groups.h"
+#include "client/account/groups.h"
 #include "client/tags.h"
 #include "wallet/drafting.h"
 #include "wallet/openings.h"

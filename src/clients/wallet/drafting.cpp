@@ -1,8 +1,8 @@
 #include "wallet/drafting.h"
 
-#include "client/groups.h"
+#include "client/account/groups.h"
+#include "client/quorum/verdict.h"
 #include "client/tags.h"
-#include "client/verdict.h"
 #include "wallet/wallet_impl.h"
 
 namespace zef::wallet {

@@ -5,10 +5,10 @@
 
 #include <algorithm>
 
-#include "client/groups.h"
-#include "client/proofs.h"
+#include "client/account/groups.h"
+#include "client/quorum/proofs.h"
+#include "client/quorum/verdict.h"
 #include "client/tags.h"
-#include "client/verdict.h"
 #include "protocol/effects.h"
 #include "protocol/instance_rules.h"
 #include "protocol/signing.h"

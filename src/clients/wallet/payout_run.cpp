@@ -2,7 +2,7 @@
 
 #include "base/concurrent.h"
 #include "base/parallel.h"
-#include "client/groups.h"
+#include "client/account/groups.h"
 #include "client/tags.h"
 #include "protocol/effects.h"
 #include "wallet/recipients.h"

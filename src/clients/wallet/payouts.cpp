@@ -2,7 +2,7 @@
 
 #include "base/log.h"
 #include "base/parallel.h"
-#include "client/groups.h"
+#include "client/account/groups.h"
 #include "client/tags.h"
 #include "protocol/effects.h"
 #include "protocol/request_rules.h"

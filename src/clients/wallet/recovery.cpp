@@ -6,7 +6,7 @@
 #include <unordered_set>
 
 #include "base/parallel.h"
-#include "client/groups.h"
+#include "client/account/groups.h"
 #include "wallet/discovery.h"
 #include "wallet/spending.h"
 

@@ -2,7 +2,7 @@
 // driver recognises an equal operation by itself, but a new key, UID or order makes the second one differ from the first.
 #include <algorithm>
 
-#include "client/groups.h"
+#include "client/account/groups.h"
 #include "wallet/burn_consent.h"
 #include "wallet/shared_accounts.h"
 #include "wallet/wallet_impl.h"

@@ -1,10 +1,10 @@
 #include "wallet/session.h"
 
 #include "base/log.h"
+#include "client/connection/transport.h"
 #include "client/epochs_file.h"
 #include "client/genesis_file.h"
 #include "client/network_file.h"
-#include "client/transport.h"
 #include "crypto/verify_check.h"
 
 namespace zef::wallet {

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "client/groups.h"
+#include "client/account/groups.h"
 #include "client/tags.h"
 #include "protocol/signing.h"
 #include "wallet/drafting.h"

@@ -7,7 +7,7 @@
 // Thread rule: as for the wallet, which must be connected except to sign offline. Only reviews work while it is locked.
 #pragma once
 
-#include "client/order_file.h"
+#include "client/account/order_file.h"
 #include "wallet/wallet.h"
 
 namespace zef::wallet {

@@ -4,8 +4,8 @@
 
 #include <gtest/gtest.h>
 
-#include "client/groups.h"
-#include "wallet/database.h"
+#include "client/account/groups.h"
+#include "sqlite/database.h"
 #include "wallet/testing/wallets.h"
 
 namespace zef::wallet {

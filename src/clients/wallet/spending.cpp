@@ -6,7 +6,7 @@
 
 #include "base/concurrent.h"
 #include "base/parallel.h"
-#include "client/groups.h"
+#include "client/account/groups.h"
 #include "client/tags.h"
 #include "net/flow.h"
 #include "protocol/effects.h"

@@ -1,7 +1,7 @@
 // Errors of a wallet's files as failures of operations. Pure; any thread.
 #pragma once
 
-#include "client/outcome.h"
+#include "client/connection/outcome.h"
 
 namespace zef::wallet {
 

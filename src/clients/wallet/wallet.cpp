@@ -7,8 +7,8 @@
 
 #include "base/parallel.h"
 #include "base/unix_time.h"
-#include "client/groups.h"
-#include "client/proofs.h"
+#include "client/account/groups.h"
+#include "client/quorum/proofs.h"
 #include "client/tags.h"
 #include "protocol/effects.h"
 #include "wallet/burn_consent.h"

@@ -8,7 +8,7 @@
 // time. Each secret key is encrypted with XChaCha20-Poly1305 under a data key, which unlock() decrypts once with the
 // passphrase and Argon2id. Reading needs no passphrase.
 //
-// Calls that return a Result fail with an Error (base/result.h), and tasks fail with a Failure (client/outcome.h). The
+// Calls that return a Result fail with an Error (base/result.h), and tasks fail with a Failure (client/connection/outcome.h). The
 // comments below omit these common failures:
 //
 //   Cause                                   Result         Task

@@ -1,10 +1,10 @@
 // Wallets that share their keys with another file: the mark, tagged payments, and locks that the other file signed.
 #include <gtest/gtest.h>
 
-#include "client/sweeper.h"
 #include "client/tags.h"
+#include "migration/sweeper.h"
 #include "protocol/effects.h"
-#include "wallet/database.h"
+#include "sqlite/database.h"
 #include "wallet/testing/wallets.h"
 
 namespace zef::wallet {
@@ -125,9 +125,9 @@ struct LostLocks : ::testing::TestWithParam<std::size_t> {
       ASSERT_TRUE(net.run(others->migrate_to_newest(account, aborted, true)));
   }
   void sweep() {
-    Sweeper::Options options;
+    migration::Sweeper::Options options;
     options.member = &net.network.validator_key(0);
-    Sweeper sweeper(*others, std::move(options));
+    migration::Sweeper sweeper(*others, std::move(options));
     ASSERT_TRUE(net.run(sweeper.run()).left.empty());
     net.set_away(3, true);
   }

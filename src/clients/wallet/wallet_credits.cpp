@@ -1,8 +1,8 @@
 // Payments that the wallet receives: by a certificate that the payer hands over, or from the validators' lists.
 #include "base/log.h"
 #include "base/parallel.h"
-#include "client/credit_reader.h"
 #include "client/foreign_proof.h"
+#include "client/quorum/credit_reader.h"
 #include "protocol/effects.h"
 #include "wallet/wallet_impl.h"
 

@@ -5,7 +5,7 @@
 #include "base/unix_time.h"
 #include "client/tags.h"
 #include "codec/json.h"
-#include "wallet/sql.h"
+#include "sqlite/sql.h"
 #include "wallet/wallet_rows.h"
 
 namespace zef::wallet {

@@ -49,13 +49,16 @@
 #include "base/task.h"
 #include "client/account_driver.h"
 #include "files/file_lock.h"
+#include "sqlite/database.h"
 #include "wallet/contact.h"
-#include "wallet/database.h"
 #include "wallet/key_vault.h"
 #include "wallet/phrase_keys.h"
 #include "wallet/use.h"
 
 namespace zef::wallet {
+
+using sqlite::Database;
+using sqlite::Statement;
 
 using namespace client;  // chains, operations and what becomes of them
 

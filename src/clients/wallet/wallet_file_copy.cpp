@@ -8,9 +8,9 @@
 #include <cstdlib>
 #include <cstring>
 
+#include "base/at_exit.h"
 #include "files/descriptor.h"
 #include "files/files.h"
-#include "wallet/at_exit.h"
 #include "wallet/wallet_file.h"
 #include "wallet/wallet_rows.h"
 

@@ -1,8 +1,8 @@
 // Names that people give in the wallet's file: to accounts of others, and to payments that are to happen once.
-#include "client/groups.h"
+#include "client/account/groups.h"
 #include "client/tags.h"
 #include "codec/json.h"
-#include "wallet/sql.h"
+#include "sqlite/sql.h"
 #include "wallet/wallet_file.h"
 #include "wallet/wallet_rows.h"
 

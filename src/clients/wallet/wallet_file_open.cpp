@@ -12,7 +12,7 @@
 #include "base/text.h"
 #include "files/files.h"
 #include "files/temporary_path.h"
-#include "wallet/sql.h"
+#include "sqlite/sql.h"
 #include "wallet/wallet_file.h"
 #include "wallet/wallet_rows.h"
 

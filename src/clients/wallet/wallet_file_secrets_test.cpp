@@ -4,7 +4,7 @@
 #include <algorithm>
 
 #include "files/files.h"
-#include "wallet/database.h"
+#include "sqlite/database.h"
 #include "wallet/testing/wallets.h"
 #include "wallet/wallet_file.h"
 

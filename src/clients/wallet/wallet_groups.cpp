@@ -1,7 +1,7 @@
 // How a wallet learns of the groups that its keys belong to, and acts for their accounts.
 #include <fmt/core.h>
 
-#include "client/groups.h"
+#include "client/account/groups.h"
 #include "wallet/drafting.h"
 #include "wallet/recovery.h"
 #include "wallet/shared_accounts.h"

@@ -7,7 +7,7 @@
 #include <set>
 #include <unordered_map>
 
-#include "client/priority_semaphore.h"
+#include "client/connection/priority_semaphore.h"
 #include "wallet/storage_failure.h"
 #include "wallet/wallet.h"
 #include "wallet/wallet_file.h"

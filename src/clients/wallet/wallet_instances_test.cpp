@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "protocol/instance_rules.h"
-#include "wallet/database.h"
+#include "sqlite/database.h"
 #include "wallet/testing/wallets.h"
 
 namespace zef::wallet {

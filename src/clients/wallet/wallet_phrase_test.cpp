@@ -10,7 +10,7 @@
 #include <sstream>
 
 #include "files/file_lock.h"
-#include "wallet/database.h"
+#include "sqlite/database.h"
 #include "wallet/testing/wallets.h"
 
 namespace zef::wallet::testing {

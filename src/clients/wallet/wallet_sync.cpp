@@ -1,5 +1,5 @@
 // Synchronises an account's state and history from the validators. Its credits are read in wallet_credits.cpp.
-#include "client/groups.h"
+#include "client/account/groups.h"
 #include "wallet/former_accounts.h"
 #include "wallet/spending.h"
 #include "wallet/wallet_impl.h"

@@ -12,7 +12,7 @@
 #include "base/testing/temp_directory.h"
 #include "client/testing/local_network.h"
 #include "protocol/effects.h"
-#include "wallet/database.h"
+#include "sqlite/database.h"
 #include "wallet/wallet_file.h"
 
 namespace zef::wallet {

@@ -17,10 +17,10 @@
 // An order never changes its reference, and a payment without one never resumes an order that has one.
 #include <fmt/core.h>
 
+#include "base/at_exit.h"
 #include "client/tags.h"
 #include "crypto/sha256.h"
 #include "protocol/effects.h"
-#include "wallet/at_exit.h"
 #include "wallet/openings.h"
 #include "wallet/payouts.h"
 #include "wallet/shared_accounts.h"

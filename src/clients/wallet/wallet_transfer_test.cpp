@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "base/log.h"
-#include "wallet/database.h"
+#include "sqlite/database.h"
 #include "wallet/key_payments.h"
 #include "wallet/payout_run.h"
 #include "wallet/spending.h"

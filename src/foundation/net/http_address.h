@@ -1,7 +1,7 @@
 // Validators that are reached through their HTTP API: "https://host[:port][/path]", or "http://...".
 //
 // parse_public_address() puts such a URL, without a final slash, into Address::host and leaves the port 0. Only the
-// transport of client/transport.h connects to it.
+// transport of client/connection/transport.h connects to it.
 #pragma once
 
 #include <string_view>

@@ -8,7 +8,7 @@
 #include "codec/json.h"
 #include "files/files.h"
 #include "protocol/address.h"
-#include "wallet/database.h"
+#include "sqlite/database.h"
 
 namespace zef::audit {
 namespace {
@@ -31,15 +31,15 @@ constexpr const char* export_tables =
     "BEGIN;";
 
 // An amount is an integer if it fits SQLite's 64 signed bits, and otherwise decimal text.
-void bind_cell(wallet::Statement& row, Balance amount) {
+void bind_cell(sqlite::Statement& row, Balance amount) {
   if (const auto narrow = static_cast<std::int64_t>(amount); narrow == amount)
     row.bind(narrow);
   else
     row.bind(codec::to_decimal(amount));
 }
-void bind_cell(wallet::Statement& row, const auto& value) { row.bind(value); }
+void bind_cell(sqlite::Statement& row, const auto& value) { row.bind(value); }
 
-Result<void> insert_row(wallet::Database& database, std::string_view sql, const auto&... cells) {
+Result<void> insert_row(sqlite::Database& database, std::string_view sql, const auto&... cells) {
   ZEF_TRY_ASSIGN(auto& row, database.prepare(sql));
   (bind_cell(row, cells), ...);
   return row.run();
@@ -76,7 +76,7 @@ Result<std::unique_ptr<AuditExport>> AuditExport::create(const std::filesystem::
   ZEF_TRY(files::write_file(file, {}));
   std::error_code error;
   created->unfinished_ = std::filesystem::canonical(file, error);  // the target of a symbolic link
-  ZEF_TRY_SET(created->database_, wallet::Database::open(file));
+  ZEF_TRY_SET(created->database_, sqlite::Database::open(file));
   // A crash leaves a file that is made again.
   ZEF_TRY(created->database_->run("PRAGMA synchronous = OFF;" + std::string(export_tables)));
   return created;

@@ -8,7 +8,7 @@
 #include "audit/auditor.h"
 #include "protocol/currency.h"
 
-namespace zef::wallet {
+namespace zef::sqlite {
 class Database;
 }
 
@@ -38,7 +38,7 @@ class AuditExport {
   protocol::Currency currency_ = protocol::Currency::of_network(genesis_.network_name);
   const protocol::Network& network_;
   Printable printable_;
-  std::unique_ptr<wallet::Database> database_;
+  std::unique_ptr<sqlite::Database> database_;
   std::filesystem::path unfinished_;
 };
 

@@ -1,7 +1,7 @@
 #include "audit/export.h"
 
 #include "audit/testing/verdict_fixture.h"
-#include "wallet/database.h"
+#include "sqlite/database.h"
 
 namespace zef::audit {
 namespace {
@@ -22,9 +22,9 @@ TEST(AuditExport, an_amount_is_an_integer_if_it_fits_and_otherwise_exact_text) {
   ASSERT_TRUE(audit.executor.run_until(audit.auditor.visit_ledger(file->writer())));
   ASSERT_TRUE(file->finish(audit.report));
 
-  const auto database = wallet::Database::open(directory / "export").value();
+  const auto database = sqlite::Database::open(directory / "export").value();
   const auto literals = [&](std::string_view sql) {
-    return database->all(sql, [](const wallet::Statement& row) -> Result<std::string> { return row.text(0); }).value();
+    return database->all(sql, [](const sqlite::Statement& row) -> Result<std::string> { return row.text(0); }).value();
   };
   using ::testing::ElementsAre;
   EXPECT_THAT(literals("SELECT quote(balance) FROM account ORDER BY uid"),

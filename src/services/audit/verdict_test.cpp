@@ -1,7 +1,7 @@
 // What "clean" requires, one case for each kind of lie or gap. tests/forgeries searches for others.
 #include "audit/claim_rules.h"
 #include "audit/testing/verdict_fixture.h"
-#include "wallet/database.h"
+#include "sqlite/database.h"
 
 namespace zef::audit {
 namespace {
@@ -83,7 +83,7 @@ TEST_F(VerdictTest, a_state_file_that_has_lost_a_claim_is_damaged) {
   bucket_.receive(net_.uid(2), net_.uid(0), 0, 5);
   bucket_.publish();
   EXPECT_NE(resume(bucket_), "clean");
-  ASSERT_TRUE(wallet::Database::open(directory_ / "state").value()->run("DELETE FROM claim"));
+  ASSERT_TRUE(sqlite::Database::open(directory_ / "state").value()->run("DELETE FROM claim"));
   zef::testing::ManualExecutor executor;
   const auto opened = Auditor::open(executor, net_.genesis(), net_.network(), {}, {.state_file = directory_ / "state"});
   ASSERT_FALSE(opened);

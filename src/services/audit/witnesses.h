@@ -7,7 +7,7 @@
 #pragma once
 
 #include "audit/accounts.h"
-#include "client/verdict.h"
+#include "client/quorum/verdict.h"
 
 namespace zef::audit {
 

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "balancer/balancer.h"
-#include "client/survey.h"
+#include "client/quorum/survey.h"
 #include "controller/controller.h"
 #include "costs/cost_meter.h"
 #include "gateway/gateway.h"

@@ -6,7 +6,7 @@
 #include <cmath>
 #include <filesystem>
 
-#include "client/endpoints.h"
+#include "client/connection/endpoints.h"
 #include "costs/fee_plan.h"
 #include "protocol/address.h"
 #include "protocol/vacant_seats.h"

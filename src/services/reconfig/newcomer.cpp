@@ -1,6 +1,6 @@
 #include "reconfig/newcomer.h"
 
-#include "client/endpoints.h"
+#include "client/connection/endpoints.h"
 
 namespace zef::reconfig {
 namespace {
@@ -29,14 +29,14 @@ protocol::Network with_seats(const protocol::Network& newest, const protocol::Ne
   return proposed;
 }
 
-Task<client::Outcome<client::CatchUpReport>> catch_up(client::QuorumDriver& quorum, net::Transport& transport,
-                                                      protocol::NewEpoch next, protocol::ValidatorIndex index,
-                                                      client::CatchUpOptions options,
-                                                      client::CatchUpProgress progress) {
+Task<client::Outcome<migration::CatchUpReport>> catch_up(client::QuorumDriver& quorum, net::Transport& transport,
+                                                         protocol::NewEpoch next, protocol::ValidatorIndex index,
+                                                         migration::CatchUpOptions options,
+                                                         migration::CatchUpProgress progress) {
   NewcomerLink link(quorum, transport, next, index);
   TaskScope watching;
-  watching.spawn(client::watch_catch_up(quorum, link.connection, std::move(progress)));
-  co_return co_await client::catch_up_newcomer(quorum, link.connection, std::move(options));
+  watching.spawn(migration::watch_catch_up(quorum, link.connection, std::move(progress)));
+  co_return co_await migration::catch_up_newcomer(quorum, link.connection, std::move(options));
 }
 
 Task<bool> show_epochs(client::QuorumDriver& quorum, net::Transport& transport, protocol::NewEpoch next,

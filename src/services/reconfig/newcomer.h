@@ -3,7 +3,7 @@
 // Thread rule: the executor's thread. The driver and the transport outlive the tasks.
 #pragma once
 
-#include "client/newcomer_catch_up.h"
+#include "migration/newcomer_catch_up.h"
 #include "protocol/epochs.h"
 
 namespace zef::reconfig {
@@ -11,12 +11,10 @@ namespace zef::reconfig {
 // The newest epoch with the proposed committee, against which a newcomer's responses verify.
 [[nodiscard]] protocol::Network with_seats(const protocol::Network& newest, const protocol::NewEpoch& next);
 
-// client::catch_up_newcomer() for the seat at `index`.
-[[nodiscard]] Task<client::Outcome<client::CatchUpReport>> catch_up(client::QuorumDriver& quorum,
-                                                                    net::Transport& transport, protocol::NewEpoch next,
-                                                                    protocol::ValidatorIndex index,
-                                                                    client::CatchUpOptions options,
-                                                                    client::CatchUpProgress progress);
+// migration::catch_up_newcomer() for the seat at `index`.
+[[nodiscard]] Task<client::Outcome<migration::CatchUpReport>> catch_up(
+    client::QuorumDriver& quorum, net::Transport& transport, protocol::NewEpoch next, protocol::ValidatorIndex index,
+    migration::CatchUpOptions options, migration::CatchUpProgress progress);
 
 // Sends all known epochs to the seat at `index`, which announcements do not reach. Returns whether it responded.
 [[nodiscard]] Task<bool> show_epochs(client::QuorumDriver& quorum, net::Transport& transport, protocol::NewEpoch next,

@@ -3,7 +3,7 @@
 #include <fmt/core.h>
 
 #include "base/parallel.h"
-#include "client/retry.h"
+#include "client/connection/retry.h"
 #include "net/http_address.h"
 #include "net/rpc.h"
 #include "protocol/verification.h"

@@ -8,7 +8,7 @@
 namespace zef::reconfig {
 
 Task<Result<void>> check_swept(client::QuorumDriver& quorum, std::function<void(const std::string&)> warn) {
-  client::Sweeper sweeper(quorum, {});
+  migration::Sweeper sweeper(quorum, {});
   auto counts = co_await sweeper.count();
   const protocol::Network& newest = quorum.network().newest();
   counts.resize(newest.committee.size());  // an epoch may have begun meanwhile
@@ -34,7 +34,7 @@ Task<Result<void>> check_swept(client::QuorumDriver& quorum, std::function<void(
                   fmt::group_digits(most), newest.epoch.value()));
 }
 
-std::string bound_accounts_hazard(const client::SweepReport& report) {
+std::string bound_accounts_hazard(const migration::SweepReport& report) {
   const std::size_t count = report.unfinished.size() + report.stuck.size();
   if (count == 0) return "";
   return fmt::format(

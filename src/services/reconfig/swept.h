@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "client/sweeper.h"
+#include "migration/sweeper.h"
 
 namespace zef::reconfig {
 
@@ -21,7 +21,7 @@ inline constexpr std::size_t sweep_at_once = 2048;
                                              std::function<void(const std::string&)> warn);
 
 // The warning about accounts that another epoch may block (E12); empty if there are none.
-[[nodiscard]] std::string bound_accounts_hazard(const client::SweepReport& report);
+[[nodiscard]] std::string bound_accounts_hazard(const migration::SweepReport& report);
 
 // Reads the seat's reward account, and those of its earlier epochs that have funds. Closed accounts are left out.
 [[nodiscard]] Task<Result<std::vector<client::AccountSummary>>> read_reward_accounts(client::QuorumDriver& quorum,

@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "base/backoff.h"
-#include "client/credit_reader.h"
+#include "client/quorum/credit_reader.h"
 #include "codec/json.h"
 #include "shop/puzzles.h"
 

@@ -14,7 +14,7 @@
 #include <map>
 #include <set>
 
-#include "client/priority_semaphore.h"
+#include "client/connection/priority_semaphore.h"
 #include "rest/router.h"
 #include "shop/key_uses.h"
 #include "shop/refund_index.h"

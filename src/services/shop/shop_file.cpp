@@ -7,7 +7,7 @@
 
 namespace zef::shop {
 
-using wallet::Statement;
+using sqlite::Statement;
 
 namespace {
 
@@ -82,7 +82,7 @@ Result<std::unique_ptr<ShopFile>> ShopFile::open(const std::filesystem::path& pa
                                                  const protocol::NetworkId& network) {
   std::error_code ignored;
   if (!std::filesystem::exists(path, ignored)) ZEF_TRY(files::write_private_file(path, {}));
-  ZEF_TRY_ASSIGN(auto& database, wallet::Database::open(path));
+  ZEF_TRY_ASSIGN(auto& database, sqlite::Database::open(path));
   ZEF_TRY_ASSIGN(const auto& version, database->pragma("user_version"));
   ZEF_TRY_ASSIGN(const auto& application, database->pragma("application_id"));
   const bool is_new = version == 0 && application == 0;

@@ -27,7 +27,7 @@
 #include "client/arrivals.h"
 #include "protocol/currency.h"
 #include "shop/invoice.h"
-#include "wallet/database.h"
+#include "sqlite/database.h"
 
 namespace zef::shop {
 
@@ -209,7 +209,7 @@ class ShopFile {
   [[nodiscard]] const protocol::Currency& currency() const { return currency_; }
 
  private:
-  ShopFile(std::unique_ptr<wallet::Database> database, const protocol::NetworkId& network)
+  ShopFile(std::unique_ptr<sqlite::Database> database, const protocol::NetworkId& network)
       : database_(std::move(database)), network_(network) {}
   Result<void> create_tables();
   Result<void> migrate_format_1();
@@ -218,7 +218,7 @@ class ShopFile {
   Result<Invoice> change_invoice(const std::string& reference, const std::function<Result<void>(Invoice&)>& change);
 
   // Inside a transaction:
-  Result<Invoice> invoice_of(const wallet::Statement& row);
+  Result<Invoice> invoice_of(const sqlite::Statement& row);
   Result<void> save(const Invoice& invoice);
   // Counts a payment whose row names the invoice, and returns whether that settled it.
   Result<bool> receive(Invoice& invoice, protocol::Amount payment, WallTime now);
@@ -241,7 +241,7 @@ class ShopFile {
   Result<bool> has_event(std::string_view type, const std::string& subject);
   Result<void> add_event(std::string_view type, const std::string& subject, codec::Json data, WallTime now);
 
-  std::unique_ptr<wallet::Database> database_;
+  std::unique_ptr<sqlite::Database> database_;
   protocol::NetworkId network_;
   protocol::Currency currency_;
   std::map<std::pair<std::int64_t, std::string>, protocol::Balance> spent_;  // cached totals, by day and token

@@ -6,7 +6,7 @@
 namespace zef::shop {
 
 using codec::Json;
-using wallet::Statement;
+using sqlite::Statement;
 
 namespace {
 

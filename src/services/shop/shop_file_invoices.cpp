@@ -7,7 +7,7 @@
 namespace zef::shop {
 
 using codec::Json;
-using wallet::Statement;
+using sqlite::Statement;
 
 namespace {
 

@@ -12,7 +12,7 @@
 
 namespace zef::shop {
 
-using wallet::Statement;
+using sqlite::Statement;
 
 Result<std::uint64_t> ShopFile::number_setting(std::string_view name) {
   ZEF_TRY_ASSIGN(const auto& text, setting(name));

@@ -4,7 +4,7 @@
 
 namespace zef::shop {
 
-using wallet::Statement;
+using sqlite::Statement;
 
 Result<bool> ShopFile::reserve(const std::string& reference, const std::string& token, std::int64_t day,
                                protocol::Amount amount, protocol::Amount a_day) {

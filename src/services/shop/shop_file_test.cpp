@@ -205,7 +205,7 @@ TEST_F(ShopFileTest, a_plain_copy_of_the_open_file_is_complete) {
 TEST_F(ShopFileTest, a_file_of_format_1_is_migrated) {
   file_.reset();
   ASSERT_TRUE(files::write_file(directory_ / "w.shop", {}, 0600));
-  ASSERT_TRUE(wallet::Database::open(directory_ / "w.shop").value()->run(R"(
+  ASSERT_TRUE(sqlite::Database::open(directory_ / "w.shop").value()->run(R"(
     PRAGMA journal_mode = WAL; PRAGMA application_id = 1514489427; PRAGMA user_version = 1;
     CREATE TABLE settings(name TEXT PRIMARY KEY, value TEXT NOT NULL) WITHOUT ROWID;
     CREATE TABLE events(id INTEGER PRIMARY KEY AUTOINCREMENT, account TEXT NOT NULL, sender TEXT NOT NULL,
@@ -266,7 +266,7 @@ TEST_F(ShopFileTest, is_open_in_one_shop_at_a_time_under_any_name) {
 TEST_F(ShopFileTest, another_file_is_refused) {
   ASSERT_TRUE(files::write_file(directory_ / "text", as_bytes("no database at all, but a text of some length"), 0600));
   EXPECT_FALSE(ShopFile::open(directory_ / "text", {}));
-  ASSERT_TRUE(wallet::Database::open(directory_ / "w.shop").value()->run("PRAGMA user_version = 9"));
+  ASSERT_TRUE(sqlite::Database::open(directory_ / "w.shop").value()->run("PRAGMA user_version = 9"));
   EXPECT_EQ(ShopFile::open(directory_ / "w.shop", {}).error().kind, ErrorKind::invalid_input);
 }
 

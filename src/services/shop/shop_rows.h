@@ -6,7 +6,7 @@
 #include "client/arrivals.h"
 #include "codec/json.h"
 #include "protocol/types.h"
-#include "wallet/sql.h"
+#include "sqlite/sql.h"
 
 namespace zef::shop {
 
@@ -18,11 +18,11 @@ inline constexpr std::string_view payment_received = "payment.received";
                      arrival.credit.sequence_number.value());
 }
 
-[[nodiscard]] inline Result<std::string> first_text(const wallet::Statement& row) { return row.text(0); }
-[[nodiscard]] inline std::uint64_t number_at(const wallet::Statement& row, int column) {
+[[nodiscard]] inline Result<std::string> first_text(const sqlite::Statement& row) { return row.text(0); }
+[[nodiscard]] inline std::uint64_t number_at(const sqlite::Statement& row, int column) {
   return static_cast<std::uint64_t>(row.integer(column));
 }
-[[nodiscard]] inline Result<std::uint64_t> first_number(const wallet::Statement& row) { return number_at(row, 0); }
+[[nodiscard]] inline Result<std::uint64_t> first_number(const sqlite::Statement& row) { return number_at(row, 0); }
 
 [[nodiscard]] inline std::unexpected<Error> damaged_row(std::string_view what) {
   return fail(ErrorKind::corrupt,
@@ -30,11 +30,11 @@ inline constexpr std::string_view payment_received = "payment.received";
 }
 
 // Amounts are stored as decimal text, because they exceed SQLite's integers.
-[[nodiscard]] inline Result<protocol::Balance> sum_at(const wallet::Statement& row, int column) {
+[[nodiscard]] inline Result<protocol::Balance> sum_at(const sqlite::Statement& row, int column) {
   if (const auto sum = codec::parse_decimal(row.text(column))) return *sum;
   return damaged_row("amount");
 }
-[[nodiscard]] inline Result<protocol::Amount> amount_at(const wallet::Statement& row, int column) {
+[[nodiscard]] inline Result<protocol::Amount> amount_at(const sqlite::Statement& row, int column) {
   ZEF_TRY_ASSIGN(const protocol::Balance sum, sum_at(row, column));
   return protocol::Amount(static_cast<std::uint64_t>(sum));
 }

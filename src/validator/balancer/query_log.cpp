@@ -11,7 +11,7 @@ using namespace protocol;
 
 namespace {
 
-// Every controller of the network sends one every 10 s, to learn whether this validator votes (client/survey.cpp).
+// Every controller of the network sends one every 10 s, to learn whether this validator votes (client/quorum/survey.cpp).
 bool is_vote_probe(ByteView query) {
   const auto decoded = codec::decode<Query>(query);
   const auto* ask = decoded ? std::get_if<AskStanding>(&*decoded) : nullptr;

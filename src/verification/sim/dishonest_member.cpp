@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "client/order_file.h"
+#include "client/account/order_file.h"
 #include "sim/generator.h"
 
 namespace zef::sim {

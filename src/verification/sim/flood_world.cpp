@@ -1,7 +1,7 @@
 #include "sim/flood_world.h"
 
 #include "base/parallel.h"
-#include "client/retry.h"
+#include "client/connection/retry.h"
 #include "sim/flooder.h"
 #include "sim/genesis.h"
 

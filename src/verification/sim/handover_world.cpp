@@ -5,8 +5,8 @@
 #include <numeric>
 
 #include "base/concurrent.h"
-#include "client/newcomer_catch_up.h"
-#include "client/sweeper.h"
+#include "migration/newcomer_catch_up.h"
+#include "migration/sweeper.h"
 #include "sim/chronicle.h"
 #include "sim/frames.h"
 #include "sim/front.h"
@@ -260,7 +260,7 @@ class HandoverWorld {
       seated.committee = next.committee;
       client::ValidatorConnection newcomer(command.executor, *command.transport, seated, caches, validators_[i]->seat(),
                                            validators_[i]->address());
-      (void)command.run(client::catch_up_newcomer(command.quorum, newcomer, 0));
+      (void)command.run(migration::catch_up_newcomer(command.quorum, newcomer, 0));
     }
   }
   [[nodiscard]] Genesis with_newcomers() const {
@@ -328,7 +328,7 @@ class HandoverWorld {
 
   void sweep(bool must_end) {
     Command operators(*this);
-    const client::SweepReport report = operators.run(client::Sweeper(operators.quorum, {}).run());
+    const migration::SweepReport report = operators.run(migration::Sweeper(operators.quorum, {}).run());
     journal_.count("accounts that sweeps call stuck", report.stuck.size());
     if (must_end && (!report.left.empty() || !report.lagging.empty() || !report.unfinished.empty()))
       journal_.violation("I6", "sweep", "a sweep fails although every member responds");

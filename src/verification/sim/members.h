@@ -6,7 +6,7 @@
 #include <deque>
 #include <vector>
 
-#include "client/membership.h"
+#include "client/account/membership.h"
 #include "sim/user.h"
 
 namespace zef::sim {

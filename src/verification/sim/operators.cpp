@@ -4,8 +4,8 @@
 
 #include <algorithm>
 
-#include "client/sweeper.h"
 #include "ledger/voting.h"
+#include "migration/sweeper.h"
 #include "protocol/vacant_seats.h"
 #include "sim/generator.h"
 #include "sim/old_keys.h"
@@ -254,8 +254,8 @@ Task<void> Operators::sweep() {
   const crypto::SigningKey& key = world_.validators[rng_.one_of(honest)]->key();
   state_ = "the sweep runs";
   for (;;) {
-    client::Sweeper sweeper(quorum_, {.member = &key, .instance_time_max = seconds(10)});
-    client::SweepReport report = co_await sweeper.run();
+    migration::Sweeper sweeper(quorum_, {.member = &key, .instance_time_max = seconds(10)});
+    migration::SweepReport report = co_await sweeper.run();
     world_.journal.count("accounts moved", report.moved);
     world_.journal.count("instances that operators ended", report.ended);
     unsigned __int128 silent = 0;
@@ -263,12 +263,12 @@ Task<void> Operators::sweep() {
       if (std::ranges::count(report.silent, validator.name) > 0) silent += validator.weight;
     world_.journal.count("requests that sweeps finished", report.finished);
     report.left.insert(report.left.end(), report.unfinished.begin(), report.unfinished.end());
-    for (const client::SweepReport::Left& stuck : report.stuck)
+    for (const migration::SweepReport::Left& stuck : report.stuck)
       if (world_.has_honest_owner(stuck.account) && !world_.rivals.excuses(stuck.account)) report.left.push_back(stuck);
     if (report.left.empty() && silent <= newest.committee.faulty_max()) co_return;
     state_ = fmt::format("{} accounts stay behind, the first as {}; {} validators are silent", report.left.size(),
                          report.left.empty() ? "" : report.left.front().why, report.silent.size());
-    for (const client::SweepReport::Left& left : report.left) {
+    for (const migration::SweepReport::Left& left : report.left) {
       stuck_ = left.account.text();
       world_.journal.event("account {} stays behind: {}", stuck_, left.why);
     }

@@ -11,7 +11,7 @@
 #include <set>
 #include <unordered_map>
 
-#include "client/verdict.h"
+#include "client/quorum/verdict.h"
 #include "sim/committees.h"
 #include "sim/epoch_entry.h"
 #include "sim/journal.h"

@@ -1,6 +1,6 @@
 #include "sim/treasury.h"
 
-#include "client/order_file.h"
+#include "client/account/order_file.h"
 #include "protocol/instance_rules.h"
 #include "sim/round_archive.h"
 

@@ -3,7 +3,7 @@
 #include "cli/admin/currency_flag.h"
 #include "cli/admin/fee_check.h"
 #include "cli/commands.h"
-#include "client/transport.h"
+#include "client/connection/transport.h"
 #include "daemon/server_flags.h"
 #include "demo/background_traffic.h"
 #include "files/files.h"

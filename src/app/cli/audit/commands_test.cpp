@@ -10,7 +10,7 @@
 #include "cli/audit/report.h"
 #include "cli/program.h"
 #include "files/files.h"
-#include "wallet/database.h"
+#include "sqlite/database.h"
 
 namespace zef::cli {
 namespace {
@@ -170,7 +170,7 @@ TEST_F(AuditCommand, copies_to_a_folder_that_can_be_audited) {
 TEST_F(AuditCommand, exports_the_past_as_a_database) {
   const std::string file = directory_ / "past.sqlite";
   ASSERT_EQ(run({"export", file, public_, "--genesis", genesis_}), 0) << err_;
-  const auto database = wallet::Database::open(file).value();
+  const auto database = sqlite::Database::open(file).value();
   const auto count = [&](std::string_view sql) {
     auto statement = database->prepare(sql).value();
     EXPECT_TRUE(statement.step().value());

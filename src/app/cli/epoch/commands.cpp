@@ -6,12 +6,12 @@
 #include "cli/admin/fee_check.h"
 #include "cli/commands.h"
 #include "cli/epoch/flags.h"
-#include "client/endpoints.h"
+#include "client/connection/endpoints.h"
+#include "client/connection/transport.h"
 #include "client/epochs_file.h"
 #include "client/network_file.h"
-#include "client/sweeper.h"
-#include "client/transport.h"
 #include "daemon/anchor_setup.h"
+#include "migration/sweeper.h"
 #include "net/flow.h"
 #include "protocol/vacant_seats.h"
 #include "reconfig/changes.h"
@@ -70,8 +70,8 @@ Result<void> check_swept(wallet_app::WalletSession& session, bool leave_behind) 
 
 // Another epoch ends narrowing (E12), and any client may have moved the accounts, so that no sweep seemed necessary.
 void settle_bounds(wallet_app::WalletSession& session) {
-  client::Sweeper sweeper(*session.quorum, {});
-  const client::SweepReport report =
+  migration::Sweeper sweeper(*session.quorum, {});
+  const migration::SweepReport report =
       session.run("checking accounts bound to earlier requests", sweeper.settle_bounds());
   print_hazards({reconfig::bound_accounts_hazard(report)});
 }

@@ -4,9 +4,9 @@
 
 #include "cli/commands.h"
 #include "cli/epoch/flags.h"
-#include "client/sweeper.h"
 #include "daemon/validator_key.h"
 #include "localnet/network_directory.h"
+#include "migration/sweeper.h"
 #include "reconfig/swept.h"
 
 namespace zef::cli {
@@ -52,23 +52,23 @@ bool may_end_instances(const protocol::Network& newest, const protocol::PublicKe
   return newest.committee.is_member(key) || before.committee.is_member(key);
 }
 
-bool is_done(const client::SweepReport& report) {
+bool is_done(const migration::SweepReport& report) {
   return report.left.empty() && report.lagging.empty() && report.silent.empty() && report.unfinished.empty() &&
          !report.awaits_old_members;
 }
 
-client::SweepReport run_sweep(wallet_app::WalletSession& session, client::Sweeper::Options options) {
+migration::SweepReport run_sweep(wallet_app::WalletSession& session, migration::Sweeper::Options options) {
   constexpr std::uint64_t steps = 1'000'000;
   std::optional<Progress> progress(std::in_place, session.loop, "migrating accounts", time_left_line);
   double share = 0;
-  options.progress = [&, told = false](const client::SweepReport& report) mutable {
+  options.progress = [&, told = false](const migration::SweepReport& report) mutable {
     share = report.share_done;
     if (!report.active_done || std::exchange(told, true)) return;
     progress.emplace(session.loop, "migrating idle accounts", time_left_line);  // at another rate
     print_err("the active accounts are done: {} migrated\n", grouped(report.moved));
   };
-  client::Sweeper sweeper(*session.quorum, std::move(options));
-  std::optional<client::SweepReport> report;
+  migration::Sweeper sweeper(*session.quorum, std::move(options));
+  std::optional<migration::SweepReport> report;
   TaskScope scope;
   scope.spawn(net::detail::keep_result(sweeper.run(), report));
   while (!report) {
@@ -120,11 +120,11 @@ Result<ExitCode> sweep(const SweepFlags& flags) {
         "warning: the key {} has no seat, so it cannot end undecided swaps and settlements; to end them, have a member "
         "sweep with its key file\n",
         key->public_key().hex());
-  client::Sweeper::Options options;
+  migration::Sweeper::Options options;
   options.accounts_per_second = flags.rate;
   options.at_once = reconfig::sweep_at_once;
   options.member = key ? &*key : nullptr;
-  const client::SweepReport report = run_sweep(*session, std::move(options));
+  const migration::SweepReport report = run_sweep(*session, std::move(options));
   const std::uint64_t epoch = session->network.newest().epoch.value();
   if (flags.json) {
     print_json({{"epoch", epoch},
@@ -169,7 +169,7 @@ Result<ExitCode> sweep(const SweepFlags& flags) {
 Result<ExitCode> epoch_status(const EpochFlags& flags) {
   ZEF_TRY_ASSIGN(const auto& session, flags.network.open_newest());
   client::QuorumDriver& quorum = *session->quorum;
-  client::Sweeper sweeper(quorum, {});
+  migration::Sweeper sweeper(quorum, {});
   auto behind = session->run("counting accounts in earlier epochs", sweeper.count());
   const protocol::Network& newest = session->network.newest();
   behind.resize(newest.committee.size());  // it may just have come to be

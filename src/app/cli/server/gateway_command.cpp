@@ -2,9 +2,9 @@
 
 #include "base/log.h"
 #include "cli/commands.h"
+#include "client/connection/transport.h"
 #include "client/genesis_file.h"
 #include "client/network_file.h"
-#include "client/transport.h"
 #include "daemon/service_metrics.h"
 #include "daemon/startup.h"
 #include "daemon/version.h"

@@ -17,7 +17,7 @@ struct CatchUpFlags : setup::FollowRequest {
   bool json = false;
 };
 
-void print_metrics(const audit::Follower::Metrics& metrics, bool json) {
+void print_metrics(const migration::Follower::Metrics& metrics, bool json) {
   if (json) return print_json(codec::to_json(metrics));
   print_out(
       "{} books read, {} certificates submitted, {} accounts updated{}\n", grouped(metrics.books),
@@ -25,7 +25,7 @@ void print_metrics(const audit::Follower::Metrics& metrics, bool json) {
       metrics.waiting == 0 ? "" : fmt::format(", {} waiting for history that is not yet published", metrics.waiting));
 }
 
-void print_catch_up(const std::string& name, const client::CatchUpReport& report) {
+void print_catch_up(const std::string& name, const migration::CatchUpReport& report) {
   print_out("{}: {} accounts compared with the committee, {} brought up to date\n", visible(name),
             grouped(report.compared), grouped(report.brought));
   for (const auto& one : report.left) print_out("  account {} differs: {}\n", one.account.text(), visible(one.why));
@@ -67,7 +67,7 @@ Result<ExitCode> catch_up_newcomers(const CatchUpFlags& flags) {
 Result<ExitCode> run_catch_up(const CatchUpFlags& flags) {
   if (flags.file.empty() == flags.to.empty()) return invalid_usage("specify either a proposal file or --to");
   if (flags.to.empty()) return catch_up_newcomers(flags);
-  return as_exit(setup::follow_books(flags, [&](const audit::Follower::Metrics& total, bool failed) {
+  return as_exit(setup::follow_books(flags, [&](const migration::Follower::Metrics& total, bool failed) {
     if (!failed || !flags.json) print_metrics(total, flags.json);
   }));
 }

@@ -2,8 +2,8 @@
 #include <fmt/core.h>
 
 #include "cli/wallet/commands.h"
-#include "client/groups.h"
-#include "client/old_bound.h"
+#include "client/account/groups.h"
+#include "client/quorum/old_bound.h"
 #include "files/files.h"
 #include "files/private_file.h"
 #include "wallet/payouts.h"

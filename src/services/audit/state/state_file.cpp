@@ -5,7 +5,7 @@
 
 #include "files/descriptor.h"
 #include "ledger/crc32c.h"
-#include "wallet/database.h"
+#include "sqlite/database.h"
 
 namespace zef::audit {
 namespace {
@@ -64,7 +64,7 @@ Result<void> StateFile::open() {
   // Private, as it holds the key of the digests. SQLite reports a failure.
   if (!path_.empty())
     const files::Descriptor created(::open(path_.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
-  ZEF_TRY_SET(database_, wallet::Database::open(path_));
+  ZEF_TRY_SET(database_, sqlite::Database::open(path_));
   ZEF_TRY(database_->run(fmt::format(
       "PRAGMA page_size = 16384; PRAGMA cache_size = -{}; PRAGMA secure_delete = OFF; PRAGMA {}; BEGIN EXCLUSIVE",
       cache_kib, path_.empty() ? "journal_mode = OFF" : "locking_mode = EXCLUSIVE")));
@@ -123,7 +123,7 @@ void RawTable::clear() {
 
 std::uint64_t RawTable::size() {
   if (!file_.status()) return 0;
-  const auto read = [](const wallet::Statement& row) { return Result<std::uint64_t>(row.integer(0)); };
+  const auto read = [](const sqlite::Statement& row) { return Result<std::uint64_t>(row.integer(0)); };
   const auto count = file_.database_->first("SELECT COUNT(*) FROM " + name_, read);
   if (!count) file_.note(std::unexpected(count.error()));
   return count ? count->value() : 0;
@@ -138,7 +138,7 @@ void RawTable::write(ByteView key, ByteView value) {
 
 std::optional<Bytes> RawTable::find(Seek seek, ByteView key, Bytes& value) {
   if (!file_.status()) return std::nullopt;
-  const auto read = [&](const wallet::Statement& row) -> Result<Bytes> {
+  const auto read = [&](const sqlite::Statement& row) -> Result<Bytes> {
     Bytes found = row.bytes(0);
     const Bytes stored = row.bytes(1);
     codec::Reader reader(stored);

@@ -14,7 +14,7 @@
 #include "audit/state/key.h"
 #include "base/result.h"
 
-namespace zef::wallet {
+namespace zef::sqlite {
 class Database;
 }
 
@@ -38,7 +38,7 @@ class StateFile {
   void note(const Result<void>& outcome);
 
   std::filesystem::path path_;
-  std::unique_ptr<wallet::Database> database_;
+  std::unique_ptr<sqlite::Database> database_;
   Result<void> status_;
   bool has_format_4_ = false;
 };

@@ -1,0 +1,83 @@
+// Reads the validators' lists of the credits that an account received. The lists are unsigned, so an entry is only a hint
+// at a sender and a sequence number: the amount comes from the sender's certificate.
+//
+// One read() is bounded. It reads all lists concurrently, at most `credit_pages_max` pages of each. It stops reading a list
+// at the first entry that no certificate backs, and stops waiting for a slow validator shortly after a quorum has finished.
+// A payment that a quorum executed is in the list of an honest member of every quorum, so no validator can hide it.
+//
+// An honest validator may list a credit that the others can never execute (E7, E11). The reader passes such an entry if a
+// quorum of other validators denies it. Should a quorum execute it after all, it includes an honest one of those, whose
+// list then gets the entry.
+//
+// Thread rule: the executor's thread. Tasks must not outlive the reader, nor the reader the driver.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "client/quorum/verdict.h"
+#include "client/quorum_driver.h"
+
+namespace zef::client {
+
+// Sender and sequence number. One request credits an account once, however many payments to it the request holds.
+using CreditId = std::pair<Uid, SequenceNumber>;
+
+inline constexpr std::size_t credit_pages_max = 4;  // per validator and read()
+inline constexpr Duration credit_answer_time_max = std::chrono::seconds(2);
+
+// The part of one validator's list that a read() covered.
+struct ListPart {
+  std::vector<CreditId> passed;  // in list order; each was known or denied, or is in CreditsRead::found
+  std::uint64_t position = 0;    // where the next read() starts
+  std::uint64_t total = 0;       // the length of the list, according to the validator
+  bool answered = false;
+  bool more = false;        // the page limit ended the read
+  bool unverified = false;  // the entry at `position` has no certificate that could be verified
+};
+
+struct CreditsRead {
+  std::map<CreditId, CertifiedCredit> found;  // new, verified, and executed by at least one honest validator
+  std::vector<ListPart> lists;                // by validator index
+  Weight answered = 0;
+  bool more = false;  // lists of more than f weight continue
+};
+
+// What the request with this number credits to the recipient; 0 if nothing. The proof is verified.
+[[nodiscard]] Amount amount_credited(const Network& network, const Proof& proof, SequenceNumber number,
+                                     const Uid& recipient);
+
+class CreditAlerts;
+
+class CreditReader {
+ public:
+  using Known = std::function<bool(const CreditId&)>;
+
+  // Reads from the committee of `epoch`. A validator that keeps the reader waiting for longer than `timeout` after a
+  // quorum is not awaited again.
+  CreditReader(QuorumDriver& quorum, Epoch epoch, Duration timeout, CreditAlerts* alerts = nullptr);
+
+  // `positions` has one entry per validator. No certificate is fetched for a credit that is `known`.
+  [[nodiscard]] Task<CreditsRead> read(Uid account, std::vector<std::uint64_t> positions, Known known);
+
+ private:
+  struct Reading;
+  Task<void> read_list(Reading& reading, std::size_t validator);
+  Task<bool> pass_page(Reading& reading, ListPart& list, std::vector<ReceivedCredit> page);
+  Task<void> certify(Reading& reading, ReceivedCredit hint);
+  Task<void> ask_for_denials(Reading& reading, CreditId id);
+  Task<void> execute_credit(Reading& reading, CreditId id, std::set<CreditId>& unexecuted);
+  Task<void> wait_for_lists(Reading& reading);
+  Task<void> keep_executed(Reading& reading);
+
+  QuorumDriver& quorum_;
+  QuorumDriver& members_;
+  Duration timeout_;
+  CreditAlerts* alerts_;  // may have fetched a certificate already
+  std::set<std::size_t> slow_;
+};
+
+}  // namespace zef::client

@@ -1,0 +1,57 @@
+// A validator's public books as a source for catch-ups (books/public_files.h). The bucket is not trusted.
+//
+// Thread rule: one executor. Reads may overlap, but not with refresh(). The store and the network outlive it.
+#pragma once
+
+#include <set>
+
+#include "audit/public_reader.h"
+#include "books/history_scan.h"
+#include "books/public_files.h"
+#include "ledger/shared_reads.h"
+#include "migration/batch_link.h"
+
+namespace zef::migration {
+
+using namespace audit;
+
+class BucketHistory final : public HistorySource {
+ public:
+  BucketHistory(Executor& executor, const protocol::Network& network, store::ObjectStore& certified);
+
+  // Reads the newest head and its catalogs. Errors: the bucket cannot be read, or is of another network.
+  Task<Result<void>> refresh();
+  Task<Result<std::vector<protocol::Proof>>> read(protocol::ShardId shard,
+                                                  std::vector<protocol::HistoryCursor> accounts) override;
+  // The accounts with requests in the shard's books.
+  Task<Result<std::vector<books::RequestRun>>> list(protocol::ShardId shard);
+
+  // Later calls skip the shard's present books, and those that compaction makes of them.
+  void skip_books(protocol::ShardId shard);
+  void skip_no_books(protocol::ShardId shard) { skipped_[shard.value()].clear(); }
+  [[nodiscard]] std::uint64_t books_opened() const { return opened_.size(); }
+
+ private:
+  struct BookKey {
+    std::size_t group = 0;
+    books::PublicBook book;
+    friend bool operator<(const BookKey& a, const BookKey& b) { return a.book.hash < b.book.hash; }
+  };
+  using Indexes = ledger::SharedReads<BookKey, books::Index>;
+  Task<Indexes::Shared> read_index(BookKey key);
+  Task<Result<Bytes>> read_blocks(protocol::Hash book, store::Range range);
+  Task<Result<books::Shelf>> open(protocol::ShardId shard);
+  Task<Result<std::vector<protocol::Proof>>> read_without_deadline(protocol::ShardId shard,
+                                                                   std::vector<protocol::HistoryCursor> accounts);
+
+  Executor& executor_;
+  const protocol::Network& network_;
+  PublicReader reader_;
+  std::vector<books::Catalog> catalogs_;                                  // by group
+  std::vector<const books::BookSet*> book_sets_{protocol::shard_count};   // null: the shard is unpublished
+  std::vector<std::set<protocol::Hash>> skipped_{protocol::shard_count};  // books
+  std::set<protocol::Hash> opened_;
+  Indexes indexes_;
+};
+
+}  // namespace zef::migration
