@@ -146,6 +146,11 @@ rest::ApiOperation post(std::string_view path, std::string_view summary, rest::S
   return endpoint;
 }
 
+template <class First, class Second>
+Json schema_of_either(codec::Schemas& schemas) {
+  return Json{{"oneOf", Json::array({schemas.of<First>(), schemas.of<Second>()})}};
+}
+
 std::vector<Parameter> page_parameters(std::string_view from) {
   return {{"from", from, {{"type", "integer"}, {"minimum", 0}, {"default", 0}}},
           {"limit",
@@ -241,20 +246,29 @@ std::span<const ApiRoute> routes() {
                ask_owned},
       ApiRoute{get("/v1/instances/{account}", "The state of a swap or settlement", schema_of<InstanceState>),
                ask_instance},
+      ApiRoute{post("/v1/attempts",
+                    "Submits an attempt that the account's owner signed or its group approved, and returns this "
+                    "validator's Prepare vote",
+                    schema_of<SubmitAttempt>, schema_of<SignedRoundVote>),
+               submit<SubmitAttempt, SubmitAttempt>},
+      ApiRoute{post("/v1/releases",
+                    "Submits an attempt with its secret and its certificate. Returns this validator's final vote, or "
+                    "its Accept vote for a Prepare certificate after round 0",
+                    schema_of<Release>, schema_of_either<Voted, SignedRoundVote>),
+               submit<SubmitRelease, Release>},
       ApiRoute{post("/v1/orders",
-                    "Submits a request that the account's owner signed or its group approved, and returns this "
-                    "validator's vote",
+                    "Submits a fast order, and returns this validator's final vote. Two fast orders for one sequence "
+                    "number can block the account permanently",
                     schema_of<RequestOrder>, schema_of<Voted>),
                submit<SubmitOrder, RequestOrder>},
       ApiRoute{post("/v1/proofs", "Submits a certified request for execution, and returns the account's state",
                     schema_of<Proof>, schema_of<SignedAccountState>),
                submit<SubmitProof, Proof>},
-      ApiRoute{
-          post("/v1/pending",
-               "The order that this validator voted for or is bound to, for the account's owner or a member of its "
-               "group",
-               schema_of<AskPending>, schema_of<PendingOrder>),
-          submit<AskPending, AskPending>},
+      ApiRoute{post("/v1/pending",
+                    "This validator's lock, or else the fast order that it voted for or is bound to, for the account's "
+                    "owner or a member of its group",
+                    schema_of<AskPending>, schema_of_either<PendingLock, PendingOrder>),
+               submit<AskPending, AskPending>},
       ApiRoute{post("/v1/queries", "Sends any query of the protocol, including those for instances", schema_of<Query>,
                     schema_of<Answer>),
                body_as<Query>, true}};
@@ -268,9 +282,7 @@ rest::ApiOperation events_endpoint() {
           .path = "/v1/accounts/{account}/events",
           .summary = "Server-sent events: each `credit` of the account once, and its `state` whenever it changes",
           .parameters = std::move(parameters),
-          .event = [](codec::Schemas& schemas) {
-            return Json{{"oneOf", Json::array({schemas.of<ReceivedCredit>(), schemas.of<SignedAccountState>()})}};
-          }};
+          .event = schema_of_either<ReceivedCredit, SignedAccountState>};
 }
 
 rest::ApiOperation batch_endpoint() {

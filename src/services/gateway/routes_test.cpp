@@ -87,6 +87,20 @@ TEST(GatewayRoutes, what_is_wrong_is_named) {
   EXPECT_THAT(refused(post("/v1/proofs", "abc", bcs)).detail, HasSubstr("BCS(Proof)"));
 }
 
+TEST(GatewayRoutes, attempts_and_releases_have_routes) {
+  const TestNetwork net;
+  const RoundOrder order{Chain(net, 0).order(pay(net.uid(1), 10)),
+                         {.round = Round(3), .request = {}, .commitment = {}}};
+  const RoundCertificate certificate{{Prepare{}, first_epoch, order.attempt},
+                                     net.proof(order.order.request).certificate.votes};
+  const auto attempt =
+      asked<SubmitAttempt>(post("/v1/attempts", codec::to_json(SubmitAttempt{order, certificate}).dump()));
+  EXPECT_EQ(attempt.order, order);
+  EXPECT_EQ(*attempt.carried, certificate);
+  const Release release{order, {}, certificate};
+  EXPECT_EQ(asked<SubmitRelease>(post("/v1/releases", codec::to_json(release).dump())).release, release);
+}
+
 TEST(GatewayRoutes, orders_and_proofs_mean_the_same_as_json_and_as_bytes) {
   const TestNetwork net;
   Chain alice(net, 0);
