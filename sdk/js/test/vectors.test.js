@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { test } from "node:test";
 
+import { attemptAt, isValidRelease, ownerSigning, savedOrderOf, textOf as savedTextOf } from "../src/attempts.js";
 import { fromHex, toHex, utf8 } from "../src/bytes.js";
 import { describeGroup } from "../src/descriptions.js";
 import { askPending, groupOrder, isAuthorised, signApproval } from "../src/group.js";
@@ -59,6 +60,28 @@ test("an order matches the vectors, byte by byte", async () => {
   assert.equal(await network.hashOf(request), listing("head"));
   const order = { request, owner: alice.publicKey, signature: await network.sign(alice, request), proof: null };
   assert.deepEqual(encode(types.Query, { SubmitOrder: { order } }), frame("submit-order"));
+});
+
+test("an attempt and its release match the vectors, byte by byte", async () => {
+  const network = await Network.fromGenesis(genesis);
+  const alice = await Key.fromSeed(new Uint8Array(32).fill(2));
+  const request = decode(types.Request, fromHex(listing("request")));
+  const attempt = await attemptAt(network, request, 0, "07".repeat(32));
+  assert.equal(await network.hashOfAttempt(attempt), listing("attempt-hash"));
+  const order = { order: await ownerSigning(network, alice)(request, attempt), attempt };
+  assert.equal(toHex(encode(types.Query, { SubmitAttempt: { order, carried: null } })), listing("submit-attempt"));
+
+  const { release } = decode(types.Query, fromHex(listing("submit-release"))).SubmitRelease;
+  assert.deepEqual([release.order, await isValidRelease(network, release)], [order, true]);
+  const { vote, votes } = release.certificate;
+  for (const change of [
+    { secret: "08".repeat(32) },
+    { certificate: { vote: { ...vote, kind: { Accept: {} } }, votes } },
+    { order: { ...order, order: decode(types.Query, frame("submit-order")).SubmitOrder.order } },
+    { order: { ...order, order: { ...order.order, request: { ...request, sequence_number: 1n } } } },
+  ])
+    assert.equal(await isValidRelease(network, { ...release, ...change }), false);
+  for (const saved of [release, order.order]) assert.deepEqual(savedOrderOf(savedTextOf(saved)), saved);
 });
 
 test("votes and states are verified", async () => {

@@ -124,7 +124,8 @@ std::string fields_of() {
                           written<std::remove_cvref_t<decltype(std::declval<T>().*Members)>>())),
      ...);
     return text;
-  }(T::fields);
+  }
+  (T::fields);
 }
 // "Name { a: A, b: B }"
 template <class T>
@@ -266,7 +267,20 @@ TEST_F(PageTest, goes_through_a_transfer_as_the_program_makes_it) {
       "state",
       framed(2, Answer(SignedAccountState{state, ValidatorIndex(0), sign(alpha, {signing_leaf(network.id, state)})})));
 
+  Secret secret;
+  secret.bytes.fill(7);
+  const Attempt attempt{Round(0), hash_of(network.id, request), commitment_to(secret)};
+  expect_listing("attempt-hash", hash_of(network.id, attempt).view());
+  const RoundOrder attempted{{request, alice.public_key(), sign(alice, {signing_leaf(network.id, attempt)}), {}},
+                             attempt};
+  expect_listing("submit-attempt", codec::encode(Query(SubmitAttempt{attempted, {}})));
+  Release release{attempted, secret, {{Prepare{}, Epoch(0), attempt}, {}}};
+  release.certificate.votes.emplace_back(ValidatorIndex(0),
+                                         sign(alpha, {signing_leaf(network.id, release.certificate.vote)}));
+  expect_listing("submit-release", codec::encode(Query(SubmitRelease{release})));
+
   RootCaches caches = testing::test_caches();
+  EXPECT_TRUE(verify_release(network, caches, release));
   VerificationBatch batch(network, caches);
   const std::size_t order_index = batch.add(order);
   const std::size_t proof_index = batch.add(proof);
