@@ -98,7 +98,10 @@ export function compareRanks({ certificate: { vote: a } }, { certificate: { vote
   return Number(a.epoch - b.epoch) || a.attempt.round - b.attempt.round;
 }
 
-/** P4: whether a release with this vote's certificate earns a final vote, or only an Accept vote. @param {RoundVote} vote */
+/**
+ * P4: whether a release with this vote's certificate earns a final vote, or only an Accept vote.
+ * @param {RoundVote} vote
+ */
 export const earnsFinalVote = (vote) => vote.attempt.round === 0 || !!vote.kind.Accept;
 
 /**
@@ -118,7 +121,10 @@ export async function isValidRelease(network, { order: { order, attempt }, secre
 /** An order as callers save it. @param {SavedOrder} saved */
 export const textOf = (saved) => hexOf(isRelease(saved) ? types.Release : types.RequestOrder, saved);
 
-/** Reads a saved order. The bytes of a release begin with those of a fast order. @param {string} text @returns {SavedOrder} */
+/**
+ * Reads a saved order. The bytes of a release begin with those of a fast order.
+ * @param {string} text @returns {SavedOrder}
+ */
 export function savedOrderOf(text) {
   const bytes = fromHex(text);
   const reader = new Reader(bytes);

@@ -35,8 +35,8 @@ import { Rivals } from "./rivals.js";
  * @property {import("./attempts.js").Sign} [sign]
  * @property {() => Promise<unknown>} [check] throws unless `request` may be paid. It runs while validators prepare the
  *   first attempt, and precedes its release
- * @property {(release: Release) => Promise<unknown>} [save] saves the first release of `request`, before it is sent. It is
- *   not called if another signer's release came first
+ * @property {(release: Release) => Promise<unknown>} [save] saves the first release of `request`, before it is sent. It
+ *   is not called if another signer's release came first
  * @property {import("./commitments.js").Commitment[]} [reports] what validators have already reported
  */
 
@@ -65,8 +65,8 @@ export class Overtaken extends Unavailable {
 }
 
 /**
- * Returns the certificate of the number, for whichever request. null: the wallet has no request, and nothing needs to be
- * completed. Throws the errors above, those of `check` and `save`, Refused or Unavailable.
+ * Returns the certificate of the number, for whichever request. null: the wallet has no request, and nothing needs to
+ * be completed. Throws the errors above, those of `check` and `save`, Refused or Unavailable.
  * @param {import("./client.js").Client} client @param {Contender} contender @returns {Promise<Certificate | null>}
  */
 export const contestNumber = (client, contender) => new Contest(client, contender).run();
@@ -248,7 +248,10 @@ class Contest {
 
   // ---- failures
 
-  /** Learns what it can from a step that got no quorum. Throws if no further step can help. @param {Action} step @param {NoQuorum} failure */
+  /**
+   * Learns what it can from a step that got no quorum. Throws if no further step can help.
+   * @param {Action} step @param {NoQuorum} failure
+   */
   async #recover(step, failure) {
     const { client, own } = this;
     const rivals = this.#rivals;
@@ -316,7 +319,8 @@ class Contest {
     if (mayPass && ++this.#outages < client.tries) return sleep(200 * 2 ** this.#outages);
     const needed = failure.refusal?.InsufficientFunds?.needed;
     if (needed === undefined || this.#elapsedMs >= fundsTimePerTimeout * client.timeout) throw failure.toError();
-    // Validators apply credits and fee totals at different times, so funds that one honest validator has will reach all.
+    // Validators apply credits and fee totals at different times, so funds that one honest validator has will reach
+    // all.
     const state = await client.readFresh(own.account, "credits");
     if (state && state.next > own.number) throw new NumberUsed();
     if (!state || state.available < needed) throw failure.toError();

@@ -8,16 +8,17 @@
 // Another copy of the key, or another member of the group, may want the same number. Then neither may get a quorum, and
 // validators report their round and what they are committed to: a *lock*, which is a released attempt, or a fast order.
 //
-// - Without a commitment, the wallet waits for a random time, and tries again in a later round. The waits double, so one
-//   of the rivals soon has a round to itself.
-// - A commitment may be certified already, so validators prepare no other request. The wallet completes the highest one,
-//   and moves its own request to the next number. If the lock's round is still open, it only resends the lock, which
-//   needs no key and does not disturb a rival that is about to finish.
-// - A commitment that a quorum does not hold is not certified yet. The wallet then gives its own request one more round,
-//   so that it can cancel an abandoned order.
+// - Without a commitment, the wallet waits for a random time, and tries again in a later round. The waits double, so
+//   one of the rivals soon has a round to itself.
+// - A commitment may be certified already, so validators prepare no other request. The wallet completes the highest
+//   one, and moves its own request to the next number. If the lock's round is still open, it only resends the lock,
+//   which needs no key and does not disturb a rival that is about to finish.
+// - A commitment that a quorum does not hold is not certified yet. The wallet then gives its own request one more
+//   round, so that it can cancel an abandoned order.
 //
 // Safety does not depend on any of this: validators certify one request per number, whatever wallets send. These steps
-// are for liveness. Each failed round reveals a higher round or a higher lock, and the highest lock overrides all others.
+// are for liveness. Each failed round reveals a higher round or a higher lock, and the highest lock overrides all
+// others.
 
 import { check } from "./errors.js";
 
@@ -36,8 +37,8 @@ import { check } from "./errors.js";
 
 /**
  * @typedef {object} Situation
- * @property {"any_round" | "one_attempt" | "nothing"} signing what the wallet can sign: it has the owner's key or enough
- *   keys of the group; it has an approved attempt from an order file, and has not sent it yet; or neither
+ * @property {"any_round" | "one_attempt" | "nothing"} signing what the wallet can sign: it has the owner's key or
+ *   enough keys of the group; it has an approved attempt from an order file, and has not sent it yet; or neither
  * @property {boolean} [hasRequest] the wallet wants this number for a request of its own
  * @property {KnownLock} [lock]
  * @property {KnownOrder} [order]

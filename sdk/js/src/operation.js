@@ -109,7 +109,10 @@ export class Operation {
     return this.#sign(draft, state, key, { isFast: this.#mayBeFast(state, draft.cost) });
   }
 
-  /** Pays from a position that may be out of date. Only a read may refuse the payment. @param {Position} known @param {Key} key */
+  /**
+   * Pays from a position that may be out of date. Only a read may refuse the payment.
+   * @param {Position} known @param {Key} key
+   */
   async #payAt(known, key) {
     if (known.closed || known.owner !== key.publicKey) throw new Outdated();
     this.client.otherSigners.watch(known);
@@ -184,7 +187,10 @@ export class Operation {
     throw new LostRace(`account ${state.account} has executed an earlier order as operation ${state.next}`);
   }
 
-  /** The state once an honest validator has the funds. Throws NotPossible. @param {Latest} state @param {bigint} cost */
+  /**
+   * The state once an honest validator has the funds. Throws NotPossible.
+   * @param {Latest} state @param {bigint} cost
+   */
   async #awaitFunds(state, cost) {
     const { account, next } = state;
     for (let reads = 0; state.available < cost; ++reads) {
@@ -201,7 +207,10 @@ export class Operation {
 
   // ---- references
 
-  /** The payment that the plan's reference has made, or null. @param {Position} position @returns {Promise<Done | null>} */
+  /**
+   * The payment that the plan's reference has made, or null.
+   * @param {Position} position @returns {Promise<Done | null>}
+   */
   async #recall(position) {
     const { client, wish, plan } = this;
     const found = await plan.recall?.(position);
@@ -226,7 +235,10 @@ export class Operation {
 
   // ---- the request
 
-  /** The request at this position, with its fee and cost. Throws NotPossible. @param {Position} position @returns {Promise<Done>} */
+  /**
+   * The request at this position, with its fee and cost. Throws NotPossible.
+   * @param {Position} position @returns {Promise<Done>}
+   */
   async #build({ account, next, head }) {
     const { wish, plan, start } = this;
     const { network } = this.client;
@@ -255,7 +267,10 @@ export class Operation {
     return { request, fee, cost, proof: null, lock: null, ...(plan.recall && { repeated: false }) };
   }
 
-  /** P5: whether the caller is a sole signer, and a quorum is ready to vote. @param {Latest} state @param {bigint} cost */
+  /**
+   * P5: whether the caller is a sole signer, and a quorum is ready to vote.
+   * @param {Latest} state @param {bigint} cost
+   */
   #mayBeFast({ account, next, states }, cost) {
     const { client } = this;
     // E8: validators refuse the first request of a new account if it is of an earlier epoch than the opening.

@@ -42,8 +42,8 @@ export const whyLocked = ({ account, operation }) =>
   `account ${account} is locked into ${operation.LockInto?.instance}; confirm or abort that proposal first`;
 
 /**
- * Decides a sequence number, and executes its request. Returns if that is the wallet's own. Throws LostRace if it is not,
- * Outdated, or NotPossible if the request is invalid. Any other error leaves a saved order pending.
+ * Decides a sequence number, and executes its request. Returns if that is the wallet's own. Throws LostRace if it is
+ * not, Outdated, or NotPossible if the request is invalid. Any other error leaves a saved order pending.
  * @param {Client} client @param {Contender & { request: Request }} contender
  * @param {{ key?: import("./keys.js").Key, isEarly?: boolean }} [how] `key`: the owner's. `isEarly`: return at the
  *   certificate
@@ -167,7 +167,10 @@ export async function announceLock(client, lock) {
   return { request, proof, lock: null };
 }
 
-/** The outcome of a request whose number is used, perhaps by that request. @param {Client} client @param {Request} request */
+/**
+ * The outcome of a request whose number is used, perhaps by that request.
+ * @param {Client} client @param {Request} request
+ */
 async function finishUsed(client, request) {
   const found = await client.certified(request.account, request.sequence_number);
   if (!(await isOutcomeOf(client, request, found))) throw lostNumber(request);

@@ -195,7 +195,8 @@ export class Poll {
       otherSigners.add(order.request.account);
       return { rival: noCommitment }; // P5: an attempt will reveal it
     }
-    if (why.Malformed && !query.SubmitOrder) return { Refused: { why: { NotSupportedYet: { what: "" } } } }; // release 0.5.0
+    // Release 0.5.0 cannot decode attempts and releases.
+    if (why.Malformed && !query.SubmitOrder) return { Refused: { why: { NotSupportedYet: { what: "" } } } };
     const isHopeless = isPermanent || (why.Overloaded?.retry_after_ms ?? 0) > this.client.timeout;
     return isHopeless ? {} : { Refused: { why } };
   }

@@ -4,7 +4,8 @@
 
 /**
  * `available`: the balance of an honest validator at that position. Only the account's own requests lower it.
- * @typedef {Pick<import("./reader.js").Latest, "account" | "owner" | "closed" | "next" | "head" | "available">} Position
+ * @typedef {Pick<import("./reader.js").Latest, "account" | "owner" | "closed" | "next" | "head" | "available">}
+ *   Position
  */
 
 const accountsMax = 4096;

@@ -94,8 +94,9 @@ export class Rivals {
     this.#isQuorumFree = weightOf(reports.filter((it) => !it.lock && it.orders.length === 0)) >= committee.quorum;
     this.#chooseOrder(committee, reports);
     this.isBoundTwice = weightOf(reports.filter((it) => it.orders.length > 1)) > committee.faulty;
-    // A wallet whose clock is ahead would follow a faulty validator into a round that the others refuse (P8). So it first
-    // tries a round that suffices for a quorum. The next poll believes all reports, in case that quorum was not honest.
+    // A wallet whose clock is ahead would follow a faulty validator into a round that the others refuse (P8). So it
+    // first tries a round that suffices for a quorum. The next poll believes all reports, in case that quorum was not
+    // honest.
     this.use(highestCredibleRound(committee, this.#hasDoubted ? reports : lowestRounds(committee, reports), nowMs));
     this.#hasDoubted = true;
   }
@@ -156,7 +157,10 @@ export class Rivals {
     return isSameRequest(this.#own, request);
   }
 
-  /** Whether another signer has made this request certifiable, so that the wallet can only help. @param {Request} request */
+  /**
+   * Whether another signer has made this request certifiable, so that the wallet can only help.
+   * @param {Request} request
+   */
   isAnothers(request) {
     return !this.isOwn(request) && [this.lock, this.order].some((it) => it && isSameRequest(requestIn(it), request));
   }

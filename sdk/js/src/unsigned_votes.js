@@ -1,6 +1,6 @@
 // @ts-check
-// Votes from before store format 3. They lack the owner's signature, so validators cannot report them as orders, and they
-// keep their account in the first epoch.
+// Votes from before store format 3. They lack the owner's signature, so validators cannot report them as orders, and
+// they keep their account in the first epoch.
 
 import { signFastOrder } from "./attempts.js";
 import { Instance } from "./instance.js";
