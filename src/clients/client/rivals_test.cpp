@@ -2,7 +2,8 @@
 
 #include <gtest/gtest.h>
 
-#include "protocol/testing/fixture.h"
+#include "client/testing/local_network.h"
+#include "protocol/testing/test_attempt.h"
 
 namespace zef::client {
 namespace {
@@ -33,6 +34,24 @@ TEST_F(ReportedRounds, a_round_counts_at_once_if_a_quorum_needs_its_validator) {
 TEST_F(ReportedRounds, a_round_in_the_future_needs_more_than_f_weight) {
   EXPECT_EQ(round_after({0, 6000, 0}), 1U);
   EXPECT_EQ(round_after({6000, 6000, 1}), 6001U);
+}
+
+TEST(ReportedLocks, count_only_with_a_valid_certificate) {
+  testing::LocalNetwork net;
+  const auto driver = net.driver();
+  const Request request{first_epoch, Uid::genesis(0), {}, net.account(*driver, 0)->chain().head, Skip{}};
+  const auto in_round = [&](std::uint32_t round) {
+    return protocol::testing::TestAttempt(net.network, request, net.key(0), round);
+  };
+  Release invented = in_round(2).release();
+  invented.certificate.votes.pop_back();
+  net[2].refuse<SubmitAttempt>(Contended{Round(1), in_round(1).release(), {}});
+  net[3].refuse<SubmitAttempt>(Contended{Round(2), invented, {}});
+  Poll poll;
+  ASSERT_FALSE(net.run(driver->prepare({in_round(0).order, {}}, poll)));
+  Rivals rivals;
+  rivals.add(driver->network().committee, poll.reports, net.executor.wall_now());
+  EXPECT_EQ(rivals.lock(), in_round(1).release());
 }
 
 }  // namespace

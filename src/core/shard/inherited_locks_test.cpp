@@ -137,7 +137,9 @@ TEST_F(InheritedLocks, a_bound_yields_only_to_a_certificate_of_its_epoch_or_late
   for (const std::size_t at : {0U, 1U}) order(at, x);
   net.begin_epoch();
   for (const std::size_t at : {0U, 1U, 2U}) enter(at, {0, 1, 2});
-  EXPECT_EQ(refusal_in<Contended>(prepare(2, attempt(y, 0)))->orders.at(0).request, x);
+  const auto contended = refusal_in<Contended>(prepare(2, attempt(y, 0)));
+  ASSERT_TRUE(contended);
+  EXPECT_EQ(contended->orders.at(0).request, x);
   EXPECT_TRUE(is_round_vote<Prepare>(prepare(2, attempt(x, 0))));
   EXPECT_TRUE(is_round_vote<Prepare>(prepare(2, attempt(y, 1), attempt(y, 0).certificate())));
   net.begin_epoch();

@@ -30,14 +30,16 @@ void Relayer::stop() {
 }
 
 void Relayer::overhear(const Sent& sent) {
-  if (!is_active_ || sent.hostile) return;
+  // Frames inside a validator would echo its own replays.
+  if (!is_active_ || sent.hostile || !sent.to_listener || std::ranges::count(world_.validators, sent.listening) == 0)
+    return;
   const auto attempt = message_in<SubmitAttempt>(sent);
   const auto release = message_in<SubmitRelease>(sent);
   if (!attempt && !release) return;
   if (attempt) archive_.add(attempt->order);
   if (release) archive_.add(release->release);
   const Uid& account = (attempt ? attempt->order : release->release.order).order.request.account;
-  if (rng_.chance(std::ranges::count(targets_, account) > 0 ? 100'000 : 10'000))
+  if (rng_.chance(std::ranges::count(targets_, account) > 0 ? 150'000 : 20'000))
     scope_.spawn(replay(account, rng_.between(Duration(1), milliseconds(rng_.chance(500'000) ? 2 : 200))));
 }
 
