@@ -40,7 +40,9 @@ async function start(t) {
     for (const voter of voters) ledgers[voter].voter.hold(order);
     return textOf(order);
   };
-  const paid = () => ledgers[0].requestsOf("0").map((it) => it.operation.Transfer?.payments[0].amount);
+  // A call returns once a quorum has executed it, so one ledger may lag.
+  const history = () => ledgers.map((it) => it.requestsOf("0")).sort((a, b) => b.length - a.length)[0];
+  const paid = () => history().map((it) => it.operation.Transfer?.payments[0].amount);
   return { ...parts, call, first, abandon, abandonFast, paid };
 }
 
