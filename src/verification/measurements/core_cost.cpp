@@ -63,6 +63,7 @@ class Inside {
                .delivery = delivery_,
                .stages = stages_,
                .lost_votes = lost_votes_,
+               .format = format_,
                .epochs = epochs_,
                .cold = cold_,
                .listings = listings_,
@@ -153,6 +154,7 @@ class Inside {
   worker::Bookkeeper books_;
   std::uint32_t next_number_ = 0;  // of its objects
   worker::LostVotes lost_votes_{{loop_, *store_, id_, [](const Error&) {}}, "lost-votes"};
+  worker::FormatWatch format_{loop_, *store_};
   worker::EpochKeeper epochs_;
   tables::TableReader tables_{loop_, *store_, 0};  // nothing cools here
   worker::ColdReads cold_{tables_, 1};

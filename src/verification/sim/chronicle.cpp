@@ -213,6 +213,7 @@ void Chronicle::take(ShardId /*shard*/, const shard::AttemptPrepared& record) {
                  next.at.value(), next.account.text());
   if (record.attempt.round > Round(0)) journal_.count("attempts: prepared after round 0");
   prepared_[next].push_back(record.attempt);
+  if (on_prepared_) on_prepared_(next);
 }
 
 void Chronicle::take(ShardId /*shard*/, const shard::LockTaken& record) {

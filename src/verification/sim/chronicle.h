@@ -52,6 +52,8 @@ class Chronicle {
 
   // Called when an account enters an epoch, and when its bound there is narrowed.
   void on_entry(std::function<void(const EpochEntry&)> callback) { on_entry_ = std::move(callback); }
+  // Called for each durable Prepare vote.
+  void on_prepared(std::function<void(const RequestKey&)> callback) { on_prepared_ = std::move(callback); }
   // Called for each durable lock, inherited ones included.
   using OnLock = std::function<void(const RequestKey&, const protocol::RoundVote&)>;
   void on_lock(OnLock callback) { on_lock_ = std::move(callback); }
@@ -137,6 +139,7 @@ class Chronicle {
   std::function<void(const protocol::Uid&, const protocol::Decision&)> on_decided_;
   std::function<void(const protocol::Value&)> on_certified_;
   std::function<void(const EpochEntry&)> on_entry_;
+  std::function<void(const RequestKey&)> on_prepared_;
   OnLock on_lock_;
   OnVote on_vote_;
   bool byzantine_ = false;

@@ -50,6 +50,7 @@ Judge::Judge(World world, SimRng rng)
         if (world_.groups != nullptr) world_.groups->entered(v, entry);
       });
       chronicles_.back()->on_vote(std::bind_front(&RivalJudge::logged_fast_vote, &world_.rivals, v));
+      chronicles_.back()->on_prepared(std::bind_front(&RivalJudge::logged_attempt, &world_.rivals, v));
       chronicles_.back()->on_lock(std::bind_front(&RivalJudge::logged_lock, &world_.rivals, v));
     }
     chronicles_.back()->on_decided([this, v](const Uid& instance, const Decision& decision) {

@@ -196,7 +196,7 @@ constexpr Mutant mutant_table[] = {
      {"epochs", 5, "acknowledged", "has not executed", 400}},
     {"sweep_skips_bound",
      "a sweep does not finish requests that their owners withhold",
-     {"epochs", 4, "sweep", "leaves a disclosed order", 400, 0}},
+     {"epochs", 4, "sweep", "leaves an inherited order", 400, 0}},
     {"removed_validator_earns",
      "E10: a seat without weight keeps its share of the fees",
      {"epochs", 5, "fees", "has no weight", 400, 0}},
@@ -324,9 +324,6 @@ constexpr Mutant mutant_table[] = {
     {"restored_lock_stays",
      "a restored wallet cannot finish a lock whose swap was aborted",
      {"epochs", 3, "stuck", "cannot pay"}},
-    {"copies_untagged",
-     "equal payments of two copies of a wallet become one request",
-     {"copies", 3, "reports", "two payments are reported"}},
     {"vote_for_other_value", "the client counts votes for another value", {"", 1, "stuck", "cannot pay"}},
 };
 

@@ -254,6 +254,7 @@ Task<void> Operators::sweep() {
   const crypto::SigningKey& key = world_.validators[rng_.one_of(honest)]->key();
   state_ = "the sweep runs";
   for (;;) {
+    const bool undisturbed = world_.liveness.is_calm();
     client::Sweeper sweeper(quorum_, {.member = &key, .instance_time_max = seconds(10)});
     client::SweepReport report = co_await sweeper.run();
     world_.journal.count("accounts moved", report.moved);
@@ -265,7 +266,10 @@ Task<void> Operators::sweep() {
     report.left.insert(report.left.end(), report.unfinished.begin(), report.unfinished.end());
     for (const client::SweepReport::Left& stuck : report.stuck)
       if (world_.has_honest_owner(stuck.account) && !world_.rivals.excuses(stuck.account)) report.left.push_back(stuck);
-    if (report.left.empty() && silent <= newest.committee.faulty_max()) co_return;
+    if (report.left.empty() && silent <= newest.committee.faulty_max()) {
+      if (undisturbed && silent == 0) world_.rivals.check_swept(world_.has_honest_owner);
+      co_return;
+    }
     state_ = fmt::format("{} accounts stay behind, the first as {}; {} validators are silent", report.left.size(),
                          report.left.empty() ? "" : report.left.front().why, report.silent.size());
     for (const client::SweepReport::Left& left : report.left) {

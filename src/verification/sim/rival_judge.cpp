@@ -15,6 +15,12 @@ void RivalJudge::logged_fast_vote(std::size_t validator, const Request& request,
   number.fast_orders.insert(hash);
 }
 
+void RivalJudge::logged_attempt(std::size_t validator, const RequestKey& key) {
+  const auto number = numbers_.find(key);
+  if (number != numbers_.end() && number->second.entered.contains(validator))
+    number->second.epochs[number->second.entered[validator]].has_attempt = true;
+}
+
 void RivalJudge::logged_lock(std::size_t validator, const RequestKey& key, const RoundVote& lock) {
   auto& locks = numbers_[key].locks;
   if (std::ranges::any_of(locks, [&](const auto& it) { return it.second.attempt.request != lock.attempt.request; }))
@@ -30,6 +36,14 @@ void RivalJudge::entered(std::size_t validator, const EpochEntry& entry) {
   bound.clear();
   for (const RequestOrder& order : entry.bound) bound.push_back(hash_of(rules().id, order.request));
   number.fast_orders.insert(bound.begin(), bound.end());
+  number.entered[validator] = entry.epoch;
+  auto& inherited = number.epochs[entry.epoch].inherited;
+  inherited.erase(validator);
+  const std::optional<Hash> locked =
+      entry.newest_lock ? std::optional(entry.newest_lock->attempt.request) : std::nullopt;
+  if (bound.size() == 1 && locked.value_or(bound[0]) == bound[0]) inherited[validator] = bound[0];
+  if (bound.empty() && locked) inherited[validator] = *locked;
+  inheriting_.insert(entry.key.account);
 }
 
 void RivalJudge::executed(const Request& request) {
@@ -102,11 +116,32 @@ bool RivalJudge::is_undecidable(const Votes& votes, Epoch epoch) const {
          }) > 1;
 }
 
-bool RivalJudge::excuses(const Uid& account) const {
+const RivalJudge::Number* RivalJudge::open_number(const Uid& account) const {
   const auto next = next_.find(account);
   const auto found = numbers_.find({account, next == next_.end() ? SequenceNumber(0) : next->second});
-  if (found == numbers_.end() || found->second.fast_orders.empty()) return false;
-  const Number& number = found->second;
+  return found == numbers_.end() ? nullptr : &found->second;
+}
+
+void RivalJudge::check_swept(const std::function<bool(const Uid&)>& has_honest_owner) {
+  const Epoch newest = rules().newest().epoch;
+  if (faulty_weight(Epoch(newest.value() - 1)) + faulty_weight(newest) > 0) return;  // a liar can make a sweep give up
+  for (const Uid& account : inheriting_) {
+    const Number* number = open_number(account);
+    if (number == nullptr || !number->epochs.contains(newest) || !has_honest_owner(account)) continue;
+    const Votes& votes = number->epochs.at(newest);
+    const auto agrees = [&](std::size_t validator) {
+      return votes.inherited.contains(validator) && votes.inherited.at(validator) == votes.inherited.begin()->second;
+    };
+    if (votes.fast.empty() && !votes.has_attempt && std::ranges::all_of(committees_.members(newest), agrees))
+      journal_.violation("sweep", account.text(),
+                         fmt::format("the sweep leaves an inherited order of account {} open", account.text()));
+  }
+}
+
+bool RivalJudge::excuses(const Uid& account) const {
+  const Number* found = open_number(account);
+  if (found == nullptr || found->fast_orders.empty()) return false;
+  const Number& number = *found;
   const Epoch newest = rules().newest().epoch;
   const bool has_rival_lock = std::ranges::any_of(number.locks, [&](const auto& entry) {
     return entry.second.epoch < newest && number.fast_orders != std::set{entry.second.attempt.request};
