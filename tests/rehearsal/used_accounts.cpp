@@ -152,7 +152,7 @@ class UsedAccounts {
       proof.certificate.votes.erase(proof.certificate.votes.begin() + static_cast<std::ptrdiff_t>(seat));
       queries.emplace_back(SubmitProof{std::move(proof)});
     }
-    const client::Batch batch(shard, std::move(queries));
+    const migration::Batch batch(shard, std::move(queries));
     for (int attempt = 1;; ++attempt) {
       ZEF_CO_TRY_ASSIGN(const auto& answers, co_await links_.to(quorum_.validator(seat)).ask(batch));
       const auto refused =

@@ -63,8 +63,13 @@ export async function readCommitments(client, state, { key, group }) {
     const report = { round: 0, lock: PendingLock?.lock ?? null, orders: PendingOrder ? [PendingOrder.order] : [] };
     return { ...(await verifiedReport(network, state, report)), weight: network.validators[validator].weight };
   };
-  const enough = (/** @type {(Commitment | null)[]} */ reports) =>
-    client.weigh(reports, Boolean) >= network.quorum && state.states.every((it, i) => !it?.pending || reports[i]);
+  const enough = (/** @type {(Commitment | null)[]} */ reports) => {
+    const heard = client.weigh(reports, Boolean);
+    const free = client.weigh(reports, (it) => Boolean(it && !it.lock && it.orders.length === 0));
+    // Further responses must not be able to change whether a quorum is free of commitments.
+    const isConclusive = free >= network.quorum || heard - free > network.faulty;
+    return heard >= network.quorum && isConclusive && state.states.every((it, i) => !it?.pending || reports[i]);
+  };
   return (await client.survey(ask, { enough, grace: hintWaitMs })).flatMap((it) => it ?? []);
 }
 

@@ -84,11 +84,12 @@ function withKey({ hasRequest, lock, order, isQuorumFree, hasInsisted, isSplit, 
 }
 
 /**
- * A wallet that cannot sign another round must not use up the round of a lock, so it resends all that it can first.
+ * A wallet that cannot sign another round must not use up the round of a lock, so it first resends all that may have a
+ * certificate.
  * @param {Situation} situation @returns {Step}
  */
 function withoutKey({ signing, hasRequest, lock, order, isQuorumFree, isSplit }) {
-  if (lock?.isOpen && !lock.wasSent) return "resend_lock";
+  if (lock?.isOpen && !lock.wasSent && (lock.isOwn || !isQuorumFree)) return "resend_lock";
   if (order && !order.wasSent && (order.isOwn || !isQuorumFree || !hasRequest)) return "resend_order";
   if (signing === "one_attempt") return "attempt_own";
   if (isSplit) return "fail_split";

@@ -167,7 +167,7 @@ test("a closing that would destroy a balance needs the burn option", async () =>
   assert.ok((await shared.submit(complete, undefined, { burn: true })).proof);
 });
 
-test("a resumed order burns without consent only if it cannot be cancelled", async () => {
+test("a resumed order burns only if it cannot be cancelled", async () => {
   for (const voters of [[1], [1, 2]]) {
     const { client, network, shared, ann, ben, cat, propose } = await treasury();
     const order = await approvedBlindly(network, await propose(), ann, ben);
@@ -179,7 +179,7 @@ test("a resumed order burns without consent only if it cannot be cancelled", asy
       await assert.rejects(shared.submit(order), Refused);
       await assert.rejects(shared.finish(wish), /is closed.*may still be executed/);
     }
-    assert.equal((await shared.finish({ ...wish, burn })).burned, 50n);
+    assert.equal((await shared.finish({ ...wish, burn }))?.burned, burn ? undefined : 50n);
   }
 });
 
@@ -272,8 +272,9 @@ test("one member finishes what others began, whatever one validator returns", as
       );
     if (voters.length === 2) await assert.rejects(propose(), /a member must finish it first/);
     await assert.rejects(shared.finish({ account: "0", key: alice }), /not a member/);
-    const { request } = await shared.finish({ account: "0", key: cat.key });
-    assert.deepEqual(request, (await readOrder(network, begun)).request);
+    const finished = await shared.finish({ account: "0", key: cat.key });
+    if (voters.length === 1) assert.equal(finished, null, "one vote can still be cancelled");
+    else assert.deepEqual(finished.request, (await readOrder(network, begun)).request);
     assert.equal(cat.saved.size, 0);
   }
 });

@@ -65,7 +65,7 @@ class Approving {
         review_text(session_.network.id, order_, review_, known_names(*session_.wallet), flags_.currency);
     if (!flags_.json) print_out(text + "\n");
     if (flags_.json && !flags_.yes && !flags_.dry_run) print_err(text + "\n");
-    if (review_.instance && !flags_.offline)
+    if (review_.instance && !flags_.offline && !review_.is_begun)
       if (const std::string what = objection(*review_.instance, protocol::Amount(0), flags_.currency); !what.empty())
         return reject("not_acceptable", what);
     if (flags_.dry_run)
@@ -133,6 +133,11 @@ class Approving {
                   ". That order must be completed, and this one then written anew. Have it approved "
                   "again, with 'zef wallet approve {}'",
                   path);
+    const auto view = session_.wallet->account(order_.request.account);
+    if ((is_same && std::get<protocol::Contended>(*why.refusal).lock) || (view && view->pending == order_.request)) {
+      why.kind = client::FailureKind::unavailable;
+      why.message += ". This order was released and may still be executed, so write no replacement until it is decided";
+    }
     return reject(why);
   }
 

@@ -155,9 +155,10 @@ Task<Outcome<OrderReview>> SharedAccounts::review(DraftOrder order) {
                                                          order.is_shared() ? "group" : "key", account));
   if (found.pending && *found.pending != hash_of(impl_.network.id, request))
     co_return failed(FailureKind::other_pending,
-                     fmt::format("validators have voted for another request as operation {} of account {}; 'zef wallet "
-                                 "sync' completes that one",
+                     fmt::format("validators have voted for another request as operation {} of account {}. Complete "
+                                 "that one first: run 'zef wallet approve' with its file, or else 'zef wallet sync'",
                                  found.next.value(), account));
+  review.is_begun = found.pending.has_value();
   review.balance = found.proven_balance;
   review.fee = fee_with_tag(fee_of(quorum.network(), request), request.operation);
   ZEF_CO_TRY(review_record(order, review));
@@ -179,7 +180,7 @@ Task<Outcome<OrderReview>> SharedAccounts::review(DraftOrder order) {
   }
   ZEF_CO_TRY(co_await review_new_owner(order, review));
   ZEF_CO_TRY(co_await review_recipients(request, review));
-  if (found.pending) review.loss.clear();  // no other order can use this number
+  if (review.is_begun) review.loss.clear();
   co_return review;
 }
 
@@ -276,7 +277,7 @@ Task<Outcome<void>> SharedAccounts::review_lock(const DraftOrder& order, OrderRe
   if (report.swap) co_return no_swaps(account);
   const auto party = std::ranges::find(report.parties, account, &InstanceParty::account);
   review.locked = party != report.parties.end() && party->locked;
-  if (!review.locked) {
+  if (!review.locked && !review.is_begun) {
     ZEF_CO_TRY(impl_.check_ready(report, account));
     ZEF_CO_TRY(co_await check_settlement_recipients(*impl_.quorum, report.legs));
     ZEF_CO_TRY(co_await find_unopened_recipients(*impl_.quorum, report, account));  // review_recipients() warns

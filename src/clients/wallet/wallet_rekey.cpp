@@ -334,8 +334,9 @@ Task<Outcome<RekeyReport>> Wallet::finish_rekey(Duration time) {
   const auto claims = co_await cheques.finish_pending();  // they name keys of the old phrase
   Rekey rekey(*this, *impl_, time);
   ZEF_CO_TRY_ASSIGN(auto& report, co_await rekey.run());
-  // A claim that another holder of the link has blocked may never finish.
-  if (!claims && (claims.error().kind == FailureKind::unavailable || claims.error().kind == FailureKind::storage))
+  // A contended claim can still be completed with its link. One that fast orders have blocked may never finish.
+  if (!claims && (claims.error().kind == FailureKind::unavailable || claims.error().kind == FailureKind::storage ||
+                  is_contended(claims.error())))
     report.discovery.coverage = Coverage::partial;
   ZEF_CO_TRY(co_await cheques.cancel_retired(report));
   // Credits reveal former accounts and so their cheques (former_accounts.h). They come last, because they may be many.

@@ -139,6 +139,8 @@ Task<Outcome<Completed>> AccountDriver::skip(SequenceNumber number) {
     co_return std::unexpected(certificate.error());
   if (!certificate || !*certificate) {
     if (proof_) ZEF_CO_TRY(co_await execute_earlier());
+    auto earlier = co_await find_executed(quorum_, request);  // this may repeat an interrupted Skip
+    if (earlier || earlier.error().kind != FailureKind::out_of_date) co_return earlier;
     co_return too_late_to_skip(uid(), number);
   }
   co_return co_await complete_unsaved(std::move(**certificate));
@@ -233,7 +235,9 @@ Task<Outcome<std::optional<Certificate>>> AccountDriver::find_lock(Uid instance,
   if (lock == nullptr || lock->instance != instance) co_return none;
   Contender contender{.request = other->request, .start = std::move(start), .saved = std::move(other)};
   if (can_sign()) contender.sign = std::bind_front(&AccountDriver::sign, this);
-  ZEF_CO_TRY_ASSIGN(auto& certificate, co_await contest_number(quorum_, uid(), contender));
+  auto contested = co_await contest_number(quorum_, uid(), contender);
+  if (!contested && is_contended(contested.error())) co_return none;  // the members must approve it again
+  ZEF_CO_TRY_ASSIGN(auto& certificate, std::move(contested));
   co_return certificate->value == value_of(*contender.request) ? std::move(certificate) : none;
 }
 

@@ -168,8 +168,10 @@ class Contest {
     if (quorum_.network().epoch > epoch_) co_return start_epoch();
     if (is_contended(why) ||
         (is_fast && (why.kind == FailureKind::other_pending || is(std::in_place_type<Unavailable>)))) {
+      const bool has_carried = can_carry();
       if (!is_fast) rivals_.add(committee(), std::move(poll_.reports), quorum_.executor().wall_now());
-      if (std::exchange(unanswered_, std::nullopt)) own_.approved.reset();
+      // The only attempt gets another chance if the refusals have revealed the certificate that it must carry.
+      if (std::exchange(unanswered_, std::nullopt) && has_carried == can_carry()) own_.approved.reset();
       must_wait_ = !is_fast;
       co_return Outcome<void>{};
     }
@@ -205,6 +207,8 @@ class Contest {
     co_return Outcome<void>{};
   }
 
+  [[nodiscard]] bool can_carry() const { return own_.request && rivals_.certificate_for(*own_.request); }
+
   // P8: the round of an order file is the time of its drafting.
   [[nodiscard]] Duration time_until_round() const {
     if (!own_.approved) return Duration::min();
@@ -238,7 +242,9 @@ class Contest {
               std::nullopt};
     if (step == Step::fail_contended) {
       Contended contended{.round = Round(std::max(rivals_.next_round().value(), 1U) - 1), .lock = {}, .orders = {}};
-      if (const Situation known = situation(); known.lock && !known.is_quorum_free) contended.lock = *rivals_.lock();
+      if (const Situation known = situation();
+          known.lock && (!known.is_quorum_free || rivals_.lock()->request() == own_.request))
+        contended.lock = *rivals_.lock();
       return {FailureKind::other_pending,
               fmt::format("another order has competed for the next operation of account {}, so it needs new approvals",
                           account),

@@ -64,7 +64,18 @@ Task<Outcome<Certificate>> AccountDriver::submit_lock(ApprovedOrder order) {
 
 // An order that has lost its number is no reason to refuse the next one. Nor is one whose round was spoilt, because only
 // new approvals can get that number decided.
+// An order without a certificate that this wallet cannot or must not complete may be replaced likewise.
 Task<Outcome<void>> AccountDriver::prepare_member() {
+  if (pending_ && !proof_ && !lock_) {
+    const bool is_closing = std::holds_alternative<CloseAccount>(pending_->request.operation);
+    if (is_closing) {
+      const auto loss = co_await check_pending_loss();
+      if (!loss && loss.error().kind == FailureKind::other_pending) co_return Outcome<void>{};
+    } else if (pending_lock()) {
+      const auto certified = co_await certify_pending();
+      if (!certified && is_contended(certified.error())) co_return Outcome<void>{};
+    }
+  }
   auto prepared = co_await prepare();
   if (!prepared && prepared.error().kind == FailureKind::out_of_date && !pending_) prepared = co_await prepare();
   if (prepared) prepared = co_await complete_others();

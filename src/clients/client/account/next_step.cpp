@@ -5,9 +5,11 @@
 namespace zef::client {
 namespace {
 
-// A wallet that cannot sign another round must not use up the round of a lock, so it resends all that it can first.
+// A wallet that cannot sign another round must not use up the round of a lock, so it first resends all that may have a
+// certificate.
 Step without_key(const Situation& it) {
-  if (it.lock && it.lock->is_open && !it.lock->was_sent) return Step::resend_lock;
+  if (it.lock && it.lock->is_open && !it.lock->was_sent && (it.lock->is_own || !it.is_quorum_free))
+    return Step::resend_lock;
   if (it.order && !it.order->was_sent && (it.order->is_own || !it.is_quorum_free || !it.has_request))
     return Step::resend_order;
   if (it.signing == Signing::one_attempt) return Step::attempt_own;

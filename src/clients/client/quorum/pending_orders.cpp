@@ -27,6 +27,13 @@ struct PendingQuery : Broadcast {
     return std::ranges::all_of(
         found.answers, [this](const auto& answer) { return !answer.second.pending || reports.contains(answer.first); });
   }
+
+  // Whether further responses cannot change whether a quorum is free of commitments.
+  [[nodiscard]] bool is_conclusive(const Committee& committee) const {
+    Weight committed = 0;
+    for (const auto& [index, report] : reports) committed += report.lock || !report.orders.empty() ? report.weight : 0;
+    return weight() - committed >= committee.quorum() || committed > committee.faulty_max();
+  }
 };
 
 }  // namespace
@@ -37,8 +44,10 @@ Task<std::vector<Commitment>> QuorumDriver::commitments(AskPending query, Accoun
   asked->found = std::move(found);
   driver.broadcast(*asked, Impl::Whom::voters, [&](auto& validator) { return asked->ask(driver, validator, query); });
   const Weight quorum = driver.network.committee.quorum();
-  co_await asked->wait_for_weight(quorum, executor().now() + options().query_time_max, options().standing_time,
-                                  [&] { return asked->weight() >= quorum && asked->has_heard_all_holders(); });
+  co_await asked->wait_for_weight(quorum, executor().now() + options().query_time_max, options().standing_time, [&] {
+    return asked->weight() >= quorum && asked->has_heard_all_holders() &&
+           asked->is_conclusive(driver.network.committee);
+  });
   std::vector<Commitment> reports;
   for (const auto& [index, report] : asked->reports) reports.push_back(report);
   co_return reports;

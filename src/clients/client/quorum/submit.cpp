@@ -247,8 +247,11 @@ Outcome<Signatures> QuorumDriver::Impl::signatures_of(Submission& submission, Po
     if (submission.rivals.empty() || submission.verdict.decided())
       return std::unexpected(submission.verdict.without_quorum("voted in time"));
     poll.reports = std::move(submission.rivals);
-    for (const SignedAnswer& vote : submission.answers)
-      poll.reports.push_back({.weight = validators[vote.validator.value()]->weight(), .round = {}});
+    // Any other vote shows that its validator is committed to this request.
+    if (const auto* vote = std::get_if<RoundVote>(&submission.wanted);
+        vote && std::holds_alternative<Prepare>(vote->kind))
+      for (const SignedAnswer& answer : submission.answers)
+        poll.reports.push_back({.weight = validators[answer.validator.value()]->weight(), .round = {}});
     return failed(FailureKind::other_pending, "another order competes for this sequence number", Contended{});
   }
   Signatures votes;
