@@ -208,8 +208,9 @@ Task<Outcome<void>> AccountDriver::settle_refused(Failure why) {
       why.kind == FailureKind::out_of_date || why.kind == FailureKind::closed || why.kind == FailureKind::not_owner;
   if (!pending_) {  // nothing was released, so nothing can happen later
     const ChainState before = chain_;
+    // The quorum of this read may include only one of the validators that have refused.
     if (number_used && !(why.refusal && std::holds_alternative<WrongEpoch>(*why.refusal)))
-      ZEF_CO_TRY(co_await adopt_network());
+      ZEF_CO_TRY(co_await adopt_network(mutant("used_number_read_stale") ? Fresh::owner : Fresh::operations));
     if (chain_.next != before.next || chain_.head != before.head) co_return lost_number(uid(), before.next);
     co_return std::unexpected(std::move(why));
   }
