@@ -69,6 +69,9 @@ class AccountStorage {
   // Records that the pending order, a LockInto, is certified, so the account waits for its instance. The default saves
   // nothing, because the driver can obtain the certificate again.
   virtual Task<Result<void>> save_lock(Certificate lock);
+  // Records that another copy's lock has taken the number of this order, although the chain has not advanced. The default
+  // saves nothing.
+  virtual Task<Result<void>> drop_order(Request lost);
   // Saves the account's state as the network reports it. A pending order below `chain.next` becomes void, because only
   // one request is certified per number (I1).
   virtual Task<Result<void>> save_chain(ChainState chain) = 0;

@@ -75,7 +75,10 @@ Task<Outcome<StoredInstance>> Wallet::Impl::with_certificates(Uid instance) {
     for (const StoredLock& lock : stored->locks) {
       if (!is_open(lock)) continue;
       ZEF_CO_TRY_ASSIGN(const auto& driver, driver_of(lock.account));
-      ZEF_CO_TRY(co_await driver->finish_pending());
+      const auto finished = co_await driver->finish_pending();
+      if (finished) continue;
+      if (driver->pending()) co_return std::unexpected(finished.error());
+      ZEF_CO_TRY(co_await inspect(instance));  // finds the lock that another copy has made in its place
     }
   }
 }

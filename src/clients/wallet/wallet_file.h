@@ -170,6 +170,7 @@ class WalletFile final : public AccountStorage, public ProofSource {
   Task<Result<void>> save_executed(Uid account, SequenceNumber at) override;
   Task<Result<void>> save_chain(ChainState chain) override;
   Task<Result<void>> save_lock(Certificate lock) override;
+  Task<Result<void>> drop_order(Request lost) override;
   [[nodiscard]] Result<std::vector<Request>> approved(const Uid& account,
                                                       SequenceNumber number);  // newest first
   [[nodiscard]] Result<void> save_approval(const Request& request);

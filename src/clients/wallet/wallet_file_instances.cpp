@@ -66,6 +66,15 @@ Task<Result<void>> WalletFile::save_lock(Certificate certificate) {
                          std::get<LockInto>(request.operation).instance.text(), request.account.text());
 }
 
+Task<Result<void>> WalletFile::drop_order(Request lost) {
+  return write([this, uid = lost.account.text(), number = lost.sequence_number.value()]() -> Result<void> {
+    ZEF_TRY(forget_created(*database_, uid, number));
+    ZEF_TRY(database_->run("DELETE FROM locks WHERE uid = ? AND number = ? AND certificate IS NULL", uid, number));
+    ZEF_TRY(database_->run("DELETE FROM payment_references WHERE uid = ? AND number = ?", uid, number));
+    return database_->run("DELETE FROM requests WHERE uid = ? AND number = ? AND state = 0", uid, number);
+  });
+}
+
 Task<Result<void>> WalletFile::save_found_lock(Proof start, Certificate certificate) {
   return write([this, start = std::move(start), certificate = std::move(certificate)]() -> Result<void> {
     const Request& request = std::get<Lock>(certificate.value.kind).request;

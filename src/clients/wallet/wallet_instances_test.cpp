@@ -128,6 +128,22 @@ TEST_F(Swaps, five_people_settle_at_once) {
   for (std::size_t i = 0; i < 5; ++i) expect_pays(*people[i], all[i]);
 }
 
+TEST_F(Swaps, are_aborted_by_a_wallet_whose_pending_lock_has_lost_to_a_copy) {
+  Person& alice = person(0);
+  const Uid swap = must_propose_swap(person(1), {b, a});
+  for (const auto& validator : net.validators) validator->refuse_releases(true);
+  ASSERT_FALSE(net.run(alice->accept(swap, a)));
+  for (const auto& validator : net.validators) validator->refuse_releases(false);
+  const auto quorum = net.driver();
+  InstanceDriver instances(*quorum);
+  const Proof start = net.run(instances.start_proof(swap)).value();
+  ASSERT_TRUE(net.run(net.account(*quorum, 0)->lock_into(swap, SequenceNumber(0), alice->make_key().value(), start)));
+
+  const auto report = drive(alice, swap, DesiredDecision::abort);
+  ASSERT_TRUE(report && report->finished);
+  EXPECT_TRUE(net.run(alice->transfer(a, to(b, 5))));
+}
+
 TEST_F(Swaps, an_account_that_went_to_another_key_is_not_reported_as_received) {
   Person& alice = person(0);
   Person& bob = person(1);

@@ -65,6 +65,7 @@ ChainState chain_after(const Network& network, ChainState chain, const Request& 
 }
 
 Result<void> AccountStorage::check_order(const Request& /*request*/) { return {}; }
+Task<Result<void>> AccountStorage::drop_order(Request /*lost*/) { co_return Result<void>{}; }
 Task<Result<void>> AccountStorage::save_lock(Certificate /*lock*/) { co_return Result<void>{}; }
 
 AccountDriver::AccountDriver(QuorumDriver& quorum, ChainState chain, std::optional<crypto::SigningKey> key,

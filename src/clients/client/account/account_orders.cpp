@@ -166,6 +166,10 @@ Task<Outcome<std::optional<Certificate>>> AccountDriver::decide(Contender conten
     co_return std::nullopt;
   }
   if (winner == contender.request) co_return std::move(certificate);
+  if (pending_ && std::holds_alternative<Lock>(certificate.value.kind)) {
+    if (storage_) ZEF_CO_TRY(as_outcome(co_await storage_->drop_order(pending_->request)));
+    forget_pending();
+  }
   const auto executed = co_await execute_other(std::move(certificate));
   if (!executed) co_return std::unexpected(pending_ ? as_undecided(executed.error()) : executed.error());
   co_return lost_number(uid(), number);
