@@ -39,7 +39,9 @@ class Contended(WithMembers):
 
     def test_an_overtaken_lock_is_completed_although_its_settlement_has_lapsed(self):
         self.share(2)
-        settlement = self.do("bank", "settle", "propose", "--leg", "2:5:10", "--leg", "5:2:20", "--account", 6)["instance"]
+        settlement = self.do("bank", "settle", "propose", "--leg", "2:5:10", "--leg", "5:2:20", "--account", 6)[
+            "instance"
+        ]
         self.do("alice", "settle", "accept", settlement, "--account", 2, "--yes", "--out", self.order)
         self.overtake(2)
         self.do("bank", "skip", 5)

@@ -28,6 +28,7 @@ def in_background(work, *arguments):
     def run():
         with contextlib.suppress(OSError):
             work(*arguments)
+
     threading.Thread(target=run, daemon=True).start()
 
 
@@ -52,7 +53,7 @@ def validators_of(network_file):
 
 
 def first_held(network_file, arguments, holds):
-    """Runs `zef ARGUMENTS`, kills it at the first query whose variant `holds` accepts, and returns that query's frame."""
+    """Runs `zef ARGUMENTS`, kills it at the first query whose variant `holds` accepts, and returns its frame."""
     with open(network_file) as file:
         network = json.load(file)
     held, relayed = [], network_file + ".relayed"

@@ -5,7 +5,10 @@ import { test } from "node:test";
 
 import { nextStep } from "../src/next_step.js";
 
-const table = await readFile(new URL("../../../src/clients/client/account/next_step_cases.json", import.meta.url), "utf8");
+const table = await readFile(
+  new URL("../../../src/clients/client/account/next_step_cases.json", import.meta.url),
+  "utf8",
+);
 const inCamelCase = (name) => name.replace(/_(.)/g, (_, letter) => letter.toUpperCase());
 const cases = JSON.parse(table.replace(/"\w+":/g, inCamelCase));
 

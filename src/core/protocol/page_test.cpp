@@ -124,8 +124,7 @@ std::string fields_of() {
                           written<std::remove_cvref_t<decltype(std::declval<T>().*Members)>>())),
      ...);
     return text;
-  }
-  (T::fields);
+  }(T::fields);
 }
 // "Name { a: A, b: B }"
 template <class T>
