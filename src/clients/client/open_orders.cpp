@@ -57,8 +57,10 @@ Task<Outcome<bool>> QuorumDriver::Impl::finish_bound(Uid account) {
   ZEF_CO_TRY(co_await migrate_all(account, std::nullopt, true));
   ZEF_CO_TRY_ASSIGN(const auto& state, co_await query_account(account));
   if (!state.owner) co_return false;
-  const auto highest =
-      std::ranges::max_element(query->standings, {}, [](const auto& one) { return one.second.progress(); });
+  // A member may be ahead with a certificate that is too old for the others (E11). They reach it through their lock.
+  const auto highest = std::ranges::max_element(query->standings, {}, [&](const auto& one) {
+    return std::pair(one.second.standing.next == state.next, one.second.progress());
+  });
   if (highest != query->standings.end() && highest->second.lock && highest->second.standing.next == state.next) {
     const bool is_bound_too = state.pending && *state.pending != highest->second.lock->attempt().request;
     if (!is_bound_too) co_return co_await complete_inherited(*this, *highest->second.lock);
