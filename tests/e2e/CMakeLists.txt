@@ -72,6 +72,7 @@ zef_script_test(e2e/both_clients/Random both_clients.py ARGUMENTS Random LABELS 
 zef_script_test(e2e/currency currency.py LABELS e2e TIMEOUT 600)
 zef_script_test(e2e/frozen frozen.py LABELS e2e)
 zef_script_test(e2e/contended contended.py LABELS e2e TIMEOUT 300)
+zef_script_test(e2e/specified_client specified_client.py LABELS e2e TIMEOUT 300)
 zef_script_test(e2e/cold_keys cold_keys.py LABELS e2e TIMEOUT 300)
 zef_script_test(e2e/web/Pages web.py ARGUMENTS Pages LABELS e2e TIMEOUT 600
   ENVIRONMENT "NGINX=${PROJECT_SOURCE_DIR}/tests/proxy/nginx/usr/sbin/nginx")

@@ -27,8 +27,29 @@ def uid(account):
     return struct.pack("<BQ", 1, account)
 
 
+def sha256(data):
+    return hashlib.sha256(data).digest()
+
+
 def group_of(account):
-    return hashlib.sha256(uid(account)).digest()[0] >> 4
+    return sha256(uid(account))[0] >> 4
+
+
+def transfer(epoch, account, state, amount, recipient=None):
+    """Returns the request that follows `state` and makes one payment. Without a recipient, it burns the amount."""
+    address = b"\x00" if recipient is None else b"\x01" + uid(recipient)
+    position = struct.pack("<Q9sQ32s", epoch, uid(account), state.next, state.head)
+    return position + b"\x00\x01" + address + struct.pack("<QB", amount, 0)
+
+
+def exchange(address, query):
+    """Returns the response to one query, over a connection of its own."""
+    host, port = address.split(":")
+    with socket.create_connection((host, int(port)), patience) as link, link.makefile("rb") as reader:
+        link.sendall(struct.pack("<IQ", 8 + len(query), 1) + query)
+        if not (header := reader.read(12)):
+            raise ConnectionError(f"{address} closed the connection")
+        return reader.read(struct.unpack("<IQ", header)[0] - 8)
 
 
 class Key:
@@ -41,6 +62,11 @@ class Key:
         signature = ctypes.create_string_buffer(64)
         sodium.crypto_sign_detached(signature, None, message, size(len(message)), self.secret)
         return signature.raw
+
+    def order(self, domain, request, signed):
+        """Returns a RequestOrder whose signature covers `signed`, a type's name and value, as a batch of one leaf."""
+        signature = self.sign(domain + b"BatchRoot::" + sha256(b"\x00" + domain + signed))
+        return request + self.public + signature + struct.pack("<IIB", 0, 1, 0) + b"\x00"
 
     def encrypted(self, passphrase):
         """Returns a key file with the cheapest Argon2id parameters, because the tests start hundreds of processes."""
@@ -70,12 +96,7 @@ class Equivocator:
         """Returns the response of the worker that has the shard, or MOVED if none has it."""
         responses = []
         for address in self.addresses:
-            host, port = address.split(":")
-            with socket.create_connection((host, int(port)), patience) as link, link.makefile("rb") as reader:
-                link.sendall(struct.pack("<IQ", 8 + len(query), 1) + query)
-                if not (header := reader.read(12)):
-                    raise ConnectionError(f"{address} closed the connection")
-                responses.append(reader.read(struct.unpack("<IQ", header)[0] - 8))
+            responses.append(exchange(address, query))
             if not responses[-1].startswith((MOVED, UNAVAILABLE)):
                 return responses[-1]
         return next((response for response in responses if response.startswith(UNAVAILABLE)), MOVED)
@@ -93,11 +114,9 @@ class Equivocator:
         state = self.state(account)
         orders = []
         for amount in (5, 7):
-            burn = b"\x00\x01\x00" + struct.pack("<QB", amount, 0)
-            request = struct.pack("<Q9sQ32s", self.epoch, uid(account), state.next, state.head) + burn
-            leaf = hashlib.sha256(b"\x00" + self.domain + b"Request::" + request).digest()
-            signature = self.key.sign(self.domain + b"BatchRoot::" + leaf) + struct.pack("<IIB", 0, 1, 0)
-            orders.append(Order(account, request, b"\x00" + request + self.key.public + signature + b"\x00"))
+            request = transfer(self.epoch, account, state, amount)
+            order = self.key.order(self.domain, request, b"Request::" + request)
+            orders.append(Order(account, request, b"\x00" + order))
         return orders
 
     def vote(self, order):
