@@ -287,7 +287,7 @@ export interface Done extends Finished {
   cost: bigint;
   /** Only with `proposeTo`: the text of an order file without approvals. */
   order?: string;
-  /** Only with `reference`. If true, nothing new was signed or proposed, and the result describes the earlier request. */
+  /** Only with `reference`, or for a Skip. If true, the result describes an earlier request instead of a new one. */
   repeated?: boolean;
   /** Only for a CloseAccount: the balance that it destroys. */
   burned?: bigint;
@@ -360,7 +360,7 @@ export class Client {
   changeOwner(options: Authority & { account: Uid; owner: Hex }): Promise<Done>;
   /**
    * Runs any operation. `operation` receives the request's sequence number. A Skip throws NotPossible if the order that
-   * it was to cancel is executed.
+   * it was to cancel is executed. If it completes an interrupted Skip, it returns that one with `repeated`.
    *
    * A CloseAccount destroys the balance. With `burn: false`, it throws NotPossible instead. Without `burn`, it throws
    * only if it finds a credit that a quorum had not applied yet.
@@ -528,7 +528,8 @@ export interface Warning {
     | "delegate"
     | "earlier-epoch"
     | "earlier-format"
-    | "rival";
+    | "rival"
+    | "begun";
   text: string;
 }
 
@@ -584,7 +585,10 @@ export class SharedAccounts {
    * both histories in full, so store the result. The group is current while `groupKey` equals the account's `owner`.
    */
   groupOf(account: Uid): Promise<Group | null>;
-  /** Throws InvalidOrder. Without `burn`, an order that would destroy money has an objection. */
+  /**
+   * Throws InvalidOrder. Without `burn`, an order that would destroy money has an objection, unless it has too many
+   * votes to be cancelled.
+   */
   review(order: OrderFile, options?: { burn?: boolean }): Promise<Review>;
   /**
    * Reviews an order and adds a member's approval. Throws NotPossible for an objection. An incomplete file of format

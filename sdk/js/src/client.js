@@ -52,7 +52,7 @@ import { withTag } from "./tags.js";
  * @typedef {import("./reader.js").Latest} Latest
  *
  * `cost`: amounts, fee and the unit of a tag. `proof`: a quorum certifies that it was executed. `lock`: the certificate
- * of a LockInto. `repeated`: the reference had paid already. `burned`: the balance that a CloseAccount destroys.
+ * of a LockInto. `repeated`: an earlier call had signed it. `burned`: the balance that a CloseAccount destroys.
  * @typedef {{ request: any, fee: bigint, cost: bigint, proof: any, lock: any, order?: string, repeated?: boolean,
  *             burned?: bigint }} Done
  * @typedef {Done & { status: "final", receipt: string, executed: Promise<void> }} Final

@@ -54,13 +54,18 @@ export class Outdated extends Error {}
 
 /** Only a new signature for a later round can help. */
 export class Overtaken extends Unavailable {
-  /** @param {string} account @param {number} round the highest in use @param {Request} [held] that must be completed */
-  constructor(account, round, held) {
+  /**
+   * @param {string} account @param {number} round the highest in use
+   * @param {Request | undefined} held that must be completed
+   * @param {boolean} isReleased a release of the wallet's request is known
+   */
+  constructor(account, round, held, isReleased) {
     super(
       `another order has competed for the next operation of account ${account}; finish this one with the account's key`,
     );
     this.round = round;
     this.held = held;
+    this.isReleased = isReleased;
   }
 }
 
@@ -329,10 +334,11 @@ class Contest {
 
   /** @param {import("./next_step.js").Failure} step */
   #errorOf(step) {
-    const { account, number } = this.own;
+    const { account, number, request } = this.own;
     const { lock, order, round } = this.#rivals;
     const held = this.#situation().isQuorumFree ? undefined : (lock ?? order);
-    if (step === "fail_contended") return new Overtaken(account, round, held && requestIn(held));
+    const isReleased = !!request && !!this.#rivals.certificateFor(request);
+    if (step === "fail_contended") return new Overtaken(account, round, held && requestIn(held), isReleased);
     if (step === "fail_split") {
       const signers = order?.approved ? "its members have approved" : "copies of its key have signed";
       const why = this.#rivals.isBoundTwice

@@ -39,7 +39,10 @@ const unprovenReadsMax = 8; // while at most f of the weight reports the funds
 export class Operation {
   /** Whether an order was saved for the current sequence number. */
   #isSaved = false;
-  #hasLost = false;
+  /** @type {bigint | undefined} the sequence number of the last read */
+  #readNumber;
+  /** @type {bigint | undefined} the first such number that another order has taken */
+  #lostNumber;
   #mustRead = false;
 
   /** @param {Client} client @param {import("./client.js").Run} wish @param {import("./client.js").Plan} plan */
@@ -60,7 +63,7 @@ export class Operation {
       try {
         return await this.#runOnce();
       } catch (error) {
-        this.#hasLost ||= error instanceof LostRace;
+        if (error instanceof LostRace) this.#lostNumber ??= this.#readNumber;
         this.#mustRead = error instanceof Outdated;
         check(!this.#mustRead || !this.#isSaved, "a saved request is never built anew");
         if (error instanceof Outdated || (error instanceof LostRace && (!this.#isSaved || retries-- > 0))) continue;
@@ -88,6 +91,7 @@ export class Operation {
 
     const read = await this.#checkAuthority(quoted ?? (await this.#read()));
     const readAt = performance.now();
+    this.#readNumber = read.next;
     client.otherSigners.watch(read);
     client.otherSigners.observe(read);
     const earlier = await this.#recall(read);
@@ -97,6 +101,7 @@ export class Operation {
     if (plan.recall && performance.now() - readAt > searchMaxMs) await this.#checkOthers();
 
     const draft = await this.#build(read);
+    if (draft.request.operation.Skip && this.#lostNumber !== undefined) return this.#earlierSkip(this.#lostNumber);
     const state = await this.#awaitFunds(read, draft.cost);
     const { request } = draft;
     if (request.operation.CloseAccount) draft.burned = await lossOfClosing(client, read, draft.fee, wish.burn);
@@ -205,23 +210,43 @@ export class Operation {
     return state;
   }
 
-  // ---- references
+  // ---- earlier requests
 
   /**
    * The payment that the plan's reference has made, or null.
    * @param {Position} position @returns {Promise<Done | null>}
    */
   async #recall(position) {
-    const { client, wish, plan } = this;
-    const found = await plan.recall?.(position);
-    if (!found) return null;
-    const { request, proof } = found;
+    const found = await this.plan.recall?.(position);
+    return found ? this.#repeated(found) : null;
+  }
+
+  /**
+   * The outcome of a Skip that has lost its number. The winner may be an interrupted Skip, which has cancelled too.
+   * @param {bigint} number
+   */
+  async #earlierSkip(number) {
+    const { account } = this.wish;
+    const found = await this.client.certified(account, number);
+    if (found.request.operation.Skip) return this.#repeated(found);
+    throw new NotPossible(
+      `nothing was cancelled: another order of account ${account} had been sent, and is now executed`,
+    );
+  }
+
+  /**
+   * An earlier request as the result of this call.
+   * @param {{ request: import("./attempts.js").Request, proof: import("./attempts.js").Proof }} certified
+   * @returns {Promise<Done>}
+   */
+  async #repeated({ request, proof }) {
+    const { client, wish } = this;
     if (!wish.dryRun) await client.executeVerified(proof);
     const [fee, cost] = [feeOf(client.network, request), costOf(client.network, request)];
     return { request, fee, cost, proof: wish.dryRun ? null : proof, lock: null, repeated: true };
   }
 
-  /** The same, for a payment that cannot be signed now. Its earlier order may still be unfinished. */
+  /** As #recall, for a payment that cannot be signed now. Its earlier order may still be unfinished. */
   async #recallAnyway() {
     const { client } = this;
     const { account, key, dryRun } = this.wish;
@@ -243,10 +268,6 @@ export class Operation {
     const { wish, plan, start } = this;
     const { network } = this.client;
     const wanted = await wish.operation(next);
-    if (wanted.Skip && this.#hasLost)
-      throw new NotPossible(
-        `nothing was cancelled: another order of account ${account} had been sent, and is now executed`,
-      );
     const addsTag = this.isTagged && !plan.recall;
     const operation = addsTag ? withTag(wanted, wish.proposeTo ? unreferencedTag() : undefined) : wanted;
     const request = { epoch: network.epoch, account, sequence_number: next, previous: head, operation };

@@ -4,7 +4,7 @@
 import { certifiedRequest, isSameRequest, memberSigning, orderIn, ownerSigning } from "./attempts.js";
 import { readCommitments } from "./commitments.js";
 import { contestNumber, NumberUsed, Outdated } from "./contest.js";
-import { check, LostRace, NotPossible, Refused, Unavailable } from "./errors.js";
+import { check, LostRace, NotPossible, Refused } from "./errors.js";
 import { Instance } from "./instance.js";
 import { creatorOf, newOwnerOf, outcomesOfLock } from "./rules.js";
 import { supplySignature } from "./unsigned_votes.js";
@@ -68,7 +68,7 @@ export async function decide(client, contender, { key, isEarly = false } = {}) {
 
   if (!isOwn() || !isSameRequest(winner, request)) {
     if ((await executeOther(client, certificate)).lock)
-      throw isOwn() ? new Unavailable(whyLocked(winner)) : new NotPossible(whyLocked(winner));
+      throw isOwn() ? new LostRace(whyLocked(winner)) : new NotPossible(whyLocked(winner));
     throw lostNumber(request);
   }
   if (certificate.value.kind.Lock) return { request, proof: null, lock: certificate };

@@ -23,7 +23,7 @@ import { whyNetworkId, whyNever, whyNoLock, whyNotShared } from "./validity.js";
  * @typedef {import("./order_file.js").Order} Order
  * @typedef {import("./reader.js").Latest} Latest
  * @typedef {"single-key" | "weak-group" | "close" | "burn" | "recipient" | "delegate" | "earlier-epoch" | "earlier-format"
- *   | "rival"} Kind
+ *   | "rival" | "begun"} Kind
  * @typedef {{ kind: Kind, text: string }} Warning
  * @typedef {{ order: string, request: any, hash: string, account: string, group: Group, approvedBy: string[],
  *             missing: number, status: "open" | "executed" | "superseded", objection: string, warnings: Warning[],
@@ -71,15 +71,25 @@ export async function reviewOrder(client, order, burn = false) {
   if (review.status === "superseded") review.objection = `another request became ${operation}; propose this one again`;
   if (review.status !== "open") return { review, state };
   const recipients = await (review.settlement ? recipientsOf(client, request, review.settlement) : paid);
+  const burns = burn === true ? "" : whyBurns(network, request, state, recipients);
+  const unfit = review.settlement ? objection(review.settlement, request.account) : "";
+  // Validators prepare no other request beside a begun one, so refusing it would prevent no loss and block the account.
+  const isLocked = review.settlement?.parties.some((it) => it.account === request.account && it.locked);
+  const isBegun = state.pending === review.hash && !isLocked;
   review.objection =
     (await whyNotNow(client, review, state)) ||
     whyNetworkId(network, [key, ...(newGroup?.keys ?? []), ...(review.describes?.keys ?? [])]) ||
     whyNever(network, request) ||
     whyNoLock(request, instance?.request) ||
     whyNotShared(request, instance?.terms) ||
-    (burn === true ? "" : whyBurns(network, request, state, recipients)) ||
-    (await whyHarmful(client, review, state));
+    (isBegun ? "" : burns) ||
+    (await whyHarmful(client, review, state)) ||
+    (isBegun ? "" : unfit);
   review.warnings = [...effectWarnings(client, review, recipients), ...timingWarnings(client, review, state)];
+  if (isBegun && (burns || unfit)) {
+    const text = `Validators are committed to this order, so account ${request.account} can do nothing else until it is completed.`;
+    review.warnings.push({ kind: "begun", text: unfit ? `${text} However, ${unfit}.` : text });
+  }
   if (!order.attempt && review.missing > 0 && approvals.length > 0) {
     const text = "An earlier release wrote this file, so the members who have approved it must do so again.";
     review.warnings.push({ kind: "earlier-format", text });
@@ -170,15 +180,18 @@ export function whyBurns(network, request, { account, available }, { closed }) {
  * Why the order would lose money, or cannot be paid for.
  * @param {Client} client @param {Review} review @param {Latest} state
  */
-async function whyHarmful(client, { cost, newOwner, settlement }, { account, available, next }) {
+async function whyHarmful(client, { cost, newOwner }, { account, available, next }) {
   if (cost > available) return insufficientFunds(account, available, cost, client.network.currency);
   if (newOwner?.group && !(await findDescription(client, newOwner.key, { account, to: next })))
     return `the new group is not described in the history of account ${account}, so its members could lose the account`;
-  return settlement ? objection(settlement, account) : "";
+  return "";
 }
 
-/** @param {Client} client @param {Review} review @param {{ unopened: string[] }} recipients @returns {Generator<Warning>} */
-function* effectWarnings({ network }, { request, account, balance, payments, newOwner }, { unopened }) {
+/**
+ * @param {Client} client @param {Review} review @param {{ closed: string[], unopened: string[] }} recipients
+ * @returns {Generator<Warning>}
+ */
+function* effectWarnings({ network }, { request, account, balance, payments, newOwner }, { closed, unopened }) {
   const shown = (/** @type {bigint} */ units) => amountInMessage(units, network.currency);
   const { CloseAccount, LockInto, OpenAccount } = request.operation;
   const given = OpenAccount?.new_id ?? account;
@@ -196,6 +209,8 @@ function* effectWarnings({ network }, { request, account, balance, payments, new
     };
   const burned = sum(payments.filter((it) => it.recipient.Burn).map((it) => it.amount));
   if (burned > 0n) yield { kind: "burn", text: `An amount of ${shown(burned)} is burned: no account receives it.` };
+  for (const uid of closed)
+    yield { kind: "recipient", text: `Account ${uid} is closed, so funds sent to it are burned.` };
   for (const uid of unopened)
     yield { kind: "recipient", text: `Account ${uid} is not open, so funds sent to it may be lost.` };
   if (LockInto) {

@@ -32,6 +32,8 @@ import { whyNetworkId } from "./validity.js";
  */
 
 const recentRequests = 64n; // searched for a description before another one is paid for
+const mayBeExecuted =
+  ". This order was released and may still be executed, so propose no replacement until it is decided";
 
 export class SharedAccounts {
   /** @param {Client} client */
@@ -230,7 +232,8 @@ export class SharedAccounts {
     const attempt = newDraft(Math.max(error.round, submitted?.attempt?.round ?? 0));
     throw new NeedsApprovals(
       `orders have competed for operation ${request.sequence_number} of account ${request.account}, so ` +
-        (isOwn ? "this order needs new approvals" : "an earlier order must be approved again and completed first"),
+        (isOwn ? "this order needs new approvals" : "an earlier order must be approved again and completed first") +
+        (error.isReleased ? mayBeExecuted : ""),
       writeOrder(client.network, { ...order, approvals: [], attempt }),
     );
   }

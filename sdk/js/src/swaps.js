@@ -310,6 +310,7 @@ export class Swaps {
           if (!(error instanceof NotPossible) || instance.decision !== "Aborted") throw error;
         });
         if (finished?.lock) await instance.showLock(finished.lock);
+        if (!finished) await instance.tell("QueryInstance", {}); // finds the lock that a copy has made in its place
       }
       // Another copy of the wallet may have been faster, with another delegate.
       const lock = instance.locks[place]?.value.kind.Lock.request.operation.LockInto;

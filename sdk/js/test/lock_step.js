@@ -36,6 +36,7 @@ class Validators extends Committee {
     }
     if (!instance) return super.ask(validator, query);
     const start = this.creation(instance);
+    if (proposal?.decision.Aborted) return vote({ PreCommit: { epoch: 0n, proposal, requests: [] } });
     if (proposal) {
       const requests = confirmedRequests(
         start.operation.StartInstance,

@@ -106,6 +106,25 @@ for (const voters of [[], [0], [0, 1], [0, 1, 2]]) {
     });
 }
 
+test("a repeated skip reports the cancellation that an interrupted one has begun", async (t) => {
+  const { ledgers, call, abandon, paid } = await start(t);
+  await abandon([]);
+  const saved = await call("run", { ...skip, save: (order) => Promise.reject(order) }).catch((order) => order);
+  for (const { voter } of ledgers) voter.hold(savedOrderOf(saved));
+  const { request, repeated } = await call("run", { ...skip, ...unsaved });
+  assert.deepEqual([request.sequence_number, repeated, paid()], [0n, true, [undefined]]);
+});
+
+test("a payment moves on although only one validator of its read has executed its number", async (t) => {
+  const { ledgers, record, newClient, result, paid } = await start(t);
+  const client = await newClient();
+  await result(client.account("0"));
+  await record("0", { Skip: {} }, [2, 3]);
+  ledgers[3].fault = (query) => query.QueryAccount && refuse({ Unavailable: { why: "busy" } });
+  await result(client.pay(basic));
+  assert.deepEqual(paid(), [undefined, 50n]);
+});
+
 test("a release whose round is overtaken is pending until its key finishes it", async (t) => {
   const { call, abandon, paid } = await start(t);
   const saved = await abandon([0]);
@@ -265,3 +284,32 @@ for (const isLost of [true, false])
     validators.proofs["1"] = [{ ...(await validators.prove("1", { Skip: {} })), earlier }];
     await check();
   });
+
+/** A saved lock of account 0 that no validator has received, and a copy's certified lock that the swap has not seen. */
+async function loseToLock(t) {
+  const world = await LockStep.start(t);
+  const client = await world.client();
+  const swaps = new Swaps(client);
+  const result = async (work) => (await world.run(work)).result;
+  const signing = { key: alice, save() {} };
+  const { instance } = await result(swaps.propose({ ...signing, from: "2", accounts: ["0", "1"] }));
+  const accept = (delegate, more) => result(swaps.accept({ ...signing, instance, account: "0", delegate, ...more }));
+  const order = await accept(keys[0], { save: (it) => Promise.reject(it) }).catch((it) => it);
+  await accept(keys[1]);
+  world.validators.locks = [];
+  return { client, swaps, result, instance, order };
+}
+
+test("a saved order that has lost its number to a copy's lock is no longer pending", async (t) => {
+  const { client, result, order } = await loseToLock(t);
+  await assert.rejects(result(client.finish(order, alice)), LostRace);
+});
+
+test("a swap is aborted by a wallet whose saved lock has lost to a copy", async (t) => {
+  const { swaps, result, instance, order } = await loseToLock(t);
+  const locks = [
+    { order, key: alice, delegate: keys[0] },
+    { account: "0", delegate: keys[1] },
+  ];
+  assert.equal((await result(swaps.decide({ instance, locks, wish: "abort" }))).decided, "Aborted");
+});

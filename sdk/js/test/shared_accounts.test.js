@@ -6,6 +6,7 @@ import { boundSize } from "../src/bound.js";
 import { groupOrder } from "../src/group.js";
 import { FeeTooHigh, groupKey, makeGroup, mergeOrders, NeedsApprovals, readOrder, Refused } from "../src/index.js";
 import { writeOrder } from "../src/order_file.js";
+import { Swaps } from "../src/swaps.js";
 import { alice, payment, refuse, transfer } from "./committee.js";
 import { abandon, approvedBlindly, inFirstFormat, memberWith, treasury, unshared } from "./shared.js";
 
@@ -92,6 +93,66 @@ for (const hasKey of [true, false])
     let { order } = error;
     for (const member of [ann, cat]) ({ order } = await shared.approve({ order, ...member }));
     assert.deepEqual((await shared.submit(order, key)).request, (await readOrder(network, locked)).request);
+  });
+
+/** Releases a file to two validators, while the others are in a later round. Returns the error of its submission. */
+async function overtake({ client, network, shared, ann, ben }, file) {
+  const locked = await inRound(network, file, 5, ann, ben);
+  await abandon(client, locked, [0, 1]);
+  for (const voter of client.voters.slice(2)) voter.slotAt("0", 2n).prepared = { round: 6 };
+  return shared.submit(locked, ann.key).catch((it) => it);
+}
+
+/** Has two members approve a file and submit it, without the burn option. */
+async function execute({ shared, ann, cat }, order) {
+  for (const { key } of [ann, cat]) ({ order } = await shared.approve({ order, key }));
+  return shared.submit(order, cat.key);
+}
+
+test("only an overtaken order that was released is reported as possibly executed", async () => {
+  const parts = await treasury();
+  const { client, network, shared, ann, ben, propose } = parts;
+  assert.match((await overtake(parts, await propose())).message, /needs new approvals.*may still be executed/);
+  for (const voter of client.voters) Object.assign(voter.slotAt("0", 2n), { lock: null, prepared: { round: 6 } });
+  await assert.rejects(shared.submit(await inRound(network, await propose(), 5, ann, ben)), /needs new approvals$/);
+});
+
+test("an overtaken payment is approved again although its recipient has closed", async () => {
+  const parts = await treasury();
+  const { order } = await overtake(parts, await parts.propose());
+  parts.client.overrides["1"] = { owner: null, closed: true };
+  const review = await parts.shared.review(order);
+  assert.deepEqual([review.objection, kindsOf(review)], ["", ["recipient", "begun"]]);
+  assert.equal((await execute(parts, order)).burned, 50n);
+});
+
+test("an overtaken lock is approved again although its settlement has lapsed", async () => {
+  const parts = await treasury();
+  const { client, shared, group, ann } = parts;
+  const swaps = new Swaps(client);
+  const legs = [
+    { from: "0", recipient: "1", amount: 10n },
+    { from: "1", recipient: "0", amount: 20n },
+  ];
+  const { instance, request: start } = await swaps.propose({ from: "2", key: alice, legs, save() {} });
+  const InstanceState = { start, round: 0, voted: null, lock: null, locks: [], decided: null };
+  client.faults = client.voters.map(() => (query) => (query.QueryInstance ?? query.ShowLocks) && { InstanceState });
+  const proposed = await swaps.accept({ instance, account: "0", delegate: ann.key, proposeTo: group });
+  await client.record("1", { Skip: {} });
+  assert.match((await shared.review(proposed.order)).objection, /can only be aborted/);
+  const { order } = await overtake(parts, proposed.order);
+  assert.ok((await execute(parts, order)).lock);
+});
+
+for (const voters of [[], [0]])
+  test(`a Skip cancels a closing that was released to ${voters.length} validators`, async () => {
+    const parts = await treasury();
+    const { client, network, shared, group, ann, ben, propose } = parts;
+    const closing = await forged(network, await propose(), { operation: { CloseAccount: {} } });
+    await abandon(client, await inRound(network, closing, 5, ann, ben), voters);
+    assert.match((await shared.review(closing)).objection, /would destroy/);
+    const { order } = await client.run({ account: "0", operation: () => ({ Skip: {} }), proposeTo: group });
+    assert.ok((await execute(parts, order)).request.operation.Skip);
   });
 
 test("a complete file of release 0.5.0 is submitted, and an incomplete one is approved anew", async () => {
