@@ -158,6 +158,23 @@ TEST_F(RivalOrders, a_sweep_completes_an_inherited_lock) {
   EXPECT_EQ(received(), 100);
 }
 
+TEST_F(RivalOrders, a_sweep_completes_an_inherited_lock_although_one_member_has_executed_it) {
+  const Release release = attempt(100, 0).release();
+  Certificate withheld{{Confirm{release.request()}}, {}};
+  for (const std::size_t voter : {0, 1, 2}) {
+    const Vote vote = std::get<Voted>(net[voter].answer(SubmitRelease{release}).value()).vote;
+    withheld.votes.emplace_back(vote.validator, vote.signature);
+  }
+  for (const auto& validator : net.validators) validator->refuse<SubmitAttempt>(Unavailable{});
+  ASSERT_EQ(change_epoch({2}).finished, 0U);
+  for (const auto& validator : net.validators) validator->intercept(nullptr);
+  // After the next change, no other member trusts this certificate (E11).
+  ASSERT_TRUE(
+      std::holds_alternative<SignedAccountState>(net[0].answer(SubmitProof{{payer, {}, withheld, {}}}).value()));
+  (void)change_epoch();
+  EXPECT_EQ(received(), 100);
+}
+
 TEST_F(RivalOrders, a_wallet_completes_an_inherited_lock_before_the_sweep) {
   lock(attempt(100, 0), {0, 1});
   const ShowEpochs shown{{net.change({0, 1})}};
