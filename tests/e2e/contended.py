@@ -4,7 +4,7 @@ import unittest
 
 from relay import SUBMIT_ATTEMPT, SUBMIT_PROOF, SUBMIT_RELEASE, deliver, first_held, validators_of
 from shared_accounts import WithMembers
-from support import wait_until
+from support import done, wait_until
 
 
 class Contended(WithMembers):
@@ -65,6 +65,55 @@ class Contended(WithMembers):
             self.do("alice", "skip", account, "--out", skip)
             self.assertEqual(self.approve("bob", skip)["state"], "done")
             self.assertGreater(int(self.people.show("bob", account)["balance"]), 99_000)
+
+    def finish_with_new_orders(self, account, propose, approve):
+        """Gets the account's number decided with a new Skip, whose refusal recovers the payment to account 6."""
+        before = int(self.people.show("bank", 6)["balance"])
+        skip, begun = self.people.path(f"{account}-skip.json"), time.time()
+        wait_until(lambda: time.time() >= begun + 1, "the Skip gets a later round")
+        propose("skip", account, "--out", skip)
+        refusal = approve(skip)
+        self.assertEqual(refusal.status, 1, refusal.err)
+        self.assertIn(skip + ".first", refusal.err)
+        self.assertNotIn("zef wallet sync", refusal.err)
+        self.assertEqual(approve(skip + ".first").status, 0)
+        self.people.wait_for_balance("bank", 6, before + 1000)
+
+    def test_members_complete_an_overtaken_payment_whose_file_is_lost(self):
+        def approve(file):
+            self.approve("carol", file)
+            return self.people.attempt("alice", "approve", file, "--yes")
+
+        self.share(8)
+        self.do("alice", "transfer", 8, 6, 1000, "--out", self.order)
+        self.overtake(8)
+        self.finish_with_new_orders(8, lambda *words: self.do("carol", *words), approve)
+
+    def test_a_cold_key_completes_a_released_payment_whose_file_is_lost(self):
+        def approve(file):
+            done("wallet", "approve", file, "--offline", "--yes", *self.people.files("cold"))
+            return self.people.attempt("online", "approve", file, "--yes")
+
+        self.do("bank", "give", 9, self.people.member("cold"))
+        self.people.member("online")
+        self.do("online", "adopt", 9, "--watch-only")
+        self.do("online", "transfer", 9, 6, 1000, "--out", self.order)
+        done("wallet", "approve", self.order, "--offline", "--yes", *self.people.files("cold"))
+        self.interrupt("online", "approve", self.order, "--yes", at=SUBMIT_RELEASE, reaching=(0, 1))
+        self.finish_with_new_orders(9, lambda *words: self.do("online", *words), approve)
+
+    def test_rekey_is_unfinished_while_a_contended_claim_may_pay_the_old_phrase(self):
+        self.people.member("dave")
+        cheque = self.do("bank", "cheque", "write", 0, 50_000)
+        self.interrupt("dave", "cheque", "claim", cheque["link"], at=SUBMIT_RELEASE)
+        self.interrupt("bank", "cheque", "cancel", cheque["cheque"], at=SUBMIT_RELEASE)
+        rekey = self.people.attempt("dave", "rekey", "--json")
+        self.assertEqual(rekey.status, 1)
+        (left,) = rekey.json["not_moved"]
+        self.assertEqual(left["account"], cheque["cheque"])
+        self.assertIn("repeat 'zef wallet cheque claim' with its link", left["message"])
+        self.do("dave", "cheque", "claim", cheque["link"])
+        self.assertEqual(self.do("dave", "rekey")["moved"], [cheque["cheque"]])
 
     def test_a_repeated_skip_reports_the_cancellation(self):
         self.interrupt("bank", "transfer", 7, 11, 1000, at=SUBMIT_RELEASE)

@@ -60,8 +60,9 @@ def round_vote(kind, attempt):
 
 class Client:
     def __init__(self, key, directory):
-        genesis, network = (json.loads(pathlib.Path(directory, f"{name}.json").read_text())
-                            for name in ("genesis", "network"))
+        genesis, network = (
+            json.loads(pathlib.Path(directory, f"{name}.json").read_text()) for name in ("genesis", "network")
+        )
         self.key = key
         self.domain = b"zefchain/1" + bytes.fromhex(network["network"])
         self.addresses = [validator["address"] for validator in network["validators"]]
@@ -88,11 +89,11 @@ class Client:
 
     def certify(self, responses, answer, name, value):
         """Returns the Certificate or RoundCertificate of `value`, made of the first quorum of votes for it."""
-        votes = [response[len(answer + value):] for response in responses if response.startswith(answer + value)]
+        votes = [response[len(answer + value) :] for response in responses if response.startswith(answer + value)]
         assert len(votes) >= self.quorum, responses
         for vote in votes:
             self.verify(self.keys[int.from_bytes(vote[:2], "little")], name + b"::" + value, vote[2:])
-        return value + bytes([self.quorum]) + b"".join(votes[:self.quorum])
+        return value + bytes([self.quorum]) + b"".join(votes[: self.quorum])
 
     def agreed_state(self, responses, nonce):
         states = []
@@ -102,7 +103,7 @@ class Client:
             *state, _closed, pending = take(reader, "<Q8xQ32s??")
             reader.read(32 * pending + 8)
             assert take(reader, "<16sH") == (nonce, validator)
-            signed = b"AccountState::" + response[1:reader.tell() - 2]
+            signed = b"AccountState::" + response[1 : reader.tell() - 2]
             self.verify(self.keys[validator], signed, take_signature(reader))
             states.append(State(*state))
         state, count = collections.Counter(states).most_common(1)[0]
@@ -132,7 +133,7 @@ class Client:
         if sum(not response.startswith(CONTENDED) for response in responses) < self.quorum:
             return None, responses
         certificate = self.certify(responses, ROUND_VOTE, b"RoundVote", round_vote(PREPARE, attempt))
-        signature = order[len(request + self.key.public):-len(NONE)]
+        signature = order[len(request + self.key.public) : -len(NONE)]
         return Release(request, self.key.public, signature, NONE, attempt, secret, certificate), responses
 
     def complete(self, release):
@@ -145,7 +146,7 @@ class Client:
     def contention(self, response, own):
         """Returns the round and the verified lock, if any, of a `Contended` refusal of the request `own`."""
         assert response.startswith(CONTENDED), response
-        reader = io.BytesIO(response[len(CONTENDED):])
+        reader = io.BytesIO(response[len(CONTENDED) :])
         round_number, locked = take(reader, "<I?")
         lock = self.take_lock(reader, own) if locked else None
         assert reader.read() == b"\x00", "a fast order is reported"

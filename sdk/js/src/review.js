@@ -75,7 +75,9 @@ export async function reviewOrder(client, order, burn = false) {
   const unfit = review.settlement ? objection(review.settlement, request.account) : "";
   // Validators prepare no other request beside a begun one, so refusing it would prevent no loss and block the account.
   const isLocked = review.settlement?.parties.some((it) => it.account === request.account && it.locked);
-  const isBegun = state.pending === review.hash && !isLocked;
+  // One validator's lock can block the account while another is offline, but its word alone excuses no loss.
+  const isHeld = state.states.some((it) => it?.pending === review.hash) && !isLocked;
+  const isBegun = isHeld && state.pending === review.hash;
   review.objection =
     (await whyNotNow(client, review, state)) ||
     whyNetworkId(network, [key, ...(newGroup?.keys ?? []), ...(review.describes?.keys ?? [])]) ||
@@ -84,9 +86,9 @@ export async function reviewOrder(client, order, burn = false) {
     whyNotShared(request, instance?.terms) ||
     (isBegun ? "" : burns) ||
     (await whyHarmful(client, review, state)) ||
-    (isBegun ? "" : unfit);
+    (isHeld ? "" : unfit);
   review.warnings = [...effectWarnings(client, review, recipients), ...timingWarnings(client, review, state)];
-  if (isBegun && (burns || unfit)) {
+  if ((isBegun && burns) || (isHeld && unfit)) {
     const text = `Validators are committed to this order, so account ${request.account} can do nothing else until it is completed.`;
     review.warnings.push({ kind: "begun", text: unfit ? `${text} However, ${unfit}.` : text });
   }
@@ -152,7 +154,8 @@ async function whyNotNow(client, { request, hash }, { account, next, pending, st
   if (request.sequence_number > next)
     return `the order is for operation ${request.sequence_number} of account ${account}; complete operation ${next} first`;
   // A request that fewer validators hold may still be the highest lock, which must be completed first.
-  if (pending !== null && !states.some((it) => it?.pending === hash))
+  // A Skip recovers one whose file is lost.
+  if (pending !== null && !states.some((it) => it?.pending === hash) && !("Skip" in request.operation))
     return `validators have voted for another request as operation ${next} of account ${account}; finish that one first`;
   // E6, E8: an order of an earlier epoch gets votes if the account had not left that epoch before this number.
   const before = next > 0n ? { account, number: next - 1n } : creatorOf(account);

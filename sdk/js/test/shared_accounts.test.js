@@ -326,9 +326,10 @@ test("one member finishes what others began, whatever one validator returns", as
       return AskPending && { PendingOrder: { order: invented } };
     };
     assert.deepEqual(kindsOf(await shared.review(other)), ["rival"]);
+    assert.equal((await shared.review(await forged(network, other, { operation: { Skip: {} } }))).objection, "");
     if (voters.length === 2)
       await assert.rejects(
-        shared.approve({ order: await forged(network, other, { operation: { Skip: {} } }), ...cat }),
+        shared.approve({ order: await forged(network, other, { operation: { CloseAccount: {} } }), ...cat }),
         /finish that one first/,
       );
     if (voters.length === 2) await assert.rejects(propose(), /a member must finish it first/);

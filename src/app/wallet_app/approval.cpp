@@ -138,6 +138,7 @@ class Approving {
       why.kind = client::FailureKind::unavailable;
       why.message += ". This order was released and may still be executed, so write no replacement until it is decided";
     }
+    why.refusal.reset();  // the message has its own advice
     return reject(why);
   }
 

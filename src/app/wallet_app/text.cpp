@@ -154,6 +154,9 @@ std::string in_words(const client::Failure& failure) {
     case FailureKind::insufficient_funds: return advise("check the balance with 'zef wallet show'");
     case FailureKind::other_pending:
       if (!failure.refusal) break;  // this wallet's own: a lock, which the message names
+      if (client::is_contended(failure))
+        return advise(
+            "run 'zef wallet approve' with the order's file, or else have a new order from 'zef wallet skip' approved");
       return advise(
           "another wallet with this key has an unfinished operation; complete it with 'zef wallet sync' in that "
           "wallet");

@@ -114,8 +114,9 @@ class Cheques {
   // Records that the user knows the result, so that one link is not reported as two payments.
   [[nodiscard]] Result<void> acknowledge(const Uid& cheque);
   // Completes the claims and cancellations that were signed and interrupted, and signs no new one. All are tried, and one
-  // failure is reported: `unavailable` if there is such a one.
-  [[nodiscard]] Task<Outcome<std::vector<ChequeEnd>>> finish_pending();
+  // failure is reported: `unavailable` if there is such a one. Those that need a new signature are added to `contended`.
+  [[nodiscard]] Task<Outcome<std::vector<ChequeEnd>>> finish_pending(
+      std::vector<RekeyReport::Unmoved>* contended = nullptr);
   // Those of `cheques` that a retired phrase wrote, and that have not ended or have a leftover.
   [[nodiscard]] Result<std::vector<Cheque>> exposed(std::vector<Cheque> cheques);
   // The part of Wallet::finish_rekey() that cancels exposed() cheques. One that cannot pay the fee stays open and is no

@@ -40,12 +40,17 @@ class OneOrder final : public AccountStorage {
 };
 
 // The driver would blame a copy of this wallet, but any holder of the link can sign.
-std::string why_blocked(const Uid& cheque, const std::optional<Request>& other) {
+std::string why_blocked(const Uid& cheque, const Failure& why, const std::optional<Request>& other) {
   if (const auto* lock = other ? std::get_if<LockInto>(&other->operation) : nullptr)
     return fmt::format(
         "a holder of its link has locked cheque {} into swap or settlement {}, so nothing was received. The cheque "
         "cannot be claimed; its writer can recover what is left once the lock has ended",
         cheque.text(), lock->instance.text());
+  if (is_contended(why))
+    return fmt::format(
+        "another holder of the link has competed for cheque {}, so it must be signed for again: repeat 'zef wallet "
+        "cheque claim' with its link, or 'zef wallet cheque cancel'",
+        cheque.text());
   return fmt::format(
       "validators have voted for another request that a holder of the link signed for cheque {}, so nothing was "
       "received; try again later, or in the network's next epoch",
@@ -159,7 +164,7 @@ class Cheques::Ending {
     auto done = co_await submit(&driver, intent);
     if (!done && done.error().kind == FailureKind::other_pending) {
       const auto other = co_await driver.signed_elsewhere(summary_);
-      done.error().message = why_blocked(cheque_, other ? std::optional(other->request) : std::nullopt);
+      done.error().message = why_blocked(cheque_, done.error(), other ? std::optional(other->request) : std::nullopt);
     }
     co_return done;
   }
@@ -271,7 +276,7 @@ Result<void> Cheques::acknowledge(const Uid& cheque) {
   return ChequeFile(*impl_.file).advance(cheque, ChequeOrder::Stage::acknowledged);
 }
 
-Task<Outcome<std::vector<ChequeEnd>>> Cheques::finish_pending() {
+Task<Outcome<std::vector<ChequeEnd>>> Cheques::finish_pending(std::vector<RekeyReport::Unmoved>* contended) {
   ZEF_CO_TRY_ASSIGN(const auto& unfinished, or_storage(ChequeFile(*impl_.file).unfinished()));
   std::vector<ChequeEnd> ends;
   std::optional<Failure> first_failure;
@@ -279,6 +284,7 @@ Task<Outcome<std::vector<ChequeEnd>>> Cheques::finish_pending() {
     Ending ending(*this, cheque);
     const auto loaded = co_await ending.load();
     auto end = loaded ? co_await ending.run(Ending::Intent::finish, nullptr) : std::unexpected(loaded.error());
+    if (!end && contended != nullptr && is_contended(end.error())) contended->push_back({cheque, end.error()});
     if (end)
       ends.push_back(std::move(*end));
     else if (!first_failure || end.error().kind == FailureKind::unavailable)

@@ -153,12 +153,20 @@ Task<Outcome<OrderReview>> SharedAccounts::review(DraftOrder order) {
   if (found.owner != chain.owner)
     co_return failed(FailureKind::not_owner, fmt::format("the {} in the order does not own account {}",
                                                          order.is_shared() ? "group" : "key", account));
-  if (found.pending && *found.pending != hash_of(impl_.network.id, request))
-    co_return failed(FailureKind::other_pending,
-                     fmt::format("validators have voted for another request as operation {} of account {}. Complete "
-                                 "that one first: run 'zef wallet approve' with its file, or else 'zef wallet sync'",
-                                 found.next.value(), account));
-  review.is_begun = found.pending.has_value();
+  // A request that few validators hold may still be the highest lock, which must be completed first.
+  const Hash hash = hash_of(impl_.network.id, request);
+  review.is_begun = std::ranges::any_of(found.answers, [&](const auto& one) { return one.second.pending == hash; });
+  if (found.pending && !review.is_begun) {
+    const std::string rival = fmt::format("validators have voted for another request as operation {} of account {}",
+                                          found.next.value(), account);
+    // Only an attempt shows that request to a wallet without a key. A fast order could split the votes.
+    if (!std::holds_alternative<Skip>(request.operation) || (!order.attempt && order.is_complete()))
+      co_return failed(FailureKind::other_pending,
+                       rival +
+                           ". Complete that one first: run 'zef wallet approve' with its file. If the file is "
+                           "lost, have an order from 'zef wallet skip' approved, which recovers it");
+    review.warnings.push_back(rival + ", which may have to be completed in place of this order");
+  }
   review.balance = found.proven_balance;
   review.fee = fee_with_tag(fee_of(quorum.network(), request), request.operation);
   ZEF_CO_TRY(review_record(order, review));
@@ -180,7 +188,7 @@ Task<Outcome<OrderReview>> SharedAccounts::review(DraftOrder order) {
   }
   ZEF_CO_TRY(co_await review_new_owner(order, review));
   ZEF_CO_TRY(co_await review_recipients(request, review));
-  if (review.is_begun) review.loss.clear();
+  if (found.pending == hash) review.loss.clear();  // not on the word of one validator
   co_return review;
 }
 

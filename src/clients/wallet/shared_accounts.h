@@ -33,7 +33,7 @@ struct OrderReview {
   std::optional<Group> new_group;          // that gets an account; its description is on the ledger
   std::optional<InstanceReport> instance;  // of a lock
   bool locked = false;                     // this lock is certified already
-  bool is_begun = false;                   // validators are committed to it, so no other order can use its number
+  bool is_begun = false;                   // a validator is committed to it, so it may have to be completed
   std::optional<Request> rival;            // approved here for the same number, unlike this request
   std::vector<std::string> warnings;
   std::string loss;                     // the money that the order would destroy, which needs the user's consent

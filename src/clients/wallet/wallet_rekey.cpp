@@ -331,14 +331,16 @@ Task<Outcome<RekeyReport>> Wallet::finish_rekey(Duration time) {
   if (keys == nullptr)
     co_return failed(FailureKind::invalid, "the wallet has no recovery phrase to move its accounts to");
   Cheques cheques(*this);
-  const auto claims = co_await cheques.finish_pending();  // they name keys of the old phrase
+  std::vector<RekeyReport::Unmoved> contended;
+  const auto claims = co_await cheques.finish_pending(&contended);  // they name keys of the old phrase
   Rekey rekey(*this, *impl_, time);
   ZEF_CO_TRY_ASSIGN(auto& report, co_await rekey.run());
-  // A contended claim can still be completed with its link. One that fast orders have blocked may never finish.
-  if (!claims && (claims.error().kind == FailureKind::unavailable || claims.error().kind == FailureKind::storage ||
-                  is_contended(claims.error())))
+  if (!claims && (claims.error().kind == FailureKind::unavailable || claims.error().kind == FailureKind::storage))
     report.discovery.coverage = Coverage::partial;
   ZEF_CO_TRY(co_await cheques.cancel_retired(report));
+  // A contended claim can still be completed with its link. One that fast orders have blocked may never finish.
+  for (auto& one : contended)
+    if (std::ranges::count(report.cancelled_cheques, one.account) == 0) report.unmoved.push_back(std::move(one));
   // Credits reveal former accounts and so their cheques (former_accounts.h). They come last, because they may be many.
   std::uint64_t credits = 0;
   ZEF_CO_TRY_ASSIGN(const auto& views, or_storage(accounts()));

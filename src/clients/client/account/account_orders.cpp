@@ -31,8 +31,8 @@ bool is_final(const Failure& why) {
 
 std::unexpected<Failure> lost_number(const Uid& account, SequenceNumber number) {
   return failed(FailureKind::out_of_date,
-                fmt::format("operation {} of account {} was used by another request (from a copy of this wallet?); "
-                            "this request did not happen and never will",
+                fmt::format("operation {} of account {} was used by another request, such as a cancellation or one "
+                            "from a copy of this wallet; this request did not happen and never will",
                             number.value(), account.text()));
 }
 

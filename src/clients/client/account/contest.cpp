@@ -168,10 +168,10 @@ class Contest {
     if (quorum_.network().epoch > epoch_) co_return start_epoch();
     if (is_contended(why) ||
         (is_fast && (why.kind == FailureKind::other_pending || is(std::in_place_type<Unavailable>)))) {
-      const bool has_carried = can_carry();
+      const auto carried = rank_to_carry();
       if (!is_fast) rivals_.add(committee(), std::move(poll_.reports), quorum_.executor().wall_now());
       // The only attempt gets another chance if the refusals have revealed the certificate that it must carry.
-      if (std::exchange(unanswered_, std::nullopt) && has_carried == can_carry()) own_.approved.reset();
+      if (std::exchange(unanswered_, std::nullopt) && carried == rank_to_carry()) own_.approved.reset();
       must_wait_ = !is_fast;
       co_return Outcome<void>{};
     }
@@ -207,7 +207,10 @@ class Contest {
     co_return Outcome<void>{};
   }
 
-  [[nodiscard]] bool can_carry() const { return own_.request && rivals_.certificate_for(*own_.request); }
+  [[nodiscard]] std::optional<Rank> rank_to_carry() const {
+    const auto certificate = own_.request ? rivals_.certificate_for(*own_.request) : codec::Rare<RoundCertificate>();
+    return certificate ? std::optional(certificate->vote.rank()) : std::nullopt;
+  }
 
   // P8: the round of an order file is the time of its drafting.
   [[nodiscard]] Duration time_until_round() const {
