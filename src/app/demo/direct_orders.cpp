@@ -57,6 +57,14 @@ RequestOrder sign_order(const Network& network, const crypto::SigningKey& key, R
   return {std::move(request), key.public_key(), std::move(signature), std::nullopt};
 }
 
+Release sign_attempt(const Network& network, const crypto::SigningKey& key, Request request) {
+  const Secret secret{};
+  const Attempt attempt{Round(0), hash_of(network.id, request), commitment_to(secret)};
+  const RoundVote vote{Prepare{}, request.epoch, attempt};
+  BatchSignature signature = sign_leaf(network, key, signing_leaf(network.id, attempt));
+  return {{{std::move(request), key.public_key(), std::move(signature), std::nullopt}, attempt}, secret, {vote, {}}};
+}
+
 Task<OrderAnswers> ask_all_validators(client::QuorumDriver& quorum, RequestOrder order) {
   Asking asking(std::move(order));
   co_await in_parallel(quorum.executor(), quorum.size(), quorum.size(),

@@ -15,6 +15,9 @@ namespace zef::demo {
                                                  const protocol::Hash& leaf);
 [[nodiscard]] protocol::RequestOrder sign_order(const protocol::Network& network, const crypto::SigningKey& key,
                                                 protocol::Request request);
+// An attempt in round 0, as a release whose certificate still lacks its votes. Its secret is public, which suits only a load.
+[[nodiscard]] protocol::Release sign_attempt(const protocol::Network& network, const crypto::SigningKey& key,
+                                             protocol::Request request);
 
 // The responses of all validators to one order.
 struct OrderAnswers {

@@ -53,11 +53,15 @@ void DrillLoad::wrong(const client::ValidatorError& error, const Request& reques
     found_.add_error(client::describe_validator_error(error));
 }
 
-RequestOrder DrillLoad::make_order(std::size_t account, std::uint64_t amount) {
+Request DrillLoad::make_request(std::size_t account, std::uint64_t amount) {
   const client::ChainState& chain = chains_[account];
   const Uid other = chains_[other_account(rng_, account, chains_.size())].account;
   const Transfer transfer{{Payment{Account{other}, Amount(amount), {}}}};
-  return sign_order(network_, accounts_[account], {first_epoch, chain.account, chain.next, chain.head, transfer});
+  return {first_epoch, chain.account, chain.next, chain.head, transfer};
+}
+
+RequestOrder DrillLoad::make_order(std::size_t account, std::uint64_t amount) {
+  return sign_order(network_, accounts_[account], make_request(account, amount));
 }
 
 Task<std::optional<Vote>> DrillLoad::vote_for(RequestOrder order) {
@@ -68,27 +72,50 @@ Task<std::optional<Vote>> DrillLoad::vote_for(RequestOrder order) {
   co_return *vote;
 }
 
-// The real vote and as many of the others' as a quorum needs.
-Certificate DrillLoad::certified(Vote vote) const {
-  const Committee& committee = network_.committee;
-  Certificate certificate{.value = vote.value, .votes = {}};
-  certificate.votes.emplace_back(vote.validator, std::move(vote.signature));
+void DrillLoad::cosign(const Hash& leaf, decltype(Certificate::votes)& votes) const {
   unsigned __int128 weight = genesis_.validators[0].weight;
-  for (std::size_t i = 0; i < cosigners_.size() && weight < committee.quorum(); ++i) {
-    certificate.votes.emplace_back(ValidatorIndex(static_cast<std::uint16_t>(i + 1)),
-                                   sign_leaf(network_, cosigners_[i], signing_leaf(network_.id, certificate.value)));
+  for (std::size_t i = 0; i < cosigners_.size() && weight < network_.committee.quorum(); ++i) {
+    votes.emplace_back(ValidatorIndex(static_cast<std::uint16_t>(i + 1)), sign_leaf(network_, cosigners_[i], leaf));
     weight += genesis_.validators[i + 1].weight;
   }
+}
+
+Certificate DrillLoad::certified(Vote vote) const {
+  Certificate certificate{.value = vote.value, .votes = {}};
+  certificate.votes.emplace_back(vote.validator, std::move(vote.signature));
+  cosign(signing_leaf(network_.id, certificate.value), certificate.votes);
   return certificate;
 }
 
+// Completes the release's certificate. The validator verifies its own vote when it gets the release.
+Task<Release> DrillLoad::prepare(std::size_t account, Release release) {
+  client::ValidatorConnection& validator = connection(account);
+  RoundCertificate& certificate = release.certificate;
+  const auto asked = std::make_shared<const Bytes>(codec::encode(Query(SubmitAttempt{release.order, {}})));
+  const MonotonicTime began = executor_.now();
+  while (certificate.votes.empty()) {
+    auto answer = co_await validator.ask_encoded(asked, answer_time_max);
+    if (auto* got = answer ? std::get_if<SignedRoundVote>(&*answer) : nullptr; got && got->vote == certificate.vote) {
+      certificate.votes.emplace_back(got->validator, std::move(got->signature));
+    } else {
+      wrong(validator.instead_of_vote(std::move(answer), certificate.vote), release.request());
+      co_await sleep_for(executor_, again_after);
+    }
+  }
+  found_.add_wait(executor_.now() - began);
+  cosign(signing_leaf(network_.id, certificate.vote), certificate.votes);
+  co_return release;
+}
+
 Task<> DrillLoad::pay(std::size_t account) {
-  const RequestOrder order = make_order(account, 1 + account % 10);
+  Release release = sign_attempt(network_, accounts_[account], make_request(account, 1 + account % 10));
   client::ValidatorConnection& validator = connection(account);
   ++waiting_;
   const MonotonicTime signed_at = executor_.now();
+  release = co_await prepare(account, std::move(release));
+  const RequestOrder& order = release.order.order;
   const auto value = std::make_shared<const Value>(Confirm{order.request});
-  const auto asked = std::make_shared<const Bytes>(codec::encode(Query(SubmitOrder{order})));
+  const auto asked = std::make_shared<const Bytes>(codec::encode(Query(SubmitRelease{release})));
   MonotonicTime began = executor_.now();
   std::optional<Vote> vote;
   while (!vote) {

@@ -53,6 +53,10 @@ class DrillLoad {
   [[nodiscard]] std::uint64_t stale_refusals() const { return stale_refusals_.value_or(0); }
 
  private:
+  [[nodiscard]] protocol::Request make_request(std::size_t account, std::uint64_t amount);
+  // Adds the signatures of as many other validators as a quorum needs.
+  void cosign(const protocol::Hash& leaf, decltype(protocol::Certificate::votes)& votes) const;
+  Task<protocol::Release> prepare(std::size_t account, protocol::Release release);
   void wrong(const client::ValidatorError& error, const protocol::Request& request);
   client::ValidatorConnection& connection(std::size_t account) { return *connections_[account % connections_.size()]; }
 

@@ -128,8 +128,9 @@ class AccountsBench : public StandInTestbed {
     return codec::encode(protocol::Query(protocol::QueryAccount{LargeState::uid(account), {}}));
   }
 
-  Task<Result<void>> transfer(Bytes order, Bytes proof) {
-    ZEF_CO_TRY(co_await ask(std::move(order)));
+  Task<Result<void>> transfer(Bytes attempt, Bytes release, Bytes proof) {
+    ZEF_CO_TRY(co_await ask(std::move(attempt)));
+    ZEF_CO_TRY(co_await ask(std::move(release)));
     co_return co_await ask(std::move(proof));
   }
   // Returns the milliseconds that they took together.
@@ -137,7 +138,7 @@ class AccountsBench : public StandInTestbed {
     MadeTransfers::Part part = state_->transfers(pairs);
     const MonotonicTime began = loop.now();
     ZEF_CO_TRY(co_await ledger::run_until_error(loop, pairs.size(), pairs.size(), [&](std::size_t i) {
-      return transfer(std::move(part.orders[i]), std::move(part.proofs[i]));
+      return transfer(std::move(part.attempts[i]), std::move(part.releases[i]), std::move(part.proofs[i]));
     }));
     for (const auto& pair : pairs) paying_.erase(pair.first);
     paid_ += pairs.size();

@@ -72,11 +72,15 @@ Task<Result<void>> ask(HistoryStage& stage, Bytes query) {
 Task<Result<void>> pay(HistoryStage& stage, std::size_t from) {
   const std::size_t count = std::min<std::size_t>(part_accounts, stage.flags.accounts - from);
   MadeTransfers::Part part = stage.transfers->next(from, count, stage.flags.chain);
-  const auto vote = [&](std::size_t i) { return ask<protocol::Voted>(stage, std::move(part.orders[i])); };
+  const auto prepare = [&](std::size_t i) {
+    return ask<protocol::SignedRoundVote>(stage, std::move(part.attempts[i]));
+  };
+  const auto vote = [&](std::size_t i) { return ask<protocol::Voted>(stage, std::move(part.releases[i])); };
   const auto execute = [&](std::size_t i) {
     return ask<protocol::SignedAccountState>(stage, std::move(part.proofs[i]));
   };
-  ZEF_CO_TRY(co_await ledger::run_until_error(stage.loop, part.orders.size(), count, vote));
+  ZEF_CO_TRY(co_await ledger::run_until_error(stage.loop, part.attempts.size(), count, prepare));
+  ZEF_CO_TRY(co_await ledger::run_until_error(stage.loop, part.releases.size(), count, vote));
   stage.operations += part.transfers;
   co_return co_await ledger::run_until_error(stage.loop, count, count, execute);
 }

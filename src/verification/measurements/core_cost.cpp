@@ -243,11 +243,11 @@ Result<ResultRow> run_core_bench(const CoreBenchOptions& options) {
   const auto run_round = [&] {
     const MadeTransfers::Part round = transfers.next(0, options.accounts);
     const double begin = daemon::thread_processor_us();
-    for (std::size_t at = 0; at < round.orders.size(); at += half) {
-      const std::size_t count = std::min(half, round.orders.size() - at);
-      // The orders of this part, and their certificates a tick later, as clients send them.
-      inside.tick(std::span(round.orders).subspan(at, count));
-      inside.tick(std::span(round.proofs).subspan(at, count));
+    for (std::size_t at = 0; at < round.proofs.size(); at += half) {
+      const std::size_t count = std::min(half, round.proofs.size() - at);
+      // Each step of this part comes a tick later, as clients send them.
+      for (const std::vector<Bytes>* step : {&round.attempts, &round.releases, &round.proofs})
+        inside.tick(std::span(*step).subspan(at, count));
     }
     inside.finish();
     return (daemon::thread_processor_us() - begin) / static_cast<double>(options.accounts);
@@ -273,7 +273,7 @@ Result<ResultRow> run_core_bench(const CoreBenchOptions& options) {
 
   const Totals totals = inside.totals();
   const auto expected = options.accounts * (options.rounds + 1);
-  if (totals.executed != expected || inside.metrics().refusals != 0 || inside.answers() != 2 * expected)
+  if (totals.executed != expected || inside.metrics().refusals != 0 || inside.answers() != 3 * expected)
     return fail(ErrorKind::corrupt, fmt::format("{} of {} transfers were executed, {} messages were refused",
                                                 totals.executed, expected, inside.metrics().refusals));
   if (supply_in(totals) != supply_of(outside.genesis))

@@ -16,17 +16,20 @@ constexpr int refusals_max = 100;  // of one query, while the validator is overl
 
 bool is_refusal(ByteView answer) { return answer.empty() || answer.front() == Answer(Refused{}).index(); }
 
-Result<Bytes> proof_of(const std::vector<Bytes>& answers, std::size_t quorum) {
-  Proof proof;
-  for (const Bytes& answer : std::span(answers).first(quorum)) {
+// The votes of a quorum. All weights are 1.
+template <class Expected>
+Result<decltype(Certificate::votes)> votes_in(const std::vector<Bytes>& answers, const Committee& committee) {
+  decltype(Certificate::votes) votes;
+  for (const Bytes& answer : std::span(answers).first(static_cast<std::size_t>(committee.quorum()))) {
     auto decoded = codec::decode<Answer>(answer);
-    auto* voted = decoded ? std::get_if<Voted>(&*decoded) : nullptr;
-    if (voted == nullptr) return fail(ErrorKind::corrupt, "a validator's response to an order is no vote");
-    proof.certificate.value = std::move(voted->vote.value);
-    proof.certificate.votes.emplace_back(voted->vote.validator, std::move(voted->vote.signature));
+    auto* got = decoded ? std::get_if<Expected>(&*decoded) : nullptr;
+    if (got == nullptr) return fail(ErrorKind::corrupt, "a validator's response to an order is no vote");
+    if constexpr (std::is_same_v<Expected, Voted>)
+      votes.emplace_back(got->vote.validator, std::move(got->vote.signature));
+    else
+      votes.emplace_back(got->validator, std::move(got->signature));
   }
-  proof.account = std::get<Confirm>(proof.certificate.value.kind).request.account;
-  return codec::encode(Query(SubmitProof{std::move(proof)}));
+  return votes;
 }
 
 }  // namespace
@@ -45,17 +48,14 @@ HttpsWallets::HttpsWallets(net::Loop& loop, const Network& network, const net::T
 
 Uid HttpsWallets::recipient_of(std::size_t wallet) const { return Uid::genesis((wallet + 1) % wallets_.size()); }
 
-HttpsWallets::Prepared HttpsWallets::next_payment(std::size_t wallet) {
-  if (!made_) {
-    const Request request = wallets_[wallet].chain.pay(network_, Uid::genesis(wallet), recipient_of(wallet));
-    return {codec::encode(Query(SubmitOrder{demo::sign_order(network_, keys_[wallet], request)})), {}};
-  }
+HttpsWallets::Prepared HttpsWallets::next_prepared(std::size_t wallet) {
   std::deque<Prepared>& prepared = wallets_[wallet].prepared;
   if (prepared.empty()) {
     const std::size_t first = wallet - wallet % vote_batch_;
     MadeTransfers::Part part = made_->next(first, std::min(vote_batch_, wallets_.size() - first));
-    for (std::size_t i = 0; i < part.orders.size(); ++i)
-      wallets_[first + i].prepared.push_back({std::move(part.orders[i]), std::move(part.proofs[i])});
+    for (std::size_t i = 0; i < part.proofs.size(); ++i)
+      wallets_[first + i].prepared.push_back(
+          {std::move(part.attempts[i]), std::move(part.releases[i]), std::move(part.proofs[i])});
   }
   Prepared next = std::move(prepared.front());
   prepared.pop_front();
@@ -78,34 +78,52 @@ Task<Result<std::vector<Bytes>>> HttpsWallets::ask_all(std::size_t wallet, const
                                [this, &links, &query](std::size_t i) { return ask(links[i], query); });
 }
 
-Task<Result<bool>> HttpsWallets::read_from(HttpsPoster& link, const std::vector<Bytes>& queries) {
+Task<Result<Bytes>> HttpsWallets::ask_together(HttpsPoster& link, const std::vector<Bytes>& queries) {
   EncodedBatch batch;
   batch.items.assign(queries.begin(), queries.end());
   ZEF_CO_TRY_ASSIGN(const auto& response, co_await link.post("/v1/batch", codec::encode(batch)));
   EncodedBatch responses = codec::decode<EncodedBatch>(as_bytes(response.body)).value_or(EncodedBatch());
   responses.items.resize(queries.size());
   for (std::size_t i = 0; i < queries.size(); ++i)
-    if (is_refusal(responses.items[i])) ZEF_CO_TRY(co_await ask(link, queries[i]));
-  co_return true;
+    if (is_refusal(responses.items[i])) ZEF_CO_TRY_SET(responses.items[i], co_await ask(link, queries[i]));
+  co_return Bytes(std::move(responses.items.back()));
+}
+
+Task<Result<std::vector<Bytes>>> HttpsWallets::ask_all_with_reads(std::size_t wallet, Bytes query) {
+  const std::vector<Bytes> queries{codec::encode(Query(AskEpochs{Epoch(1)})),
+                                   codec::encode(Query(QueryAccount{recipient_of(wallet), {}})), std::move(query)};
+  std::vector<HttpsPoster>& links = wallets_[wallet].links;
+  const auto from_gateway = [&](std::size_t i) { return ask_together(links[i], queries); };
+  co_return co_await ledger::gather<Bytes>(loop_, links.size(), links.size(), from_gateway);
 }
 
 Task<Result<void>> HttpsWallets::read(std::size_t wallet) {
-  const std::vector<Bytes> queries{codec::encode(Query(AskEpochs{Epoch(1)})),
-                                   codec::encode(Query(QueryAccount{recipient_of(wallet), {}})),
-                                   codec::encode(Query(QueryAccount{Uid::genesis(wallet), {}}))};
-  std::vector<HttpsPoster>& links = wallets_[wallet].links;
-  const auto from_gateway = [&](std::size_t i) { return read_from(links[i], queries); };
-  ZEF_CO_TRY(co_await ledger::gather<bool>(loop_, links.size(), links.size(), from_gateway));
+  Bytes own = codec::encode(Query(QueryAccount{Uid::genesis(wallet), {}}));
+  ZEF_CO_TRY(co_await ask_all_with_reads(wallet, std::move(own)));
   co_return Result<void>();
 }
 
 Task<Result<void>> HttpsWallets::pay(std::size_t wallet) {
-  ZEF_CO_TRY(co_await read(wallet));
-  Prepared payment = next_payment(wallet);
-  ZEF_CO_TRY_ASSIGN(const auto& votes, co_await ask_all(wallet, payment.order));
-  if (payment.proof.empty())  // all weights are 1
-    ZEF_CO_TRY_SET(payment.proof, proof_of(votes, static_cast<std::size_t>(network_.committee.quorum())));
+  if (!made_) co_return co_await pay_with_votes(wallet);
+  Prepared payment = next_prepared(wallet);
+  ZEF_CO_TRY(co_await ask_all_with_reads(wallet, std::move(payment.attempt)));
+  ZEF_CO_TRY(co_await ask_all(wallet, payment.release));
   ZEF_CO_TRY(co_await ask_all(wallet, payment.proof));
+  co_return Result<void>();
+}
+
+Task<Result<void>> HttpsWallets::pay_with_votes(std::size_t wallet) {
+  const Request request = wallets_[wallet].chain.pay(network_, Uid::genesis(wallet), recipient_of(wallet));
+  Release release = demo::sign_attempt(network_, keys_[wallet], request);
+  Bytes query = codec::encode(Query(SubmitAttempt{release.order, {}}));
+  ZEF_CO_TRY_ASSIGN(const auto& prepared, co_await ask_all_with_reads(wallet, query));
+  ZEF_CO_TRY_SET(release.certificate.votes, votes_in<SignedRoundVote>(prepared, network_.committee));
+  query = codec::encode(Query(SubmitRelease{std::move(release)}));
+  ZEF_CO_TRY_ASSIGN(const auto& voted, co_await ask_all(wallet, query));
+  Proof proof{request.account, {}, {Value{Confirm{request}}, {}}, {}};
+  ZEF_CO_TRY_SET(proof.certificate.votes, votes_in<Voted>(voted, network_.committee));
+  query = codec::encode(Query(SubmitProof{std::move(proof)}));
+  ZEF_CO_TRY(co_await ask_all(wallet, query));
   co_return Result<void>();
 }
 

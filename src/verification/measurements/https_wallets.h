@@ -1,5 +1,6 @@
-// Wallets that each have their own HTTPS connection to every gateway. A payment sends what the SDK sends: the epoch query
-// and two account reads in one request, the order, and the certificate. No response is verified.
+// Wallets that each have their own HTTPS connection to every gateway. A payment sends what the SDK sends when it knows the
+// account's position: the epoch query, a read of the recipient and the attempt in one request, then the release, and the
+// certificate. No response is verified.
 //
 // Thread rule: the loop's thread. The network outlives them.
 #pragma once
@@ -22,24 +23,28 @@ class HttpsWallets {
 
   // One payment at a time for each wallet. Each step waits for all gateways.
   [[nodiscard]] Task<Result<void>> pay(std::size_t wallet);
-  // Makes the reads of a payment, which connects.
+  // Makes the reads of a wallet's first payment, which connects.
   [[nodiscard]] Task<Result<void>> read(std::size_t wallet);
 
  private:
   struct Prepared {
-    Bytes order;
-    Bytes proof;  // empty: it needs the validators' votes
+    Bytes attempt;
+    Bytes release;
+    Bytes proof;
   };
   struct Wallet {
     std::vector<HttpsPoster> links;
     TransferChain chain;
     std::deque<Prepared> prepared{};
   };
-  [[nodiscard]] Prepared next_payment(std::size_t wallet);
+  [[nodiscard]] Prepared next_prepared(std::size_t wallet);
+  Task<Result<void>> pay_with_votes(std::size_t wallet);
   [[nodiscard]] protocol::Uid recipient_of(std::size_t wallet) const;
   Task<Result<Bytes>> ask(HttpsPoster& link, const Bytes& query);
   Task<Result<std::vector<Bytes>>> ask_all(std::size_t wallet, const Bytes& query);
-  Task<Result<bool>> read_from(HttpsPoster& link, const std::vector<Bytes>& queries);
+  // Both return the responses to the last query.
+  Task<Result<Bytes>> ask_together(HttpsPoster& link, const std::vector<Bytes>& queries);
+  Task<Result<std::vector<Bytes>>> ask_all_with_reads(std::size_t wallet, Bytes query);
 
   net::Loop& loop_;
   const protocol::Network& network_;

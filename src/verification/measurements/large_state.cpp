@@ -82,16 +82,12 @@ std::vector<std::uint32_t> LargeState::sample() const {
 }
 
 MadeTransfers::Part LargeState::transfers(std::span<const std::pair<std::uint32_t, std::uint32_t>> pairs) {
-  MadeTransfers::Part part;
-  std::vector<Proof> proofs;
+  std::vector<Release> releases;
   for (const auto& [from, to] : pairs) {
     TransferChain& chain = chains_.try_emplace(from, TransferChain{first_head(from)}).first->second;
-    Request request = chain.pay(network_, uid(from), uid(to));
-    part.orders.push_back(codec::encode(Query(SubmitOrder{sign_order(network_, key_of(from), request)})));
-    proofs.emplace_back(Proof{.account = uid(from)}).certificate.value = Value{Confirm{std::move(request)}};
+    releases.push_back(sign_attempt(network_, key_of(from), chain.pay(network_, uid(from), uid(to))));
   }
-  certifier_.certify(std::move(proofs), part);
-  return part;
+  return certifier_.complete(std::move(releases));
 }
 
 std::vector<shard::Row> LargeState::rows_of(ShardId id) const {

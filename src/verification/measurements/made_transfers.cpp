@@ -44,35 +44,61 @@ Request MadeTransfers::next_request(std::size_t account) {
   return chains_[account].pay(network_, Uid::genesis(account), Uid::genesis(other));
 }
 
+std::vector<MadeTransfers::Votes> MadeTransfers::votes_for(std::span<const Hash> leaves) const {
+  std::vector<Votes> all(leaves.size());
+  for (std::size_t v = 0; v < keys_.voters.size(); ++v)
+    for (std::size_t at = 0; at < leaves.size(); at += vote_batch_) {
+      const auto batch = leaves.subspan(at, std::min(vote_batch_, leaves.size() - at));
+      auto votes = crypto::sign_batch(keys_.voters[v], batch, prefix_);
+      for (std::size_t i = 0; i < votes.size(); ++i)
+        all[at + i].emplace_back(ValidatorIndex(static_cast<std::uint16_t>(v + 1)), std::move(votes[i]));
+    }
+  return all;
+}
+
 void MadeTransfers::certify(std::vector<Proof> proofs, Part& part) const {
   std::vector<Hash> leaves;
   for (const Proof& proof : proofs) leaves.push_back(signing_leaf(network_.id, proof.certificate.value));
-  for (std::size_t v = 0; v < keys_.voters.size(); ++v)
-    for (std::size_t at = 0; at < leaves.size(); at += vote_batch_) {
-      const auto batch = std::span(leaves).subspan(at, std::min(vote_batch_, leaves.size() - at));
-      auto votes = crypto::sign_batch(keys_.voters[v], batch, prefix_);
-      for (std::size_t i = 0; i < votes.size(); ++i)
-        proofs[at + i].certificate.votes.emplace_back(ValidatorIndex(static_cast<std::uint16_t>(v + 1)),
-                                                      std::move(votes[i]));
-    }
-  for (Proof& proof : proofs) {
-    part.transfers += proof.earlier.size() + 1;
-    part.proofs.push_back(codec::encode(Query(SubmitProof{std::move(proof)})));
+  std::vector<Votes> votes = votes_for(leaves);
+  for (std::size_t i = 0; i < proofs.size(); ++i) {
+    proofs[i].certificate.votes = std::move(votes[i]);
+    part.transfers += proofs[i].earlier.size() + 1;
+    part.proofs.push_back(codec::encode(Query(SubmitProof{std::move(proofs[i])})));
   }
 }
 
+MadeTransfers::Part MadeTransfers::complete(std::vector<Release> releases) const {
+  std::vector<Hash> leaves;
+  for (const Release& release : releases) leaves.push_back(signing_leaf(network_.id, release.certificate.vote));
+  std::vector<Votes> votes = votes_for(leaves);
+  Part part;
+  std::vector<Proof> proofs(releases.size());
+  for (std::size_t i = 0; i < releases.size(); ++i) {
+    proofs[i].account = releases[i].request().account;
+    proofs[i].certificate.value = Value{Confirm{releases[i].request()}};
+    releases[i].certificate.votes = std::move(votes[i]);
+    part.attempts.push_back(codec::encode(Query(SubmitAttempt{releases[i].order, {}})));
+    part.releases.push_back(codec::encode(Query(SubmitRelease{std::move(releases[i])})));
+  }
+  certify(std::move(proofs), part);
+  return part;
+}
+
 MadeTransfers::Part MadeTransfers::next(std::size_t from, std::size_t count, std::size_t length) {
+  if (length == 1) {
+    std::vector<Release> releases;
+    for (std::size_t i = from; i < from + count; ++i)
+      releases.push_back(sign_attempt(network_, keys_.accounts[i], next_request(i)));
+    return complete(std::move(releases));
+  }
   Part part;
   std::vector<Proof> proofs(count);
   for (std::size_t i = 0; i < count; ++i) {
     const std::size_t room = proof_requests_max - chains_[from + i].next % proof_requests_max;
     for (std::size_t left = std::min(length, room); left > 1; --left)
       proofs[i].earlier.push_back(next_request(from + i));
-    Request last = next_request(from + i);
-    if (length == 1)
-      part.orders.push_back(codec::encode(Query(SubmitOrder{sign_order(network_, keys_.accounts[from + i], last)})));
-    proofs[i].account = last.account;
-    proofs[i].certificate.value = Value{Confirm{std::move(last)}};
+    proofs[i].account = Uid::genesis(from + i);
+    proofs[i].certificate.value = Value{Confirm{next_request(from + i)}};
   }
   certify(std::move(proofs), part);
   return part;

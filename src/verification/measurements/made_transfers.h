@@ -1,5 +1,5 @@
-// Encoded transfers as one worker receives them: the signed order, then the certificate with the other validators'
-// votes. All keys are local, so one worker can be measured without the rest of its network.
+// Encoded transfers as one worker receives them: the attempt, then its release and the certificate with the other
+// validators' votes. All keys are local, so one worker can be measured without the rest of its network.
 //
 // Thread rule: one thread.
 #pragma once
@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "crypto/keys.h"
+#include "protocol/attempts.h"
 #include "protocol/genesis.h"
 #include "protocol/signing.h"
 
@@ -38,17 +39,22 @@ class MadeTransfers {
   MadeTransfers(const protocol::Network& network, Keys keys, std::size_t vote_batch);
 
   struct Part {
-    std::vector<Bytes> orders;
+    std::vector<Bytes> attempts;
+    std::vector<Bytes> releases;
     std::vector<Bytes> proofs;
     std::uint64_t transfers = 0;
   };
-  // `length` more transfers of each of these accounts, under one certificate per account. Above 1 there are no orders,
+  // `length` more transfers of each of these accounts, under one certificate per account. Above 1 there are only proofs,
   // as in a catch-up. A chain ends early at a multiple of 256.
   [[nodiscard]] Part next(std::size_t from, std::size_t count, std::size_t length = 1);
-  // Adds the votes for the last request of each proof, and the proofs to the part.
-  void certify(std::vector<protocol::Proof> proofs, Part& part) const;
+  // Makes all queries for these results of demo::sign_attempt().
+  [[nodiscard]] Part complete(std::vector<protocol::Release> releases) const;
 
  private:
+  using Votes = decltype(protocol::Certificate::votes);
+  [[nodiscard]] std::vector<Votes> votes_for(std::span<const protocol::Hash> leaves) const;
+  // Adds the votes for the last request of each proof, and the proofs to the part.
+  void certify(std::vector<protocol::Proof> proofs, Part& part) const;
   [[nodiscard]] protocol::Request next_request(std::size_t account);
 
   const protocol::Network& network_;

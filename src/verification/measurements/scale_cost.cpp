@@ -61,6 +61,7 @@ class ScaleClients {
     std::size_t account = 0;
     std::size_t route = 0;
     TransferChain chain;
+    Release release{};  // of its current transfer
   };
   struct Route {
     std::unique_ptr<net::RpcClient> connection;
@@ -94,7 +95,8 @@ class ScaleClients {
       route.idle.pop_front();
       const Uid recipient = Uid::genesis(context_.rng.below(keys_.accounts.size()));
       const Request request = payer.chain.pay(network_, Uid::genesis(payer.account), recipient);
-      send(payer, SubmitOrder{sign_order(network_, keys_.accounts[payer.account], request)});
+      payer.release = sign_attempt(network_, keys_.accounts[payer.account], request);
+      send(payer, SubmitAttempt{payer.release.order, {}});
     }
   }
 
@@ -116,8 +118,16 @@ class ScaleClients {
     ZEF_TRY_ASSIGN(auto& answer, ledger::peer::decode_answer<Answer>(response));
     if (const auto* refused = std::get_if<Refused>(&answer))
       return fail(ErrorKind::refused, "a worker refused a transfer of the benchmark: " + describe(refused->why));
-    if (auto* voted = std::get_if<Voted>(&answer)) {
-      send(payer, SubmitProof{certify(Uid::genesis(payer.account), std::move(voted->vote))});
+    if (const auto* prepared = std::get_if<SignedRoundVote>(&answer)) {
+      Release release = payer.release;
+      release.certificate.votes = quorum_like(signing_leaf(network_.id, prepared->vote), prepared->signature);
+      send(payer, SubmitRelease{std::move(release)});
+      return {};
+    }
+    if (const auto* voted = std::get_if<Voted>(&answer)) {
+      const Vote& vote = voted->vote;
+      Certificate certificate{vote.value, quorum_like(signing_leaf(network_.id, vote.value), vote.signature)};
+      send(payer, SubmitProof{{Uid::genesis(payer.account), {}, std::move(certificate), {}}});
       return {};
     }
     ++confirmed_;
@@ -128,22 +138,21 @@ class ScaleClients {
     return {};
   }
 
-  Proof certify(const Uid& account, Vote vote) {
-    Proof proof;
-    proof.account = account;
-    for (const auto& [validator, signature] : voters_of(vote)) {
-      vote.signature.signature = signature;
-      proof.certificate.votes.emplace_back(validator, vote.signature);
+  // A quorum's votes for the leaf, each in the same batch as validator 0's.
+  decltype(Certificate::votes) quorum_like(const Hash& leaf, BatchSignature vote) {
+    decltype(Certificate::votes) votes;
+    for (const auto& [validator, signature] : voters_of(leaf, vote)) {
+      vote.signature = signature;
+      votes.emplace_back(validator, vote);
     }
-    proof.certificate.value = std::move(vote.value);
-    return proof;
+    return votes;
   }
 
   // A quorum's signatures of the vote's batch root. The quorum rotates, so it does not always include validator 0.
-  const Voters& voters_of(const Vote& vote) {
-    Voters& voters = batches_[vote.signature.signature];
+  const Voters& voters_of(const Hash& leaf, const BatchSignature& vote) {
+    Voters& voters = batches_[vote.signature];
     if (!voters.empty()) return voters;
-    const auto root = crypto::batch_root(signing_leaf(network_.id, vote.value), vote.signature);
+    const auto root = crypto::batch_root(leaf, vote);
     ZEF_CHECK(root);
     const Bytes message = crypto::root_message(batch_root_prefix(network_.id), *root);
     const std::size_t size = keys_.validators.size();
@@ -160,7 +169,7 @@ class ScaleClients {
   std::unique_ptr<net::Transport> transport_ = net::make_tcp_transport(context_.loop);
   std::vector<Route> routes_;  // by worker
   std::multimap<MonotonicTime, Travelling> travelling_;
-  std::map<Signature, Voters> batches_;  // by validator 0's signature; at most one per transfer
+  std::map<Signature, Voters> batches_;  // by validator 0's signature; at most two per transfer
   std::size_t in_flight_ = 0;
   std::uint64_t confirmed_ = 0;
   MonotonicTime answered_{};
