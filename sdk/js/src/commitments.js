@@ -51,9 +51,10 @@ export async function verifiedReport(network, position, { round, lock, orders })
 /**
  * The commitments at an account's next number, of the validators that respond (S4).
  * @param {import("./client.js").Client} client @param {import("./reader.js").Latest} state @param {Signer} signer
+ * @param {{ fromAll?: boolean }} [how] `fromAll`: also wait for the validators that a quorum does not need
  * @returns {Promise<Commitment[]>}
  */
-export async function readCommitments(client, state, { key, group }) {
+export async function readCommitments(client, state, { key, group }, { fromAll = false } = {}) {
   const { network } = client;
   const query = await askPending(network, group, key, { account: state.account, sequence_number: state.next });
   const ask = async (/** @type {number} */ validator) => {
@@ -70,7 +71,8 @@ export async function readCommitments(client, state, { key, group }) {
     const isConclusive = free >= network.quorum || heard - free > network.faulty;
     return heard >= network.quorum && isConclusive && state.states.every((it, i) => !it?.pending || reports[i]);
   };
-  return (await client.survey(ask, { enough, grace: hintWaitMs })).flatMap((it) => it ?? []);
+  const reports = await client.survey(ask, { enough: fromAll ? undefined : enough, grace: hintWaitMs });
+  return reports.flatMap((it) => it ?? []);
 }
 
 /**

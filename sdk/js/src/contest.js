@@ -38,6 +38,7 @@ import { Rivals } from "./rivals.js";
  * @property {(release: Release) => Promise<unknown>} [save] saves the first release of `request`, before it is sent. It
  *   is not called if another signer's release came first
  * @property {import("./commitments.js").Commitment[]} [reports] what validators have already reported
+ * @property {boolean} [mustDecide] without a `request`: complete a commitment even if a quorum is free of it
  */
 
 const waitMinMs = 100; // P8's wait after round 0
@@ -136,6 +137,7 @@ class Contest {
       mustWait: this.#mustWait,
       isLate: this.#elapsedMs >= Math.max(timeMinMs, client.tries * client.timeout),
       ...this.#rivals.describe(this.epoch),
+      ...(own.mustDecide && { isQuorumFree: false }),
     };
   }
 

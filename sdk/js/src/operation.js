@@ -15,7 +15,7 @@ import { check, FeeTooHigh, LostRace, NotPossible, Refused, Unavailable } from "
 import { sleep } from "./gateways.js";
 import { groupKey } from "./group.js";
 import { newDraft, writeOrder } from "./order_file.js";
-import { decide, finishOthers, whyLocked } from "./orders.js";
+import { decide, decideBegun, finishOthers, whyLocked } from "./orders.js";
 import { handled } from "./overlap.js";
 import { costOf, costOfLock, creatorOf, feeOf, feeOfLock, newOwnerOf } from "./rules.js";
 import { unreferencedTag, withTag } from "./tags.js";
@@ -73,6 +73,8 @@ export class Operation {
         throw error;
       }
     }
+    const earlier = this.plan.recall && (await this.#recallAnyway());
+    if (earlier) return earlier;
     throw new NotPossible(`other clients keep signing for account ${this.wish.account}; nothing was paid, retry later`);
   }
 
@@ -250,11 +252,11 @@ export class Operation {
   async #recallAnyway() {
     const { client } = this;
     const { account, key, dryRun } = this.wish;
-    const state = await client.latest(account);
+    const state = await client.during(client.confirmEpoch(), () => client.latest(account));
     if (state === null) return null;
     const earlier = await this.#recall(state);
-    if (earlier || dryRun || !state.begun || key?.publicKey !== state.owner) return earlier;
-    await finishOthers(client, state, { key });
+    if (earlier || key?.publicKey !== state.owner) return earlier;
+    await decideBegun(client, state, { key }, dryRun);
     return this.#recall((await client.latest(account)) ?? state);
   }
 

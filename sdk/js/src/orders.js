@@ -4,9 +4,9 @@
 import { certifiedRequest, isSameRequest, memberSigning, orderIn, ownerSigning } from "./attempts.js";
 import { readCommitments } from "./commitments.js";
 import { contestNumber, NumberUsed, Outdated } from "./contest.js";
-import { check, LostRace, NotPossible, Refused } from "./errors.js";
+import { check, LostRace, NotPossible, Refused, Unavailable } from "./errors.js";
 import { Instance } from "./instance.js";
-import { creatorOf, newOwnerOf, outcomesOfLock } from "./rules.js";
+import { creatorOf, newOwnerOf, outcomesOfLock, sum } from "./rules.js";
 import { supplySignature } from "./unsigned_votes.js";
 
 /**
@@ -139,6 +139,30 @@ export async function finishOthers(client, state, signer, reports) {
     error instanceof NumberUsed ? null : Promise.reject(error),
   );
   return certificate && executeOther(client, certificate);
+}
+
+/**
+ * Decides the account's next number if any validator shows a commitment, because even one may be completed later, as by
+ * the sweep. Throws Unavailable if the number stays undecided.
+ * @param {Client} client @param {import("./reader.js").Latest} state @param {Signer} signer
+ * @param {boolean} [dryRun] nothing is completed
+ */
+export async function decideBegun(client, state, signer, dryRun) {
+  const { account, next: number } = state;
+  const undecided = (/** @type {string} */ why) =>
+    new Unavailable(`operation ${number} of account ${account} may still be executed: ${why}`);
+  const reports = await readCommitments(client, state, signer, { fromAll: true });
+  if (sum(reports.map((it) => it.weight)) < client.network.quorum) throw undecided("too few validators responded");
+  if (!reports.some((it) => it.lock || it.orders.length > 0)) return;
+  if (dryRun) throw undecided("it is unfinished, and a dry run cannot complete it");
+  try {
+    const contender = { account, number, sign: signingOf(client, signer), reports, mustDecide: true };
+    const certificate = await contestNumber(client, contender);
+    if (certificate) await executeOther(client, certificate);
+  } catch (error) {
+    if (error instanceof NotPossible || error instanceof Refused) throw undecided(error.message);
+    if (!(error instanceof NumberUsed)) throw error;
+  }
 }
 
 /** @param {Client} client @param {Certificate} certificate @returns {Promise<Finished>} */

@@ -7,7 +7,7 @@ import { sleep } from "../src/gateways.js";
 import { Chequebook, Cheques, operations, Swaps } from "../src/index.js";
 import { referenceTag } from "../src/references.js";
 import { withTag } from "../src/tags.js";
-import { alice, Committee, payment, seeded, transfer } from "./committee.js";
+import { alice, Committee, payment, refuse, seeded, transfer } from "./committee.js";
 import { startLedgers } from "./ledgers.js";
 import { approvedBlindly, treasury } from "./shared.js";
 
@@ -102,6 +102,41 @@ for (const voters of [[], [0], [0, 1, 2]])
     assert.deepEqual(outcome(await pay(basic)), [0n, voters.length > 0]);
     await result((await newClient()).finish(saved));
     assert.equal(ledgers[0].proofs["0"].length, 1);
+  });
+
+/** As `start`, once only validator 0 holds the payment's order. `refused` repeats it, and cannot be signed. */
+async function startWithOneVote(t, options) {
+  const parts = await start(t);
+  const saved = await parts.pay({ ...basic, save: (order) => Promise.reject(order) }, options).catch((order) => order);
+  parts.ledgers[0].voter.hold(savedOrderOf(saved));
+  return { ...parts, refused: { ...basic, ...unsigned, feeMax: 0 } };
+}
+
+for (const [name, first, second] of [
+  ["one validator's lock", {}, {}],
+  ["a slow validator's lock", {}, { delays: [700] }],
+  ["one validator's fast vote", { soleSigner: true }, {}],
+])
+  test(`${name} is decided before a reference is reported as unpaid`, async (t) => {
+    const { pay, refused } = await startWithOneVote(t, first);
+    await assert.rejects(pay({ ...refused, dryRun: true }, second), { name: "Unavailable" });
+    assert.deepEqual(outcome(await pay(refused, second)), [0n, true]);
+  });
+
+test("a reference is unpaid once another payment's lock is decided", async (t) => {
+  const { ledgers, pay, refused } = await startWithOneVote(t);
+  await assert.rejects(pay({ ...refused, reference: "other" }), { name: "FeeTooHigh" });
+  assert.equal(ledgers[1].requestsOf("0").length, 1);
+});
+
+for (const [kinds, why] of [
+  [["SubmitAttempt", "SubmitRelease"], { InvalidOperation: { why: "no" } }],
+  [["AskPending"], { Unavailable: { why: "busy" } }],
+])
+  test(`a reference's outcome is unknown while validators refuse ${kinds[0]}`, async (t) => {
+    const { ledgers, pay, refused } = await startWithOneVote(t);
+    for (const ledger of ledgers) ledger.fault = (query) => kinds.some((it) => it in query) && refuse(why);
+    await assert.rejects(pay(refused), { name: "Unavailable" });
   });
 
 test("a certified payment is completed, though its recipient has closed since", async (t) => {
