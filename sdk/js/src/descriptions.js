@@ -15,6 +15,7 @@ import { Group as GroupType } from "./types.js";
 const magic = toHex(utf8("zefgroup"));
 const pieceDigits = 128; // a memo of 64 bytes
 const requestsPerPage = 64n;
+const recentRequests = 64n;
 
 /** The payments that describe a group. @param {Group} group */
 export function describeGroup(group) {
@@ -59,6 +60,13 @@ export async function findDescription(client, owner, { account, from = 0n, to })
   }
   return null;
 }
+
+/**
+ * As findDescription, in the requests shortly before this one.
+ * @param {Client} client @param {string} owner @param {import("./attempts.js").Request} request
+ */
+export const findRecentDescription = (client, owner, { account, sequence_number: to }) =>
+  findDescription(client, owner, { account, from: to > recentRequests ? to - recentRequests : 0n, to });
 
 /** @param {Client} client @param {string} account @param {bigint} first @param {bigint} count */
 function wholePage(client, account, first, count) {

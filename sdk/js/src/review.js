@@ -4,7 +4,7 @@
 
 import { amountInMessage, insufficientFunds } from "./amounts.js";
 import { closingDestroys } from "./closing.js";
-import { descriptionsIn, findDescription } from "./descriptions.js";
+import { descriptionsIn, findDescription, findRecentDescription } from "./descriptions.js";
 import { InvalidOrder } from "./errors.js";
 import { groupKey } from "./group.js";
 import { Instance } from "./instance.js";
@@ -39,7 +39,7 @@ import { whyNetworkId, whyNever, whyNoLock, whyNotShared } from "./validity.js";
  */
 export async function reviewOrder(client, order, burn = false) {
   const { network } = client;
-  const { request, group, approvals, newGroup } = order;
+  const { request, group, approvals } = order;
   const look = client.confirmEpoch();
   const paid = handled(client.during(look, () => recipientsOf(client, request, null)));
   const state = await client.during(look, () => verifiedState(client, order));
@@ -47,6 +47,9 @@ export async function reviewOrder(client, order, burn = false) {
   const instance = LockInto ? await Instance.find(client, LockInto.instance) : null;
   if (instance && !(await proves(network, order.start))) throw new InvalidOrder('no quorum certified its "start"');
   const key = newOwnerOf(request);
+  // No approval covers the file's `newGroup`, so a file may lack it.
+  const isSearchable = key !== undefined && request.sequence_number <= state.next;
+  const newGroup = order.newGroup ?? (isSearchable ? await findRecentDescription(client, key, request) : null);
   /** @type {Review} */
   const review = {
     order: writeOrder(network, order),

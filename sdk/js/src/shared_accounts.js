@@ -7,7 +7,7 @@ import { insufficientFunds } from "./amounts.js";
 import { isSameRequest, requestIn } from "./attempts.js";
 import { readCommitments } from "./commitments.js";
 import { Overtaken } from "./contest.js";
-import { describeGroup, findDescription } from "./descriptions.js";
+import { describeGroup, findDescription, findRecentDescription } from "./descriptions.js";
 import { FeeTooHigh, InvalidOrder, NeedsApprovals, NotPossible, Refused, Unavailable } from "./errors.js";
 import { groupKey, groupOrder, makeGroup, signApproval } from "./group.js";
 import { Instance } from "./instance.js";
@@ -15,7 +15,7 @@ import { checkOptions, onceOptions, signingOf, signingOptions } from "./options.
 import { draftOfFastFile, merged, missingOf, newDraft, readOrder, subjectOf, writeOrder } from "./order_file.js";
 import { announceLock, finishOrder, finishOthers } from "./orders.js";
 import { recipientsOf, reviewOrder, whyBurns } from "./review.js";
-import { creatorOf, feeOf, sum } from "./rules.js";
+import { creatorOf, feeOf, newOwnerOf, sum } from "./rules.js";
 import { Swaps, whyLost } from "./swaps.js";
 import { whyNetworkId } from "./validity.js";
 
@@ -31,7 +31,6 @@ import { whyNetworkId } from "./validity.js";
  * @typedef {{ request: any, proof: any, lock: any, burned?: bigint }} Finished
  */
 
-const recentRequests = 64n; // searched for a description before another one is paid for
 const mayBeExecuted =
   ". This order was released and may still be executed, so propose no replacement until it is decided";
 
@@ -85,9 +84,7 @@ export class SharedAccounts {
     const mistake = whyNetworkId(network, group.keys);
     if (mistake) throw new NotPossible(mistake);
     const giving = await give({ ...signing, dryRun: true });
-    const to = giving.request.sequence_number;
-    const from = to > recentRequests ? to - recentRequests : 0n;
-    if (await findDescription(client, await groupKey(group), { account, from, to })) {
+    if (await findRecentDescription(client, await groupKey(group), giving.request)) {
       const done = signing.dryRun || signing.proposeTo ? giving : await give(signing);
       if (done.order) done.order = writeOrder(network, { ...(await readOrder(network, done.order)), newGroup: group });
       return { ...done, group, isDescription: false };
@@ -228,7 +225,10 @@ export class SharedAccounts {
     const isOwn = submitted && isSameRequest(request, submitted.request);
     const instance = !isOwn && request.operation.LockInto?.instance;
     const start = instance ? (await Instance.find(client, instance)).proof : null;
-    const order = isOwn ? submitted : { request, group, start, newGroup: null };
+    const owner = !isOwn && newOwnerOf(request);
+    const history = { account: request.account, to: request.sequence_number };
+    const newGroup = owner ? await findDescription(client, owner, history) : null;
+    const order = isOwn ? submitted : { request, group, start, newGroup };
     const attempt = newDraft(Math.max(error.round, submitted?.attempt?.round ?? 0));
     throw new NeedsApprovals(
       `orders have competed for operation ${request.sequence_number} of account ${request.account}, so ` +

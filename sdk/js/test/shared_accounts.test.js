@@ -95,6 +95,20 @@ for (const hasKey of [true, false])
     assert.deepEqual((await shared.submit(order, key)).request, (await readOrder(network, locked)).request);
   });
 
+test("a change of group keeps its group in a renewed file, and in the review of a file that omits it", async () => {
+  const { client, network, shared, group, members, ann, ben } = await treasury();
+  const change = () => shared.share({ account: "0", proposeTo: group, members, threshold: 3 });
+  await shared.submit(await approvedBlindly(network, (await change()).order, ann, ben));
+  const { order, group: newGroup } = await change();
+  const review = await shared.review(await forged(network, order, {}, { newGroup: null }));
+  assert.deepEqual([review.newOwner.group, review.warnings], [newGroup, []]);
+
+  await abandon(client, await inRound(network, order, 5, ann, ben), [0, 1]);
+  for (const voter of client.voters.slice(2)) voter.slotAt("0", 3n).prepared = { round: 6 };
+  const error = await shared.finish({ account: "0", key: ann.key }).catch((it) => it);
+  assert.deepEqual((await readOrder(network, error.order)).newGroup, newGroup);
+});
+
 /** Releases a file to two validators, while the others are in a later round. Returns the error of its submission. */
 async function overtake({ client, network, shared, ann, ben }, file) {
   const locked = await inRound(network, file, 5, ann, ben);
