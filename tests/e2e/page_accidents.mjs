@@ -8,6 +8,7 @@ import { addressOf, Chequebook, Cheques, keysOf, Swaps } from "../../sdk/js/src/
 import { appears, fill, inspect, press, until } from "./browser.mjs";
 import { balanceOf, check, client, copyPhrase, expand, home, intercept, newUser, openFor } from "./page_steps.mjs";
 import { directory, operationsOf, restore, run, shownTotal, signAndSend, unlock, visit } from "./page_steps.mjs";
+import { newClient, savedOrders } from "./page_steps.mjs";
 
 const save = () => {};
 const dropReleases = (query, route) => (query.SubmitRelease ? route.abort() : route.continue());
@@ -137,6 +138,55 @@ async function losesRaces(newPage) {
   await visit(page, "wallet");
   await appears(page, ".entries li:first-child", "−15");
   assert.equal(await page.locator(".note.bad").count(), 0);
+}
+
+/**
+ * Leaves the page with a saved order that needs its key: the release is lost, and a rival takes a later round and dies.
+ * @param {import("playwright-core").Page} page @param {string | RegExp} button signs the order
+ * @param {(save: () => never) => Promise<unknown>} rival
+ */
+async function contend(page, button, rival) {
+  const end = await intercept(page, dropReleases);
+  await page.getByRole("button", { name: button }).click();
+  await until(() => savedOrders(page));
+  await page.goto("about:blank");
+  await end();
+  await assert.rejects(
+    rival(() => assert.fail("killed")),
+    /killed/,
+  );
+}
+
+async function finishesContendedOrders(newPage) {
+  const { phrase, keys, account } = await newUser(1_000_000);
+  const chequebook = await Chequebook.fromPhrase(phrase);
+  const signing = { from: account, key: keys[0], save };
+  const write = () => new Cheques(client).write({ ...signing, chequebook, amount: 50_000, base: `${home}/` });
+  const cancel = (link) => (save) => new Cheques(newClient()).cancel({ link, owner: keys[0].publicKey, save });
+
+  // A claim needs the link, which a new tab does not have.
+  const claimed = await write();
+  const first = await newPage();
+  await first.goto(claimed.link);
+  await contend(first, /^Claim/, cancel(claimed.link));
+  const tab = await first.context().newPage();
+  await visit(tab, "wallet");
+  await appears(tab, ".note.warn", "open the cheque’s link again");
+  await tab.goto(claimed.link);
+  await appears(tab, ".note", "This wallet has claimed this cheque");
+
+  // The writer's wallet derives the link for a cancellation, once it is unlocked.
+  const cancelled = await write();
+  const [page, password] = [await newPage(), "correct horse"];
+  await restore(page, phrase, { password });
+  await visit(page, `cheques=${cancelled.cheque}`);
+  await expand(page, "Cancel this cheque");
+  await press(page, "Review");
+  await contend(page, "Sign and cancel", cancel(cancelled.link));
+  await visit(page, "wallet");
+  await appears(page, ".note.warn", "only while unlocked");
+  await unlock(page, password);
+  await until(async () => (await operationsOf(cancelled.cheque)) === 1n);
 }
 
 async function abortsWithThePhraseAlone(newPage) {
@@ -291,6 +341,7 @@ await run(
   [
     survivesOutages,
     losesRaces,
+    finishesContendedOrders,
     abortsWithThePhraseAlone,
     warnsOfPaymentsIntoASwap,
     movesAwayFromAThief,

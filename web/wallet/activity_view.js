@@ -4,6 +4,7 @@
 import { card, empty, listRow, redraw } from "../components.js";
 import { link, make, note, quietButton, quoted } from "../dom.js";
 import { icon } from "../icons.js";
+import { orderOf } from "../../sdk/attempts.js";
 import { textOfMemo } from "../../sdk/index.js";
 import { actionRow, entryList, hint, small, stack } from "../layout.js";
 import { money } from "../money.js";
@@ -152,11 +153,17 @@ export async function drawOrders(box, wallet) {
     ...orders.map(({ order, isFinal }) =>
       isFinal
         ? note("good", "Final: ", ...describeOrder(order), ". The balances will follow.")
-        : note("warn", "Pending: ", ...describeOrder(order), ". The wallet retries automatically."),
+        : note("warn", "Pending: ", ...describeOrder(order), ". ", adviceOn(wallet, order)),
     ),
     ...failed.map((it) => failure(wallet, it, accounts)),
   ]);
 }
+
+/** What completes a pending order. Only a cheque's is signed with another key. @param {Wallet} wallet @param {string} order */
+const adviceOn = (wallet, order) =>
+  wallet.keyring.has(orderOf(order).owner)
+    ? "The wallet retries automatically."
+    : "If it stays pending, open the cheque’s link again. The wallet may need the key in that link to finish.";
 
 /** @param {Wallet} wallet @param {import("./wallet.js").Undone} undone `why` is "" if an equal payment won the race @param {string[]} own */
 function failure(wallet, { order, why }, own) {

@@ -96,7 +96,9 @@ async function offer({ wallet, network }, link, { state, amount, writer }, isPen
     ]),
   ];
   if (isPending) {
-    const words = "Your claim is signed but not confirmed yet, so the money is not yours yet. The wallet retries.";
+    const words =
+      "Your claim is signed but not confirmed yet, so the money is not yours yet. The wallet retries while this tab is " +
+      "open. If you close it, open the cheque’s link again.";
     return [card("", ...head, note("warn", words), ask([], "Retry now", claim))];
   }
   if (state === "pending") {

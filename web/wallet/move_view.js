@@ -83,7 +83,7 @@ async function progress(wallet, box, notices) {
     const key = link("approve", "your new member key");
     warn(`The old phrase can still approve for shared account ${account}. Have its key replaced with `, key, ".");
   }
-  if (hasOrders) warn("An operation is still pending. The wallet retries automatically.");
+  if (hasOrders) warn("An operation is still pending. See ", link("wallet", "the wallet"), " for details.");
 
   const attempt = async () => {
     const failures = [...(await runMove(wallet, steps))].map(([account, { message }]) =>

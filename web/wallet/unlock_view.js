@@ -27,12 +27,15 @@ export async function showUnlock(wallet) {
   const reset = protectForm(wallet, fields, "Reset password");
   const moving = "A move is in progress. Enter the new phrase. Accounts that have not moved yet stay with the old one.";
   const waiting = (await wallet.proposals.open()).length > 0;
+  const hasOrders = Object.keys((await wallet.state()).orders).length > 0;
+  const pending = "An operation is pending. If another competes with it, this wallet can finish it only while unlocked.";
   return [
     narrow(
       card(
         "",
         emblem(icon("lock"), title("Wallet locked"), hint("Enter your password to continue.")),
         waiting ? note("warn", "A swap or settlement is open. This wallet can confirm it only while unlocked.") : "",
+        hasOrders ? note("warn", pending) : "",
         unlockForm(wallet),
       ),
       more(

@@ -327,7 +327,11 @@ export class Wallet {
     const state = await this.state();
     const order = state.orders[account];
     if (!order) return;
-    key ??= this.keyring.find(orderOf(order).owner);
+    const { owner } = orderOf(order);
+    // Most orders complete without their key, so a failure to find a cheque's must not stop them.
+    key ??= this.keyring.has(owner)
+      ? this.keyring.find(owner)
+      : await this.written.keyOf(account).catch(() => undefined);
     const proof = proofOf(state, account);
     const finish = () => this.client.finish(order, key);
     // The order is the fallback for a proof whose signers have retired.

@@ -3,6 +3,7 @@
 // histories show; it holds no secret, because each link derives from the phrase.
 
 import { Cheques, NotPossible, operations, readChequeLink, Unavailable } from "../../sdk/index.js";
+import { keptLink } from "../cheque_handover.js";
 import { inBatches } from "./batches.js";
 
 /**
@@ -68,6 +69,12 @@ export class WrittenCheques {
       if (link) return link;
     }
     return null;
+  }
+
+  /** The key of a cheque whose link this tab has opened, or that the unlocked wallet wrote. @param {string} cheque */
+  async keyOf(cheque) {
+    const link = keptLink(cheque) ?? (await this.linkOf(cheque));
+    return link === null ? undefined : (await readChequeLink(this.wallet.client.network, link)).key;
   }
 
   /** The cheques that the previous phrase controls. It cannot take the `worthless` ones, which do not cover the fee. */
