@@ -181,8 +181,16 @@ struct Faucet final : WalletService {
     auto page = co_await pay(ask);
     opening -= ask.key ? 1 : 0;
     reserved -= cost;
-    if (!page && !unsure) grants.take_back(address);
+    if (!page && !may_be_pending(ask)) grants.take_back(address);
     co_return page;
+  }
+
+  // A grant that was not released can never be made.
+  [[nodiscard]] bool may_be_pending(const GrantRequest& ask) {
+    const auto view = session.wallet->account(options.account);
+    if (!view || !view->pending) return !view;
+    const auto grant = grant_of(*view->pending, {}, {});
+    return grant && grant->target == ask.target();
   }
 
   Task<client::Outcome<client::Completed>> sign(const GrantRequest& target) {

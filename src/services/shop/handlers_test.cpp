@@ -391,6 +391,37 @@ TEST_F(Handlers, the_faucet_counts_fees_against_its_daily_limit) {
   EXPECT_LE(faucet_has_spent(), 4000);
 }
 
+TEST_F(Handlers, the_faucet_counts_no_grant_that_was_never_released) {
+  for (const auto& validator : services_.net.validators)
+    validator->refuse<protocol::SubmitAttempt>(protocol::Unavailable{});
+  for (std::size_t i = 0; i < FaucetOptions().an_address; ++i) ASSERT_EQ(grant("account", "4").status(), 503U);
+  for (const auto& validator : services_.net.validators) validator->intercept(nullptr);
+  EXPECT_EQ(grant("account", "4").status(), 200U);
+}
+
+TEST_F(Handlers, a_restored_shop_completes_a_payment_that_one_validator_holds) {
+  back_up();
+  for (std::size_t i = 1; i < 4; ++i) services_.net[i].refuse_releases(true);
+  ASSERT_EQ(pay("k").status(), 503U);
+  restore();
+  for (const auto& validator : services_.net.validators) validator->refuse_releases(false);
+  EXPECT_EQ(ask_shop(get("/v1/payments/k")).json()["status"], "done");
+  EXPECT_EQ(operations_of_the_shop(), 1U);
+}
+
+TEST_F(Handlers, a_return_that_loses_its_number_frees_its_payment_and_the_daily_limit) {
+  customer_pays(2, 60, "typo");
+  ASSERT_EQ(create_invoice().status(), 200U);
+  const std::string id = ask_shop(get("/v1/unmatched-payments")).json()["payments"][0]["id"];
+  for (const auto& validator : services_.net.validators) validator->refuse_releases(true);
+  ASSERT_EQ(ask_shop(post("/v1/unmatched-payments/" + id + "/return", ""), {{"idempotency-key", "r"}}).status(), 503U);
+  for (const auto& validator : services_.net.validators) validator->refuse_releases(false);
+  ASSERT_TRUE(services_.net.run(services_.net.account(*customers_, 0)->run(protocol::Skip{})));
+  const std::string body = codec::Json{{"payment", id}}.dump();
+  EXPECT_TRUE(eventually([&] { return ask_shop(post("/v1/invoices/r/assign", body)).status() == 200U; }));
+  EXPECT_EQ(pay("k", 60).status(), 200U);
+}
+
 TEST_F(Handlers, the_faucet_does_not_pay_a_new_account_again_under_its_uid) {
   const codec::Json opened = grant("public_key", protocol::testing::test_key(5).public_key().hex()).json();
   const codec::Json again = grant("account", opened["account"]).json();

@@ -110,17 +110,32 @@ Result<void> Payer::start() {
 
 Task<> Payer::finish_pending() {
   log::Digest digest(session_.loop, "shop");
-  std::set<Uid> unindexed;  // accounts whose pending operation may be a refund
   while (true) {
     for (const Token& token : rights_.tokens())
       for (const Uid& account : token.pay_from)
-        if (const auto view = session_.wallet->account(account); view && view->pending) unindexed.insert(account);
+        if (const auto view = session_.wallet->account(account); view && view->pending) undecided_.try_emplace(account);
     const auto done = co_await session_.wallet->finish_pending();
     if (!done) digest.warning("a signed operation is not finished yet", {{"why", done.error().message}});
-    for (const Uid& account : std::exchange(unindexed, {}))
-      if (!co_await refunds_.update(account) || !done) unindexed.insert(account);
+    std::vector<Uid> accounts;
+    for (const auto& [account, references] : undecided_) accounts.push_back(account);
+    for (const Uid& account : accounts) co_await reconcile(account);
     co_await sleep_for(session_.loop, finish_interval);
   }
+}
+
+// Records a pending refund that was made, and undoes what was set aside for a payment that has lost its sequence number.
+Task<> Payer::reconcile(Uid account) {
+  const auto lock = co_await refunding_.try_emplace(account, session_.loop, 1).first->second.enter(false);
+  const auto is_idle = [&] {
+    const auto view = session_.wallet->account(account);
+    return view && !view->pending;
+  };
+  if (!is_idle() || !co_await refunds_.update(account) || !is_idle() || !file_.clear_returning(account)) co_return;
+  for (const std::string& reference : std::exchange(undecided_[account], {})) {
+    const auto found = session_.wallet->find_reference(account, reference);
+    if (found && !*found) static_cast<void>(file_.release(reference));
+  }
+  undecided_.erase(account);
 }
 
 // ---- which payment a key names
@@ -347,6 +362,7 @@ Task<Payer::Paid> Payer::pay_new(const PaymentOrder& order, const std::string& r
 Task<Payer::Paid> Payer::transfer(const std::string& key, Uid from, protocol::Payment payment, std::string reference,
                                   wallet::Wallet::HistoryCheck check) {
   in_flight_.at(key).reference = reference;
+  if (const auto earlier = undecided_.find(from); earlier != undecided_.end()) earlier->second.erase(reference);
   const bool is_refund = is_refund_memo(as_text(payment.memo));
   client::Outcome<void> done;
   // A key always names a payment of its own, also beside an equal one that a command has left unfinished.
@@ -368,6 +384,7 @@ Task<Payer::Paid> Payer::transfer(const std::string& key, Uid from, protocol::Pa
     static_cast<void>(file_.release(reference));
     co_return payment_refused(done.error(), file_.currency());
   }
+  undecided_[from].insert(reference);
   // Whatever validators report now, a signed request may still be certified: no status may suggest that nothing was paid.
   co_return problem_of(client::Failure{client::FailureKind::unavailable, done.error().message, std::nullopt});
 }

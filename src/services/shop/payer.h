@@ -91,6 +91,7 @@ class Payer {
   [[nodiscard]] std::vector<protocol::Uid> accounts_of(const std::string& name) const;
   Task<> report(std::string key, const Token& token, rest::Reply reply);
   Task<> finish_pending();
+  Task<> reconcile(protocol::Uid account);
 
   wallet::Session& session_;
   ShopFile& file_;
@@ -102,6 +103,8 @@ class Payer {
   std::map<std::string, Call> in_flight_;  // by key
   std::set<protocol::Uid> caught_up_;      // by recall_elsewhere()
   std::set<std::string> warned_;           // the tokens with more accounts than it searches
+  // The accounts that have had a pending operation, with the references that were reported as pending.
+  std::map<protocol::Uid, std::set<std::string>> undecided_;
   std::size_t reports_ = 0;
   std::map<protocol::Uid, client::PrioritySemaphore> refunding_;  // one refund at a time per account
   TaskScope scope_;                                               // last: its tasks use all of the above

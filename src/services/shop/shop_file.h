@@ -203,6 +203,8 @@ class ShopFile {
   [[nodiscard]] Result<void> mark_unrelated(std::string_view memo);
   // Keeps an unmatched payment from invoices while its return may be signed.
   [[nodiscard]] Result<void> set_returning(const std::string& payment_id, bool returning);
+  // Frees the account's payments whose returns were not made. Call it while none is pending or being signed.
+  [[nodiscard]] Result<void> clear_returning(const protocol::Uid& account);
 
   // The network's, in which events also show their amounts.
   void set_currency(protocol::Currency currency) { currency_ = std::move(currency); }

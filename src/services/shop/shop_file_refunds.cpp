@@ -173,6 +173,11 @@ Result<void> ShopFile::set_returning(const std::string& payment_id, bool returni
                         payment_id);
 }
 
+Result<void> ShopFile::clear_returning(const protocol::Uid& account) {
+  return database_->run("UPDATE payments SET returned = 0 WHERE invoice = '' AND returned = 1 AND account = ?",
+                        account.text());
+}
+
 Result<void> ShopFile::check_returnable(const IncomingPayment& payment) {
   if (!payment.invoice.empty())
     return fail(ErrorKind::refused, fmt::format("payment {} belongs to invoice '{}': refund the invoice instead",
