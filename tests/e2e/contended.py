@@ -73,7 +73,7 @@ class Contended(WithMembers):
         wait_until(lambda: time.time() >= begun + 1, "the Skip gets a later round")
         propose("skip", account, "--out", skip)
         refusal = approve(skip)
-        self.assertEqual(refusal.status, 1, refusal.err)
+        self.assertEqual(refusal.status, 3, refusal.err)
         self.assertIn(skip + ".first", refusal.err)
         self.assertNotIn("zef wallet sync", refusal.err)
         self.assertEqual(approve(skip + ".first").status, 0)
@@ -120,6 +120,11 @@ class Contended(WithMembers):
         self.interrupt("bank", "skip", 7, at=SUBMIT_PROOF, reaching=range(4))
         self.assertTrue(self.do("bank", "skip", 7)["repeated"])
         self.assertEqual(int(self.people.show("bank", 11)["balance"]), 10**6)
+
+    def test_a_skip_that_a_copy_completes_is_reported_as_a_cancellation(self):
+        self.do("bank", "backup", self.people.path("copy"))
+        self.interrupt("bank", "skip", 11, at=SUBMIT_RELEASE, reaching=(0, 1, 2))
+        self.assertTrue(self.do("copy", "skip", 11)["repeated"])
 
 
 if __name__ == "__main__":

@@ -58,15 +58,13 @@ export class Overtaken extends Unavailable {
   /**
    * @param {string} account @param {number} round the highest in use
    * @param {Request | undefined} held that must be completed
-   * @param {boolean} isReleased a release of the wallet's request is known
    */
-  constructor(account, round, held, isReleased) {
+  constructor(account, round, held) {
     super(
       `another order has competed for the next operation of account ${account}; finish this one with the account's key`,
     );
     this.round = round;
     this.held = held;
-    this.isReleased = isReleased;
   }
 }
 
@@ -336,11 +334,11 @@ class Contest {
 
   /** @param {import("./next_step.js").Failure} step */
   #errorOf(step) {
-    const { account, number, request } = this.own;
+    const { account, number } = this.own;
     const { lock, order, round } = this.#rivals;
-    const held = this.#situation().isQuorumFree ? undefined : (lock ?? order);
-    const isReleased = !!request && !!this.#rivals.certificateFor(request);
-    if (step === "fail_contended") return new Overtaken(account, round, held && requestIn(held), isReleased);
+    // A lock counts even if a quorum reports none: a faulty validator among them may vote for no other request.
+    const held = lock ?? (this.#situation().isQuorumFree ? undefined : order);
+    if (step === "fail_contended") return new Overtaken(account, round, held && requestIn(held));
     if (step === "fail_split") {
       const signers = order?.approved ? "its members have approved" : "copies of its key have signed";
       const why = this.#rivals.isBoundTwice

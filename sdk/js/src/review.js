@@ -92,7 +92,7 @@ export async function reviewOrder(client, order, burn = false) {
     (isHeld ? "" : unfit);
   review.warnings = [...effectWarnings(client, review, recipients), ...timingWarnings(client, review, state)];
   if ((isBegun && burns) || (isHeld && unfit)) {
-    const text = `Validators are committed to this order, so account ${request.account} can do nothing else until it is completed.`;
+    const text = `A validator is committed to this order, so account ${request.account} may be unable to do anything else until it is completed.`;
     review.warnings.push({ kind: "begun", text: unfit ? `${text} However, ${unfit}.` : text });
   }
   if (!order.attempt && review.missing > 0 && approvals.length > 0) {

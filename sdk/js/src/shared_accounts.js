@@ -32,7 +32,7 @@ import { whyNetworkId } from "./validity.js";
  */
 
 const mayBeExecuted =
-  ". This order was released and may still be executed, so propose no replacement until it is decided";
+  ". This order may still be executed, so propose no replacement until it is decided";
 
 export class SharedAccounts {
   /** @param {Client} client */
@@ -233,7 +233,7 @@ export class SharedAccounts {
     throw new NeedsApprovals(
       `orders have competed for operation ${request.sequence_number} of account ${request.account}, so ` +
         (isOwn ? "this order needs new approvals" : "an earlier order must be approved again and completed first") +
-        (error.isReleased ? mayBeExecuted : ""),
+        mayBeExecuted, // any holder of the file may have released it
       writeOrder(client.network, { ...order, approvals: [], attempt }),
     );
   }

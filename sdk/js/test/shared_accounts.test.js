@@ -123,12 +123,23 @@ async function execute({ shared, ann, cat }, order) {
   return shared.submit(order, cat.key);
 }
 
-test("only an overtaken order that was released is reported as possibly executed", async () => {
+test("an overtaken order is reported as possibly executed, also if no validator shows its release", async () => {
   const parts = await treasury();
   const { client, network, shared, ann, ben, propose } = parts;
   assert.match((await overtake(parts, await propose())).message, /needs new approvals.*may still be executed/);
   for (const voter of client.voters) Object.assign(voter.slotAt("0", 2n), { lock: null, prepared: { round: 6 } });
-  await assert.rejects(shared.submit(await inRound(network, await propose(), 5, ann, ben)), /needs new approvals$/);
+  await assert.rejects(shared.submit(await inRound(network, await propose(), 5, ann, ben)), /may still be executed/);
+});
+
+test("members learn of a single lock, although a faulty validator denies it", async () => {
+  const parts = await treasury();
+  const { client, network, shared, ann, ben, propose } = parts;
+  const locked = await inRound(network, await propose(), 5, ann, ben);
+  await abandon(client, locked, [0]);
+  const denial = { Refused: { why: { Contended: { round: 0, lock: null, orders: [] } } } };
+  client.faults[3] = (query) => query.SubmitAttempt && denial;
+  const error = await shared.submit(await inRound(network, await propose(), 6, ann, ben), ann.key).catch((it) => it);
+  assert.deepEqual((await execute(parts, error.order)).request, (await readOrder(network, locked)).request);
 });
 
 test("an overtaken payment is approved again although its recipient has closed", async () => {

@@ -65,9 +65,11 @@ class Approving {
         review_text(session_.network.id, order_, review_, known_names(*session_.wallet), flags_.currency);
     if (!flags_.json) print_out(text + "\n");
     if (flags_.json && !flags_.yes && !flags_.dry_run) print_err(text + "\n");
-    if (review_.instance && !flags_.offline && !review_.is_begun)
-      if (const std::string what = objection(*review_.instance, protocol::Amount(0), flags_.currency); !what.empty())
-        return reject("not_acceptable", what);
+    if (review_.instance && !flags_.offline)
+      if (const std::string what = objection(*review_.instance, protocol::Amount(0), flags_.currency); !what.empty()) {
+        if (!review_.is_begun) return reject("not_acceptable", what);
+        print_err("warning: a validator holds this lock, so it may have to be completed, although {}\n", what);
+      }
     if (flags_.dry_run)
       return flags_.print(json_with(result("waiting"), {{"dry_run", true}}), "dry run, nothing was signed\n");
     ZEF_TRY_ASSIGN(const auto& question, check_approval(flags_, order_, review_));
@@ -133,11 +135,9 @@ class Approving {
                   ". That order must be completed, and this one then written anew. Have it approved "
                   "again, with 'zef wallet approve {}'",
                   path);
-    const auto view = session_.wallet->account(order_.request.account);
-    if ((is_same && std::get<protocol::Contended>(*why.refusal).lock) || (view && view->pending == order_.request)) {
-      why.kind = client::FailureKind::unavailable;
-      why.message += ". This order was released and may still be executed, so write no replacement until it is decided";
-    }
+    // Any holder of the file may have released it before, to a validator that has not responded.
+    why.kind = client::FailureKind::unavailable;
+    why.message += ". This order may still be executed, so write no replacement until its operation is decided";
     why.refusal.reset();  // the message has its own advice
     return reject(why);
   }

@@ -183,9 +183,13 @@ class AccountDriver {
   [[nodiscard]] Task<Outcome<ExecutionSummary>> settle(Proof proof);
   // Completes the pending order, if any. A lock is only certified, because its instance decides the rest.
   [[nodiscard]] Task<Outcome<void>> finish_pending();
-  // Completes an order that another copy of the key has left at the validators, if it may have been certified. It does
-  // nothing while this driver has a pending order.
-  [[nodiscard]] Task<Outcome<void>> finish_others();
+  enum class Others {
+    certifiable,  // only an order that may have been certified
+    released,     // also a transfer that a single validator holds, because a sweep could still execute it
+  };
+  // Completes an order that another copy of the key has left at the validators. It does nothing while this driver has a
+  // pending order.
+  [[nodiscard]] Task<Outcome<void>> finish_others(Others which = Others::certifiable);
   // Reads the account's state from the validators, and updates chain(). Fails as QuorumDriver::read_account() does.
   [[nodiscard]] Task<Outcome<AccountSummary>> refresh(Fresh fresh);
   [[nodiscard]] Task<Outcome<AccountSummary>> refresh() { return refresh(Fresh::credits); }
@@ -277,7 +281,7 @@ class AccountDriver {
   }
   void note_other_signer();
   Task<std::vector<Commitment>> read_commitments(AccountSummary found);
-  Task<Outcome<void>> complete_others();
+  Task<Outcome<void>> complete_others(Others which = Others::certifiable);
   Task<Outcome<void>> execute_other(Certificate certificate);
   Task<Outcome<void>> skip_if_aborted(Request lock, std::optional<Certificate> certificate);
   Task<Outcome<void>> free_from_old_epoch(Failure why);

@@ -51,7 +51,7 @@ Task<Outcome<std::vector<DraftOrder>>> SharedAccounts::propose_unsigned(Uid acco
                                  "'zef wallet approve' and its file, or cancel it with 'zef wallet skip'",
                                  found.next.value(), account.text()));
   if (const auto number = steps.front().number; number && number != found.next)
-    co_return too_late_to_skip(account, *number);
+    co_return std::unexpected(co_await too_late_to_skip(quorum, account, *number));
   ZEF_CO_TRY(co_await require_newest_epoch(quorum));
   if (const auto parent = account.parent(); parent && found.next == SequenceNumber(0))  // E8: its epoch must be known
     ZEF_CO_TRY(co_await quorum.fetch_proof(*parent, SequenceNumber(account.parts().back())));

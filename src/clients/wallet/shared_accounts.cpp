@@ -171,7 +171,7 @@ Task<Outcome<std::vector<DraftOrder>>> SharedAccounts::propose(Uid account, std:
   ZEF_CO_TRY_ASSIGN(const auto& start, co_await start_for(steps.front().operation));
   ZEF_CO_TRY_ASSIGN(auto& request, co_await draft(account, steps.front().operation, start, options));
   if (const auto number = steps.front().number; number && number != request.sequence_number)
-    co_return too_late_to_skip(account, *number);
+    co_return std::unexpected(co_await too_late_to_skip(*impl_.quorum, account, *number));
   ZEF_CO_TRY_ASSIGN(const auto& driver, impl_.signer_of(account));
   const Network& network = impl_.quorum->network();
   ChainState chain = driver->chain();

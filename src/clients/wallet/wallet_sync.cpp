@@ -44,7 +44,8 @@ Task<Outcome<SequenceNumber>> Wallet::Impl::sync_state(Uid account_uid, SyncRepo
       ZEF_CO_TRY_SET(driver, driver_of(account_uid));
     }
     const SequenceNumber before = driver->chain().next;
-    ZEF_CO_TRY(co_await driver->finish_others());
+    using enum AccountDriver::Others;  // a search must not report a reference as unpaid while it is pending
+    ZEF_CO_TRY(co_await driver->finish_others(use == SyncFor::search ? released : certifiable));
     if (driver->chain().next != before) summary = co_await driver->refresh(fresh);
   }
   if (!summary) co_return std::unexpected(summary.error());

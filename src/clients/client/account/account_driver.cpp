@@ -128,21 +128,23 @@ Task<Outcome<Completed>> AccountDriver::skip(SequenceNumber number) {
   if (chain_.next < number) ZEF_CO_TRY(co_await adopt_network());
   const bool cancels_own =
       pending_ && !proof_ && !pending_lock() && !std::holds_alternative<Skip>(pending_->request.operation);
-  if (!cancels_own)
-    co_return co_await run_new(
-        [&] { return as_built(chain_.next == number ? Outcome<Operation>(Skip{}) : too_late_to_skip(uid(), number)); });
+  if (!cancels_own) {
+    const auto used = failed(FailureKind::out_of_date, fmt::format("operation {} is not the next one of account {}",
+                                                                   number.value(), uid().text()));
+    auto done = co_await run_new([&] { return as_built(chain_.next == number ? Outcome<Operation>(Skip{}) : used); });
+    if (done || done.error().kind != FailureKind::out_of_date || chain_.next <= number) co_return done;
+    co_return co_await find_skip(quorum_, uid(), number);
+  }
   // The file has one order for each number, so this Skip is not saved. An interrupted one leaves the order pending.
   ZEF_CO_TRY(check_signer(true));
-  if (chain_.next != number) co_return too_late_to_skip(uid(), number);
+  if (chain_.next != number) co_return co_await find_skip(quorum_, uid(), number);
   const Request request = make_request(Skip{});
   auto certificate = co_await decide({.request = request});
   if (!certificate && certificate.error().kind != FailureKind::out_of_date)
     co_return std::unexpected(certificate.error());
   if (!certificate || !*certificate) {
     if (proof_) ZEF_CO_TRY(co_await execute_earlier());
-    auto earlier = co_await find_executed(quorum_, request);  // this may repeat an interrupted Skip
-    if (earlier || earlier.error().kind != FailureKind::out_of_date) co_return earlier;
-    co_return too_late_to_skip(uid(), number);
+    co_return co_await find_skip(quorum_, uid(), number);  // this may repeat an interrupted Skip
   }
   co_return co_await complete_unsaved(std::move(**certificate));
 }
@@ -263,10 +265,10 @@ Task<Outcome<void>> AccountDriver::finish_pending() {
   co_return co_await execute_earlier();
 }
 
-Task<Outcome<void>> AccountDriver::finish_others() {
+Task<Outcome<void>> AccountDriver::finish_others(Others which) {
   const Turn turn = co_await take_turn();
   if (is_member()) co_await quorum_.learn_epochs();  // only a new validator may hold the order
-  co_return pending_ ? Outcome<void>{} : co_await complete_others();
+  co_return pending_ ? Outcome<void>{} : co_await complete_others(which);
 }
 
 Task<Outcome<AccountSummary>> AccountDriver::refresh(Fresh fresh) {
@@ -372,8 +374,8 @@ Task<Outcome<Completed>> AccountDriver::run_new(Build build, LastCheck check) {
   if (!completed && completed.error().kind == FailureKind::unavailable && pending_ &&
       (!had_pending || pending_->request.sequence_number != earlier))
     completed.error().message = fmt::format(
-        "operation {} of account {} is signed, and not confirmed yet: {}. It will be finished; repeating the command "
-        "resumes it and does not execute it twice",
+        "operation {} of account {} is signed, and not confirmed yet: {}. It stays pending until that number is "
+        "decided; repeating the command resumes it and does not execute it twice",
         pending_->request.sequence_number.value(), uid().text(), completed.error().message);
   co_return completed;
 }

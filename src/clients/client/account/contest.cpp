@@ -245,9 +245,8 @@ class Contest {
               std::nullopt};
     if (step == Step::fail_contended) {
       Contended contended{.round = Round(std::max(rivals_.next_round().value(), 1U) - 1), .lock = {}, .orders = {}};
-      if (const Situation known = situation();
-          known.lock && (!known.is_quorum_free || rivals_.lock()->request() == own_.request))
-        contended.lock = *rivals_.lock();
+      // Also if a quorum reports no lock: a faulty validator among them may withhold its vote from every other request.
+      if (rivals_.lock()) contended.lock = *rivals_.lock();
       return {FailureKind::other_pending,
               fmt::format("another order has competed for the next operation of account {}, so it needs new approvals",
                           account),

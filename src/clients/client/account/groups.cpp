@@ -61,12 +61,28 @@ bool has_votes(const AccountSummary& found) {
       found.answers, [&](const auto& answer) { return answer.second.next == found.next && answer.second.pending; });
 }
 
-std::unexpected<Failure> too_late_to_skip(const Uid& account, SequenceNumber number) {
-  return failed(
-      FailureKind::out_of_date,
-      fmt::format(
-          "nothing was cancelled: another order had been sent for operation {} of account {}, and is now executed",
-          number.value(), account.text()));
+Task<Outcome<Completed>> find_skip(QuorumDriver& quorum, Uid account, SequenceNumber number) {
+  auto proof = co_await quorum.fetch_proof(account, number);
+  if (!proof) co_return failed(FailureKind::unavailable, proof.error().message);
+  const Request* executed = vouched_request(*proof, number);
+  if (executed == nullptr || !std::holds_alternative<Skip>(executed->operation))
+    co_return failed(
+        FailureKind::out_of_date,
+        fmt::format(
+            "nothing was cancelled: another order had been sent for operation {} of account {}, and is now executed",
+            number.value(), account.text()));
+  Request skip = *executed;
+  const Amount fee = fee_of(quorum.network(), skip);
+  co_return Completed{std::move(skip), std::move(*proof), fee, {}};
+}
+
+Task<Failure> too_late_to_skip(QuorumDriver& quorum, Uid account, SequenceNumber number) {
+  const auto skip = co_await find_skip(quorum, account, number);
+  if (!skip) co_return skip.error();
+  co_return Failure{FailureKind::out_of_date,
+                    fmt::format("operation {} of account {} is cancelled already, so no order is needed",
+                                number.value(), account.text()),
+                    std::nullopt};
 }
 
 Outcome<Request> next_request(const Network& network, const ChainState& chain, Operation operation) {

@@ -33,8 +33,10 @@ namespace zef::client {
 // An explanation if those votes are split so that no request can get a quorum.
 [[nodiscard]] std::optional<std::string> why_frozen(const Committee& committee, const AccountSummary& found,
                                                     bool is_shared);
-// The failure of a Skip whose sequence number another order has used.
-[[nodiscard]] std::unexpected<Failure> too_late_to_skip(const Uid& account, SequenceNumber number);
+// Returns the Skip that has used this sequence number. Fails with `out_of_date` if another order has.
+[[nodiscard]] Task<Outcome<Completed>> find_skip(QuorumDriver& quorum, Uid account, SequenceNumber number);
+// Says why no Skip can be drafted for a number that is used.
+[[nodiscard]] Task<Failure> too_late_to_skip(QuorumDriver& quorum, Uid account, SequenceNumber number);
 // The chain's next request for this operation, in the network's epoch. Fills in the UID that the operation creates, and
 // the account's own number in an instance that it starts.
 [[nodiscard]] Outcome<Request> next_request(const Network& network, const ChainState& chain, Operation operation);

@@ -175,6 +175,21 @@ TEST_F(Members, outrank_the_files_of_a_dishonest_member_with_a_later_one) {
   EXPECT_EQ(received(), 5);
 }
 
+TEST_F(Members, learn_of_a_single_lock_although_a_faulty_validator_denies_it) {
+  share(2);
+  const ApprovedAttempt first = attempt(draft(0, 5));
+  Poll poll;
+  const Release lock{first.order, first.secret, net.run(quorum->prepare({first.order, {}}, poll)).value()};
+  (void)net[0].answer(SubmitRelease{lock});
+  net[3].refuse<SubmitAttempt>(Contended{});
+  net.executor.advance(std::chrono::seconds(1));
+  const auto blocked = net.run(members[2].submit(attempt(draft(2, 900))));
+  ASSERT_FALSE(blocked);
+  EXPECT_EQ(std::get<Contended>(blocked.error().refusal.value()).lock, lock);
+  ASSERT_TRUE(net.run(members[2].submit(attempt(lock.request()))));
+  EXPECT_EQ(received(), 5);
+}
+
 TEST_F(Members, learn_which_locked_request_needs_new_approvals) {
   share(2);
   const ApprovedAttempt first = attempt(draft(0, 5));

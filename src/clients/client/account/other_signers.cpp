@@ -12,6 +12,18 @@
 #include "protocol/votes.h"
 
 namespace zef::client {
+namespace {
+
+// The request of the highest lock, if it is a transfer.
+std::optional<Request> highest_transfer(const std::vector<Commitment>& reports) {
+  const Release* highest = nullptr;
+  for (const Commitment& report : reports)
+    if (report.lock && (highest == nullptr || report.lock->rank() > highest->rank())) highest = &*report.lock;
+  if (highest == nullptr || !std::holds_alternative<Transfer>(highest->request().operation)) return std::nullopt;
+  return highest->request();
+}
+
+}  // namespace
 
 void AccountDriver::note_other_signer() {
   if (!std::exchange(has_other_signer_, true) && sole_signer_)
@@ -43,14 +55,17 @@ Task<std::optional<SavedOrder>> AccountDriver::signed_elsewhere(AccountSummary f
   co_return order;
 }
 
-Task<Outcome<void>> AccountDriver::complete_others() {
+Task<Outcome<void>> AccountDriver::complete_others(Others which) {
   ZEF_CHECK(!pending_);
   ZEF_CO_TRY_ASSIGN(auto& found, co_await adopt_network());
   if (found.next != chain_.next) co_return Outcome<void>{};
   reports_ = co_await read_commitments(found);
   const auto is_committed = [](const Commitment& it) { return it.lock || !it.orders.empty(); };
   if (std::ranges::none_of(reports_, is_committed)) co_return Outcome<void>{};
-  const auto decided = co_await decide({.reports = reports_});
+  Contender contender{.reports = reports_};
+  if (which == Others::released && can_sign()) contender.request = highest_transfer(reports_);
+  auto decided = co_await decide(std::move(contender));
+  if (decided && *decided) co_return co_await execute_other(std::move(**decided));
   if (decided || decided.error().kind == FailureKind::out_of_date) co_return Outcome<void>{};
   co_return std::unexpected(decided.error());
 }
