@@ -31,7 +31,7 @@ class Plan(Project):
         commands = self.call("ninja", "-Cbuild", "-tcommands", "all")
         targets = set(re.findall(r" -o \S*/zef_(\w+)\.dir/\S+\.o ", commands))
         modules = {re.sub("_(hot|fuzzed)$", "", target) for target in targets if not target.endswith("_pch")}
-        self.assertEqual(modules, set("base files codec crypto protocol net http client wallet".split()))
+        self.assertEqual(modules, set("base files codec crypto protocol net http sqlite client wallet".split()))
         self.assertFalse((self.directory / "build/CPackConfig.cmake").exists())
 
 

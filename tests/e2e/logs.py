@@ -32,12 +32,14 @@ class Logs(unittest.TestCase):
             places = {(line["validator"], line["role"]) for line in found}
             return found if len(places) == 8 else None  # a balancer and a worker of each of 4 validators
         found = wait_until(everywhere, "every balancer and worker tells of the request")
-        self.assertEqual({line["account"] for line in found}, {"0"})
-        self.assertLessEqual({"Voted", "SignedAccountState"}, {line.get("answer") for line in found})
+        # A worker logs its response, and a round's vote names only the request.
+        named = [line for line in found if (line["role"], line.get("answer")) != ("worker", "SignedRoundVote")]
+        self.assertEqual({line["account"] for line in named}, {"0"})
+        self.assertLessEqual({"SignedRoundVote", "Voted", "SignedAccountState"}, {line.get("answer") for line in found})
         self.assertTrue(any("slot" in line for line in found if line["role"] == "worker"))
         self.assertEqual(found, sorted(found, key=lambda line: line["time"]))
         text = done("logs", "--dir", network.dir, "--request", request[:12], "--validator", 2, "--role", "balancer").out
-        self.assertIn(" balancer: answered query=SubmitOrder account=0", text)
+        self.assertIn(" balancer: answered query=SubmitAttempt account=0", text)
 
         # After the end everything is in the stores, and nowhere else.
         self.assertEqual(network.stop(), 0)

@@ -28,7 +28,8 @@ export async function showUnlock(wallet) {
   const moving = "A move is in progress. Enter the new phrase. Accounts that have not moved yet stay with the old one.";
   const waiting = (await wallet.proposals.open()).length > 0;
   const hasOrders = Object.keys((await wallet.state()).orders).length > 0;
-  const pending = "An operation is pending. If another competes with it, this wallet can finish it only while unlocked.";
+  const pending =
+    "An operation is pending. If another competes with it, this wallet can finish it only while unlocked.";
   return [
     narrow(
       card(

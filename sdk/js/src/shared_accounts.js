@@ -31,8 +31,7 @@ import { whyNetworkId } from "./validity.js";
  * @typedef {{ request: any, proof: any, lock: any, burned?: bigint }} Finished
  */
 
-const mayBeExecuted =
-  ". This order may still be executed, so propose no replacement until it is decided";
+const mayBeExecuted = ". This order may still be executed, so propose no replacement until it is decided";
 
 export class SharedAccounts {
   /** @param {Client} client */

@@ -71,6 +71,7 @@ class Inside {
                .on_forgotten = {},
                .on_signed_late = [this] { release(); },
                .signing_period = signs_elsewhere_ ? signer::signing_period : Duration::zero()}) {
+    ZEF_CHECK(net::run_flow(loop_, format_.check(id_)) && format_.has_rounds());
     const auto accounts = shard::genesis_by_shard(outside.genesis);
     for (std::size_t i = 0; i < shard_count; ++i) {
       const ShardId shard(static_cast<std::uint16_t>(i));
