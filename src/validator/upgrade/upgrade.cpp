@@ -223,22 +223,24 @@ Task<Result<std::uint32_t>> find_format(Executor& executor, store::ObjectStore& 
   co_return outdated.value_or(false) ? 0 : *format;
 }
 
+// Sets `is_served` if the worker runs this release.
+Task<Result<void>> seal_if_earlier(Upgrade& run, WorkerId worker, bool& is_served) {
+  ZEF_CO_TRY_ASSIGN(const auto& head, co_await read_head(run.store, worker));
+  if (std::holds_alternative<Sealed>(head.value.state)) co_return Result<void>{};
+  ZEF_CO_TRY_ASSIGN(const bool is_current, co_await reads_this_format(run.store, worker));
+  is_served |= is_current;
+  if (!is_current && !mutant("upgrade_spares_earlier_workers")) ZEF_CO_TRY(co_await seal(run, worker));
+  co_return Result<void>{};
+}
+
 // `format` keeps earlier workers from starting, and the seals stop those that run. Only then may a record be written
 // that they cannot replay.
 Task<Result<void>> raise_served_store(Upgrade& run) {
   ZEF_CO_TRY(co_await write_format(run.store, store_format));
   ZEF_CO_TRY_ASSIGN(const auto& workers, co_await list_workers(run.store));
   bool is_served = false;
-  const auto seal_if_earlier = [&](WorkerId worker) -> Task<Result<void>> {
-    ZEF_CO_TRY_ASSIGN(const auto& head, co_await read_head(run.store, worker));
-    if (std::holds_alternative<Sealed>(head.value.state)) co_return Result<void>{};
-    ZEF_CO_TRY_ASSIGN(const bool is_current, co_await reads_this_format(run.store, worker));
-    is_served |= is_current;
-    if (!is_current && !mutant("upgrade_spares_earlier_workers")) ZEF_CO_TRY(co_await seal(run, worker));
-    co_return Result<void>{};
-  };
   ZEF_CO_TRY(co_await run_until_error(run.executor, workers.size(), requests_in_flight,
-                                      [&](std::size_t i) { return seal_if_earlier(workers[i]); }));
+                                      [&](std::size_t i) { return seal_if_earlier(run, workers[i], is_served); }));
   ZEF_CO_TRY(co_await mark_upgraded(run.store));
   if (is_served) co_await sleep_for(run.executor, 2 * format_poll_period);  // until the workers have noticed
   co_return Result<void>{};

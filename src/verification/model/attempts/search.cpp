@@ -83,7 +83,7 @@ class EpochSearch {
       const bool passes_on = state.step == Step::idle && rules_.epoch < std::ssize(search_.rounds);
       if (passes_on)
         for (const Validator& it : state.validators) members.emplace(rules_.standing_of(it), it.prepared == 0);
-      if (passes_on && ends.insert({std::move(members), {state.prepared, state.certified}}).second) {
+      if (passes_on && ends.insert({members, {state.prepared, state.certified}}).second) {
         const std::set<Lock> certificates = certificates_in(state.prepared);
         const Legacy next{certificates, rules_.entries_after(state.validators, certificates), state.certified};
         if (rules_.breaks(Rule::as_written) && next.loses_certificate()) result.violated = "no loss";

@@ -51,9 +51,9 @@ enum class Wallet {
 
 struct Search {
   std::string_view name;
-  int requests = 0;         // 1 to 3, numbered from 1
-  int fast_orders = 0;      // requests 1 to this one also have a fast order
-  std::vector<int> rounds;  // the adversary's, for each epoch
+  std::uint8_t requests = 0;     // 1 to 3, numbered from 1
+  std::uint8_t fast_orders = 0;  // requests 1 to this one also have a fast order
+  std::vector<int> rounds;       // the adversary's, for each epoch
   Wallet wallet = Wallet::absent;
   bool leaked = false;  // epoch 0 forges a certificate for every request
   Rule rule = Rule::as_written;
