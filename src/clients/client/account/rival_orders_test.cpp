@@ -175,6 +175,19 @@ TEST_F(RivalOrders, a_sweep_completes_an_inherited_lock_although_one_member_has_
   EXPECT_EQ(received(), 100);
 }
 
+TEST_F(RivalOrders, a_sweep_completes_an_inherited_lock_although_a_late_standing_has_a_higher_one) {
+  lock(attempt(100, 2), {1, 2, 3});
+  lock(attempt(200, 3), {0});
+  const ShowEpochs shown{{net.change({0})}};
+  for (const auto& validator : net.validators) (void)validator->answer(shown);
+  net.run(driver->learn_epochs());
+  net[0].refuse<AskStanding>(Unavailable{});
+  ASSERT_TRUE(net.run(driver->migrate_to_newest(payer)));
+  net[0].intercept(nullptr);
+  EXPECT_TRUE(net.run(driver->finish_bound(payer)).value());
+  EXPECT_EQ(received(), 100);
+}
+
 TEST_F(RivalOrders, a_wallet_completes_an_inherited_lock_before_the_sweep) {
   lock(attempt(100, 0), {0, 1});
   const ShowEpochs shown{{net.change({0, 1})}};

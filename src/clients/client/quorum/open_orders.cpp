@@ -39,6 +39,18 @@ Task<Outcome<Certificate>> submit_bound(QuorumDriver::Impl& driver, RequestOrder
   co_return failed(FailureKind::other_pending, describe(*query->conflict), query->conflict);
 }
 
+// The highest lock that the members can have entered with. They may have entered without the standing that has a higher one.
+// A member may also be ahead, with a certificate that is too old for the others (E11). They reach it through their lock.
+const Release* inherited_lock(const Standings& standings, const AccountSummary& state) {
+  const Release* highest = nullptr;
+  for (const auto& [index, given] : standings) {
+    if (!given.lock || given.standing.next != state.next) continue;
+    if (state.pending && *state.pending != given.lock->attempt().request) continue;
+    if (highest == nullptr || given.lock->rank() > highest->rank()) highest = &*given.lock;
+  }
+  return highest;
+}
+
 // The owner may be completing the number in a round of its own, which is no reason to hold up the sweep.
 Task<bool> complete_inherited(QuorumDriver::Impl& driver, Release lock) {
   const Uid account = lock.request().account;
@@ -57,14 +69,8 @@ Task<Outcome<bool>> QuorumDriver::Impl::finish_bound(Uid account) {
   ZEF_CO_TRY(co_await migrate_all(account, std::nullopt, true));
   ZEF_CO_TRY_ASSIGN(const auto& state, co_await query_account(account));
   if (!state.owner) co_return false;
-  // A member may be ahead with a certificate that is too old for the others (E11). They reach it through their lock.
-  const auto highest = std::ranges::max_element(query->standings, {}, [&](const auto& one) {
-    return std::pair(one.second.standing.next == state.next, one.second.progress());
-  });
-  if (highest != query->standings.end() && highest->second.lock && highest->second.standing.next == state.next) {
-    const bool is_bound_too = state.pending && *state.pending != highest->second.lock->attempt().request;
-    if (!is_bound_too) co_return co_await complete_inherited(*this, *highest->second.lock);
-  }
+  if (const Release* lock = inherited_lock(query->standings, state))
+    co_return co_await complete_inherited(*this, *lock);
   if (!state.pending) co_return false;
   std::optional<RequestOrder> bound;
   for (const auto& [index, standing] : query->standings)
