@@ -86,7 +86,7 @@ slow: setup-test ## ROUNDS=100 rounds of crashes and the drills, on a store with
 update: setup-test ## replace the release FROM=dfdb293 by this one, process by process, while people pay
 	@scripts/build release zef
 	@earlier=$$(scripts/earlier $(FROM)) && export ZEF="$(CURDIR)/build/release/zef" ZEF_EARLIER="$$earlier" && \
-		export ZEF_SOURCE="$(CURDIR)" && python3 -B tests/e2e/update.py Update
+		export ZEF_SOURCE="$(CURDIR)" && python3 -B tests/e2e/update.py Update EarlierClients
 
 rehearsal_environment = ZEF="$(CURDIR)/build/release/zef" PYTHONPATH=tests/e2e \
 	ZEF_USED_ACCOUNTS="$(CURDIR)/build/release/tests/rehearsal/zef_used_accounts"

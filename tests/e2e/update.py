@@ -4,7 +4,7 @@ takes the same steps with this program alone, so it shows nothing about compatib
 
 The processes are started as deploy/systemd does it. Workers of both releases serve side by side, and each takes over
 what the other has saved. Finally `zef store upgrade` runs under load, which must disturb nothing, and each worker
-crashes.
+crashes. `EarlierClients` runs the earlier wallet and auditor against this release.
 """
 import contextlib
 import filecmp
@@ -16,8 +16,9 @@ import subprocess
 import threading
 import unittest
 
+from relay import SUBMIT_ATTEMPT, SUBMIT_RELEASE, deliver, first_held, validators_of
 from stored_objects import assert_intact, format_of
-from support import done, remove, run, temporary_folder, wait_until, zef
+from support import Network, done, remove, run, temporary_folder, wait_until, zef
 
 
 class Validator:
@@ -183,6 +184,42 @@ class Update(Restart):
         self.assertFalse(filecmp.cmp(earlier, zef, shallow=False), "$ZEF_EARLIER is the same program")
         print(f"replacing {earlier} with {zef}", flush=True)
         return earlier
+
+
+class EarlierClients(unittest.TestCase):
+    def test_they_pay_after_an_epoch_change_and_audit_a_contended_history(self):
+        folder = temporary_folder()
+        self.addCleanup(remove, folder)
+        net = Network(folder, "--workers", 1, "--accounts", 4, "--public")
+        self.addCleanup(net.kill)
+        files, validators = ("--dir", net.dir), validators_of(f"{net.dir}/network.json")
+
+        def earlier(*words):
+            command = [os.environ["ZEF_EARLIER"], *map(str, words)]
+            return subprocess.run(command, capture_output=True, text=True, check=False)
+
+        # One payment is certified in a later round, and one by the next committee, which inherits its lock.
+        for account, query in ((0, SUBMIT_ATTEMPT), (1, SUBMIT_RELEASE)):
+            payment = ("wallet", "transfer", account, 3, 10, *files)
+            frame = first_held(f"{net.dir}/network.json", payment, lambda variant, query=query: variant == query)
+            for address in validators[:2]:
+                wait_until(lambda frame=frame, address=address: deliver(frame, address) != 0, "the validator votes")
+        done("wallet", "transfer", 0, 3, 100, *files)
+        done("epoch", "draft", *files, "--out", f"{folder}/draft", "--fees-by", 2)
+        done("epoch", "approve", f"{folder}/draft", "--yes", *files)
+        done("epoch", "adopt", f"{folder}/draft", *files)
+        done("epoch", "sweep", *files)
+
+        wallet = ("--wallet", f"{folder}/earlier", *files)
+        with open(os.open(f"{folder}/phrase", os.O_WRONLY | os.O_CREAT, 0o600), "w", encoding="utf-8") as file:
+            file.write(done("wallet", "phrase", *files, "--json").json["phrase"])
+        for words in (("restore", "--phrase-file", f"{folder}/phrase"), ("transfer", 1, 3, 1000)):
+            outcome = earlier("wallet", *words, *wallet)
+            self.assertEqual(outcome.returncode, 0, outcome)
+        wait_until(lambda: net.balance("3") == 10**9 + 1110, "the three payments arrive")
+        wait_until(lambda: run("audit", *files, "--through", "newest").status == 0, "the history is published")
+        audit = earlier("audit", *files)
+        self.assertEqual(audit.returncode, 0, audit)
 
 
 if __name__ == "__main__":
