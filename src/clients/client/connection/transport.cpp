@@ -1,5 +1,7 @@
 #include "client/connection/transport.h"
 
+#include <bit>
+
 #include "base/backoff.h"
 #include "base/log_digest.h"
 #include "client/connection/gateway_connection.h"
@@ -12,6 +14,9 @@
 
 namespace zef::client {
 namespace {
+
+// A key that grows from call to call. A request id does not, because its upper half is a flow's tag (net/flow_tag.h).
+constexpr std::uint64_t in_call_order(std::uint64_t request_id) { return std::rotl(request_id, 32); }
 
 using Connected = Result<std::unique_ptr<net::Connection>>;
 
@@ -55,7 +60,7 @@ class ResumingEnd final : public RelayedEnd {
     if (ended()) return;
     if (inner_) inner_->send(frame);
     const auto call = net::read_rpc_frame(frame);
-    if (!call || !unanswered_.add(call->request_id, to_bytes(frame))) return;
+    if (!call || !unanswered_.add(in_call_order(call->request_id), to_bytes(frame))) return;
     bytes_ += frame.size();
     // The oldest are not resent: their callers have most likely stopped waiting.
     constexpr std::size_t kept_max = 65536;
@@ -70,7 +75,7 @@ class ResumingEnd final : public RelayedEnd {
   void on_frame(ByteView frame) {
     const auto response = net::read_rpc_frame(frame);
     refused_ |= !response || response->request_id == net::refusal_request_id;
-    if (const auto query = refused_ ? std::nullopt : unanswered_.take(response->request_id)) {
+    if (const auto query = refused_ ? std::nullopt : unanswered_.take(in_call_order(response->request_id))) {
       bytes_ -= query->size();
       responded_ = true;
       give_up_.reset();
@@ -104,7 +109,7 @@ class ResumingEnd final : public RelayedEnd {
   std::weak_ptr<Dialler> dialler_;
   net::Address address_;
   std::unique_ptr<net::Connection> inner_;  // nullptr: between two connections
-  net::CallTable<Bytes> unanswered_;        // frames by request id
+  net::CallTable<Bytes> unanswered_;        // frames by in_call_order()
   std::uint64_t bytes_ = 0;                 // of those frames
   Backoff delays_{std::chrono::milliseconds(10), std::chrono::milliseconds(200)};
   std::optional<MonotonicTime> give_up_;  // set from a loss until the next response
