@@ -66,6 +66,9 @@ Task<Outcome<void>> AccountDriver::complete_others(Others which) {
   if (which == Others::released && can_sign()) contender.request = highest_transfer(reports_);
   auto decided = co_await decide(std::move(contender));
   if (decided && *decided) co_return co_await execute_other(std::move(**decided));
+  const std::optional<Refusal> refusal = decided ? std::nullopt : decided.error().refusal;
+  if (which == Others::released && refusal && std::holds_alternative<WrongEpoch>(*refusal))  // the number is still open
+    co_return failed(FailureKind::unavailable, decided.error().message);
   if (decided || decided.error().kind == FailureKind::out_of_date) co_return Outcome<void>{};
   co_return std::unexpected(decided.error());
 }
