@@ -95,14 +95,14 @@ class Watch(unittest.TestCase):
         heads = bucket.keys("certified/heads/~")
         self.assertTrue(heads)
         anonymous = {"HOME": str(self.root), "AWS_EC2_METADATA_DISABLED": "true"}
-        refused = run("audit", bucket.url, *self.genesis, env=anonymous)
+        refused = run("audit", bucket.url, *self.genesis, "--offline", env=anonymous)
         self.assertIn("give its https:// URL", refused.out + refused.err)
-        done("audit", bucket.url, *self.genesis, env=ENVIRONMENT)
+        done("audit", bucket.url, *self.genesis, "--offline", env=ENVIRONMENT)
         self.assertEqual(run("audit", "mirror", self.buckets[1], bucket.url, *self.genesis, env=ENVIRONMENT).status, 4)
         report = done("audit", "mirror", self.buckets[0], bucket.url, *self.genesis, "--json", env=ENVIRONMENT).json
         self.assertEqual((report["copied"], report["repaired"]), (0, 0))
         self.assertEqual(len(bucket.keys("certified/heads/0")), len(heads), "a validator can publish there")
-        done("audit", bucket.url, *self.genesis, env=ENVIRONMENT)
+        done("audit", bucket.url, *self.genesis, "--offline", env=ENVIRONMENT)
 
     def test_an_export_keeps_memos_as_text(self):
         memos = {"=1+1": "'=1+1", "000123": "'000123", "May-1": "'May-1", "order-7": "order-7", "a;@b": "a;'@b"}
@@ -116,6 +116,14 @@ class Watch(unittest.TestCase):
             rows = database.execute("SELECT memo FROM movement WHERE kind = 'payment' ORDER BY number").fetchall()
         self.assertEqual([memo for (memo,) in rows], list(memos.values()))
 
+    def test_a_watcher_gives_no_verdict_while_no_quorum_names_the_committee(self):
+        watcher = self.start(*self.buckets, "--watch")
+        watcher.ready()
+        self.assertEqual(self.network.stop(), 0)
+        wait_until(lambda: "too few validators responded" in watcher.errors(), "the watcher reports the outage")
+        self.assertEqual(watcher.stop(signal.SIGINT), 3)
+        self.assertEqual(run("audit", "--dir", self.network.dir).status, 3)
+
     def copy_first_head(self, index):
         """Head 1 has the shards of only one of the two workers, so it is proven through a later head."""
         copy = shutil.copytree(self.buckets[index], self.root / f"copy-{index}")
@@ -128,7 +136,7 @@ class Watch(unittest.TestCase):
         self.assertEqual(self.network.stop(), 0)
         bucket = self.upload(self.copy_first_head(1))
         web = f"http://127.0.0.1:{bucket.server_address[1]}/bucket/v"
-        waiting = self.start(self.copy_first_head(0), web, "--through", "newest")
+        waiting = self.start(self.copy_first_head(0), web, "--offline", "--through", "newest")
         wait_until(lambda: "waiting for later heads" in waiting.errors(), "the audit waits")
         paths, respond = [], bucket.respond
         bucket.respond = lambda method, url, *rest: paths.append(url.path) or respond(method, url, *rest)
@@ -143,7 +151,7 @@ class Watch(unittest.TestCase):
         copy = self.copy_first_head(0)
         for interrupted in (True, False):
             (self.root / "errors").unlink(missing_ok=True)
-            waiting = self.start(copy, "--through", "newest")
+            waiting = self.start(copy, "--offline", "--through", "newest")
             wait_until(lambda: "waiting for later heads" in waiting.errors(), "the audit waits")
             if interrupted:
                 self.assertEqual(waiting.stop(signal.SIGINT), 8)

@@ -24,7 +24,7 @@ class Books(unittest.TestCase):
         remove(cls.folder)
 
     def audit(self, *arguments):
-        outcome = run("audit", "--json", *arguments)
+        outcome = run("audit", "--json", "--offline", *arguments)
         self.assertIn(outcome.status, (0, 1, 2, 8), outcome)
         return outcome
 

@@ -67,7 +67,7 @@ class BusyAudit(unittest.TestCase):
         self.outcomes = []
 
     def audit(self, validators, *flags):
-        return run("audit", *(it.public for it in validators), *self.genesis, "--json", *flags)
+        return run("audit", *(it.public for it in validators), *self.genesis, "--offline", "--json", *flags)
 
     def audit_during(self, phase, event):
         """Runs the phase's share of the audits over 1.5 periods, beside the event. Every second audit resumes."""

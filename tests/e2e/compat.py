@@ -243,7 +243,7 @@ class WithShop(Stored):
         """Returns the bytes read by an audit from that release's state, and by the next."""
         self.unpack(version, "clean")
         shutil.copy(os.path.join(stored, f"version-{version}-clean.audit"), self.file("audit"))
-        audit = ("audit", "validator-0/public", "--genesis", "genesis.json", "--json")
+        audit = ("audit", "validator-0/public", "--genesis", "genesis.json", "--offline", "--json")
         fresh, first, second = (done(*audit, *flags, cwd=self.dir).json["validators"][0]
                                 for flags in ((), ("--resume", "audit"), ("--resume", "audit")))
         self.assertEqual([first["requests"], second["requests"]], [fresh["requests"]] * 2)
@@ -363,7 +363,7 @@ class Version5(WithCheque):
 
     def audit(self, *flags):
         """The saved state names its sources by these relative paths."""
-        return run("audit", "--dir", os.path.basename(self.dir), "--json", *flags, cwd=self.folder)
+        return run("audit", "--dir", os.path.basename(self.dir), "--offline", "--json", *flags, cwd=self.folder)
 
     def open_and_continue(self, name):
         server = self.open(self.version, name)

@@ -234,12 +234,15 @@ class Epochs(unittest.TestCase):
         asked = run("wallet", "verify", receipt, "--dir", self.net.dir, "--json")
         self.assertEqual((asked.status, asked.json["error"]), (1, "proves_nothing"), asked)
         self.assertIn("retired committee", asked.err)
-        alone = done("wallet", "verify", receipt, "--genesis", os.path.join(self.net.dir, "genesis.json"))
-        self.assertIn("check with the current one using --network", alone.err)
+        genesis = os.path.join(self.net.dir, "genesis.json")
+        self.assertEqual(run("wallet", "verify", receipt, "--genesis", genesis).status, 1)
+        self.assertEqual(run("wallet", "verify", receipt, "--genesis", genesis, "--offline").status, 1)
+        alone = ("wallet", "verify", receipt, "--genesis", shutil.copy(genesis, twin))
+        self.assertEqual(run(*alone).status, 2)
+        self.assertIs(done(*alone, "--offline", "--json").json["validators_asked"], False)
         self.net.stop()
-        nobody = run("wallet", "verify", receipt, "--genesis", os.path.join(self.net.dir, "genesis.json"), "--network",
-                     os.path.join(self.net.dir, "network.json"))
-        self.assertEqual(nobody.status, 3, nobody)
+        self.assertEqual(run("wallet", "verify", receipt, "--dir", self.net.dir).status, 3)
+        self.assertEqual(run("audit", os.path.join(self.net.dir, "validator-2"), "--genesis", genesis).status, 3)
 
     def published(self, kind):
         folder = os.path.join(self.net.dir, "validator-2", "public", "certified", kind)

@@ -129,7 +129,7 @@ class Proxy(Operators):
         self.pay()
         server.stop()
         self.hide_site()
-        audit = ("audit", self.hidden, "--genesis", "genesis.json")
+        audit = ("audit", self.hidden, "--genesis", "genesis.json", "--offline")
         done(*audit, env=self.environment())
         untrusted = run(*audit, env=self.environment() | {"SSL_CERT_FILE": "alpha/tls/ca.pem"})
         self.assertNotEqual(untrusted.status, 0)

@@ -101,7 +101,7 @@ class Payments(unittest.TestCase):
         self.wallet("receipt", "2", number, "--out", receipt)
         self.assertIn("already exists", self.wallet("receipt", "2", number, "--out", receipt, status=4).err)
         genesis = os.path.join(self.net.dir, "genesis.json")
-        said = run("wallet", "verify", receipt, "--genesis", genesis)
+        said = run("wallet", "verify", receipt, "--genesis", genesis, "--offline")
         self.assertEqual(said.status, 0, said)
         self.assertIn('pays 1,234 to account 3, memo "for the bike"', said.out)
         with open(receipt) as file:

@@ -179,7 +179,7 @@ class Killed(Committee):
         self.assert_recovered(1)
         for name in ("alpha", "beta"):
             self.servers[name].stop()
-        audit = run_zef("audit", "new-public", "beta-public", "--genesis", "genesis.json")
+        audit = run_zef("audit", "new-public", "beta-public", "--genesis", "genesis.json", "--offline")
         self.assertIn(audit.status, (0, 8), audit)  # 8: a slow shutdown has not published everything
 
 

@@ -58,7 +58,7 @@ std::vector<std::string> ConspiracyTrial::with_sources(std::vector<std::string> 
                                                        std::vector<std::string> sources) {
   for (std::size_t i = sources.size(); i > 1; --i) std::swap(sources[i - 1], sources[random_.pick(i)]);
   std::ranges::move(sources, std::back_inserter(words));
-  words.insert(words.end(), {"--genesis", directory_ / "genesis.bcs"});
+  words.insert(words.end(), {"--genesis", directory_ / "genesis.bcs", "--offline"});
   return words;
 }
 

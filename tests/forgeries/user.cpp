@@ -44,7 +44,7 @@ std::string User::lie() const {
 Output User::run(std::vector<std::string> words, const std::string& source) {
   words.push_back(source);
   words.insert(words.end(), options_.sources.begin() + 1, options_.sources.end());
-  words.insert(words.end(), {"--genesis", options_.genesis});
+  words.insert(words.end(), {"--genesis", options_.genesis, "--offline"});
   return commands_.run(words);
 }
 

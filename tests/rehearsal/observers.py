@@ -27,7 +27,7 @@ class Observers:
         for organisation in organisations:
             self.monitor(organisation.name, organisation.metrics, validator=organisation.name)
         self.sources += [it.public.web_url for it in organisations if it.public.web_url not in self.sources]
-        flags = ["--genesis", "genesis.bcs", "--resume", "audit.state", "--metrics", self.metrics, "--json"]
+        flags = ["--genesis", "genesis.bcs", "--offline", "--resume", "audit.state", "--metrics", self.metrics, "--json"]
         self.auditor.command = ["nice", zef, "audit", *self.sources, "--watch", *flags]
         self.verdict = None
         self.auditor.launch()
@@ -72,7 +72,7 @@ class Observers:
 
     def export_ledger(self):
         """Completes the continuous audit, and has a fresh one write ledger.sqlite."""
-        given = (*self.sources, "--genesis", "genesis.bcs")
+        given = (*self.sources, "--genesis", "genesis.bcs", "--offline")
         export = self.machine.thread(self.machine.done, "audit", "export", "ledger.sqlite", *given)
         audit = self.machine.run("audit", *given, "--resume", "audit.state", "--json")
         export.join()

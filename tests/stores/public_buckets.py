@@ -35,7 +35,7 @@ class PublicBuckets(unittest.TestCase):
 
     def requests(self, urls):
         """That each validator has published there; nothing as long as the audit is incomplete."""
-        outcome = run("audit", *urls, "--genesis", self.genesis, "--json")
+        outcome = run("audit", *urls, "--genesis", self.genesis, "--offline", "--json")
         if outcome.status == 8 or outcome.status == 2 and outcome.json["error"] == "not_found":
             return []
         self.assertEqual(outcome.status, 0, outcome)
@@ -54,7 +54,7 @@ class PublicBuckets(unittest.TestCase):
         wait_until(lambda: self.requests(self.buckets) == [PAYMENTS] * 2, "all payments are public")
         self.assertEqual(self.requests(self.webs), [PAYMENTS] * 2)
 
-        proofs = [done("audit", "account", "1", url, "--genesis", self.genesis, "--json").json
+        proofs = [done("audit", "account", "1", url, "--genesis", self.genesis, "--offline", "--json").json
                   for url in self.webs + self.buckets]
         self.assertEqual([proof["certified_next"] for proof in proofs], [2] * 4, proofs)
         self.assertEqual(len({proof["certified_hash"] for proof in proofs}), 1, proofs)

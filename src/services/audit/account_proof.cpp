@@ -19,9 +19,7 @@ Task<std::vector<AccountAudit::Support>> AccountAudit::find_everywhere(Uid accou
 }
 
 const AccountAudit::Support* AccountAudit::confirmed_of(const std::vector<Support>& all) const {
-  const auto is_confirmed = [this](const Support& it) {
-    return it.is_trusted || work_.witnesses.suffice(it.sources, Trust::confirmed);
-  };
+  const auto is_confirmed = [this](const Support& it) { return it.is_trusted || work_.witnesses.suffice(it.sources); };
   return std::ranges::count_if(all, is_confirmed) == 1 ? &*std::ranges::find_if(all, is_confirmed) : nullptr;
 }
 
@@ -40,8 +38,7 @@ Task<Knowledge> AccountAudit::knowledge_of(const AccountClaim& claim, Source& cl
   const Support* cause = confirmed_of(all);
   if (cause == nullptr)
     co_return Knowledge{.impossible = !work_.accounts.is_genesis(Uid::genesis(claim.sender.parts()[0]))};
-  co_return Knowledge{.cause = cause->fact,
-                      .authentic = cause->is_trusted || work_.witnesses.suffice(cause->sources, Trust::authentic)};
+  co_return Knowledge{.cause = cause->fact};
 }
 
 Task<Result<void>> AccountAudit::find_opening() {
@@ -72,7 +69,9 @@ Result<AccountProof> AccountAudit::prove(const AuditResult& report) {
   }
   const auto has_origin = [&](const Support& it) { return requests > 0 && it.fact.after.head == record.chain.origin; };
   const auto named = std::ranges::find_if(openings_, has_origin);  // by the account's first request
-  if (const Support* opening = named != openings_.end() ? &*named : confirmed_of(openings_))
+  const Support* opening = named != openings_.end() ? &*named : confirmed_of(openings_);
+  std::uint64_t unconfirmed = opening == nullptr && !openings_.empty() ? 1 : 0;
+  if (opening != nullptr)
     if (const auto* open = std::get_if<OpenAccount>(&opening->fact.operation);
         open != nullptr && open->new_id == account)
       record.opening = {opening->fact.after.head, open->new_owner};
@@ -96,7 +95,7 @@ Result<AccountProof> AccountAudit::prove(const AuditResult& report) {
       if (rest.number() <= heads[source]) sources.push_back(source);
       is_trusted |= rest.number() != 0;
     }
-    const bool is_confirmed = is_trusted || work_.witnesses.suffice(sources, Trust::confirmed);
+    const bool is_confirmed = is_trusted || work_.witnesses.suffice(sources);
     std::vector<PublicKey> publishers;
     for (const SourceId source : sources)
       if (const auto found = keys.find(source); found != keys.end()) publishers.push_back(found->second);
@@ -110,8 +109,10 @@ Result<AccountProof> AccountAudit::prove(const AuditResult& report) {
       ++proof.account.unconfirmed_credits;
       proof.account.unconfirmed_amount += amount;
       awaited += is_confirmed ? amount : 0;
+      unconfirmed += is_confirmed ? 0 : 1;
     }
   }
+  proof.gaps = gaps_of({.unconfirmed = unconfirmed});
   const Epoch reached = requests > 0 ? work_.accounts.fact(record.key, record.chain, requests - 1).epoch : first_epoch;
   if (report.quorum && reached.value() < since) proof.quorum_since_epoch = since;
   books::AccountRow& state = proof.account.state = state_after(work_.accounts, record, {requests, credits}, income);

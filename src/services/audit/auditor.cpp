@@ -127,7 +127,7 @@ struct Auditor::State {
       ZEF_CHECK(i < known.size());
       if (const Hash hash = hash_of(known[i].what.next);
           std::ranges::count(conflict.sides, hash, &SourceConflict::Side::hash) == 0)
-        conflict.add(hash, "a source that lacks earlier epochs", false);
+        conflict.add(hash, "the known epochs", false);
       if (conflict.sides.size() > 1) report.conflicts.push_back(std::move(conflict));
     }
     return report;

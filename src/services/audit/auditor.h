@@ -1,4 +1,4 @@
-// Audits what validators publish (books/public_files.h), with the genesis and GET alone; docs/reference/audit-rules.md has the
+// Audits what validators publish (books/public_files.h), with GET alone; docs/reference/audit-rules.md has the
 // rules. One *pass* replays each source's new heads (source.h), computes the ledger from all their requests (ledger.h),
 // reviews their claims (claims.h) and names each one's newest proven head. All state is on disk (workspace.h).
 //
@@ -31,7 +31,6 @@ struct LedgerRequest {
   protocol::Balance fee = 0;
   protocol::Balance destroyed = 0;  // by closing the account, with all that it received later
   protocol::Balance weight = 0;     // of the newest committee's members that publish it
-  bool authentic = false;           // witnesses.h
 };
 
 // Receives the ledger. The first error ends the visit.
@@ -62,7 +61,8 @@ class Auditor {
     // How long a slow source may hold up the others in one pass (readers.h); without an account.
     std::optional<Duration> delay_max = {};
   };
-  // The references must outlive the auditor. The network learns the published epochs. Errors: those of the state file.
+  // The references must outlive the auditor. A source can withhold epochs, so the network must know the current one, from
+  // the validators. It also learns the published ones. Errors: those of the state file.
   [[nodiscard]] static Result<Auditor> open(Executor& executor, const protocol::Genesis& genesis,
                                             const protocol::Network& network, std::vector<Location> locations,
                                             Options options);

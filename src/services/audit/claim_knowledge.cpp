@@ -4,9 +4,9 @@ namespace zef::audit {
 
 using namespace protocol;
 
-// The source's own requests, and those with this trust that continue them.
-ClaimKnowledge::Prefix ClaimKnowledge::binding(const AuditedAccount& record, SourceId source, Trust trust) {
-  const std::uint64_t trusted = work_.witnesses.undisputed(record, trust);
+// The source's own requests, and the confirmed ones that continue them.
+ClaimKnowledge::Prefix ClaimKnowledge::binding(const AuditedAccount& record, SourceId source) {
+  const std::uint64_t trusted = work_.witnesses.undisputed(record);
   const View* view = record.view_of(source);
   if (view == nullptr ||
       (view->requests < trusted && work_.accounts.common(record, record.chain, *view) == view->requests))
@@ -16,13 +16,13 @@ ClaimKnowledge::Prefix ClaimKnowledge::binding(const AuditedAccount& record, Sou
 
 // Whether the requests that bind the source rule out any further one of this account.
 bool ClaimKnowledge::has_ended(const AuditedAccount& record, SourceId source) {
-  const Prefix own = binding(record, source, Trust::authentic);
+  const Prefix own = binding(record, source);
   if (work_.accounts.totals_after(record.key, *own.chain, own.length).closed) return true;
   if (record.opening) return false;
   const auto parent = record.key.account.parent();
   if (!parent) return true;
   const AuditedAccount creator = work_.accounts.load(account_key_of(*parent));
-  const Prefix creators = binding(creator, source, Trust::authentic);
+  const Prefix creators = binding(creator, source);
   const std::uint64_t number = record.key.account.parts().back();
   if (number >= creators.length) return has_ended(creator, source);
   return !std::holds_alternative<OpenAccount>(work_.accounts.fact(creator.key, *creators.chain, number).operation);
@@ -40,10 +40,9 @@ Knowledge ClaimKnowledge::of(const AccountClaim& claim, const SourceState& claim
     return {.cause = work_.accounts.fact(sender.key, sender.chain_of(*view), claim.number),
             .published = true,
             .paired = true};
-  const Prefix confirmed = binding(sender, claim.source, Trust::confirmed);
+  const Prefix confirmed = binding(sender, claim.source);
   if (claim.number >= confirmed.length) return {.impossible = has_ended(sender, claim.source)};
-  return {.cause = work_.accounts.fact(sender.key, *confirmed.chain, claim.number),
-          .authentic = claim.number < binding(sender, claim.source, Trust::authentic).length};
+  return {.cause = work_.accounts.fact(sender.key, *confirmed.chain, claim.number)};
 }
 
 }  // namespace zef::audit

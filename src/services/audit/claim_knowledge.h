@@ -1,5 +1,5 @@
 // Looks up what bears on a claim, in an audit of all accounts (account_proof.h does it for one). A source is held only to
-// its own requests and to authentic ones, so no forgery by another source can accuse it.
+// its own requests and to confirmed ones, so no forgery by another source can accuse it.
 // Thread rule: that of the workspace.
 #pragma once
 
@@ -21,7 +21,7 @@ class ClaimKnowledge {
     const AuditedChain* chain = nullptr;
     std::uint64_t length = 0;
   };
-  [[nodiscard]] Prefix binding(const AuditedAccount& record, SourceId source, Trust trust);
+  [[nodiscard]] Prefix binding(const AuditedAccount& record, SourceId source);
   [[nodiscard]] bool has_ended(const AuditedAccount& record, SourceId source);
 
   Workspace& work_;

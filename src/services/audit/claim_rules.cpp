@@ -77,7 +77,7 @@ Ruling rule_on(const AccountClaim& claim, const Knowledge& known) {
       return guilty(claim, "hidden", "but one by a later request has reached this shard");
     return unanswered(claim, known);
   }
-  if (known.cause && (known.published || known.authentic))
+  if (known.cause)
     if (Ruling ruling = compare_with_cause(claim, *known.cause); ruling.fault) return ruling;
   const bool is_credit = claim.kind == AccountClaim::Kind::received;
   const std::string_view rule = is_credit ? "credit" : "creation";

@@ -10,7 +10,6 @@ namespace zef::audit {
 // What the audit knows that bears on one claim.
 struct Knowledge {
   std::optional<Fact> cause;  // the request that the claim names, if it is published or confirmed (witnesses.h)
-  bool authentic = false;     // so it can contradict a source that has not published it
   bool published = false;     // by the claim's source
   bool paired = false;        // and its credits were matched already
   bool impossible = false;    // no such request can ever be certified

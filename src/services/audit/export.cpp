@@ -122,7 +122,7 @@ Result<void> AuditExport::add_request(const LedgerRequest& entry) {
   ZEF_TRY(insert_row(*database_, "INSERT INTO request VALUES (?, ?, ?, ?, ?, ?, ?, ?)", request.account.text(),
                      request.sequence_number.value(), entry.hash.hex(),
                      codec::to_json(request.operation).dump(-1, ' ', false, codec::Json::error_handler_t::replace),
-                     request.epoch.value(), entry.fee, entry.weight, entry.authentic));
+                     request.epoch.value(), entry.fee, entry.weight, true));
   return add_movements(entry);
 }
 

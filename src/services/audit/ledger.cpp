@@ -151,7 +151,7 @@ void Ledger::doubt(const AccountKey& key) {
 
 bool Ledger::keeps_rules(const AuditedAccount& record) {
   if (record.accepted() == 0) return true;
-  if (record.accepted() > witnesses_.undisputed(record, Trust::confirmed)) return false;
+  if (record.accepted() > witnesses_.undisputed(record)) return false;
   if (!has_effects_) return true;
   if (!record.opening || record.opening->origin != record.chain.origin) return false;
   const Balance lacking = accounts_.totals_after(record.key, record.chain, record.accepted()).spent - record.income;
@@ -167,8 +167,7 @@ void Ledger::store_and_check(AuditedAccount& record) {
 const AuditedChain& Ledger::best_chain(const AuditedAccount& record) {
   const AuditedChain* best = &record.chain;
   for (const AuditedChain& rival : record.rivals)
-    if (witnesses_.vouched(record, rival, Trust::confirmed) > witnesses_.vouched(record, *best, Trust::confirmed))
-      best = &rival;
+    if (witnesses_.vouched(record, rival) > witnesses_.vouched(record, *best)) best = &rival;
   return *best;
 }
 
@@ -189,7 +188,7 @@ void Ledger::follow_best_chain(const AccountKey& key) {
 
 // The account leaves the list unless a request that counts is still outside the ledger.
 void Ledger::reinstate(AuditedAccount record) {
-  const std::uint64_t confirmed = witnesses_.undisputed(record, Trust::confirmed);
+  const std::uint64_t confirmed = witnesses_.undisputed(record);
   for (; record.accepted() < confirmed; --record.withdrawn) {
     const Fact& fact = accounts_.fact(record.key, record.chain, record.accepted());
     enter(fact.epoch, consequences_of(network_, fact.request(record.key.account, record.accepted()), fact.after.head));

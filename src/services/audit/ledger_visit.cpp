@@ -20,7 +20,6 @@ Task<Result<void>> visit_account(Workspace& work, AuditedAccount record, const L
   std::vector<std::pair<SourceId, std::uint64_t>> published;  // how much of the chain each source has
   for (const View& view : record.views)
     published.emplace_back(view.source, work.accounts.common(record, record.chain, view));
-  const std::uint64_t authentic = work.witnesses.undisputed(record, Trust::authentic);
   LedgerRequest entry{.hash = record.chain.origin};
   for (std::uint64_t number = 0; number < record.accepted(); ++number) {
     const Fact& fact = work.accounts.fact(record.key, record.chain, number);
@@ -29,7 +28,6 @@ Task<Result<void>> visit_account(Workspace& work, AuditedAccount record, const L
     const Consequences consequences = consequences_of(work.network, entry.request, entry.hash);
     entry.fee = consequences.fee;
     entry.destroyed = fact.after.closed ? record.income + account.state.fees - fact.after.spent : 0;
-    entry.authentic = number < authentic;
     if (number == 0 || std::ranges::any_of(published, [&](const auto& it) { return it.second == number; }))
       entry.weight =
           static_cast<Balance>(work.witnesses.weight_of(work.witnesses.publishers(record, record.chain, number + 1)));

@@ -28,7 +28,7 @@ std::optional<SourceConflict> find_conflict(Workspace& work, const AuditedAccoun
   for (const View* view : views) {
     if (view->requests <= number) continue;
     const AuditedChain& chain = record.chain_of(*view);
-    const bool is_confirmed = work.witnesses.vouched(record, chain, Trust::confirmed) > number;
+    const bool is_confirmed = work.witnesses.vouched(record, chain) > number;
     conflict.add(work.accounts.fact(record.key, chain, number).after.head, url_of(work, view->source), is_confirmed);
   }
   return conflict;
@@ -39,7 +39,7 @@ std::optional<SourceConflict> find_conflict(Workspace& work, const AuditedAccoun
 OutsideLedger explain_waiting(Workspace& work) {
   OutsideLedger outside;
   for (auto record = work.ledger.next_waiting(); record; record = work.ledger.next_waiting(&*record)) {
-    const std::uint64_t undisputed = work.witnesses.undisputed(*record, Trust::confirmed);
+    const std::uint64_t undisputed = work.witnesses.undisputed(*record);
     std::uint64_t unconfirmed_max = 0;
     for (const View& view : record->views) {
       const std::uint64_t confirmed = std::min(undisputed, work.accounts.common(*record, record->chain, view));

@@ -23,7 +23,8 @@ std::vector<std::string> gaps_of(const Statistics& statistics) {
   note(statistics.under_way, "credits that were sent but are not published as received");
   note(statistics.late, "of those, credits that are older than the recipient's newest book set");
   note(statistics.overdrawn, "accounts that have spent more than they received in the published history");
-  note(statistics.unconfirmed, "requests that retired keys may have forged, and that too few other members publish");
+  note(statistics.unconfirmed,
+       "requests that retired keys may have forged, unless members with more than f of the weight publish them");
   note(statistics.unproven_fees, "rows that claim more fees than the audited requests have paid");
   note(statistics.evidence,
        "records, which no audit verifies, in which this validator reports conflicting certificates");

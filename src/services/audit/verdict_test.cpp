@@ -296,6 +296,22 @@ TEST_F(VerdictTest, a_quorum_covers_only_the_epochs_in_which_its_keys_were_a_quo
   EXPECT_EQ(since(both, {.account = net_.uid(2)}), 1U) << "no quorum of epoch 0 publishes its credit";
 }
 
+TEST_F(VerdictTest, a_payment_by_retired_keys_needs_more_than_f_weight_of_publishers) {
+  Bucket other(net_, 1);
+  const Proof proof = net_.proof(alice_.next(pay(net_.uid(2), 5)), {1, 2, 3});
+  for (Bucket* source : {&bucket_, &other}) {
+    source->execute(net_.uid(0), proof);
+    source->receive(net_.uid(2), net_.uid(0), 0, 5);
+    Bucket::put(*source->certified, ledger::epoch_key(Epoch(1)), codec::encode(net_.next_epoch({2, 3})));
+    source->publish();
+  }
+  for (const Auditor::Options& options : {Auditor::Options{}, {.account = net_.uid(0)}, {.account = net_.uid(2)}}) {
+    EXPECT_EQ(audit({bucket_, other}, options), "clean");
+    audit({bucket_}, options);
+    EXPECT_EQ(report_.verdict(), AuditVerdict::incomplete);
+  }
+}
+
 TEST_F(VerdictTest, a_row_that_claims_requests_without_a_book_is_a_fault) {
   bucket_.rows[1].next = SequenceNumber(3);
   bucket_.publish();

@@ -1,6 +1,6 @@
 #include "audit/witnesses.h"
 
-#include <ranges>
+#include <algorithm>
 
 #include "crypto/sha256.h"
 #include "protocol/epochs.h"
@@ -14,6 +14,8 @@ using namespace protocol;
 namespace {
 
 constexpr std::size_t cached_signers_max = 4096;
+// A saved audit whose requests were confirmed by other rules reconsiders them.
+constexpr std::uint8_t rules_version = 2;
 
 }  // namespace
 
@@ -43,14 +45,12 @@ void Witnesses::set_sources(std::map<SourceId, PublicKey> keys) {
   keys_ = std::move(keys);
   epoch_ = network_.newest().epoch;
   trusted_.clear();
-  const auto sources = std::views::keys(keys_);
-  named_weight_ = weight_of(std::vector<SourceId>(sources.begin(), sources.end()));
 }
 
 Hash Witnesses::fingerprint() const {
   if (epoch_ == first_epoch) return {};  // every certificate is trusted
   const std::vector<std::pair<SourceId, PublicKey>> keys(keys_.begin(), keys_.end());
-  return crypto::sha256(codec::encode(std::pair(epoch_, keys)));
+  return crypto::sha256(codec::encode(std::pair(rules_version, std::pair(epoch_, keys))));
 }
 
 Weight Witnesses::weight_of(std::span<const SourceId> sources) const {
@@ -62,11 +62,8 @@ Weight Witnesses::weight_of(std::span<const SourceId> sources) const {
   return weight;
 }
 
-bool Witnesses::suffice(std::span<const SourceId> sources, Trust trust) const {
-  const Weight weight = weight_of(sources);
-  if (weight > network_.in(epoch_).committee.faulty_max()) return true;
-  return trust == Trust::confirmed && weight == named_weight_ &&
-         std::ranges::any_of(sources, [this](SourceId id) { return keys_.contains(id); });
+bool Witnesses::suffice(std::span<const SourceId> sources) const {
+  return weight_of(sources) > network_.in(epoch_).committee.faulty_max();
 }
 
 bool Witnesses::is_trusted(const Signers& signers) {
@@ -92,20 +89,20 @@ std::vector<SourceId> Witnesses::publishers(const AuditedAccount& record, const 
   return sources;
 }
 
-std::uint64_t Witnesses::vouched(const AuditedAccount& record, const AuditedChain& chain, Trust trust) {
+std::uint64_t Witnesses::vouched(const AuditedAccount& record, const AuditedChain& chain) {
   std::uint64_t most = 0;
   for (const View& view : record.views)
     if (const std::uint64_t length = accounts_.common(record, chain, view);
-        length > most && (is_trusted(view.signers) || suffice(publishers(record, chain, length), trust)))
+        length > most && (is_trusted(view.signers) || suffice(publishers(record, chain, length))))
       most = length;
   return most;
 }
 
-std::uint64_t Witnesses::undisputed(const AuditedAccount& record, Trust trust) {
-  std::uint64_t length = vouched(record, record.chain, trust);
+std::uint64_t Witnesses::undisputed(const AuditedAccount& record) {
+  std::uint64_t length = vouched(record, record.chain);
   for (const AuditedChain& rival : record.rivals)
     if (const std::uint64_t fork = accounts_.common(record.key, record.chain, rival);
-        fork < length && vouched(record, rival, Trust::confirmed) > fork)
+        fork < length && vouched(record, rival) > fork)
       length = fork;
   return length;
 }

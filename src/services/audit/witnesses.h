@@ -1,7 +1,6 @@
 // Decides which certified requests count, given that retired keys may have leaked (E11 in docs/reference/epoch-rules.md).
-// A request is *authentic* if the newest committee still trusts its certificate, or if members with more than f of its
-// weight publish it. Sources with less weight *confirm* what all of them publish, so one honest member among the sources
-// keeps forgeries out of the ledger. A request vouches for all earlier ones of its account.
+// A request is *confirmed* if the newest committee still trusts its certificate, or if members with more than f of its
+// weight publish it. A request vouches for all earlier ones of its account.
 //
 // Thread rule: that of the state file.
 #pragma once
@@ -19,9 +18,6 @@ using client::Weight;
 [[nodiscard]] std::optional<std::uint64_t> quorum_since(const protocol::Network& network,
                                                         const std::vector<protocol::PublicKey>& keys);
 
-// Only an authentic request can prove a fault of a source that has not published it.
-enum class Trust : std::uint8_t { confirmed, authentic };
-
 class Witnesses {
  public:
   // Both must outlive this.
@@ -34,7 +30,7 @@ class Witnesses {
 
   // Each member counts once, however many sources it has.
   [[nodiscard]] Weight weight_of(std::span<const SourceId> sources) const;
-  [[nodiscard]] bool suffice(std::span<const SourceId> sources, Trust trust) const;
+  [[nodiscard]] bool suffice(std::span<const SourceId> sources) const;
   [[nodiscard]] bool is_trusted(const Signers& signers);
   // False if there are none.
   [[nodiscard]] bool are_trusted(std::span<const Signers> all) {
@@ -43,10 +39,10 @@ class Witnesses {
   // The view of a source that is no longer named counts only through its certificate.
   [[nodiscard]] bool counts(const View& view) { return keys_.contains(view.source) || is_trusted(view.signers); }
 
-  // The number of the chain's first requests that have this trust, whatever other chains have.
-  [[nodiscard]] std::uint64_t vouched(const AuditedAccount& record, const AuditedChain& chain, Trust trust);
+  // The number of the chain's first requests that are confirmed, whatever other chains have.
+  [[nodiscard]] std::uint64_t vouched(const AuditedAccount& record, const AuditedChain& chain);
   // The same for the ledger's chain, up to the first request that conflicts with a confirmed one.
-  [[nodiscard]] std::uint64_t undisputed(const AuditedAccount& record, Trust trust);
+  [[nodiscard]] std::uint64_t undisputed(const AuditedAccount& record);
   // Those that publish the chain's first `requests` requests.
   [[nodiscard]] std::vector<SourceId> publishers(const AuditedAccount& record, const AuditedChain& chain,
                                                  std::uint64_t requests);
@@ -55,8 +51,7 @@ class Witnesses {
   Accounts& accounts_;
   const protocol::Network& network_;
   std::map<SourceId, protocol::PublicKey> keys_;
-  protocol::Epoch epoch_;  // the newest, when the sources were set
-  Weight named_weight_ = 0;
+  protocol::Epoch epoch_;            // the newest, when the sources were set
   std::map<Signers, bool> trusted_;  // a cache
 };
 

@@ -1,5 +1,7 @@
 #include "audit/workspace.h"
 
+#include <fmt/core.h>
+
 #include "audit/state_migration.h"
 #include "base/keyed_hash.h"
 #include "protocol/epochs.h"
@@ -34,8 +36,15 @@ Result<void> Workspace::load() {
                   : Header{.network = network.id, .digest_key = {secret.finish(), secret.finish()}};
   if (header.network != network.id) return fail(ErrorKind::refused, "the saved audit is for a different network");
   if (header.rows != count_rows()) file.note_damage();
-  for (const protocol::Adoption& decision : header.epochs)
-    if (!protocol::learn(network, decision)) file.note_damage();
+  for (const protocol::Adoption& decision : header.epochs) {
+    if (protocol::learn(network, decision)) continue;
+    if (network.find(decision.what.next.number) != nullptr && file.status())
+      return fail(ErrorKind::refused,
+                  fmt::format("the saved audit has another epoch {} than the validators, so a source has forged it: "
+                              "delete the file, and audit again",
+                              decision.what.next.number.value()));
+    file.note_damage();
+  }
   for (auto row = sources_.first(); row; row = sources_.above(row->key)) {
     const ReplayState& replay = sources.emplace_back(std::move(row->value)).replay;
     accounts.superseded(replay.id) = replay.superseded;

@@ -174,7 +174,7 @@ struct Workspace : AuditEnvironment {
 
   Workspace(AuditEnvironment environment, const std::filesystem::path& path,
             ProgressMeter::OnProgress on_progress = {});
-  // Reads the state file. Call it once, before any other use. Errors: refused (the file is of another network).
+  // Reads the state file. Call it once, before any other use. Errors: refused (another network or epoch).
   [[nodiscard]] Result<void> load();
   // Saves the state file. Call it only after a review, because until then new claims and deliveries are in no table.
   [[nodiscard]] Result<void> commit();

@@ -23,6 +23,7 @@ struct AuditFlags {
   std::vector<std::string> urls;
   std::filesystem::path genesis;
   std::filesystem::path dir;
+  CommitteeFlags committee;
   std::filesystem::path html;
   std::filesystem::path resume;
   bool watch = false;
@@ -54,9 +55,16 @@ Result<ExitCode> watch_sources(const AuditFlags& flags, AuditSession& session) {
   if (!pages.address().empty()) print_err("zef: metrics are at http://{}/metrics\n", pages.address());
   std::vector<std::tuple<std::uint64_t, std::uint64_t, std::uint64_t, audit::AuditVerdict, bool>> shown;
   ExitCode last = ExitCode::unavailable;  // until there is a verdict
+  bool had_quorum = true;
   do {
     auto next = session.advance();
     if (!next && next.error().kind == ErrorKind::cancelled) break;
+    if (!next && next.error().kind == ErrorKind::unavailable) {
+      if (std::exchange(had_quorum, false)) print_err("zef: {}\n", next.error().message);
+      last = ExitCode::unavailable;
+      continue;
+    }
+    if (!std::exchange(had_quorum, true)) print_err("zef: a quorum responds again\n");
     ZEF_TRY_SET(report, std::move(next));
     // Retries do not cure the wrong genesis or state file.
     if (const auto error = report.total_failure(); error && error->kind == ErrorKind::refused && shown.empty())
@@ -103,6 +111,7 @@ Result<ExitCode> run_audit(const AuditFlags& flags) {
   if (!flags.html.empty()) ZEF_TRY(require_page_or_absent(flags.html));
   ZEF_TRY_ASSIGN(auto& plan, plan_of(flags.urls, flags.dir, flags.genesis));
   AuditSession session(std::move(plan));
+  ZEF_TRY(session.find_committee(flags.committee));
   // A watcher returns to an unavailable source in its next pass, and so does not keep the others waiting.
   ZEF_TRY(session.open(
       {.state_file = flags.resume, .delay_max = flags.watch ? std::optional(std::chrono::seconds(10)) : std::nullopt}));
@@ -119,8 +128,9 @@ struct PublicationFlags {
   std::vector<std::string> urls;
   std::string url;  // audit mirror
   std::filesystem::path genesis;
-  std::string account;  // audit account
-  std::string to;       // audit mirror, audit export
+  CommitteeFlags committee;  // audit account, audit export
+  std::string account;       // audit account
+  std::string to;            // audit mirror, audit export
   bool json = false;
 };
 
@@ -131,6 +141,7 @@ Result<ExitCode> run_account(const PublicationFlags& flags) {
   AuditSession session(std::move(plan));
   const auto account = protocol::parse_address(session.network().id, flags.account);
   if (!account) return invalid_usage("{}", account.error().message);
+  ZEF_TRY(session.find_committee(flags.committee));
   ZEF_TRY(session.open({.account = *account}));
   ZEF_TRY_ASSIGN(auto& report, session.advance());
   ZEF_TRY_ASSIGN(const auto& state, session.run(session.auditor().prove_account(report)));
@@ -178,6 +189,7 @@ Result<ExitCode> run_export(const PublicationFlags& flags) {
   ZEF_TRY_ASSIGN(auto& plan, plan_of(flags.urls, {}, flags.genesis));
   ZEF_TRY(require_absent(flags.to));
   AuditSession session(std::move(plan));
+  ZEF_TRY(session.find_committee(flags.committee));
   ZEF_TRY_ASSIGN(const auto& file, audit::AuditExport::create(flags.to, session.genesis(), session.network(), visible));
   ZEF_TRY(session.open({}));
   ZEF_TRY_ASSIGN(const auto& report, session.advance());
@@ -190,13 +202,15 @@ Result<ExitCode> run_export(const PublicationFlags& flags) {
 }  // namespace
 
 void add_audit_commands(Program& program) {
-  auto [app, flags] = add_command(program, program.app, "audit",
-                                  "Verify what validators publish, trusting only the genesis", run_audit);
+  auto [app, flags] =
+      add_command(program, program.app, "audit",
+                  "Verify what validators publish, against the genesis and the current committee", run_audit);
   app.add_option("url", flags.urls,
                  "Public location of each validator, containing certified/ and states/: a directory, or an https://, "
                  "s3://, azure:// or gcs:// URL");
   add_nonempty(app, "--genesis", flags.genesis, "Genesis file of the network. Default: the file in --dir");
   add_nonempty(app, "--dir", flags.dir, "Directory of a local network, to audit all of its validators");
+  flags.committee.add_to(app);
   add_nonempty(app, "--html", flags.html, "Also write the report to this file as an HTML page");
   add_nonempty(app, "--resume", flags.resume,
                "Save the audit's progress in this file, and resume from the file if it exists");
@@ -216,6 +230,7 @@ void add_audit_commands(Program& program) {
                  "Public directory or bucket URL of each validator; only a quorum shows that no spending is omitted")
       ->required();
   one.add_option("--genesis", account.genesis, "Genesis file of the network")->required();
+  account.committee.add_to(one);
   add_json_flag(one, account.json);
 
   auto [out, database] = add_command(
@@ -223,6 +238,7 @@ void add_audit_commands(Program& program) {
   out.add_option("file", database.to, "SQLite database file to create")->required();
   out.add_option("url", database.urls, "Public directory or bucket URL of each validator")->required();
   out.add_option("--genesis", database.genesis, "Genesis file of the network")->required();
+  database.committee.add_to(out);
 
   auto [copy, mirror] = add_command(program, app, "mirror",
                                     "Copy a validator's published data to a mirror, or repair the mirror", run_mirror);

@@ -9,6 +9,7 @@
 #include "books/testing/public_validator.h"
 #include "cli/audit/report.h"
 #include "cli/program.h"
+#include "client/epochs_file.h"
 #include "files/files.h"
 #include "sqlite/database.h"
 
@@ -40,6 +41,10 @@ class AuditCommand : public ::testing::Test {
   }
   // The exit status; what was printed is in out_.
   int run(std::vector<std::string> words) {
+    if (words.front() != "mirror") words.emplace_back("--offline");
+    return run_as_given(std::move(words));
+  }
+  int run_as_given(std::vector<std::string> words) {
     words.insert(words.begin(), {"zef", "audit"});
     std::vector<const char*> arguments;
     for (const std::string& word : words) arguments.push_back(word.c_str());
@@ -186,6 +191,44 @@ TEST_F(AuditCommand, exports_the_past_as_a_database) {
   EXPECT_FALSE(std::filesystem::exists(partial));
   EXPECT_EQ(run({"export", partial, nothing, public_, "--genesis", genesis_}), 2);
   EXPECT_TRUE(std::filesystem::exists(partial)) << "the other source is still exported";
+}
+
+TEST_F(AuditCommand, needs_the_validators_unless_it_is_told_to_trust_the_known_epochs) {
+  for (std::vector<std::string> words : {std::vector<std::string>{}, {"account", "5"}, {"export", directory_ / "x"}}) {
+    words.insert(words.end(), {public_, "--genesis", genesis_});
+    EXPECT_EQ(run_as_given(words), 2);
+    EXPECT_TRUE(err_.contains("--network") && err_.contains("--offline")) << err_;
+  }
+  ASSERT_EQ(run({public_, "--genesis", genesis_, "--json"}), 0) << err_;
+  EXPECT_EQ(json()["validators_asked"], false);
+}
+
+TEST_F(AuditCommand, proves_nothing_that_only_one_member_and_retired_keys_vouch_for) {
+  const std::string saved = directory_ / "checked", exported = directory_ / "past.sqlite";
+  ASSERT_EQ(run({public_, "--genesis", genesis_, "--resume", saved}), 0) << err_;
+  const protocol::Network known(net_.genesis());
+  ASSERT_TRUE(protocol::learn(known, net_.next_epoch({1, 2, 3})));  // the source does not publish it
+  ASSERT_TRUE(client::write_epochs_file(directory_ / "network.json.epochs", known));
+  EXPECT_EQ(run({public_, "--genesis", genesis_, "--json"}), 8) << err_;
+  EXPECT_EQ(json()["ledger_requests"], 0);
+  EXPECT_EQ(run({public_, "--genesis", genesis_, "--resume", saved}), 8) << err_;
+  EXPECT_EQ(run({"account", "5", public_, "--genesis", genesis_}), 8) << out_;
+  EXPECT_EQ(run({"export", exported, public_, "--genesis", genesis_}), 8) << err_;
+}
+
+TEST_F(AuditCommand, neither_saves_nor_resumes_an_epoch_that_contradicts_the_known_ones) {
+  const std::string early = directory_ / "early", late = directory_ / "late";
+  write_bytes(std::filesystem::path(public_) / "certified/epochs/0000000000000001", codec::encode(net_.next_epoch()));
+  ASSERT_EQ(run({public_, "--genesis", genesis_, "--resume", early}), 0) << err_;
+  const protocol::Network known(net_.genesis());
+  ASSERT_TRUE(protocol::learn(known, net_.next_epoch({1, 2, 3})));
+  ASSERT_TRUE(client::write_epochs_file(directory_ / "network.json.epochs", known));
+  EXPECT_EQ(run({public_, "--genesis", genesis_, "--resume", early}), 4);
+  EXPECT_TRUE(err_.contains("delete the file")) << err_;
+  for (int pass = 0; pass < 2; ++pass) {
+    EXPECT_EQ(run({public_, "--genesis", genesis_, "--resume", late, "--json"}), 1) << err_;
+    EXPECT_EQ(json()["conflicts"][0]["rule"], "epoch") << out_;
+  }
 }
 
 TEST_F(AuditCommand, tells_what_it_cannot_audit) {

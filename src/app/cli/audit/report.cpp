@@ -53,8 +53,8 @@ std::string conclusion_of(const AuditReport& report) {
              (report.sum(&audit::Statistics::age) == 0 ? "" : " Heads after the proven ones await their answers.") +
              omissions_of(report);
     case audit::AuditVerdict::incomplete:
-      return "Incomplete: nothing wrong was found, but the listed items are unproven. Audit again after the next "
-             "publication.";
+      return std::string("Incomplete: nothing wrong was found, but the listed items are unproven. Audit again ") +
+             (report.unconfirmed_requests > 0 ? "with more members' publications." : "after the next publication.");
     case audit::AuditVerdict::faulty: break;
   }
   const std::uint64_t conflicts = report.conflicts.size();
@@ -221,6 +221,7 @@ codec::Json to_json(const AuditReport& report) {
                {"unconfirmed_requests", report.unconfirmed_requests},
                {"conflicts", codec::to_json(report.conflicts)},
                {"network", report.network},
+               {"validators_asked", report.validators_asked},
                {"seconds", report.seconds}});
   for (const SourceReport& source : report.sources) json["validators"].push_back(source_json(report, source));
   return json;

@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "audit/verifier.h"
+#include "client/epochs_file.h"
 #include "client/genesis_file.h"
 #include "store/public_store.h"
 
@@ -31,18 +33,46 @@ Result<AuditPlan> plan_of(std::vector<std::string> urls, const std::filesystem::
   if (urls.empty())
     return invalid_usage(
         "nothing to audit: specify a validator's public directory or bucket, or a local network with --dir");
-  if (genesis.empty())
-    return invalid_usage("--genesis is required: the genesis file is the only input that an audit trusts");
+  if (genesis.empty()) return invalid_usage("--genesis is required: name the file that defines the network");
   ZEF_TRY_ASSIGN(auto& read, client::read_genesis(genesis));
-  return AuditPlan{std::move(urls), std::move(read)};
+  return AuditPlan{std::move(urls), std::move(read), std::move(genesis), dir};
+}
+
+AuditSession::AuditSession(AuditPlan plan)
+    : Session(std::move(plan.genesis)),
+      urls_(std::move(plan.urls)),
+      genesis_file_(std::move(plan.genesis_file)),
+      dir_(std::move(plan.dir)),
+      audited_(audit::without_epochs(Session::network)) {}
+
+Result<void> AuditSession::find_committee(const CommitteeFlags& flags) {
+  ZEF_TRY_ASSIGN(const auto& file, flags.network_file(dir_, genesis_file_));
+  ZEF_TRY(flags.offline ? client::read_epochs_file(client::epochs_path(file), Session::network) : connect(file));
+  return share_epochs();
+}
+
+Task<Result<void>> AuditSession::ask_for_epochs() {
+  if (quorum && !co_await quorum->learn_epochs(quorum->options().query_time_max))
+    co_return fail(ErrorKind::unavailable, std::string(committee_is_unknown));
+  co_return share_epochs();
+}
+
+Result<void> AuditSession::share_epochs() {
+  for (const protocol::Adoption& decision : Session::network.epochs->decisions())
+    if (!protocol::learn(audited_, decision))
+      return fail(ErrorKind::refused,
+                  fmt::format("the audit has read another epoch {} than the validators have, so a source has forged "
+                              "it: delete any --resume file, and audit again",
+                              decision.what.next.number.value()));
+  return {};
 }
 
 Result<void> AuditSession::open(audit::Auditor::Options options) {
   const Duration timeout = options.delay_max.value_or(std::chrono::minutes(1));
   std::vector<audit::Location> locations;
-  for (const std::string& url : plan_.urls) {
+  for (const std::string& url : urls_) {
     const auto open_bucket = [this, url, timeout](std::string_view bucket) {
-      return store::open_public_store(loop_, rng_, url, bucket, timeout);
+      return store::open_public_store(loop(), rng, url, bucket, timeout);
     };
     // A directory may appear later, but a malformed URL never gets better.
     if (const auto tried = open_bucket("certified"); !tried && tried.error().kind == ErrorKind::invalid_input)
@@ -50,21 +80,22 @@ Result<void> AuditSession::open(audit::Auditor::Options options) {
     locations.push_back({url, open_bucket});
   }
   options.progress = [this](std::string_view step, std::uint64_t done, std::uint64_t total) {
-    if (std::exchange(step_, step) != step || !progress_) progress_.emplace(loop_, visible(step), progress_line);
+    if (std::exchange(step_, step) != step || !progress_) progress_.emplace(loop(), visible(step), progress_line);
     progress_->update(done, total);
   };
   ZEF_TRY_ASSIGN(auto& opened,
-                 audit::Auditor::open(loop_, plan_.genesis, network_, std::move(locations), std::move(options)));
+                 audit::Auditor::open(loop(), genesis(), audited_, std::move(locations), std::move(options)));
   auditor_.emplace(std::move(opened));
   return {};
 }
 
 Result<AuditReport> AuditSession::advance() {
+  ZEF_TRY(run(ask_for_epochs()));
   ZEF_TRY_ASSIGN(auto& found, run(auditor().advance()));
-  return AuditReport{std::move(found), network_.id.hex(), plan_.genesis.network_name,
-                     std::chrono::duration<double>(loop_.now() - began_).count()};
+  return AuditReport{std::move(found), audited_.id.hex(), genesis().network_name,
+                     std::chrono::duration<double>(loop().now() - began_).count(), quorum != nullptr};
 }
 
-bool AuditSession::pause(Duration time) { return !net::run_flow(loop_, stop_.asked().wait_for(time)); }
+bool AuditSession::pause(Duration time) { return !net::run_flow(loop(), stop_.asked().wait_for(time)); }
 
 }  // namespace zef::cli

@@ -1,10 +1,13 @@
-// Payments shown to others: a receipt is a file that proves one, and can be verified without a network.
+// Payments shown to others: a receipt is a file that proves one.
 #include <fmt/core.h>
 
+#include "cli/committee_flags.h"
 #include "cli/wallet/commands.h"
+#include "client/epochs_file.h"
 #include "client/receipt.h"
 #include "files/files.h"
 #include "protocol/address.h"
+#include "protocol/testimony.h"
 #include "protocol/votes.h"
 #include "wallet_app/text.h"
 #include "wallet_app/wrong_file.h"
@@ -21,6 +24,7 @@ constexpr std::size_t receipt_bytes_max = 64 << 20;
 struct ReceiptFlags : AccountFlags {
   std::uint64_t number = 0;
   std::filesystem::path file;
+  CommitteeFlags committee;  // of verify
 };
 
 Exit make_receipt(const ReceiptFlags& flags) {
@@ -51,6 +55,21 @@ Exit make_receipt(const ReceiptFlags& flags) {
                                  flags.file.string(), flags.number, session->address(uid)));
 }
 
+// E11 in docs/reference/epoch-rules.md. Without a session, only the known epochs count.
+Attempt<> check_signers(WalletSession* session, const protocol::Network& network, const protocol::Proof& proof) {
+  if (session == nullptr) {
+    if (protocol::speaks_for_itself(network, network.newest().epoch, proof.certificate)) return {};
+    return reject("proves_nothing",
+                  "the receipt's signers have left the committee, so only the current validators can confirm it: "
+                  "omit --offline");
+  }
+  if (!session->knows_newest()) return reject({client::FailureKind::unavailable, std::string(committee_is_unknown)});
+  const auto heard = session->run("querying the validators", session->quorum->bear_out(proof));
+  if (heard) return {};
+  if (heard.error().kind != client::FailureKind::not_found) return reject(heard.error());
+  return reject("proves_nothing", "the receipt is not valid: " + heard.error().message);
+}
+
 Exit verify(const ReceiptFlags& given) {
   WalletFlags flags = given.with_directory();
   if (flags.genesis.empty()) return invalid_usage("specify the network with --genesis or --dir");
@@ -58,36 +77,31 @@ Exit verify(const ReceiptFlags& given) {
   ZEF_TRY_ASSIGN(const auto& genesis, flags.read_new_genesis());
   ZEF_TRY_ASSIGN(const auto& content, files::read_file(given.file, receipt_bytes_max));
   std::unique_ptr<WalletSession> session;  // it learns of epochs first: a receipt may bring false ones
-  if (!given.network.empty() || path_exists(flags.network)) ZEF_TRY_SET(session, WalletSession::open_newest(flags));
+  ZEF_TRY_SET(flags.network, given.committee.network_file(flags.network.parent_path(), flags.genesis));
   const protocol::Network alone(genesis);
-  const auto receipt = naming_wrong_file(given.file, FileKind::receipt,
-                                         client::open_receipt(session ? session->network : alone, as_text(content)));
+  if (given.committee.offline)
+    ZEF_TRY(client::read_epochs_file(client::epochs_path(flags.network), alone));
+  else
+    ZEF_TRY_SET(session, WalletSession::open_newest(flags));
+  const protocol::Network& network = session ? session->network : alone;
+  const auto receipt =
+      naming_wrong_file(given.file, FileKind::receipt, client::open_receipt(network, as_text(content)));
   if (!receipt && receipt.error().kind != ErrorKind::corrupt) return std::unexpected(receipt.error());
   if (!receipt) return reject("proves_nothing", receipt.error().message);
-  const bool asks = session && session->knows_newest();  // E11 in docs/reference/epoch-rules.md
-  if (!asks && !given.network.empty())
-    return reject({client::FailureKind::unavailable,
-                   "too few validators responded to determine the current committee; try again"});
-  if (asks) {
-    const auto heard = session->run("querying the validators", session->quorum->bear_out(receipt->proof));
-    if (!heard && heard.error().kind != client::FailureKind::not_found) return reject(heard.error());
-    if (!heard) return reject("proves_nothing", "the receipt is not valid: " + heard.error().message);
-  }
+  ZEF_TRY(check_signers(session.get(), network, receipt->proof));
   const protocol::Request& request = receipt->request;
   const std::uint64_t epoch = epoch_of(receipt->proof.certificate.value).value();
   flags.print(
-      json_with({{"ok", true}, {"network", alone.id.hex()}, {"certified_in_epoch", epoch}, {"validators_asked", asks}},
+      json_with({{"ok", true},
+                 {"network", alone.id.hex()},
+                 {"certified_in_epoch", epoch},
+                 {"validators_asked", session != nullptr}},
                 with_addresses(alone.id, request_json(request))),
       fmt::format("valid: account {} {}; operation {}, signed by a quorum of the validators of network {}\n"
                   "payer's address: {}\n{}",
                   request.account.text(), history_row({.request = request}, flags.currency).back(),
                   request.sequence_number.value(), visible(genesis.network_name),
                   protocol::format_address(alone.id, request.account), addresses_line(alone.id, request.operation)));
-  if (!asks && !flags.json)
-    print_err(
-        "the signers are the validators of epoch {}; if the committee may have changed since, check with "
-        "the current one using --network\n",
-        epoch);
   return ExitCode::ok;
 }
 
@@ -103,13 +117,10 @@ void add_wallet_receipts(Program& program, CLI::App& wallet) {
       ->required();
   make->add_option("--out", made.file, "Receipt file to create. Default: stdout");
 
-  auto [check, checked] =
-      add_command(program, wallet, "verify", "Verify a receipt. Needs no wallet, and works offline", run_verify);
+  auto [check, checked] = add_command(program, wallet, "verify", "Verify a receipt. Needs no wallet", run_verify);
   check.add_option("file", checked.file, "Receipt file to verify")->required();
   check.add_option("--genesis", checked.genesis, "Genesis file of the network");
-  check.add_option("--network", checked.network,
-                   "Validator addresses (network.json). If the signers have left the committee, the current validators "
-                   "are asked to confirm");
+  checked.committee.add_to(check);
   check.add_option("--dir", checked.dir, "Directory of a local network, in place of --genesis and --network");
   add_json_flag(check, checked.json);
 }
