@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/text.h"
 #include "daemon/store_setup.h"
 #include "files/files.h"
 #include "net/transport.h"
@@ -76,9 +77,8 @@ config::Listeners listeners_for(const std::string& address, const std::string& s
   net::Address own{.host = "0.0.0.0", .port = 7000};
   if (const auto plain = net::parse_address(address); plain && !address.contains("://")) own = *plain;
   const bool is_ipv6 = own.host.contains(':');
-  const bool is_loopback = own.host.starts_with("127.") || own.host == "::1" || own.host == "localhost";
   const auto on = [&](const char* host) {
-    return net::to_string({.host = is_loopback ? own.host : host, .port = own.port});
+    return net::to_string({.host = is_loopback(own.host) ? own.host : host, .port = own.port});
   };
   return {.clients = on(is_ipv6 ? "::" : "0.0.0.0"), .balancer = on(is_ipv6 ? "::1" : "127.0.0.1"), .signer = signer};
 }

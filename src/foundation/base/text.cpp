@@ -43,4 +43,10 @@ UrlParts split_url(std::string_view url) {
   return {scheme, authority, location.substr(authority.size()), url.substr(std::min(location.size() + 1, url.size()))};
 }
 
+bool is_loopback(std::string_view host) {
+  const std::string name = lower(host);
+  return is_one_of(name, {"::1", "[::1]", "localhost"}) || name.ends_with(".localhost") ||
+         (name.starts_with("127.") && name.find_first_not_of("0123456789.") == std::string::npos);
+}
+
 }  // namespace zef

@@ -35,6 +35,9 @@ struct UrlParts {
 // Neither validates nor decodes: '@' and '#' stay in the part that has them.
 [[nodiscard]] UrlParts split_url(std::string_view url);
 
+// Whether a host name or address always means this machine. An IPv6 address may have brackets.
+[[nodiscard]] bool is_loopback(std::string_view host);
+
 // Nothing unless all of `text` is a number that fits in T. Blanks and '+' are refused.
 template <class T>
 [[nodiscard]] std::optional<T> parse_integer(std::string_view text, int base = 10) {

@@ -43,5 +43,12 @@ TEST(AsciiText, parses_only_whole_integers_in_range) {
   for (const char* text : {"", "256", "-1", "+1", " 1", "1 "}) EXPECT_FALSE(parse_integer<std::uint8_t>(text)) << text;
 }
 
+TEST(Text, only_names_of_this_machine_are_loopback) {
+  for (const char* host : {"127.0.0.1", "127.8.9.10", "::1", "[::1]", "localhost", "LocalHost", "shop.localhost"})
+    EXPECT_TRUE(is_loopback(host)) << host;
+  for (const char* host : {"", "0.0.0.0", "::", "10.0.0.1", "127.example.com", "localhost.example.com", "mylocalhost"})
+    EXPECT_FALSE(is_loopback(host)) << host;
+}
+
 }  // namespace
 }  // namespace zef

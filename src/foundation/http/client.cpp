@@ -25,12 +25,6 @@ bool global_init() {
   return good;
 }
 
-// A proxy would take such a host for its own machine.
-bool is_loopback(std::string_view host) {
-  return host == "[::1]" || host == "localhost" || host.ends_with(".localhost") ||
-         (host.starts_with("127.") && host.find_first_not_of("0123456789.") == std::string_view::npos);
-}
-
 }  // namespace
 
 std::string_view name_of(Method method) {
