@@ -5,6 +5,7 @@
 #include <signal.h>
 #include <termios.h>
 #include <unistd.h>
+#include <utf8proc.h>
 
 #include <algorithm>
 #include <array>
@@ -12,6 +13,7 @@
 #include <cerrno>
 #include <cstring>
 
+#include "base/check.h"
 #include "codec/text.h"
 #include "crypto/private_file.h"
 #include "crypto/secret_text.h"
@@ -57,6 +59,20 @@ Result<SecretBytes> plain_text(ByteView text) {
 
 bool is_blank(std::uint8_t character) {
   return character == ' ' || character == '\t' || character == '\r' || character == '\n';
+}
+
+// Nothing if the text is not UTF-8. utf8proc works in the given buffer, so the secret stays in locked memory.
+std::optional<SecretBytes> normalized(ByteView text, utf8proc_option_t form) {
+  const auto size = static_cast<utf8proc_ssize_t>(text.size());
+  const utf8proc_ssize_t count = utf8proc_decompose(text.data(), size, nullptr, 0, form);
+  if (count <= 0) return std::nullopt;
+  SecretBytes buffer((static_cast<std::size_t>(count) + 1) * sizeof(utf8proc_int32_t));  // with a final zero
+  ZEF_CHECK(reinterpret_cast<std::uintptr_t>(buffer.data()) % alignof(utf8proc_int32_t) == 0);
+  auto* const codes = reinterpret_cast<utf8proc_int32_t*>(buffer.data());
+  ZEF_CHECK(utf8proc_decompose(text.data(), size, codes, count, form) == count);
+  const utf8proc_ssize_t bytes = utf8proc_reencode(codes, count, form);
+  ZEF_CHECK(bytes > 0);
+  return secret_copy(buffer.view().first(static_cast<std::size_t>(bytes)));
 }
 
 Result<Passphrase> passphrase_of(ByteView text) {
@@ -237,6 +253,23 @@ SecretBytes secret_copy(ByteView bytes) {
   SecretBytes copy(bytes.size());
   std::ranges::copy(bytes, copy.data());
   return copy;
+}
+
+std::vector<SecretBytes> other_readings(const Passphrase& passphrase) {
+  std::vector<SecretBytes> readings;
+  const auto add = [&](ByteView text) {
+    const auto is_same = [text](const SecretBytes& known) { return std::ranges::equal(known.view(), text); };
+    if (!is_same(passphrase) && std::ranges::none_of(readings, is_same)) readings.push_back(secret_copy(text));
+  };
+  const auto add_spellings = [&](ByteView text) {
+    add(text);
+    for (const utf8proc_option_t form : {UTF8PROC_COMPOSE, UTF8PROC_DECOMPOSE})
+      if (const auto spelling = normalized(text, form)) add(spelling->view());
+  };
+  if (passphrase.with_mark) add(passphrase.with_mark->view());
+  add_spellings(passphrase.view());
+  if (passphrase.without_spaces) add_spellings(passphrase.without_spaces->view());
+  return readings;
 }
 
 std::string doubts_about(const SecretBytes& passphrase) {

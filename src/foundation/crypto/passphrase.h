@@ -4,7 +4,8 @@
 //
 // Some editors put a byte-order mark before the text, or save it as UTF-16. The passphrase is always the UTF-8 of the
 // text without the mark, so it does not depend on the editor and equals what is typed at a prompt. Trailing spaces are
-// part of it, but they are invisible, so open_with() retries a failed decryption without them.
+// part of it, but they are invisible, so open_with() retries a failed decryption without them. Systems also differ in
+// whether an accent is part of its letter or a character of its own, so open_with() tries both spellings.
 #pragma once
 
 #include <filesystem>
@@ -12,6 +13,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "base/result.h"
 #include "crypto/keys.h"
@@ -29,6 +31,10 @@ struct Passphrase : SecretBytes {
   std::optional<SecretBytes> without_spaces;
 };
 
+// The alternative readings, and the composed (NFC) and decomposed (NFD) spellings of the text, each once and without
+// the text itself.
+[[nodiscard]] std::vector<SecretBytes> other_readings(const Passphrase& passphrase);
+
 // Returns a hint to append to the error for a refused passphrase that has non-ASCII characters, and otherwise "".
 [[nodiscard]] std::string doubts_about(const SecretBytes& passphrase);
 
@@ -39,9 +45,8 @@ template <class Open>
   const SecretBytes& text = passphrase;
   auto opened = open(text);
   if (opened || opened.error().kind != ErrorKind::refused) return opened;
-  for (const auto* other : {&passphrase.with_mark, &passphrase.without_spaces})
-    if (*other)
-      if (auto again = open(**other)) return again;
+  for (const SecretBytes& other : other_readings(passphrase))
+    if (auto again = open(other)) return again;
   opened.error().message += doubts_about(text);
   return opened;
 }

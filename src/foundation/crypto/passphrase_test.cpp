@@ -147,6 +147,32 @@ TEST(PassphraseFromFile, opens_with_spaces_at_its_end_or_without) {
   }
 }
 
+TEST(Passphrase, opens_with_composed_or_decomposed_accents) {
+  const auto opens = [](std::string_view given, std::string_view sealed) {
+    const Passphrase passphrase(secret_copy(as_bytes(given)));
+    const auto open = [&](const SecretBytes& secret) -> Result<void> {
+      if (as_text(secret.view()) != sealed) return fail(ErrorKind::refused, "wrong");
+      return {};
+    };
+    return open_with(passphrase, open).has_value();
+  };
+  const std::string composed = "cr\u00e8me br\u00fbl\u00e9e \ud55c";
+  const std::string decomposed = "cre\u0300me bru\u0302le\u0301e \u1112\u1161\u11ab";
+  const std::string mixed = "cre\u0300me br\u00fbl\u00e9e \ud55c";
+  for (const std::string& given : {composed, decomposed, mixed}) {
+    EXPECT_TRUE(opens(given, given));
+    EXPECT_TRUE(opens(given, composed));
+    EXPECT_TRUE(opens(given, decomposed));
+    EXPECT_FALSE(opens(given, "creme brulee \ud55c"));
+  }
+}
+
+TEST(Passphrase, costs_no_second_derivation_unless_it_has_another_spelling) {
+  for (const std::string_view text : {"secret", "\u20ac\u00df", "s\xe9 is Windows-1252"})
+    EXPECT_TRUE(other_readings(Passphrase(secret_copy(as_bytes(text)))).empty()) << text;
+  EXPECT_EQ(other_readings(Passphrase(secret_copy(as_bytes("\u00e9")))).size(), 1U);
+}
+
 TEST(PassphraseFromFile, says_that_accents_may_be_saved_in_another_way) {
   const testing::TempDirectory directory;
   const auto refused = [&](const std::string& content) {
