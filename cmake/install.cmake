@@ -102,7 +102,7 @@ set(CPACK_DEBIAN_PROGRAM_PACKAGE_CONTROL_EXTRA
 set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_NAME libzef-dev)
 set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_SECTION libdevel)
 set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_DEPENDS
-  "libboost1.81-dev, libssl-dev, libcurl4-openssl-dev, libsodium-dev, libfmt-dev, libspdlog-dev, nlohmann-json3-dev, libsqlite3-dev, pkg-config")
+  "libboost1.81-dev, libssl-dev, libcurl4-openssl-dev, libsodium-dev, libfmt-dev, libutf8proc-dev, nlohmann-json3-dev, libsqlite3-dev, pkg-config")
 set(CPACK_COMPONENT_DEVELOPMENT_DESCRIPTION "Zefchain client and wallet for programs in C++
  Static libraries, headers, and what find_package(zef) reads.")
 include(CPack)

@@ -45,7 +45,7 @@ function(zef_pch_library target headers options)
   endif()
   file(GENERATE OUTPUT "${PROJECT_BINARY_DIR}/${target}.cpp" CONTENT "")
   add_library(${target} STATIC EXCLUDE_FROM_ALL "${PROJECT_BINARY_DIR}/${target}.cpp")
-  target_link_libraries(${target} PUBLIC zef_options fmt::fmt spdlog::spdlog ${ARGN})
+  target_link_libraries(${target} PUBLIC zef_options fmt::fmt ${ARGN})
   target_precompile_headers(${target} PRIVATE ${headers})
   # Without a time stamp, the same header gives the same bytes, and ccache finds what was compiled with it.
   target_compile_options(${target} PRIVATE ${options} "SHELL:-Xclang -fno-pch-timestamp")

@@ -9,7 +9,7 @@ zef_bundle(commands wallet_app localnet setup demo drills cli)
 zef_layer(foundation)
 
 # Results, checks, strong number types, clock and executor interfaces, coroutines, service logs.
-zef_module(base LIBRARIES fmt::fmt spdlog::spdlog nlohmann_json::nlohmann_json PkgConfig::sodium)
+zef_module(base LIBRARIES fmt::fmt nlohmann_json::nlohmann_json PkgConfig::sodium Threads::Threads)
 # A program that links this evaluates ZEF_COSTLY_CHECK.
 add_library(zef_costly_checks OBJECT EXCLUDE_FROM_ALL foundation/base/testing/enable_costly_checks.cpp)
 target_link_libraries(zef_costly_checks PRIVATE zef_options)
@@ -22,7 +22,7 @@ zef_module(codec USES base LIBRARIES nlohmann_json::nlohmann_json Boost::headers
 
 # Hashes, Merkle batches, Ed25519 signing and batch verification, encrypted keys, locked memory. The files that are
 # compiled apart target particular CPUs, define macros, or hold what the simulation replaces at link time.
-zef_module(crypto USES base files codec LIBRARIES OpenSSL::Crypto PkgConfig::sodium
+zef_module(crypto USES base files codec LIBRARIES OpenSSL::Crypto PkgConfig::sodium PkgConfig::utf8proc
   APART "/(ed25519/.*|merkle|sha256|sha256_many|verify_path|keys_test)\\.cpp$")
 zef_optimize_under_sanitizers(crypto "/(ed25519/(kernel/)?[a-z0-9_]*|sha256_many)\\.cpp$" "_kernel\\.cpp$")
 
@@ -59,7 +59,7 @@ zef_layer(validator)
 
 # The worker's write-ahead log, fencing, takeover and failover, checkpoints, the shard map.
 # The cold files are coroutines that wait for the store, a few times per takeover or pass.
-zef_module(ledger COLD "/(anchor|ballot_store|copies|epochs|external_[a-z]+|failover|fencing|footprint|formats|garbage[a-z_]*|objects|ownership|public_urls|rollback|roster|seat|store_id|takeover|voting)\\.cpp$"
+zef_module(ledger COLD "/(anchor|ballot_store|copies|epochs|external_[a-z]+|failover|fencing|footprint|formats|garbage[a-z_]*|objects|ownership|public_urls|rollback|roster|seat|store_id|takeover|voting|watermark)\\.cpp$"
   USES base codec crypto protocol shard store LIBRARIES zstd::libzstd_shared Boost::headers PkgConfig::isal TEST_USES net)
 
 # Idle accounts in the store: blocks, their cache, scans, compaction and repair.

@@ -125,8 +125,7 @@ net::Page ServerPages::page(std::string_view path) {
   if (path == "/readyz") return readiness();
   if (path == "/" && render_status_) return {.content_type = "text/html; charset=utf-8", .body = render_status_()};
   if (path == "/status.json" && status_json_)
-    return {.content_type = "application/json",
-            .body = status_json_().dump(-1, ' ', false, codec::Json::error_handler_t::replace) + "\n"};
+    return {.content_type = "application/json", .body = codec::json_line(status_json_()) + "\n"};
   if (path == "/")
     return {.body = fmt::format("{} {}: see /metrics, /healthz and /readyz\n", parts_.role, parts_.name)};
   return {.status = 404, .body = "not found; the endpoints are /metrics, /healthz and /readyz\n"};

@@ -10,6 +10,8 @@
 #include <cstring>
 #include <utility>
 
+#include "base/controls.h"
+#include "base/error_output.h"
 #include "base/text.h"
 #include "codec/number.h"
 #include "codec/text.h"
@@ -28,17 +30,6 @@ constexpr Duration terminal_period = std::chrono::milliseconds(200);
 constexpr Duration line_period = std::chrono::seconds(10);
 
 int output_error = 0;  // errno of the first failure of stdout
-
-void print(std::FILE* out, std::string_view text) {
-  errno = 0;
-  const bool written = std::fwrite(text.data(), 1, text.size(), out) == text.size() && std::fflush(out) == 0;
-  if (!written && out == stdout && output_error == 0) output_error = errno != 0 ? errno : EIO;
-}
-
-bool steers(std::uint32_t code) {
-  return code < 0x20 || (code >= 0x7f && code < 0xa0) || code == 0x61c || code == 0x200e || code == 0x200f ||
-         (code >= 0x2028 && code <= 0x202e) || (code >= 0x2066 && code <= 0x2069);
-}
 
 std::expected<protocol::WrittenKey, protocol::KeyError> pasted_key(std::string_view text) {
   text = codec::trim_pasted(text);
@@ -195,18 +186,19 @@ std::optional<crypto::PublicKey> unchecked_key_in(const std::string& text) {
   return written && !written->is_checked ? std::optional(written->key) : std::nullopt;
 }
 
-void print_json(const codec::Json& json) {
-  // Labels and memos may hold any bytes.
-  print(stdout, json.dump(-1, ' ', false, codec::Json::error_handler_t::replace) + "\n");
+void print_json(const codec::Json& json) { print_out(codec::json_line(json) + "\n"); }
+void print_out(std::string_view text) {
+  errno = 0;
+  const bool written = std::fwrite(text.data(), 1, text.size(), stdout) == text.size() && std::fflush(stdout) == 0;
+  if (!written && output_error == 0) output_error = errno != 0 ? errno : EIO;
 }
-void print_out(std::string_view text) { print(stdout, text); }
-void print_err(std::string_view text) { print(stderr, text); }
+void print_err(std::string_view text) { standard_error().write(text); }
 
 std::string visible(std::string_view text) {
   std::string out;
   while (!text.empty()) {
     const auto [code, size, is_valid] = codec::first_character(as_bytes(text));
-    if (is_valid && !steers(code))
+    if (is_valid && leading_control(text).size == 0)
       out += text.substr(0, size);
     else
       for (const char c : text.substr(0, size)) out += fmt::format("\\x{:02x}", static_cast<unsigned char>(c));

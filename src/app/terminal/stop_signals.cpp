@@ -4,8 +4,9 @@
 
 #include <csignal>
 #include <cstdlib>
-#include <string_view>
 
+#include "base/error_output.h"
+#include "base/log.h"
 #include "base/mutant.h"
 #include "terminal/command.h"
 
@@ -26,13 +27,15 @@ StopSignals::StopSignals(net::Loop& loop, const std::vector<int>& signals, std::
 ServerSignals::ServerSignals(net::Loop& loop)
     : StopSignals(loop, {SIGTERM, SIGINT}, [this] {
         if (!serving_) ::_exit(EXIT_SUCCESS);
-      }) {}
+      }) {
+  (void)std::signal(SIGHUP, SIG_IGN);
+  log::never_block();
+}
 
 void ServerSignals::exit_within(std::chrono::seconds limit) {
   (void)std::signal(SIGALRM, [](int /*signal*/) {
-    constexpr std::string_view message =
-        "zef: the shutdown did not finish in time. Nothing acknowledged is lost: the next worker replays the WAL\n";
-    [[maybe_unused]] const auto written = ::write(STDERR_FILENO, message.data(), message.size());
+    write_last_words(
+        "zef: the shutdown did not finish in time. Nothing acknowledged is lost: the next worker replays the WAL\n");
     ::_exit(static_cast<int>(ExitCode::unavailable));
   });
   if (!mutant("shutdown_without_deadline")) ::alarm(static_cast<unsigned>(limit.count()));

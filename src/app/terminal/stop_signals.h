@@ -33,7 +33,8 @@ class StopSignals {
 };
 
 // Of a server: SIGTERM and SIGINT. Nothing depends on a server that has not begun, so until it serves the first one
-// ends the process, with status 0.
+// ends the process, with status 0. Log collection cannot stop a server: it ignores SIGHUP, which log rotation sends,
+// and never waits for a reader of stderr.
 class ServerSignals : public StopSignals {
  public:
   explicit ServerSignals(net::Loop& loop);

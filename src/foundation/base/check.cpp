@@ -1,13 +1,15 @@
 #include "base/check.h"
 
-#include <cstdio>
+#include <fmt/core.h>
+
 #include <cstdlib>
+
+#include "base/error_output.h"
 
 namespace zef {
 
 void check_failed(const char* file, int line, std::string_view what) {
-  std::fprintf(stderr, "%s:%d: check failed: %.*s\n", file, line, static_cast<int>(what.size()), what.data());
-  std::fflush(stderr);
+  write_last_words(fmt::format("{}:{}: check failed: {}\n", file, line, what));
   std::abort();
 }
 

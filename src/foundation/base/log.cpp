@@ -1,12 +1,11 @@
 #include "base/log.h"
 
-#include <spdlog/sinks/stdout_sinks.h>
-#include <spdlog/spdlog.h>
-
+#include <array>
 #include <atomic>
-#include <memory>
 #include <mutex>
 #include <string>
+
+#include "base/error_output.h"
 
 namespace zef::log {
 namespace {
@@ -14,34 +13,9 @@ namespace {
 std::atomic<Level> current_level = Level::info;
 std::atomic<Format> current_format = Format::text;
 
-constexpr const char* text_pattern = "%Y-%m-%dT%H:%M:%S.%fZ %l %v";
-constexpr const char* json_pattern = "%v";
-
-spdlog::level::level_enum translated(Level level) {
-  switch (level) {
-    case Level::debug: return spdlog::level::debug;
-    case Level::info: return spdlog::level::info;
-    case Level::warning: return spdlog::level::warn;
-    case Level::error: return spdlog::level::err;
-    case Level::none: return spdlog::level::off;
-  }
-  return spdlog::level::err;
-}
-
-spdlog::logger& logger() {
-  static const std::unique_ptr<spdlog::logger> instance = [] {
-    auto made = std::make_unique<spdlog::logger>("zef", std::make_shared<spdlog::sinks::stderr_sink_mt>());
-    made->set_pattern(text_pattern, spdlog::pattern_time_type::utc);
-    made->set_level(spdlog::level::debug);
-    made->flush_on(spdlog::level::debug);
-    return made;
-  }();
-  return *instance;
-}
-
 Process& process() {
-  static Process instance;
-  return instance;
+  static auto* const instance = new Process;  // the thread of stderr may outlive static objects
+  return *instance;
 }
 
 struct Collecting {
@@ -54,17 +28,28 @@ Collecting& collecting() {
   return instance;
 }
 
+std::string text_line(const Line& line) {
+  return fmt::format("{} {} {}\n", to_text(line.time), name_of(line.level), to_text(line));
+}
+
+std::string describe_dropped(std::uint64_t lines) {
+  const std::array fields{Field("lines", lines)};
+  const Line line{Level::warning, std::chrono::system_clock::now(),
+                  "log",          "lines were dropped because stderr was not being read",
+                  fields,         1};
+  return current_format == Format::json ? to_json(line, process()) + "\n" : text_line(line);
+}
+
 }  // namespace
 
 void set_level(Level level) { current_level = level; }
 bool enabled(Level level) { return level >= current_level.load(std::memory_order_relaxed); }
 
-void set_format(Format format) {
-  current_format = format;
-  logger().set_pattern(format == Format::json ? json_pattern : text_pattern, spdlog::pattern_time_type::utc);
-}
+void set_format(Format format) { current_format = format; }
 void set_process(Process who) { process() = std::move(who); }
 const Process& this_process() { return process(); }
+
+void never_block() { standard_error().never_block(describe_dropped); }
 
 void set_collector(Collector collector) {
   const std::scoped_lock lock(collecting().mutex);
@@ -78,7 +63,7 @@ void write(Level level, std::string_view component, std::string_view message, st
   const bool collected = collecting().wanted;
   const bool as_json = current_format == Format::json;
   const std::string json = collected || as_json ? to_json(line, process()) : std::string();
-  logger().log(line.time, spdlog::source_loc{}, translated(level), as_json ? json : to_text(line));
+  standard_error().write(as_json ? json + "\n" : text_line(line));
   if (!collected) return;
   const std::scoped_lock lock(collecting().mutex);
   if (collecting().collector) collecting().collector(level, line.time, json);

@@ -26,6 +26,10 @@ void set_format(Format format);
 void set_process(Process process);
 [[nodiscard]] const Process& this_process();
 
+// For servers: from now on, a reader of stderr that stalls costs lines instead of stopping the process
+// (base/error_output.h). It starts a thread.
+void never_block();
+
 // A collector also receives every line, as JSON, on the thread that writes it. It must not log. An empty one removes
 // the collector.
 using Collector = std::function<void(Level level, WallTime time, std::string_view json)>;

@@ -6,16 +6,17 @@
 #include <ctime>
 #include <nlohmann/json.hpp>
 
+#include "base/controls.h"
+
 namespace zef::log {
 namespace {
 
 void append_escaped(std::string& text, std::string_view raw) {
-  for (const char c : raw) {
-    const auto byte = static_cast<unsigned char>(c);
-    if (byte < 0x20 || byte == 0x7f)
-      text += fmt::format("\\x{:02x}", byte);
-    else
-      text.push_back(c);
+  while (!raw.empty()) {
+    const std::size_t size = leading_control(raw).size;
+    if (size == 0) text.push_back(raw.front());
+    for (const char c : raw.substr(0, size)) text += fmt::format("\\x{:02x}", static_cast<unsigned char>(c));
+    raw.remove_prefix(std::max<std::size_t>(size, 1));
   }
 }
 
@@ -83,7 +84,7 @@ std::string to_json(const Line& line, const Process& process) {
       value = field.value();
   }
   if (line.times > 1) json["times"] = line.times;
-  return json.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace);
+  return escape_json_controls(json.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace));
 }
 
 }  // namespace zef::log

@@ -90,5 +90,14 @@ TEST_F(LogTest, a_collector_gets_what_is_logged_and_nothing_else) {
   EXPECT_TRUE(got[0].contains("\"message\":\"wanted\"")) << got[0];
 }
 
+TEST_F(LogTest, unicode_line_ends_and_c1_controls_are_escaped_in_both_formats) {
+  const auto write_one = [] { info("net", "x", {{"why", "é\u2028\u0085\u009b"}}); };
+  const std::string text = logged(write_one);
+  EXPECT_TRUE(text.ends_with("why=é\\xe2\\x80\\xa8\\xc2\\x85\\xc2\\x9b\n")) << text;
+  set_format(Format::json);
+  const std::string json = logged(write_one);
+  EXPECT_TRUE(json.ends_with("\"why\":\"é\\u2028\\u0085\\u009b\"}\n")) << json;
+}
+
 }  // namespace
 }  // namespace zef::log

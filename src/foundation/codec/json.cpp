@@ -2,6 +2,8 @@
 
 #include <fmt/core.h>
 
+#include "base/controls.h"
+
 namespace zef::codec {
 
 std::string detail::in_words(const JsonError& error) {
@@ -15,6 +17,10 @@ std::string detail::in_words(const JsonError& error) {
     path.resize(last);
   }
   return location + error.message.substr(location.empty() ? colon + 2 : colon);
+}
+
+std::string json_line(const Json& json) {
+  return escape_json_controls(json.dump(-1, ' ', false, Json::error_handler_t::replace));
 }
 
 std::string to_decimal(__int128 value) { return fmt::format("{}", value); }

@@ -25,6 +25,10 @@ using Json = nlohmann::ordered_json;
 // from 1, as in "not valid JSON, from line 3, column 7 on".
 [[nodiscard]] std::expected<Json, std::string> parse_json(std::string_view text);
 
+// Returns one line without its end, for every reader's idea of a line: controls and line separators are escaped.
+// Bytes that are not UTF-8 become U+FFFD.
+[[nodiscard]] std::string json_line(const Json& json);
+
 namespace detail {
 
 template <class T>

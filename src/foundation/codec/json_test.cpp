@@ -212,5 +212,14 @@ TEST(Decimal, refuses_what_does_not_fit_or_is_no_number) {
     EXPECT_FALSE(parse_decimal(text).has_value()) << text;
 }
 
+TEST(JsonLine, escapes_what_could_end_a_line_or_steer_a_terminal_and_keeps_the_value) {
+  const Json value = {{"k\u2029", "é€\n\x7f\u0085\u009f\u00a0\u061c\u2027\u2028\u202e\u202c\u2066\u2069\\"}};
+  const std::string line = json_line(value);
+  EXPECT_EQ(line,
+            "{\"k\\u2029\":\"é€\\n\\u007f\\u0085\\u009f\u00a0\\u061c\u2027\\u2028\\u202e\\u202c\\u2066\\u2069\\\\\"}");
+  EXPECT_EQ(parse_json(line), value);
+  EXPECT_EQ(json_line(Json("a\xe2\x80")), "\"a\ufffd\"");
+}
+
 }  // namespace
 }  // namespace zef::codec

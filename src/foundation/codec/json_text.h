@@ -41,12 +41,12 @@ inline void write_text(std::string& out, std::string_view text) {
   if (plain)
     out.append("\"").append(text).append("\"");
   else
-    out += Json(text).dump(-1, ' ', false, Json::error_handler_t::replace);
+    out += json_line(Json(text));
 }
 
 }  // namespace detail
 
-// Appends what to_json(value).dump() is; bytes that are no UTF-8 are replaced.
+// Appends the text of json_line(to_json(value)).
 template <class T>
 void write_json(std::string& out, const T& value) {
   using namespace detail;

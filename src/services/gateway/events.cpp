@@ -50,7 +50,7 @@ Task<> Events::watch(Uid account) {
 void Events::send_state(Reader& reader, const SignedAccountState& now, std::string& text) {
   if (reader.known >= now.state.received) reader.has_caught_up = true;
   if (reader.known != now.state.received || reader.sent == now.state) return;
-  if (text.empty()) text = rest::event_text(reader.known, "state", codec::to_json(now).dump());
+  if (text.empty()) text = rest::event_text(reader.known, "state", codec::json_line(codec::to_json(now)));
   reader.stream.send(text);
   reader.sent = now.state;
 }
@@ -93,7 +93,8 @@ Task<bool> Events::send_page(const Uid& account, Readers& readers, std::uint64_t
     std::string text;
     for (Reader& reader : readers) {
       if (reader.known != number) continue;
-      if (text.empty()) text = rest::event_text(number + 1, "credit", codec::to_json(page->credits[i]).dump());
+      if (text.empty())
+        text = rest::event_text(number + 1, "credit", codec::json_line(codec::to_json(page->credits[i])));
       reader.stream.send(text);
       reader.known = number + 1;
     }

@@ -10,8 +10,7 @@ std::unexpected<Problem> problem(unsigned status, std::string kind, std::string 
 std::unexpected<Problem> bad_request(std::string detail) { return problem(400, "BadRequest", std::move(detail)); }
 
 net::Page json_page(const codec::Json& json) {
-  return {.content_type = "application/json",
-          .body = json.dump(-1, ' ', false, codec::Json::error_handler_t::replace) + "\n"};
+  return {.content_type = "application/json", .body = codec::json_line(json) + "\n"};
 }
 
 net::Page page_of(const Problem& problem) {

@@ -60,7 +60,7 @@ Result<void> ShopFile::add_event(std::string_view type, const std::string& subje
                    {"data", std::move(data)}};
   // A memo may hold any bytes.
   return database_->run("INSERT INTO events(id, key, type, subject, account, json) VALUES(?,?,?,?,?,?)", id, key, type,
-                        subject, account, event.dump(-1, ' ', false, Json::error_handler_t::replace));
+                        subject, account, codec::json_line(event));
 }
 
 Result<std::vector<ShopEvent>> ShopFile::events(std::uint64_t after, std::uint64_t limit) {
