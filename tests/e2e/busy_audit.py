@@ -34,7 +34,7 @@ class Validator:
         network = ["--network", test.dir / "network.json"] if newcomer else []
         done("keys", "certificates", tls[1], "--workers", 3)
         done("store", "init", *test.genesis, *self.store, "--validator", index, "--workers", 3, *newcomer, *network)
-        done("store", "publish", *self.store, *(f"--{it}=file://{self.public}/{it}" for it in ("certified", "states")))
+        done("store", "publish", *self.store, f"file://{self.public}")
         self.workers = [self.start_worker(f"w{i}") for i in range(3)]
         self.address = self.start("balancer", "--listen", address).line["client"]
         self.controller = self.start("controller", *tls, "--workers-min", 3, "--workers-max", 3)

@@ -190,8 +190,7 @@ class Publishing(unittest.TestCase):
              "--validator", f"alpha:{key}", *secret)
         done("keys", "certificates", tls, "--workers", 1)
         done("store", "init", "--genesis", genesis, "--validator", 0, "--workers", 1, *store, env=ENVIRONMENT)
-        buckets = ("--certified", public.part("certified"), "--states", public.part("states"))
-        done("store", "publish", *buckets, *store, env=ENVIRONMENT)
+        done("store", "publish", public.url, *store, env=ENVIRONMENT)
         private.puts = public.puts = 0
         worker = Server("worker", "--name", "w0", "--genesis", genesis, "--key", key, "--tls", tls, *secret, *store,
                         env=ENVIRONMENT)

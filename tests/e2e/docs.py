@@ -62,7 +62,7 @@ NETWORK = """
 GUIDE_SECTION = "## Run separate processes"
 AFTER_GUIDE = """
 <!-- test: run export ZEF_CONFIG=alpha/zef.toml PUBLIC=file://$PWD/public -->
-<!-- test: run zef store publish --config beta/zef.toml --certified $PUBLIC/certified --states $PUBLIC/states -->
+<!-- test: run zef store publish --config beta/zef.toml $PUBLIC -->
 <!-- test: stop beta -->
 <!-- test: run zef validator --config beta/zef.toml --publish-every-ms 1000 & -->
 <!-- test: retry -->

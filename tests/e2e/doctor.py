@@ -244,21 +244,23 @@ class Buckets(Fixture):
 
     def test_a_bucket_that_has_lost_its_files_is_reported(self):
         validator, public = self.validator, self.folder / "public"
-        urls = ("--certified", f"file://{public}/certified", "--states", f"file://{public}/states")
-        done("store", "publish", "--store", validator.store, *urls)
+        done("store", "publish", "--store", validator.store, f"file://{public}")
 
-        def warnings():
+        def failures():
             checks = run("doctor", "--json", "--store", validator.store).json["checks"]
-            return " ".join(it["message"] for it in checks if it.get("cause") == "publication_failed")
+            found = [it for it in checks if it.get("cause") == "publication_failed"]
+            self.assertLessEqual({it["result"] for it in found}, {"failure"})
+            return " ".join(it["message"] for it in found)
 
-        self.assertEqual(warnings(), "")
+        self.assertEqual(failures(), "")
         validator.serve("worker", "--name", "w0", *validator.inside, *validator.key)
         wait_until((public / "certified/head").exists, "it publishes")
         validator.kill()
-        self.assertEqual(warnings(), "")
-        for part, missing in (("catalogs", "catalogs/"), ("heads", "lacks head"), ("", "directory is missing")):
-            shutil.rmtree(public / "certified" / part)
-            self.assertIn(missing, warnings())
+        self.assertEqual(failures(), "")
+        losses = {"states/tables": "tables/", "certified/catalogs": "catalogs/", "certified/heads": "lacks head"}
+        for part, missing in (losses | {"certified": "directory is missing"}).items():
+            shutil.rmtree(public / part)
+            self.assertIn(missing, failures())
 
 
 class Single(Fixture):

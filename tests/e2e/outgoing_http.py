@@ -119,12 +119,7 @@ class Proxy(Operators):
             pay(proxied(ready["gateway"]), broken)
 
     def test_an_audit_uses_the_proxy_and_its_errors_give_usable_advice(self):
-        done(
-            "store",
-            "publish",
-            *config("alpha"),
-            *(f"--{it}=file://{self.root}/public/{it}" for it in ("certified", "states")),
-        )
+        done("store", "publish", f"file://{self.root}/public", *config("alpha"))
         server = self.start("alpha")
         self.pay()
         server.stop()
@@ -152,7 +147,7 @@ class Proxy(Operators):
         run(*ask, env=self.environment())
         self.assertEqual(site.paths.get_nowait(), "/v1/challenge")
 
-    def pay_a_shop(self, webhook, environment):
+    def pay_a_shop(self, webhook, environment, *flags):
         self.start("alpha")
         write_private("tokens.json", json.dumps([{"name": "shop", "token": "t" * 32}]))
         write_private("webhook.secret", "whsec_" + base64.b64encode(bytes(32)).decode())
@@ -168,6 +163,7 @@ class Proxy(Operators):
             "--tokens",
             "tokens.json",
             *hook,
+            *flags,
             env=environment,
         )
         self.pay()
@@ -182,7 +178,7 @@ class Proxy(Operators):
         site.paths = queue.Queue()
         self.run_server(site)
         receiver = proxied(f"http://127.0.0.1:{site.server_address[1]}/hook")
-        self.pay_a_shop(receiver, {"http_proxy": self.environment()["HTTPS_PROXY"]})
+        self.pay_a_shop(receiver, {"http_proxy": self.environment()["HTTPS_PROXY"]}, "--private-network")
         self.assertEqual(site.paths.get(timeout=patience), "/hook")
 
 

@@ -186,7 +186,7 @@ class Records(OneWorker):
         validator = self.validator
         for name in ("former", "current"):  # the padding keeps a URL with a flipped bit inside the test's directory
             url = "file://" + validator.path(name)
-            validator.done("store", "publish", "--certified", url + "b" * 100, "--states", url)
+            validator.done("store", "publish", url + "b" * 100)
         urls = validator.done("store", "publish").out
 
         def check():

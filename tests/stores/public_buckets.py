@@ -46,8 +46,7 @@ class PublicBuckets(unittest.TestCase):
         wait_until(lambda: self.requests(local) == [0, 0], "the genesis is published")
         for store, old, bucket in zip(self.stores, local, self.buckets):
             done("audit", "mirror", old, bucket, "--genesis", self.genesis)  # a key continues its chain of heads
-            told = done("store", "publish", "--store", store, "--certified", below(bucket, "certified"), "--states",
-                        below(bucket, "states"))
+            told = done("store", "publish", "--store", store, bucket)
             self.assertEqual(told.err, "")
         for i in range(PAYMENTS):
             done("wallet", "transfer", "--dir", self.network.dir, str(i % 4), str((i + 1) % 4), "7")
@@ -79,11 +78,10 @@ class PublicBuckets(unittest.TestCase):
             self.assertEqual(refused.status, 4, refused)
             self.assertIn("this store, with all the validator's data, is publicly readable", refused.err)
             done(*init, closed)
-            warned = done("store", "publish", "--store", closed, "--certified", below(closed, "certified"), "--states",
-                          below(opened, "states"))
-            self.assertEqual(warned.err.count("is not publicly readable"), 1, warned)
-            self.assertIn("read certified/ and states/ below one URL", warned.err)
-            self.assertEqual(warned.err.count("warning"), 2, warned)
+            publish = ("store", "publish", "--store", closed)
+            apart = run(*publish, "--certified", below(closed, "certified"), "--states", below(opened, "states"))
+            self.assertEqual((apart.status, "below one URL" in apart.err), (2, True), apart)
+            self.assertIn("is not publicly readable", done(*publish, below(closed, "public")).err)
 
 
 if __name__ == "__main__":

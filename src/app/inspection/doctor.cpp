@@ -5,11 +5,12 @@
 #include <algorithm>
 #include <ranges>
 
-#include "books/last_head.h"
 #include "books/public_files.h"
 #include "client/genesis_file.h"
 #include "client/network_file.h"
+#include "daemon/destructive_rules.h"
 #include "daemon/process.h"
+#include "daemon/publication_check.h"
 #include "daemon/single_note.h"
 #include "daemon/store_location.h"
 #include "daemon/store_setup.h"
@@ -88,26 +89,6 @@ bool scrub_may_repair(const std::string& key) {
   if (key.starts_with("epochs/")) return key != ledger::ballot_key();
   return key.starts_with("shards/") || key.starts_with("checkpoints/") || key.starts_with("tables/") ||
          key.contains("/log/");
-}
-
-// Whether the bucket still has the last head that the validator signed, and its catalogs. `zef audit` checks the rest.
-Task<Result<void>> check_last_publication(store::ObjectStore& own, store::ServerStore& certified) {
-  ZEF_CO_TRY_ASSIGN(const auto& last, co_await books::read_last_head(own));
-  if (!last.head) co_return Result<void>{};
-  const auto lacks = [&last](const std::string& what) {
-    return fail(ErrorKind::corrupt,
-                fmt::format("head {} was published, but {} is missing: restore the buckets with 'zef audit mirror'",
-                            last.number(), what));
-  };
-  if (!certified.missing_directory().empty()) co_return lacks("on this machine the directory");
-  ZEF_CO_TRY(co_await books::check_bucket_continues(certified.store(), *last.head));
-  for (const auto& catalog : last.head->head.catalogs) {
-    if (!catalog) continue;
-    const std::string key = books::catalog_key(*catalog);
-    ZEF_CO_TRY_ASSIGN(const auto& got, co_await ledger::get_object(certified.store(), key, store::Range{0, 1}));
-    if (!got) co_return lacks(key);
-  }
-  co_return Result<void>{};
 }
 
 bool reports_damage(const health::Observation& seen) {
@@ -255,12 +236,10 @@ bool Doctor::check_anchor() {
       return report_.add(health::failure(Cause::anchor_unusable, "the anchor: " + error));
   const std::string risk = daemon::rollback_risk(flags_.anchor, flags_.store);
   if (risk.empty())
-    report_.add(health::passed(Check::votes,
-                               "the external anchor detects a restored backup; the last 5 s before a crash are "
-                               "protected only with --anchor-wait"));
+    report_.add(health::passed(Check::votes, "the external anchor detects a restored backup and lost writes"));
   else
     report_.add(flags_.accept_rollback_risk ? health::passed(Check::votes, "accepted risk: " + risk)
-                                            : health::warning(Cause::rollback_unprotected, risk));
+                                            : health::failure(Cause::rollback_unprotected, risk));
   return true;
 }
 
@@ -313,10 +292,7 @@ void Doctor::check_objects() {
 // A store that hangs has failed an earlier check.
 void Doctor::check_rules(store::ServerStore& bucket, const std::string& name) {
   constexpr std::chrono::seconds time_max{3};
-  const auto read = [](store::ServerStore& it) -> Task<Result<store::BucketHazards>> {
-    co_return co_await it.hazards();
-  };
-  for (const auto& [harm, what] : run_within(loop(), time_max, read(bucket)).value_or(store::BucketHazards())) {
+  for (const auto& [harm, what] : net::run_flow(loop(), daemon::hazards_within(loop(), bucket, time_max))) {
     const auto finding = harm == store::BucketHazard::Harm::loss ? health::failure : health::warning;
     report_.add(finding(Cause::bucket_rule, fmt::format("{}: {}", name, what)));
   }
@@ -391,25 +367,30 @@ void Doctor::check_publication() {
   if (!urls) return (void)report_.add(health::failure(Cause::publication_failed, urls.error().message));
   if (urls->certified.empty())
     return (void)report_.add(health::skipped(Check::publication, "this validator does not publish"));
-  report_.add(check_bucket(urls->certified, true));
-  report_.add(check_bucket(urls->states, false));
+  if (const auto together = daemon::check_one_location(*urls); !together)
+    report_.add(health::failure(Cause::publication_failed, together.error().message + ": copy both into one bucket"));
+  const auto certified = store::ServerStore::open(loop(), access_->rng, urls->certified);
+  const auto states = store::ServerStore::open(loop(), access_->rng, urls->states);
+  bool usable = true;
+  for (const auto& [url, opened] : {std::pair(urls->certified, &certified), {urls->states, &states}}) {
+    health::Finding finding = *opened
+                                  ? check_bucket(url, ***opened, opened == &certified)
+                                  : health::failure(Cause::publication_failed, url + ": " + opened->error().message);
+    usable &= finding.severity != health::Severity::failure;
+    report_.add(std::move(finding));
+  }
+  if (!usable) return;
+  auto search = daemon::check_last_publication(loop(), access_->store->store(), **certified, **states);
+  if (const auto kept = net::run_flow(loop(), std::move(search)); !kept)
+    report_.add(health::failure(Cause::publication_failed, urls->certified + ": " + kept.error().message));
 }
 
-health::Finding Doctor::check_bucket(const std::string& url, bool has_head) {
+health::Finding Doctor::check_bucket(const std::string& url, store::ServerStore& bucket, bool has_head) {
   const auto failed = [&url](const std::string& why) {
     return health::failure(Cause::publication_failed, url + ": " + why);
   };
-  const auto opened = store::ServerStore::open(loop(), access_->rng, url);
-  if (!opened) return failed(opened.error().message);
-  store::ServerStore& bucket = **opened;
-  const auto or_loss = [&](health::Finding sound) {
-    const auto kept = has_head
-                          ? run_within(loop(), step_time_max, check_last_publication(access_->store->store(), bucket))
-                          : Result<void>();
-    return kept ? std::move(sound) : health::warning(Cause::publication_failed, url + ": " + kept.error().message);
-  };
   if (!bucket.missing_directory().empty())
-    return or_loss(health::skipped(Check::publication, url + " is created by the first publication"));
+    return health::skipped(Check::publication, url + " is created by the first publication");
   if (const std::string error = net::run_flow(loop(), bucket.outage()); !error.empty()) return failed(error);
   check_rules(bucket, url);
   if (const auto identity = run_within(loop(), step_time_max, ledger::read_identity(access_->store->store())))
@@ -422,7 +403,7 @@ health::Finding Doctor::check_bucket(const std::string& url, bool has_head) {
     if (*head && net::run_flow(loop(), bucket.exposure(key)) == store::Exposure::closed)
       return health::warning(Cause::publication_failed, store::too_closed(url));
   }
-  return or_loss(health::passed(Check::publication, url + " accepts writes"));
+  return health::passed(Check::publication, url + " accepts writes");
 }
 
 }  // namespace zef::inspection

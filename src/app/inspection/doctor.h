@@ -55,7 +55,7 @@ class Doctor {
   void check_signature(std::optional<Result<daemon::KeyFlags::Secret>> secret);
   void check_key(const crypto::Signer& key, health::Cause if_it_fails);
   void check_publication();
-  [[nodiscard]] health::Finding check_bucket(const std::string& url, bool has_head);
+  [[nodiscard]] health::Finding check_bucket(const std::string& url, store::ServerStore& bucket, bool has_head);
   [[nodiscard]] net::Loop& loop() { return access_ ? access_->loop : own_loop_; }
 
   DoctorFlags flags_;

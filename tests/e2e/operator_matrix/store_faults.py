@@ -205,7 +205,7 @@ def emptied_publication(stage, oracle):
         public.write(key, None)
     stage.probe.must_pay()
     stage.await_rest()
-    oracle.check_lasting("while the buckets are empty", UNPUBLISHED.but(doctor_causes=()))
+    oracle.check_lasting("while the buckets are empty", UNPUBLISHED)
     for key, content in lost.items():
         if public.read(key) is None:
             public.write(key, content)

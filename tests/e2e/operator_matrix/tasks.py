@@ -51,7 +51,7 @@ def publish(stage, oracle):
     """The operator first names a peer's buckets by mistake."""
     subject, peer = stage.subject, stage.peers[0]
     wait_for(lambda: stage.probe.head(peer), "the peer has published", 30)
-    mistake = subject.run("store", "publish", *(f"--{it}={peer.public.part(it)}" for it in ("certified", "states")))
+    mistake = subject.run("store", "publish", peer.public.url)
     if mistake.status == 0:
         oracle.reports.append("`zef store publish` accepts buckets that hold another validator's books")
     subject.publish()

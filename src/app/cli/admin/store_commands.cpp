@@ -1,9 +1,11 @@
 #include <fmt/core.h>
+#include <unistd.h>
 
 #include "books/last_head.h"
 #include "cli/commands.h"
 #include "client/genesis_file.h"
 #include "daemon/anchor_setup.h"
+#include "daemon/publication_check.h"
 #include "daemon/server_flags.h"
 #include "daemon/store_access.h"
 #include "daemon/store_location.h"
@@ -27,68 +29,57 @@ using namespace terminal;
 
 namespace {
 
-// Both public URLs, or none.
+// Where to publish: one URL, or its two parts.
 struct PublicFlags {
-  ledger::PublicUrls urls;
+  std::string url;
+  ledger::PublicUrls parts;
 
   void add_to(CLI::App& app) {
-    app.add_option(
-        "--certified", urls.certified,
-        "Where to publish certified operations: URL/certified, in a publicly readable bucket. Needs --states. "
-        "Payments, balances and memos become public permanently");
-    app.add_option("--states", urls.states,
-                   "Where to publish account states: URL/states, beside the URL/certified of --certified");
+    app.add_option("--certified", parts.certified,
+                   "URL/certified, with --states, to publish at URL. Payments, balances and memos become public "
+                   "permanently");
+    app.add_option("--states", parts.states, "URL/states, beside the URL/certified of --certified");
   }
-  [[nodiscard]] Result<void> check() const {
-    if (urls.certified.empty() != urls.states.empty())
+  // Empty if none is given.
+  [[nodiscard]] Result<ledger::PublicUrls> urls() const {
+    if (url.empty() && parts == ledger::PublicUrls{}) return parts;
+    if (!url.empty() && parts != ledger::PublicUrls{})
+      return invalid_usage("the URL replaces --certified and --states: omit them");
+    if (parts.certified.empty() != parts.states.empty())
       return invalid_usage("--certified and --states must be used together");
-    for (const std::string& url : {urls.certified, urls.states})
-      if (!url.empty()) ZEF_TRY(store::check_store_url(url));
-    if (!urls.certified.empty() && urls.certified == urls.states)
-      return invalid_usage("--certified and --states must be different URLs");
-    return {};
+    const auto both =
+        url.empty() ? parts
+                    : ledger::PublicUrls{store::part_of_store(url, "certified"), store::part_of_store(url, "states")};
+    for (const std::string& one : {both.certified, both.states}) ZEF_TRY(store::check_store_url(one));
+    if (const auto together = check_one_location(both); !together)
+      return invalid_usage("{}: name that URL alone, with 'zef store publish URL'", together.error().message);
+    return both;
   }
 };
 
-// The X of X/part; nullopt if the URL ends otherwise. Parameters, such as credentials, may differ between the parts.
-std::optional<std::string_view> parent_of_part(std::string_view url, std::string_view part) {
-  if (!store::directory_of_store(url)) url = url.substr(0, url.find('?'));
-  while (url.ends_with('/')) url.remove_suffix(1);
-  if (!url.ends_with(fmt::format("/{}", part))) return std::nullopt;
-  url.remove_suffix(part.size() + 1);
-  return url.ends_with(":/") ? std::nullopt : std::optional(url);  // a bucket's name is no prefix
-}
-
-std::string_view endpoint_parameter(std::string_view url) {
-  url.remove_prefix(std::min(url.find("endpoint="), url.size()));
-  return url.substr(0, url.find('&'));
-}
-
-// Only a warning, because a web server may map any two locations below one address.
-void warn_unless_one_source(const ledger::PublicUrls& urls) {
-  const auto parent = parent_of_part(urls.certified, "certified");
-  const bool is_one_server = endpoint_parameter(urls.certified) == endpoint_parameter(urls.states);
-  if (urls.certified.empty() || (is_one_server && parent && parent == parent_of_part(urls.states, "states"))) return;
-  print_err(
-      "warning: audits and mirrors of this validator will fail, because they read certified/ and states/ below one "
-      "URL. Use --certified URL/certified --states URL/states in one bucket, unless a web server or CDN serves both "
-      "locations that way\n");
+// Creates nothing, because the workers may run as another user.
+Result<void> check_writable(const std::filesystem::path& directory) {
+  std::filesystem::path nearest = directory;
+  while (!path_exists(nearest) && nearest.has_relative_path()) nearest = nearest.parent_path();
+  std::error_code ignored;
+  if (std::filesystem::is_directory(nearest, ignored) && ::access(nearest.c_str(), W_OK | X_OK) == 0) return {};
+  return fail(ErrorKind::io, fmt::format("cannot publish in {}: {} is not a writable directory", directory.string(),
+                                         nearest.string()));
 }
 
 // Before anything relies on them.
 Result<void> check_public(const ledger::PublicUrls& urls, const ledger::StoreIdentity& identity) {
-  warn_unless_one_source(urls);
   for (const std::string& url : {urls.certified, urls.states}) {
     if (url.empty()) continue;
+    if (const auto directory = store::directory_of_store(url)) ZEF_TRY(check_writable(*directory));
     ZEF_TRY(store::upgrade_directory(url));
     StoreAccess access;
     ZEF_TRY(access.reach(url));
     ZEF_TRY(attributed_to(url, access.run(check_public_bucket(*access.server, identity))));
     const auto exposure = access.run(exposure_of_new(*access.server, access.rng, url));
     if (!exposure)
-      print_err("warning: cannot write to {}: {}\n", url, exposure.error().message);
-    else if (*exposure == store::Exposure::closed)
-      print_err("warning: {}\n", store::too_closed(url));
+      return fail(exposure.error().kind, fmt::format("cannot write to {}: {}", url, exposure.error().message));
+    if (*exposure == store::Exposure::closed) print_err("warning: {}\n", store::too_closed(url));
   }
   return {};
 }
@@ -122,16 +113,10 @@ Result<void> check_continues(StoreAccess& own, const std::string& url) {
   ZEF_TRY_ASSIGN(const auto& key, own.run(ledger::bound_key_of(own.store())));
   ZEF_TRY_ASSIGN(const bool used, own.run(ledger::has_had_workers(own.store())));
   if (key ? books::is_signed_by(*key, **present) : used) return {};
-  print_err(
-      "warning: {} holds the history of another key, which this key would continue permanently; to keep the two apart, "
-      "name new buckets with 'zef store publish' before the validator runs\n",
-      url);
-  return {};
-}
-
-void warn_of_shared_volume(const std::string& anchor, const std::string& store) {
-  if (const std::string risk = rollback_risk(anchor, store); !risk.empty())
-    print_err("warning: {}\n", with_remedy(risk));
+  return fail(ErrorKind::refused,
+              fmt::format("{} holds the history of another key, which this key would continue permanently: publish in "
+                          "an empty bucket or prefix",
+                          url));
 }
 
 struct InitFlags {
@@ -159,7 +144,10 @@ Result<void> run_init(const InitFlags& flags) {
   if (flags.newcomer && flags.network.empty())
     return invalid_usage(
         "--newcomer needs --network: a validator that does not know the current committee would trust a retired one");
-  ZEF_TRY(flags.published.check());
+  ZEF_TRY_ASSIGN(const auto& urls, flags.published.urls());
+  // No server runs on a store without an anchor, so the enrolment may follow.
+  if (!flags.anchor.empty())
+    ZEF_TRY(check_rollback_protection(flags.anchor, flags.store.url, flags.accept_rollback_risk));
   std::unique_ptr<wallet_app::WalletSession> session;
   if (!flags.network.empty()) {
     ZEF_TRY_SET(session, wallet_app::WalletSession::open_newest({.genesis = flags.genesis, .network = flags.network}));
@@ -180,13 +168,14 @@ Result<void> run_init(const InitFlags& flags) {
       flags.newcomer ? fmt::format("validator {}", flags.validator) : genesis.validators[flags.validator].name;
   print_out("the store belongs to {} of network {}\n", name, identity.network.hex());
   print_out("its id is {}: pass it to every server as --store-id or ZEF_STORE_ID\n", id.hex());
-  if (!flags.anchor.empty() && !flags.accept_rollback_risk) warn_of_shared_volume(flags.anchor, flags.store.url);
-  if (flags.published.urls.certified.empty()) return {};
+  if (flags.anchor.empty() && !flags.accept_rollback_risk)
+    print_out("servers need an external anchor: unless the store has one, run 'zef store anchor'\n");
+  if (urls.certified.empty()) return {};
   ZEF_TRY(check_public(flags.published.urls, identity));
   StoreAccess access;
   ZEF_TRY(access.open(flags.store.url, flags.store.threads));
-  ZEF_TRY(check_continues(access, flags.published.urls.certified));
-  return access.run(ledger::write_public_urls(access.store(), flags.published.urls));
+  ZEF_TRY(check_continues(access, urls.certified));
+  return access.run(ledger::write_public_urls(access.store(), urls));
 }
 
 struct PinnedStoreFlags {
@@ -230,9 +219,9 @@ Result<void> run_enrol(const EnrolFlags& flags) {
   StoreAccess access;
   ZEF_TRY(access.reach(flags.store.url, flags.store.threads));
   ZEF_TRY(access.run(flags.guard.check_pin(*access.server)));
+  if (!flags.url.empty()) ZEF_TRY(check_rollback_protection(flags.url, flags.store.url, flags.accept_rollback_risk));
   ZEF_TRY(enrol_store(flags.store.url, flags.url, flags.confirmed));
   print_out("the store is enrolled: pass the anchor's URL as --anchor or ZEF_ANCHOR, and never back the anchor up\n");
-  if (!flags.accept_rollback_risk) warn_of_shared_volume(flags.url, flags.store.url);
   return {};
 }
 
@@ -243,22 +232,27 @@ struct PublishFlags {
 };
 
 // Earlier releases kept no record of their last head, so it is taken from the present bucket.
-Result<void> note_present_head(StoreAccess& own) {
+Result<void> note_present_head(StoreAccess& own, bool stops) {
   const auto urls = own.run(ledger::read_public_urls(own.store()));
   if (!urls || urls->certified.empty()) return {};
   ZEF_TRY_ASSIGN(const auto& key, own.run(ledger::bound_key_of(own.store())));
   const auto head = own_head_in(urls->certified, key);
-  if (!head)
-    print_err("warning: cannot read the last head in {}, so a new bucket may lack it and fork the history: {}\n",
-              urls->certified, head.error().message);
-  return head && *head ? own.run(books::note_public_head(own.store(), **head)) : Result<void>();
+  if (head) return *head ? own.run(books::note_public_head(own.store(), **head)) : Result<void>();
+  ZEF_TRY_ASSIGN(const auto& last, own.run(books::read_last_head(own.store())));
+  if (last.head) return {};
+  const std::string risk =
+      fmt::format("cannot read the last head in {}, so a new bucket may lack it and fork the history: {}",
+                  urls->certified, head.error().message);
+  if (!stops)
+    return fail(ErrorKind::refused,
+                risk + ". Restore access, or run 'zef store publish --off' if nothing was ever published there");
+  print_err("warning: {}\n", risk);
+  return {};
 }
 
 Result<void> run_publish(const PublishFlags& flags) {
-  ZEF_TRY(flags.published.check());
-  const ledger::PublicUrls& urls = flags.published.urls;
-  if (flags.off && !urls.certified.empty())
-    return invalid_usage("--off cannot be combined with --certified or --states");
+  ZEF_TRY_ASSIGN(const auto& urls, flags.published.urls());
+  if (flags.off && !urls.certified.empty()) return invalid_usage("--off cannot be combined with a URL");
   StoreAccess access;
   ZEF_TRY(access.reach(flags.store.url, flags.store.threads));
   ZEF_TRY(access.run(ledger::check_initialised(access.store())));
@@ -266,7 +260,7 @@ Result<void> run_publish(const PublishFlags& flags) {
     ZEF_TRY(access.run(ledger::check_format(access.loop, access.store())));
     ZEF_TRY_ASSIGN(const auto& identity, access.run(ledger::read_identity(access.store())));
     ZEF_TRY(check_public(urls, identity));
-    ZEF_TRY(note_present_head(access));
+    ZEF_TRY(note_present_head(access, flags.off));
     ZEF_TRY(check_continues(access, urls.certified));
     ZEF_TRY(access.run(ledger::write_public_urls(access.store(), urls)));
   }
@@ -342,6 +336,9 @@ void add_store_commands(Program& program) {
 
   auto [publishing, publish] = add_command(
       program, group, "publish", "Show or set where the validator publishes its books for auditors", run_publish);
+  add_nonempty(publishing, "url", publish.published.url,
+               "URL of a publicly readable bucket or prefix, which receives certified/ and states/. Payments, balances "
+               "and memos become public permanently. Default: show the present setting");
   publish.published.add_to(publishing);
   publishing.add_flag("--off", publish.off, "Stop publishing. Data that is already published remains public");
   publish.store.add_to(publishing);
