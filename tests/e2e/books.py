@@ -81,6 +81,10 @@ class Books(unittest.TestCase):
                        os.path.join(self.dir, "validator-0", "public"))
         self.assertEqual((followed.status, damaged in followed.err), (5, True), followed)
         wait_until(lambda: self.requests() == [after[0]] * 4, "the fourth has them too")
+        stale = shutil.copytree(os.path.join(self.dir, "validator-0", "public"), os.path.join(self.folder, "stale"))
+        self.pay(2, without)
+        done("validator", "catch-up", "--to", "validator-3", "--dir", self.dir, "--from", stale)
+        wait_until(lambda: self.requests() == [after[0] + 2] * 4, "the committee has supplied the rest")
         again = done("validator", "catch-up", "--to", "3", "--dir", self.dir, "--json")
         self.assertEqual((again.json["accounts"], again.json["waiting"]), (0, 0), again)
 

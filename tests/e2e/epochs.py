@@ -189,8 +189,12 @@ class Epochs(unittest.TestCase):
         third.kill()
         shutil.rmtree(os.path.join(third.folder, "store"))
         back = self.newcomer(3)
+        self.assertEqual(run("validator", "catch-up", "--dir", self.net.dir, "--to", back.address).status, 2)
+        early = os.path.join(self.folder, "early.json")
+        done("epoch", "draft", "--dir", self.net.dir, "--out", early, f"--replace=validator-3={back.key}@{back.address}")
         # With certificates of keys that have left.
-        done("validator", "catch-up", "--dir", self.net.dir, "--to", back.address)
+        source = os.path.join(self.net.dir, "validator-2", "public")
+        done("validator", "catch-up", early, "--dir", self.net.dir, "--from", source)
         self.assertIn("valid: account 0", done("wallet", "verify", receipt, "--dir", self.net.dir).out)
         self.change("--replace", f"validator-3={back.key}@{back.address}",
                     votes=[first.vote, second.vote, self.vote_of(2)])
@@ -243,6 +247,8 @@ class Epochs(unittest.TestCase):
         self.net.stop()
         self.assertEqual(run("wallet", "verify", receipt, "--dir", self.net.dir).status, 3)
         self.assertEqual(run("audit", os.path.join(self.net.dir, "validator-2"), "--genesis", genesis).status, 3)
+        for command in ("status", "announce"):
+            self.assertEqual(run("epoch", command, "--dir", self.net.dir).status, 3)
 
     def published(self, kind):
         folder = os.path.join(self.net.dir, "validator-2", "public", "certified", kind)

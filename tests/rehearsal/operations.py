@@ -61,7 +61,7 @@ def admit(deployment, organisation, rng):
     newcomer.configure("table-copies = 2")
     newcomer.join("--proposal", proposal, "--network", f"{organisation.name}/network.json")
     newcomer.start()
-    newcomer.done("validator", "catch-up", "--to", newcomer.address, "--from", organisation.public.web_url)
+    newcomer.done("validator", "catch-up", proposal, "--from", organisation.public.web_url)
     organisation.done("epoch", "ready", proposal)
     decide(deployment, proposal, rng)
     deployment.members.append(newcomer)

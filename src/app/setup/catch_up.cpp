@@ -60,6 +60,7 @@ struct Following {
   client::ValidatorConnection& target;
   std::vector<Source> sources{};
   migration::Follower::Metrics from_committee{};
+  bool has_compared = false;          // with the committee, which supplies what the sources lack
   std::optional<StopSignals> stop{};  // only while watching: otherwise Ctrl-C ends the process
 
   // Empty if it was stopped.
@@ -87,6 +88,7 @@ std::optional<Error> follow_committee(Following& following) {
   total.proofs += report->proofs;
   total.accounts += report->brought;
   total.waiting = report->left.size();
+  following.has_compared = true;
   if (report->left.empty()) return std::nullopt;
   return Error{ErrorKind::unavailable, fmt::format("account {} differs: {}", report->left.front().account.text(),
                                                    visible(report->left.front().why))};
@@ -124,7 +126,7 @@ migration::Follower::Metrics sum_of(const Following& following) {
     sum.books += own.books;
     sum.proofs += own.proofs;
     sum.accounts += own.accounts;
-    sum.waiting = std::max(sum.waiting, own.waiting);
+    if (!following.has_compared) sum.waiting = std::max(sum.waiting, own.waiting);
   }
   return sum;
 }
@@ -139,10 +141,10 @@ Result<void> follow_books(FollowRequest request, const OnFollowPass& on_pass) {
   ZEF_TRY_ASSIGN(const auto& file, client::read_network_file(request.files().network, network));
   ZEF_TRY_ASSIGN(const auto& to, find_target(client::current_seats(network, file), request.to));
   if (!request.dir.empty() && request.from.empty()) add_local_sources(request, to);
-  if (request.from.empty() && !to.is_member)
+  if (!to.is_member && (!request.watch || request.from.empty()))
     return invalid_usage(
-        "no source to read: pass another validator's public directory or bucket with --from, or the proposal file "
-        "instead of --to");
+        "a newcomer can be compared with the committee only by its key: pass the proposal file instead of --to. Until "
+        "there is one, --watch with --from follows another validator's publications");
 
   net::Loop& loop = session->loop;
   protocol::RootCaches caches = protocol::make_caches(network.newest().committee, 16, 16, 0);
@@ -151,7 +153,9 @@ Result<void> follow_books(FollowRequest request, const OnFollowPass& on_pass) {
   if (request.watch) following.stop.emplace(loop);
   for (const std::string& url : request.from) following.sources.push_back({url});
   for (;;) {
-    const std::optional<Error> error = follow_all(following);
+    std::optional<Error> error = follow_all(following);
+    // A publication lags behind the committee, or omits what its validator has missed.
+    if (!error && !request.watch && !following.sources.empty()) error = follow_committee(following);
     const bool fails = error && !request.watch;
     if (error && request.watch && request.from.empty()) print_err("warning: {}\n", visible(error->message));
     on_pass(sum_of(following), fails);

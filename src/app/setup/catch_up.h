@@ -16,7 +16,7 @@ struct FollowRequest : NetworkFlags {
 
 using OnFollowPass = std::function<void(const migration::Follower::Metrics& total, bool failed)>;
 // Without a bucket, it reads from the committee. With `watch`, continues until Ctrl-C. Otherwise it reads every source
-// once, and returns the first error.
+// once and then the committee, and succeeds only if the validator is level with the committee.
 [[nodiscard]] Result<void> follow_books(FollowRequest request, const OnFollowPass& on_pass);
 
 // Buckets that a catch-up reads before it asks the committee. One that cannot be read causes only a warning.

@@ -176,9 +176,11 @@ Result<ExitCode> epoch_status(const EpochFlags& flags) {
   codec::Json validators = codec::Json::array();
   TextTable table({{"index", true}, {"validator"}, {"weight", true}, {"key"}, {"accounts behind", true}});
   std::uint64_t most = 0;
+  client::Weight responding = 0;
   for (std::size_t i = 0; i < newest.committee.size(); ++i) {
     const protocol::ValidatorInfo& one = newest.committee.validators()[i];
     most = std::max(most, behind[i].value_or(0));
+    responding += behind[i] ? one.weight : 0;
     table.add({fmt::format("{}", i), one.name, grouped(one.weight), one.public_key.hex().substr(0, 16),
                behind[i]         ? grouped(*behind[i])
                : one.weight == 0 ? "removed"
@@ -188,12 +190,17 @@ Result<ExitCode> epoch_status(const EpochFlags& flags) {
                           {"weight", one.weight},
                           {"behind", json_or_null(behind[i])}});
   }
+  const bool has_quorum = session->knows_newest() && responding >= newest.committee.quorum();
+  const ExitCode status = has_quorum ? ExitCode::ok : ExitCode::unavailable;
+  if (!has_quorum)
+    print_err("zef: no quorum of validators responded, so the epoch and the counts may be out of date\n");
   if (flags.json) {
-    print_json({{"network", newest.id.hex()},
+    print_json({{"ok", has_quorum},
+                {"network", newest.id.hex()},
                 {"epoch", newest.epoch.value()},
                 {"fees", codec::to_json(newest.fees)},
                 {"validators", std::move(validators)}});
-    return ExitCode::ok;
+    return status;
   }
   print_out("network {}, epoch {}\nfee per validator: {} per request plus {} per byte\n\n{}", newest.id.hex(),
             newest.epoch.value(), grouped(newest.fees.base), grouped(newest.fees.per_byte), table.text());
@@ -201,7 +208,7 @@ Result<ExitCode> epoch_status(const EpochFlags& flags) {
     print_out(
         "\nnext: run 'zef epoch sweep' to migrate the remaining accounts; keep replaced validators running until "
         "then\n");
-  return ExitCode::ok;
+  return status;
 }
 
 }  // namespace

@@ -82,9 +82,10 @@ void add_catch_up_command(Program& program, CLI::App& group) {
   app.add_option("file", flags.file, "Proposal file that has not been adopted yet");
   add_rate_option(app, flags.rate);
   add_nonempty(app, "--to", flags.to,
-               "Validator to catch up: its name, its index, or HOST:PORT if it has not joined the committee yet");
+               "Validator to catch up: its name, its index, or with --watch the HOST:PORT of one that has not joined "
+               "the committee yet");
   add_nonempty(app, "--from", flags.from,
-               "Public directory or bucket URL of another validator to read from. With a proposal, the committee "
+               "Public directory or bucket URL of another validator to read from. Without --watch, the committee "
                "supplies the rest");
   app.add_option("--dir", flags.dir, "Directory of a local network, which supplies --genesis, --network and --from");
   app.add_option("--genesis", flags.genesis, "Genesis file of the network");

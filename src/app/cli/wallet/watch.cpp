@@ -96,7 +96,12 @@ Exit watch(const WatchFlags& flags) {
     // The cursor advances only after the payments were printed.
     if (std::exchange(saved, state) != state) ZEF_TRY(files::write_file(flags.cursor, as_bytes(state)));
     if (!std::exchange(began, true) && !flags.once) print_err("watching for payments; press Ctrl-C to stop\n");
-  } while (!flags.once && run_unless_stopped(session->loop, stop, arrivals.wait(pause)).has_value());
+    // Another read continues a long list. If it finds nothing, too few validators supply the rest.
+    if (flags.once && !arrivals.complete() && (*found)->empty())
+      return reject("unavailable", "too few validators responded, so payments may be missing; run the command again",
+                    ExitCode::unavailable);
+  } while (flags.once ? !arrivals.complete()
+                      : run_unless_stopped(session->loop, stop, arrivals.wait(pause)).has_value());
   return ExitCode::ok;
 }
 
@@ -112,7 +117,7 @@ void add_wallet_watch(Program& program, CLI::App& wallet) {
       "File that records which payments were printed, so that the next run resumes there. Default: start from now");
   add_ranged(*app, "--every", flags.every, 0.05, 86400.0,
              "Polling interval, in seconds. Up to 5, validators also announce each payment at once");
-  app->add_flag("--once", flags.once, "Print new payments once and exit");
+  app->add_flag("--once", flags.once, "Print new payments once and exit, with status 3 if some may be missing");
 }
 
 }  // namespace zef::cli
