@@ -68,6 +68,7 @@ class Units(unittest.TestCase):
 
     def test_run_from_zef_env_with_every_setting_that_it_offers(self):
         for path in self.root.glob("etc/*/zef.toml"):
+            shutil.copy(self.root / "etc/zef.passphrase", path.with_name("passphrase"))
             path.unlink()
         settings = self.local((systemd / "zef.env").read_text())
         (self.etc / "zef.env").write_text(settings)

@@ -12,7 +12,7 @@ from docs_shell import free_port
 from support import done, run, wait_until
 from validator_setup import Case, contents, variables
 
-WALLET = ("--wallet", "wallet.sqlite", "--passphrase-file", "alpha/passphrase")
+WALLET = ("--wallet", "wallet.sqlite", "--passphrase-file", "alpha.passphrase")
 
 
 def config(name):
@@ -72,7 +72,9 @@ class Committee(Operators):
 
     def start_replacement(self, address):
         done("validator", "init", "new", "--name", "delta", "--address", address)
-        done("epoch", "draft", "--out", "next.json", "--replace", "delta=new/descriptor.json", *config("alpha"))
+        draft = ("epoch", "draft", "--out", "next.json", "--replace", "delta=new/descriptor.json", *config("alpha"))
+        self.refused(4, "--reward delta=ACCOUNT", *draft)
+        done(*draft, "--reward", "delta=5")
         done("validator", "join", "new", "--genesis", "genesis.json", "--proposal", "next.json")
         self.start("new")
 
@@ -207,6 +209,7 @@ class Alone(Operators):
             ("balancer", f"tls-listen = '{address}'", "must be used together"),
             ("controller", "target = 0.9", "oscillate"),
             ("gateway", "controller = 'http://127.0.0.1:1'", "--operator-token-file"),
+            ("gateway", "controller = 'http://127.0.0.1:1'\noperator-token-file = 't'\nlisten = '[::]:0'", "clear text"),
         ]:
             with self.subTest(lines):
                 table = f"[{role}]\n"

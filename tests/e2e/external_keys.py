@@ -29,7 +29,7 @@ def readiness(server):
 
 
 class Validator(unittest.TestCase):
-    """A network of one validator, which names no reward key. `self.key` has the flags of its signing key."""
+    """A network of one validator. `self.key` has the flags of its signing key."""
 
     def setUp(self):
         self.folder = temporary_folder()
@@ -53,7 +53,9 @@ class Validator(unittest.TestCase):
     def create(self):
         public_key = done("keys", "show", *self.key[1:], env=self.environment).out.strip()
         accounts = ("--accounts", 2, "--wallet", self.path("wallet.sqlite"), *self.secret)
-        done("genesis", "create", "--out", self.genesis[1], "--validator", f"alpha:{public_key}", *accounts)
+        reward_key = done("keys", "create", self.path("reward.key"), *self.secret, "--json").json["public_key"]
+        member = ("--validator", f"alpha:{public_key}:{reward_key}", "--fee-base", 100)
+        done("genesis", "create", "--out", self.genesis[1], *member, *accounts)
         done("keys", "certificates", self.path("tls"), "--workers", 1)
         done("store", "init", *self.genesis, "--validator", 0, "--workers", 1, *self.store)
 

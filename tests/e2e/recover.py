@@ -20,7 +20,7 @@ from validator_setup import Case, contents, variables
 
 OTHERS = ("beta", "gamma", "delta")
 NETWORK = ("--genesis", "genesis.json", "--network", "network.json")
-SECRET = ("--passphrase-file", "beta/passphrase")
+SECRET = ("--passphrase-file", "beta.passphrase")
 WAITING = "waiting for a quorum"
 
 
@@ -118,8 +118,7 @@ class Committee(Case):
         self.servers[name] = self.serve("validator", "--config", f"{name}/zef.toml")
 
     def publish(self, name, directory):
-        urls = ("--certified", self.url(f"{directory}/certified"), "--states", self.url(f"{directory}/states"))
-        done("store", "publish", *urls, "--config", f"{name}/zef.toml")
+        done("store", "publish", self.url(directory), "--config", f"{name}/zef.toml")
 
     def url(self, name):
         return f"file://{self.root}/{name}"
@@ -141,7 +140,7 @@ class Committee(Case):
         self.servers["delta"].stop()
         for sender in (0, 50):
             pay(sender)
-        fees = ("--wallet", "fees.sqlite", "--passphrase-file", f"alpha/{settings()['passphrase-file']}")
+        fees = ("--wallet", "fees.sqlite", "--passphrase-file", settings()["passphrase-file"])
         done("wallet", "create", *fees, "--genesis", "genesis.json")
         done("wallet", "import", key, "--account", 100, *fees, *NETWORK)
         done("wallet", "transfer", 100, 0, 1000, *fees, *NETWORK)
@@ -157,7 +156,8 @@ class Killed(Committee):
         self.refused(4, "old anchor", *command, "--anchor", self.url("alpha/anchor"))
         flags = ("--store", self.url("new"), "--anchor", self.url("new-anchor"))
         with payments():
-            files = [Path("alpha/recovery-1", name) for name in ("passphrase", "validator.key", "progress.json")]
+            files = [Path("alpha.recovery-1.passphrase")]
+            files += [Path("alpha/recovery-1", name) for name in ("validator.key", "progress.json")]
             files += [Path("new/id"), Path("new/newcomer"), Path("new-anchor/anchor/owners")]
             # A run may get further before its signal arrives. The next one then skips those steps.
             for step in (*files, "has the id", "names the new key", "serves at", f"caught up|{WAITING}", WAITING):
@@ -197,7 +197,7 @@ class Mistakes(Committee):
         self.refused(4, "not empty", *command, self.url("beta/store"))
         self.refused(2, "--store", *command, "no-url")
         self.refused(2, "the address of beta", *command, new, "--address", f"127.0.0.1:{self.ports[1]}")
-        old_key = ("--key", "alpha/validator.key", "--passphrase-file", "alpha/passphrase")
+        old_key = ("--key", "alpha/validator.key", "--passphrase-file", "alpha.passphrase")
         self.refused(4, "needs a new key", *command, new, *old_key)
         self.servers["delta"].stop()
         self.refused(3, "needs a quorum", *command, new)
@@ -216,9 +216,7 @@ class Mistakes(Committee):
         self.assertIn("ZEF_STORE_ID overrides", run.finish())
         self.assertNotIn("redirect the fees", run.output())
         publish = ("store", "publish", "--config", "alpha/zef.toml")
-        old_buckets = (f"--{it}={self.url(f'alpha-public/{it}')}" for it in ("certified", "states"))
-        self.assertIn("the history of another key", done(*publish, *old_buckets).err)
-        done(*publish, "--off")
+        self.refused(4, "the history of another key", *publish, self.url("alpha-public"))
         self.start("alpha")
         self.assert_recovered(1)
 
@@ -241,15 +239,16 @@ class Changes(Committee):
         self.servers["alpha"].stop()
         done("validator", "init", "alpha", "--signer", f"127.0.0.1:{free_port(self.ports)}")
         os.mkdir("signer")
-        for name in ("validator.key", "passphrase"):
-            shutil.move(f"alpha/{name}", "signer")
+        shutil.move("alpha/validator.key", "signer")
+        shutil.move("alpha.passphrase", "signer/passphrase")
         config = Path("alpha/zef.toml")
         config.write_text(re.sub("(?m)^(key|passphrase-file) = .*\n", "", config.read_text()))
         remove("alpha/store")
         new, key = ("--store", self.url("new")), ("--key", "signer/new.key", "--passphrase-file", "signer/passphrase")
         self.refused(2, "zef keys create", "validator", "recover", "alpha", *new)
         done("keys", "create", *key[1:])
-        run = self.recover(*new, *key).reach(WAITING)
+        self.refused(4, "the signer has that key", "validator", "recover", "alpha", *new, *key)
+        run = self.recover(*new, *key, "--reward", 100).reach(WAITING)
         adopt("alpha/recovery-1/proposal.json")
         self.assertRegex(run.finish(), "(?s)keep the old key.*zef store publish.*give the signer the new key")
         self.recover(*new).finish()
@@ -268,8 +267,12 @@ class Changes(Committee):
         self.servers["alpha"].stop()
         shutil.move("alpha/validator.key", "mislaid.key")
         address = f"127.0.0.1:{free_port(self.ports)}"
-        run = self.recover("--store", self.url("new"), "--address", address).reach(WAITING)
-        done("epoch", "draft", "--out", "fees.json", "--fees-by", 10, "--reward", "alpha=5", *NETWORK)
+        flags = ("--store", self.url("new"), "--address", address)
+        for reward in ((), ("--reward", 100)):
+            self.refused(4, "fees would be lost", "validator", "recover", "alpha", *flags, *reward)
+        self.assertFalse(Path("alpha/recovery-1").exists())
+        run = self.recover(*flags, "--reward", 5).reach(WAITING)
+        done("epoch", "draft", "--out", "fees.json", "--fees-by", 10, *NETWORK)
         adopt("fees.json")
         run.reach("for epoch 2")
         adopt("alpha/recovery-1/proposal.json")

@@ -49,9 +49,13 @@ class VacantSeats(unittest.TestCase):
         self.assertEqual(self.pay(), (fee, [2 * share, share, 0, share, share]))
 
         old_key = os.path.join(self.net.dir, "validator-2", "key")
-        back = done(*draft[:5], proposal + ".2", "--replace", f"validator-2={old_key}")
+        refill = (*draft[:5], proposal + ".2", "--replace")
+        retired = run(*refill, f"validator-2={old_key}")
+        self.assertEqual((retired.status, "would rejoin with a retired key" in retired.err), (4, True), retired)
+        new_key = os.path.join(self.net.dir, "new.key")
+        done("keys", "create", new_key, "--passphrase-file", os.path.join(self.net.dir, "passphrase"))
+        back = done(*refill, f"validator-2={new_key}")
         self.assertIn(f"fees of validator-2 go to account {self.rewards[2]}", back.out)
-        self.assertIn("validator-2 rejoins with a retired key", back.err)
 
 
 if __name__ == "__main__":

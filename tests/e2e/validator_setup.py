@@ -200,14 +200,35 @@ class Setup(Case):
         self.ports.append(free_port(self.ports))
         key = "pkcs11:token=t;object=k?module-path=/usr/lib/softhsm/libsofthsm2.so"
         flags = ("--key", key, "--passphrase-file", "pin", "--signer", f"127.0.0.1:{self.ports[-1]}")
-        self.assertIn("cannot spend", self.init("alpha", *flags, "--key-is-unused", env=env).err)
-        self.assertIn("cannot spend", done("genesis", "create", "alpha/descriptor.json", "--out", "genesis.json").err)
+        lost = run("validator", "init", "alpha", "--name", "alpha", "--address", "127.0.0.1:1", *flags, env=env)
+        self.assertEqual((lost.status, "--reward-key" in lost.err), (4, True), lost)
+        done("keys", "create", "reward.key", "--passphrase-file", "pin")
+        public_key = self.init("alpha", *flags, "--key-is-unused", "--reward-key", "reward.key", env=env).json["public_key"]
+        create = ("genesis", "create", "--out", "genesis.json")
+        self.refused(4, "REWARD_KEY", *create, "--validator", f"alpha:{public_key}")
+        done(*create, "alpha/descriptor.json")
         self.assertIn("zef signer", done("validator", "join", "alpha", "--genesis", "genesis.json").out)
         self.serve("signer", "--config", "alpha/zef.toml", env=env)
         self.serve("worker", "--config", "alpha/zef.toml", "--name", "w0")  # which cannot open the token
 
+    def test_a_copy_of_the_directory_does_not_open_the_key(self):
+        self.assertIn("alpha.passphrase", self.init("alpha").err)
+        secret = Path("alpha.passphrase").read_bytes().strip()
+        self.assertEqual([it for it in Path("alpha").rglob("*") if it.is_file() and secret in it.read_bytes()], [])
+        done("keys", "show", "alpha/validator.key", "--verify", "--passphrase-file", "alpha.passphrase")
+
+    def test_a_network_beyond_this_machine_needs_chosen_fees(self):
+        self.init("alpha")
+        done("validator", "init", "alpha", "--address", "alpha.example:7000")
+        create = ("genesis", "create", "alpha/descriptor.json", "--out")
+        for flags in ((), ("--unit-price", "1e-8"), ("--load", 100)):
+            self.refused(2, "--unit-price", *create, "genesis.json", *flags)
+        done(*create, "set.json", "--network", "set-network.json", "--fee-base", 5)
+        done(*create, "genesis.json", "--unit-price", "1e-8", "--load", 100)
+        done("genesis", "check", "genesis.json", "--provider", "s3-standard", "--unit-price", "1e-8", "--load", 100)
+
     def test_a_newcomer_joins_with_its_descriptor(self):
-        self.found("alpha", "--accounts", 2, "--wallet", "wallet.sqlite", "--passphrase-file", "alpha/passphrase")
+        self.found("alpha", "--accounts", 2, "--wallet", "wallet.sqlite", "--passphrase-file", "alpha.passphrase")
         self.serve("validator", "--config", "alpha/zef.toml")
         self.init("beta")
         draft = ("epoch", "draft", "--config", "alpha/zef.toml", "--out", "proposal.json")

@@ -20,11 +20,13 @@ class Guide(Scenario):
     def prepare(self):
         stores = ("--store", self.store, "--anchor", self.anchor)
         done("validator", "init", self.folder, "--name", "alpha", "--address", "zef:7000", "--workers", 4, *stores)
+        os.symlink(f"{self.folder}.passphrase", self.path("passphrase"))
+        self.addCleanup(os.remove, f"{self.folder}.passphrase")
         public = os.path.join(self.folder, "public")
         os.mkdir(public)
         wallet = ("--accounts", payers + 1, "--wallet", self.path("wallet.sqlite"), *self.passphrase)
         genesis = os.path.join(public, "genesis.json")
-        done("genesis", "create", self.path("descriptor.json"), "--out", genesis, *wallet)
+        done("genesis", "create", self.path("descriptor.json"), "--out", genesis, "--fee-base", 100, *wallet)
         done("validator", "join", self.folder, "--genesis", genesis)
         self.network = done("genesis", "check", genesis, "--json").json["network"]
         variables = (f"{name}={value}\n" for name, value in os.environ.items() if name.startswith("AWS_"))

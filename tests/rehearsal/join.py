@@ -104,7 +104,8 @@ class Joins:
 
     def join(self, what, newcomer, *flags):
         proposal = f"{newcomer.name}.json"
-        self.publisher.done("epoch", "draft", "--out", proposal, "--replace", f"alpha={newcomer.name}/descriptor.json")
+        replace = ("--replace", f"alpha={newcomer.name}/descriptor.json", "--reward", "alpha=0")
+        self.publisher.done("epoch", "draft", "--out", proposal, *replace)
         self.start(newcomer, "--proposal", proposal, "--network", f"{self.publisher.name}/network.json")
         self.measure(what, [newcomer, *self.members], "validator", "catch-up", proposal, *flags)
         return proposal

@@ -61,7 +61,7 @@ class Organisation:
 
     def add_approver(self):
         """docs/operate/signer.md, "Votes on epochs"."""
-        key = (f"{self.name}/approver.key", "--passphrase-file", f"{self.name}/passphrase")
+        key = (f"{self.name}/approver.key", "--passphrase-file", f"{self.name}.passphrase")
         approver = self.done("keys", "create", *key).out.strip()
         self.edit("[signer]", f'[signer]\napprover = "{approver}"')
         self.voting_flags = ("--approver-key", *key)
@@ -70,7 +70,7 @@ class Organisation:
         self.done("validator", "join", self.name, "--genesis", self.genesis, *flags)
 
     def publish(self):
-        self.done("store", "publish", *(f"--{it}={self.public.part(it)}" for it in ("certified", "states")))
+        self.done("store", "publish", self.public.url)
 
     def having(self, *roles):
         return [it for it in self.services if it.command[1] in roles]

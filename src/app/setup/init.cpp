@@ -6,7 +6,6 @@
 
 #include "daemon/anchor_setup.h"
 #include "daemon/store_access.h"
-#include "daemon/store_location.h"
 #include "daemon/store_setup.h"
 #include "files/files.h"
 #include "ledger/reserved_store.h"
@@ -47,7 +46,7 @@ Result<InitPlan> plan_init(const InitRequest& request, const ValidatorDirectory&
   ZEF_TRY_SET(plan.key.key, choose("key", request.key.key, request.key.is_file(), directory / "validator.key"));
   ZEF_TRY_SET(plan.anchor, choose("anchor", request.anchor, false, ""));
   ZEF_TRY(choose("signer", request.signer, false, ""));
-  plan.accepts_rollback_risk = request.accept_rollback_risk || directory.setting("accept-rollback-risk") == "true";
+  plan.accepts_rollback_risk = request.accept_rollback_risk || directory.accepts_rollback_risk();
   plan.guard.id = directory.setting("store-id");
   plan.tls = directory.setting("tls", directory / "tls");
   plan.generates_key = plan.key.is_file() && !is_present(plan.key.key);
@@ -60,11 +59,13 @@ Result<InitPlan> plan_init(const InitRequest& request, const ValidatorDirectory&
     return fail(ErrorKind::not_found,
                 fmt::format("--key {}: there is no such file; omit --key to generate a key", request.key.key));
   if (plan.key.passphrase.descriptor >= 0) return plan;
-  const std::filesystem::path usual = directory / "passphrase";
+  std::filesystem::path usual = directory.beside("passphrase");
+  if (!plan.generates_key && is_present(directory / "passphrase")) usual = directory / "passphrase";
   ZEF_TRY_SET(plan.key.passphrase.file, choose("passphrase-file", request.key.passphrase.file, true,
                                                plan.generates_key || is_present(usual) ? usual.string() : ""));
   plan.generates_passphrase =
       plan.generates_key && request.key.passphrase.file.empty() && !is_present(plan.key.passphrase.file);
+  if (plan.generates_passphrase) ZEF_TRY(directory.check_passphrase_place(plan.key.passphrase.file));
   return plan;
 }
 
@@ -129,7 +130,6 @@ Result<void> check_store_for(const InitPlan& plan, const InitRequest& request, c
 // `zef validator join` enrols the store. Enrolling one that is in use means trusting it, which takes its own command.
 Result<void> check_anchor_for(const InitPlan& plan, const InitRequest& request, const ValidatorDirectory& directory) {
   if (plan.anchor.empty()) return {};
-  ZEF_TRY(daemon::check_anchor_is_apart(plan.anchor, plan.store.url));
   StoreAccess access;
   ZEF_TRY(access.reach(plan.store.url));
   ZEF_TRY_ASSIGN(const bool initialised, access.run(ledger::is_initialised(access.store())));
@@ -186,11 +186,16 @@ Result<void> write_configuration(const InitPlan& plan, const InitRequest& reques
 Result<InitResult> init_validator(const ValidatorDirectory& directory, const InitRequest& request) {
   ZEF_TRY_ASSIGN(auto& descriptor, draft_descriptor(request, directory));
   ZEF_TRY_ASSIGN(auto& plan, plan_init(request, directory));
+  if (!plan.key.is_file() && !is_present(directory.joined_path()) &&
+      (descriptor.reward_key == protocol::PublicKey() || descriptor.reward_key == descriptor.public_key))
+    return fail(ErrorKind::refused, unspendable_reward(descriptor.name) +
+                                        ": create a key with 'zef keys create', and name it with --reward-key");
   ZEF_TRY(check_signer(request.signer, descriptor.address, directory.file()));
   ZEF_TRY(check_store_for(plan, request, directory));
   if (plan.anchor.empty() && !plan.accepts_rollback_risk && (plan.generates_key || request.key_is_unused) &&
       plan.guard.id.empty() && request.ask_for_anchor)
     plan.anchor = request.ask_for_anchor();
+  ZEF_TRY(check_rollback_protection(plan.anchor, plan.store.url, plan.accepts_rollback_risk));
   ZEF_TRY(check_anchor_for(plan, request, directory));
   ZEF_TRY(sign_descriptor(plan, descriptor));
   ZEF_TRY_ASSIGN(const auto& id, claim_store(plan, descriptor.public_key));
@@ -199,8 +204,8 @@ Result<InitResult> init_validator(const ValidatorDirectory& directory, const Ini
                                (is_present(directory.descriptor_path()) || is_present(plan.tls / "w0.pem"));
   if (!ca_is_elsewhere) ZEF_TRY(issue_certificates(plan.tls, request.workers, {}));
   ZEF_TRY(files::write_file(directory.descriptor_path(), as_bytes(reconfig::text_of(descriptor))));
-  return InitResult{std::move(descriptor), plan.generates_key ? plan.key.key : "", !plan.guard.id.empty(),
-                    plan.accepts_rollback_risk ? "" : rollback_risk(plan.anchor, plan.store.url)};
+  return InitResult{std::move(descriptor), plan.generates_key ? plan.key.key : "", plan.key.passphrase.file,
+                    !plan.guard.id.empty()};
 }
 
 }  // namespace zef::setup

@@ -21,7 +21,7 @@ struct InitRequest {
   std::string store;
   std::string anchor;
   bool accept_rollback_risk = false;
-  // Asked if a new validator has neither. Returns a URL, or "" for no anchor. May be empty.
+  // Asked if a new validator has neither. Returns a URL, or "" to give up. May be empty.
   std::function<std::string()> ask_for_anchor{};
   daemon::KeyFlags key;
   bool key_is_unused = false;
@@ -32,12 +32,12 @@ struct InitRequest {
 
 struct InitResult {
   reconfig::ValidatorDescriptor descriptor;
-  std::string generated_key;  // its file; empty if the key existed
+  std::string generated_key;    // its file; empty if the key existed
+  std::string passphrase_file;  // empty if there is none
   bool was_configured = false;
-  std::string rollback_risk;  // unless it is accepted
 };
 
-// Idempotent. Errors: refused (the key or the store may be in use), invalid_input, those of the store.
+// Idempotent. Errors: refused (the key or the store may be in use, or no anchor protects them), invalid_input, those of the store.
 [[nodiscard]] Result<InitResult> init_validator(const ValidatorDirectory& directory, const InitRequest& request);
 
 }  // namespace zef::setup

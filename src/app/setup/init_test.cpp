@@ -51,7 +51,7 @@ struct NewValidator : ::testing::Test {
   zef::testing::TempDirectory root;
   const std::string store = root / "alpha/store";
   terminal::Program program;
-  InitRequest request{.name = "alpha", .address = "127.0.0.1:7000", .workers = 1};
+  InitRequest request{.name = "alpha", .address = "127.0.0.1:7000", .accept_rollback_risk = true, .workers = 1};
   reconfig::ValidatorDescriptor descriptor;
   protocol::Genesis genesis = protocol::testing::TestNetwork().genesis();
 };
@@ -66,11 +66,26 @@ TEST_F(NewValidator, repeating_init_and_join_keeps_the_key_and_the_store) {
 }
 
 TEST_F(NewValidator, an_existing_key_gets_an_empty_store_only_if_it_is_declared_unused) {
-  request.key = {.key = root / "alpha/validator.key", .passphrase = {.file = root / "alpha/passphrase"}};
+  request.key = {.key = root / "alpha/validator.key", .passphrase = {.file = root / "alpha.passphrase"}};
   EXPECT_THAT(refusal_of(init("beta")), HasSubstr("would vote twice"));
   EXPECT_FALSE(fs::exists(root / "beta/zef.toml"));
   request.key_is_unused = true;
   EXPECT_TRUE(init("beta"));
+}
+
+TEST_F(NewValidator, gets_no_key_without_an_anchor_on_another_device) {
+  request.accept_rollback_risk = false;
+  EXPECT_THAT(refusal_of(init("beta")), HasSubstr("no external anchor"));
+  request.anchor = "file://" + (root / "anchor");
+  EXPECT_THAT(refusal_of(init("beta")), HasSubstr("own device"));
+  EXPECT_FALSE(fs::exists(root / "beta/validator.key"));
+}
+
+TEST_F(NewValidator, does_not_join_once_its_waiver_is_withdrawn) {
+  std::string text = open().file().text;
+  const std::string waiver = "accept-rollback-risk = true\n";
+  ASSERT_TRUE(open().write(text.erase(text.find(waiver), waiver.size())));
+  EXPECT_THAT(refusal_of(join()), HasSubstr("no external anchor"));
 }
 
 TEST_F(NewValidator, a_claimed_store_gets_no_second_key) {
@@ -105,7 +120,12 @@ TEST_F(NewValidator, approves_one_epoch_per_round_and_adopts_none_without_a_quor
   voter.genesis = root / "genesis.json";
   voter.network = root / "network.json";
   voter.store = "file://" + store;
-  voter.key = {.key = root / "alpha/validator.key", .passphrase = {.file = root / "alpha/passphrase"}};
+  voter.key = {.key = root / "alpha/validator.key", .passphrase = {.file = root / "alpha.passphrase"}};
+  reconfig::EpochProposal unsafe{.next = Ballots::open(voter)->now()};
+  EXPECT_THAT(refusal_of(Ballots::open(voter)->approve(unsafe)), HasSubstr("no external anchor"));
+  voter.accept_rollback_risk = true;
+  EXPECT_THAT(refusal_of(Ballots::open(voter)->approve(unsafe)), HasSubstr("no store id is pinned"));
+  voter.guard.id = open().setting("store-id");
   const Ballots ballots = Ballots::open(voter).value();
   reconfig::EpochProposal first{.network = ballots.network.id, .next = ballots.now()}, rival = first;
   rival.next.seats[1].address = "127.0.0.1:7100";

@@ -55,8 +55,7 @@ Result<std::vector<std::string>> issue_certificates(const std::filesystem::path&
 
 std::string unspendable_reward(const std::string& validator) {
   return fmt::format(
-      "the fees of {} go to an account that its signing key owns; a key in an HSM or KMS cannot spend them: name a "
-      "reward key",
+      "the fees of {} would go to an account that its signing key owns, and a key in an HSM or KMS cannot spend them",
       validator);
 }
 

@@ -18,7 +18,7 @@ struct KeyPlan {
 // Generates or opens the key, and has it sign the descriptor. Errors: refused (the descriptor is another key's).
 [[nodiscard]] Result<void> sign_descriptor(const KeyPlan& plan, reconfig::ValidatorDescriptor& descriptor);
 
-// The warning for a validator whose fees go to a key in an HSM or a KMS.
+// The objection to a validator whose fees would go to a key in an HSM or a KMS.
 [[nodiscard]] std::string unspendable_reward(const std::string& validator);
 
 // Creates the CA and the certificates that `directory` lacks; a renewal replaces all that it holds. Returns the names

@@ -8,6 +8,8 @@
 #include "files/files.h"
 #include "ledger/reserved_store.h"
 #include "migration/sweeper.h"
+#include "protocol/address.h"
+#include "protocol/vacant_seats.h"
 #include "reconfig/descriptor.h"
 #include "reconfig/newcomer.h"
 #include "reconfig/proposal.h"
@@ -15,6 +17,7 @@
 #include "setup/catch_up.h"
 #include "setup/interim_validator.h"
 #include "setup/recovery_plan.h"
+#include "setup/recovery_reward.h"
 
 namespace zef::setup {
 namespace {
@@ -23,14 +26,6 @@ constexpr Duration poll_period = std::chrono::seconds(1);
 constexpr Duration sweep_pause_max = std::chrono::minutes(1);
 constexpr Duration interim_trial = std::chrono::seconds(15);  // for a proxy to notice the interim validator
 constexpr int attempts_max = 5;                               // of a catch-up, and of a sweep
-
-Result<crypto::SigningKey> open_key_file(const daemon::KeyFlags& flags) {
-  if (flags.key.empty()) return fail(ErrorKind::refused, "the signer has that key");
-  if (!flags.is_file()) return fail(ErrorKind::refused, "a key in an HSM or a KMS cannot sign for an account");
-  const auto secret = flags.read_secret();
-  if (!secret) return fail(ErrorKind::refused, secret.error().message);  // no outage, even without a terminal
-  return flags.open_file(*secret);
-}
 
 // What keeps the validator `name` from being up to date; empty if nothing does.
 std::string remainder_of(const migration::SweepReport& report, const std::string& name) {
@@ -105,17 +100,20 @@ Result<void> install_configuration(const ValidatorDirectory& directory, const Re
 class Recovery {
  public:
   Recovery(const ValidatorDirectory& directory, PeerSession& peers, std::vector<RecoveryRecord> records,
-           const RecoveryOutput& output)
+           std::string reward, const RecoveryOutput& output)
       : directory_(directory),
         peers_(peers),
         output_(output),
+        reward_(std::move(reward)),
         records_(std::move(records)),
         record_(records_.back()),
         path_(record_.path(directory)),
         validator_(peers.loop, directory, record_) {}
 
   Result<void> run() {
-    output_.progress("the new key is " + record_.new_key.flags(directory_).key);
+    const daemon::KeyFlags key = record_.new_key.flags(directory_);
+    output_.progress("the new key is " + key.key);
+    if (!key.passphrase.file.empty()) output_.progress("its passphrase is in " + key.passphrase.file.string());
     ZEF_TRY(install_store(directory_, peers_, record_));
     output_.progress("the new store has the id " + record_.store_id->hex());
     ZEF_TRY(install_configuration(directory_, record_));
@@ -232,7 +230,7 @@ class Recovery {
         peers_.network.in(protocol::Epoch(std::max<std::uint64_t>(epoch().value(), 1) - 1));
     for (const RecordedKey* one : {&record_.new_key, &record_.old_key}) {
       if (!peers_.is_member(one->public_key) && !before.committee.is_member(one->public_key)) continue;
-      if (auto key = open_key_file(one->flags(directory_))) return std::move(*key);
+      if (auto key = one->open(directory_)) return std::move(*key);
     }
     return std::nullopt;
   }
@@ -292,6 +290,16 @@ class Recovery {
     return existing && existing->next.seats.at(record_.seat.value()).validator.public_key == record_.new_key.public_key;
   }
 
+  [[nodiscard]] Result<void> check_proposed_reward() const {
+    if (reward_.empty()) return {};
+    ZEF_TRY_ASSIGN(const auto& proposal, reconfig::read_proposal(proposal_path(), peers_.network.newest()));
+    const protocol::Uid& proposed = proposal.next.seats.at(record_.seat.value()).validator.reward_account;
+    if (protocol::parse_address(peers_.network.id, reward_) == proposed) return {};
+    return fail(ErrorKind::refused,
+                fmt::format("{} names the reward account {}: omit --reward, or delete that file if it has no votes yet",
+                            proposal_path().string(), proposed.text()));
+  }
+
   // K4. A file that is still valid is kept, because it may hold votes.
   Result<void> propose(protocol::Epoch current) {
     const std::filesystem::path file = proposal_path();
@@ -301,10 +309,14 @@ class Recovery {
       reconfig::EpochProposal proposal{};
       proposal.network = peers_.network.id;
       proposal.next = with_new_key();
+      ZEF_TRY_SET(proposal.next.seats.at(record_.seat.value()).validator.reward_account,
+                  choose_reward_account(directory_, peers_, record_, reward_));
+      protocol::reassign_vacant_shares(proposal.next);
       if (const auto good = protocol::check_next(peers_.network.newest(), proposal.next); !good)
         return fail(ErrorKind::invalid_input, good.error());
       ZEF_TRY(reconfig::write_proposal(file, proposal));
     }
+    ZEF_TRY(check_proposed_reward());
     output_.progress(
         fmt::format("send {} to the other operators, and confirm the key through another channel:", file.string()));
     output_.progress(fmt::format("  {} signs with the new key {}", seat().name, record_.new_key.public_key.hex()));
@@ -388,8 +400,8 @@ class Recovery {
 
   // Nothing is saved: a repeated run signs the same request, or finishes the one that the validators hold.
   Result<void> give(const protocol::Uid& account, const RecordedKey& owner) {
-    ZEF_TRY_ASSIGN(auto& new_key, open_key_file(record_.new_key.flags(directory_)));
-    ZEF_TRY_ASSIGN(auto& old_key, open_key_file(owner.flags(directory_)));
+    ZEF_TRY_ASSIGN(auto& new_key, record_.new_key.open(directory_));
+    ZEF_TRY_ASSIGN(auto& old_key, owner.open(directory_));
     client::ChainState chain{};
     chain.account = account;
     chain.owner = owner.public_key;
@@ -403,6 +415,7 @@ class Recovery {
   const ValidatorDirectory& directory_;
   PeerSession& peers_;
   const RecoveryOutput& output_;
+  std::string reward_;  // RecoveryRequest::reward
   std::vector<RecoveryRecord> records_;
   RecoveryRecord& record_;  // the last of them
   std::filesystem::path path_;
@@ -422,7 +435,7 @@ Result<void> recover(const ValidatorDirectory& directory, const RecoveryRequest&
                      const RecoveryOutput& output) {
   ZEF_TRY_ASSIGN(const auto& peers, PeerSession::open(directory));
   ZEF_TRY_ASSIGN(auto& records, plan_recovery(directory, *peers, request));
-  return Recovery(directory, *peers, std::move(records), output).run();
+  return Recovery(directory, *peers, std::move(records), request.reward, output).run();
 }
 
 }  // namespace zef::setup

@@ -7,6 +7,7 @@
 // K3. The new validator serves without voting while it catches up.
 // K4. The proposal changes only this seat. Nothing here votes on it, because a thief could make such a proposal too.
 // K5. A sweep migrates all accounts, and a reward account that an old key owns goes to the new key.
+// K6. No proposal leaves the seat's fees in an account that its operator cannot spend from.
 //
 // Thread rule: the main thread; blocking.
 #pragma once
@@ -26,6 +27,7 @@ struct RecoveryRequest {
   std::string address;  // default: the seat's
   std::string key;      // default: generate one
   std::filesystem::path passphrase_file;
+  std::string reward;  // default: the seat's account. Only the proposal records it
 };
 
 // Each receives a line, which may quote other validators.

@@ -3,10 +3,12 @@
 #include <algorithm>
 
 #include "crypto/sealed.h"
+#include "daemon/anchor_setup.h"
 #include "daemon/store_location.h"
 #include "daemon/store_setup.h"
 #include "files/files.h"
 #include "setup/new_key.h"
+#include "setup/recovery_reward.h"
 
 namespace zef::setup {
 namespace {
@@ -50,7 +52,7 @@ Result<void> check_locations(const ValidatorDirectory& directory, const Recovery
                                 flag, old));
   if (request.anchor.empty() && !directory.setting("anchor").empty())
     return invalid_usage("this validator has an external anchor: add --anchor with an empty location for the new one");
-  return daemon::check_anchor_is_apart(request.anchor, request.store);
+  return daemon::check_rollback_protection(request.anchor, request.store, directory.accepts_rollback_risk());
 }
 
 // The key in the configuration. It may have been lost with the store.
@@ -105,8 +107,10 @@ Result<RecordedKey> create_key(const ValidatorDirectory& directory, const PeerSe
   if (request.key.empty()) {
     plan.key.key = path / "validator.key";
     plan.generates_key = !is_present(plan.key.key);
-    if (request.passphrase_file.empty()) plan.key.passphrase.file = path / "passphrase";
+    if (request.passphrase_file.empty())
+      plan.key.passphrase.file = directory.beside(path.filename().string() + ".passphrase");
     plan.generates_passphrase = request.passphrase_file.empty() && !is_present(plan.key.passphrase.file);
+    if (plan.generates_passphrase) ZEF_TRY(directory.check_passphrase_place(plan.key.passphrase.file));
   } else if (request.passphrase_file.empty() && (plan.key.is_file() || request.key.starts_with("pkcs11:"))) {
     return invalid_usage("--key needs --passphrase-file, so that the new validator can open the key");
   }
@@ -151,6 +155,8 @@ Result<RecoveryRecord> begin_recovery(const ValidatorDirectory& directory, PeerS
   if (!earlier.empty() && earlier.back().new_key.public_key == configured.public_key && !earlier.back().complete)
     record.old_address = earlier.back().address;  // the one for which the configuration listens
   ZEF_TRY(check_address(peers, record));
+  record.new_key.key = request.key;
+  ZEF_TRY(choose_reward_account(directory, peers, record, request.reward));  // before anything changes
   ZEF_TRY_SET(record.new_key, create_key(directory, peers, record, request));
   for (const RecoveryRecord& other : earlier)
     if (other.new_key.public_key == record.new_key.public_key)

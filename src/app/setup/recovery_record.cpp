@@ -26,6 +26,15 @@ daemon::KeyFlags RecordedKey::flags(const ValidatorDirectory& directory) const {
   return found;
 }
 
+Result<crypto::SigningKey> RecordedKey::open(const ValidatorDirectory& directory) const {
+  const daemon::KeyFlags file = flags(directory);
+  if (file.key.empty()) return fail(ErrorKind::refused, "the signer has that key");
+  if (!file.is_file()) return fail(ErrorKind::refused, "a key in an HSM or a KMS cannot sign for an account");
+  const auto secret = file.read_secret();
+  if (!secret) return fail(ErrorKind::refused, secret.error().message);  // no outage, even without a terminal
+  return file.open_file(*secret);
+}
+
 std::filesystem::path RecoveryRecord::path(const ValidatorDirectory& directory) const {
   return directory / fmt::format("{}{}", recovery_prefix, number);
 }

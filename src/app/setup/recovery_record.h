@@ -1,7 +1,7 @@
 // The progress of `zef validator recover`. A validator's Nth recovery has the subdirectory recovery-N:
 //
 //   progress.json                 the fields below; the recovery has not begun until this file exists
-//   validator.key, passphrase     the new key, unless the operator supplies one
+//   validator.key                 the new key, unless the operator supplies one; its passphrase stays outside
 //   descriptor.json               of the new key
 //   proposal.json                 for the other operators
 //   validator.log                 of the validator that the command runs
@@ -30,6 +30,8 @@ struct RecordedKey {
   [[nodiscard]] static RecordedKey of(const ValidatorDirectory& directory, const daemon::KeyFlags& flags,
                                       const protocol::PublicKey& public_key);
   [[nodiscard]] daemon::KeyFlags flags(const ValidatorDirectory& directory) const;
+  // The key itself, to sign for an account. Errors: refused (it is not in a file here), those of the file.
+  [[nodiscard]] Result<crypto::SigningKey> open(const ValidatorDirectory& directory) const;
 };
 
 struct RecoveryRecord {

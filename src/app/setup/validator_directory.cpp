@@ -1,5 +1,8 @@
 #include "setup/validator_directory.h"
 
+#include <sys/stat.h>
+#include <unistd.h>
+
 #include <algorithm>
 
 #include "base/text.h"
@@ -31,6 +34,24 @@ Result<ValidatorDirectory> ValidatorDirectory::open(const std::filesystem::path&
   for (const config::Entry& entry : directory.file_.entries)  // such as a `network` that no role uses yet
     if (entry.table.empty() && !entry.values.empty()) directory.written_.emplace(entry.key, entry.values.front());
   return directory;
+}
+
+std::filesystem::path ValidatorDirectory::beside(const std::string& suffix) const {
+  std::error_code ignored;
+  return std::filesystem::absolute(path_ / "", ignored).lexically_normal().parent_path() += "." + suffix;
+}
+
+// Outside a container's volume, the file would vanish with the container.
+Result<void> ValidatorDirectory::check_passphrase_place(const std::filesystem::path& file) const {
+  struct stat own{}, parent{};
+  const std::filesystem::path place = file.parent_path();
+  if (::stat(path_.c_str(), &own) == 0 && ::stat(place.c_str(), &parent) == 0 && own.st_dev == parent.st_dev &&
+      ::access(place.c_str(), W_OK) == 0)
+    return {};
+  return terminal::invalid_usage(
+      "the new key's passphrase must stay outside {}, but {} is not writable or is another volume: write a passphrase "
+      "to a file of mode 0600, and name it with --passphrase-file",
+      path_.string(), place.string());
 }
 
 std::string ValidatorDirectory::setting(const std::string& key, const std::string& otherwise) const {

@@ -24,6 +24,10 @@ class ValidatorDirectory {
   [[nodiscard]] std::filesystem::path network_path() const { return setting("network", path_ / "network.json"); }
   // Records outside the store that the store has been initialised.
   [[nodiscard]] std::filesystem::path joined_path() const { return path_ / "joined"; }
+  // DIRECTORY.suffix, for a secret that a copy of the directory must not contain.
+  [[nodiscard]] std::filesystem::path beside(const std::string& suffix) const;
+  // Whether a generated passphrase can be written to `file`, and would last as long as the directory. Errors: invalid_input.
+  [[nodiscard]] Result<void> check_passphrase_place(const std::filesystem::path& file) const;
   [[nodiscard]] const config::File& file() const { return file_; }
 
   // The value that the validator's processes get from the file and the environment, or `otherwise`.
@@ -36,6 +40,7 @@ class ValidatorDirectory {
   [[nodiscard]] bool has_separate_signer() const {
     return written("key").empty() && !(written("signer").empty() && setting("signer").empty());
   }
+  [[nodiscard]] bool accepts_rollback_risk() const { return setting("accept-rollback-risk") == "true"; }
   // The number of workers among which a new store divides the shards.
   [[nodiscard]] std::uint64_t initial_workers() const;
   // A path as the file spells it: relative if it is inside the directory, otherwise absolute.

@@ -63,7 +63,7 @@ class Drafting {
       seat->validator.weight = 0;  // its index stays, for a later member
     }
     for (const Seat& seat : next_.seats)
-      if (protocol::earns_without_weight(next_, seat) && is_rewarded(seat.validator.name))
+      if (protocol::earns_without_weight(next_, seat) && changes_.names_reward_of(seat.validator.name))
         return bad_change("--reward: {} has no weight, so name the reward account of a remaining member",
                           seat.validator.name);
     ZEF_TRY(check_addresses(before));
@@ -146,7 +146,7 @@ class Drafting {
     if (next_.seats.size() == protocol::committee_size_max)
       return bad_change("a committee has at most {} seats", protocol::committee_size_max);
     const auto account = account_of(newcomer);
-    if (!account && !is_rewarded(newcomer.name))
+    if (!account && !changes_.names_reward_of(newcomer.name))
       return bad_change("--add {0}: add --reward {0}=ACCOUNT to name the account that receives its fees",
                         newcomer.name);
     Seat seat{.validator = {.name = newcomer.name,
@@ -187,10 +187,6 @@ class Drafting {
     return {};
   }
 
-  [[nodiscard]] bool is_rewarded(const std::string& name) const {
-    return std::ranges::any_of(changes_.reward, [&](const std::string& text) { return text.starts_with(name + "="); });
-  }
-
   const EpochChanges& changes_;
   const protocol::Genesis& genesis_;
   const ReadKey& read_key_;
@@ -203,6 +199,10 @@ class Drafting {
 std::uint64_t whole_units(double price) { return static_cast<std::uint64_t>(std::clamp(price, 0.0, 1.8e19)); }
 
 }  // namespace
+
+bool EpochChanges::names_reward_of(const std::string& name) const {
+  return std::ranges::any_of(reward, [&](const std::string& text) { return text.starts_with(name + "="); });
+}
 
 protocol::FeeSchedule scaled_fees(const protocol::FeeSchedule& fees, double percent) {
   const auto exact = [percent](auto price) { return static_cast<double>(price) * (100 + percent) / 100; };

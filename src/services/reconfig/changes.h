@@ -23,6 +23,9 @@ struct EpochChanges {
   std::vector<std::string> rename;   // NAME=NEW_NAME
   double fees_by = 0;                // percent
   std::optional<std::uint64_t> base, per_byte, per_remote_effect, per_creation, per_instance_account, min_credit;
+
+  // Whether --reward names the account of the validator that has this name before any renaming.
+  [[nodiscard]] bool names_reward_of(const std::string& name) const;
 };
 
 // Turns KEY, which is hexadecimal or a file, into a public key.

@@ -127,21 +127,39 @@ TEST_F(Drafts, warn_of_a_member_whose_weight_exceeds_f) {
   EXPECT_THAT(hazards_of(net.network(), now), IsEmpty()) << "f is 2";
 }
 
-TEST_F(Drafts, warn_of_fees_that_the_operator_cannot_spend) {
+TEST_F(Drafts, refuse_fees_that_the_operator_may_be_unable_to_spend) {
   ASSERT_EQ(draft({.replace = {name(3) + "=" + described()}}), "");
   EXPECT_FALSE(reward_needs_review(now, next, 2));
   ASSERT_TRUE(reward_needs_review(now, next, 3));
   const Seat& seat = next.seats[3];
   const PublicKey stranger = protocol::testing::test_key(79).public_key();
-  EXPECT_EQ(reward_hazard(now, seat, descriptor.reward_key, &descriptor), "");
-  EXPECT_EQ(reward_hazard(now, seat, stranger, nullptr), "");
-  EXPECT_THAT(reward_hazard(now, seat, stranger, &descriptor), HasSubstr("its reward key does not own"));
-  EXPECT_THAT(reward_hazard(now, seat, std::nullopt, nullptr), HasSubstr("closed"));
-  for (const PublicKey& signing : {key.public_key(), now.seats[3].validator.public_key})
-    EXPECT_THAT(reward_hazard(now, seat, signing, nullptr), HasSubstr("HSM or KMS"));
+  const auto refusal = [&](std::optional<PublicKey> owner, const ValidatorDescriptor* its, bool is_named = false) {
+    const auto checked = check_reward(net.network(), seat, owner, its, is_named);
+    return checked ? "" : checked.error().message;
+  };
+  EXPECT_EQ(refusal(descriptor.reward_key, &descriptor), "");
+  EXPECT_EQ(refusal(stranger, nullptr), "");
+  EXPECT_THAT(refusal(stranger, &descriptor), HasSubstr("its reward key does not own"));
+  EXPECT_EQ(refusal(stranger, &descriptor, true), "");
+  EXPECT_THAT(refusal(std::nullopt, nullptr, true), HasSubstr("closed"));
+  for (const PublicKey& signing : {key.public_key(), now.seats[3].validator.public_key}) {
+    EXPECT_THAT(refusal(signing, nullptr), HasSubstr("a signing key owns"));
+    EXPECT_EQ(refusal(signing, nullptr, true), "");
+  }
   descriptor.reward_key = descriptor.public_key;
   descriptor.remote_key = true;
-  EXPECT_THAT(reward_hazard(now, seat, descriptor.reward_key, &descriptor), HasSubstr("names no reward key"));
+  EXPECT_THAT(refusal(descriptor.reward_key, &descriptor, true), HasSubstr("HSM or KMS"));
+  EXPECT_EQ(refusal(now.seats[0].validator.public_key, &descriptor, true), "") << "another member's account";
+}
+
+TEST_F(Drafts, refuse_a_retired_key) {
+  const PublicKey retired = now.seats[3].validator.public_key;
+  net.begin_epoch({3});
+  const protocol::Network& newest = net.network().newest();
+  next = protocol::same_again(newest);
+  EXPECT_TRUE(check_admissible(newest, next));
+  next.seats[3].validator.public_key = retired;
+  EXPECT_THAT(check_admissible(newest, next).error().message, HasSubstr("rejoin with a retired key"));
 }
 
 TEST_F(Drafts, need_a_quorum_of_the_new_committee_by_weight) {

@@ -14,14 +14,6 @@ std::string in_percent(double before, double after) {
   return before == 0 ? "" : fmt::format(" ({:+.1f} %)", 100 * (after / before - 1));
 }
 
-// Whether the key had weight in an earlier epoch, and has none in the newest.
-bool is_retired(const protocol::Network& newest, const protocol::PublicKey& key) {
-  if (newest.committee.is_member(key)) return false;
-  for (std::uint64_t epoch = 0; epoch < newest.epoch.value(); ++epoch)
-    if (newest.in(protocol::Epoch(epoch)).committee.is_member(key)) return true;
-  return false;
-}
-
 void compare_prices(const protocol::FeeSchedule& now, const protocol::FeeSchedule& next,
                     std::vector<std::string>& lines) {
   const auto compare = [&](std::string_view what, std::uint64_t before, std::uint64_t after) {
@@ -105,20 +97,31 @@ std::vector<std::string> differences(const protocol::NewEpoch& now, const protoc
 std::vector<std::string> hazards_of(const protocol::Network& newest, const protocol::NewEpoch& next) {
   std::vector<std::string> lines;
   warn_of_heavy_members(next, lines);
+  return lines;
+}
+
+bool is_retired(const protocol::Network& newest, const protocol::PublicKey& key) {
+  if (newest.committee.is_member(key)) return false;
+  for (std::uint64_t epoch = 0; epoch < newest.epoch.value(); ++epoch)
+    if (newest.in(protocol::Epoch(epoch)).committee.is_member(key)) return true;
+  return false;
+}
+
+Result<void> check_admissible(const protocol::Network& newest, const protocol::NewEpoch& next) {
   for (const protocol::Seat& seat : next.seats) {
     const protocol::ValidatorInfo& validator = seat.validator;
     if (protocol::earns_without_weight(next, seat))
-      lines.push_back(
-          fmt::format("{} has no weight, but its account {} would receive a share of every fee; draft the proposal "
-                      "again with this release, which assigns that share to a member",
-                      validator.name, validator.reward_account.text()));
+      return fail(ErrorKind::refused,
+                  fmt::format("{} has no weight, but its account {} would receive a share of every fee; draft the "
+                              "proposal again with this release, which assigns that share to a member",
+                              validator.name, validator.reward_account.text()));
     if (validator.weight > 0 && is_retired(newest, validator.public_key))
-      lines.push_back(
-          fmt::format("{} rejoins with a retired key. The key may have leaked, and the validator's store has missed "
-                      "every sweep since it left: use a new key and an empty store",
-                      validator.name));
+      return fail(ErrorKind::refused,
+                  fmt::format("{} would rejoin with a retired key. The key may have leaked, and the validator's store "
+                              "has missed every sweep since it left: use a new key and an empty store",
+                              validator.name));
   }
-  return lines;
+  return {};
 }
 
 bool reward_needs_review(const protocol::NewEpoch& now, const protocol::NewEpoch& next, std::size_t index) {
@@ -129,29 +132,22 @@ bool reward_needs_review(const protocol::NewEpoch& now, const protocol::NewEpoch
   return before.public_key != after.public_key || before.reward_account != after.reward_account;
 }
 
-std::string reward_hazard(const protocol::NewEpoch& now, const protocol::Seat& seat,
-                          const std::optional<protocol::PublicKey>& owner, const ValidatorDescriptor* descriptor) {
-  const std::string& name = seat.validator.name;
-  const auto hazard = [&](const std::string& what) {
-    return fmt::format(
-        "the fees of {0} go to account {1}, which {2}, or name another account with --reward {0}=ACCOUNT", name,
-        seat.validator.reward_account.text(), what);
+Result<void> check_reward(const protocol::Network& newest, const protocol::Seat& seat,
+                          const std::optional<protocol::PublicKey>& owner, const ValidatorDescriptor* descriptor,
+                          bool is_named) {
+  const auto refuse = [&](std::string_view which) {
+    return fail(ErrorKind::refused,
+                fmt::format("the fees of {0} would go to account {1}, which {2}: pass --reward {0}=ACCOUNT with a "
+                            "genesis account that its operator can spend from, or another member's reward account",
+                            seat.validator.name, seat.validator.reward_account.text(), which));
   };
-  if (!owner) return hazard("is closed, so they would be burned: accept that");
-  if (descriptor != nullptr && reward_is_unspendable(*descriptor))
-    return fmt::format(
-        "the descriptor of {} names no reward key, and a key in an HSM or KMS cannot spend fees: make "
-        "sure that a key in its operator's wallet owns account {}",
-        name, seat.validator.reward_account.text());
-  if (descriptor != nullptr && *owner == descriptor->reward_key) return {};
-  const auto signs_with_it = [&](const protocol::Seat& one) { return one.validator.public_key == *owner; };
-  if (signs_with_it(seat) || std::ranges::any_of(now.seats, signs_with_it))
-    return hazard(
-        "a validator's signing key owns. Nobody can spend them if that key is in an HSM or KMS, or is destroyed: give "
-        "the account to a reward key with 'zef wallet rotate'");
-  if (descriptor == nullptr) return {};
-  return hazard(fmt::format("its reward key does not own: have the owner give the account to the key {}",
-                            descriptor->reward_key.hex()));
+  if (!owner) return refuse("is closed");
+  const bool signs = *owner == seat.validator.public_key;
+  if (signs && descriptor != nullptr && descriptor->remote_key) return refuse("a key in an HSM or KMS owns");
+  if (is_named || (descriptor != nullptr && *owner == descriptor->reward_key)) return {};
+  if (signs || newest.committee.is_member(*owner) || is_retired(newest, *owner))
+    return refuse("a signing key owns that may be lost, destroyed, or in an HSM or KMS");
+  return descriptor == nullptr ? Result<void>() : refuse("its reward key does not own");
 }
 
 }  // namespace zef::reconfig

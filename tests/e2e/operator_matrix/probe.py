@@ -27,7 +27,7 @@ class Probe:
         self.amounts = itertools.count(5)  # the wallet takes an equal payment for a repetition of an unfinished one
 
     def create_genesis(self, founders):
-        secret = ("--passphrase-file", f"{founders[0].name}/passphrase")
+        secret = ("--passphrase-file", f"{founders[0].name}.passphrase")
         accounts = ("--accounts", WALLET_ACCOUNTS, "--balance", BALANCE, "--wallet", "wallet.sqlite", *secret)
         descriptors = [f"{it.name}/descriptor.json" for it in founders]
         owned = [f"--account={owner()}:{BALANCE}"] * VOTE_ACCOUNTS

@@ -123,7 +123,8 @@ class Stage:
     def propose(self, successor):
         """Drafts the replacement of the first seat's key."""
         successor.init(SEAT)
-        return operations.draft(self, self.members[-1], "--replace", f"{SEAT}={successor.name}/descriptor.json")
+        replace = ("--replace", f"{SEAT}={successor.name}/descriptor.json", "--reward", f"{SEAT}=0")
+        return operations.draft(self, self.members[-1], *replace)
 
     def replace(self, old, successor):
         """docs/operate/reconfiguration.md, up to the adoption."""

@@ -1,5 +1,6 @@
 #include <fmt/core.h>
 
+#include "base/text.h"
 #include "cli/admin/currency_flag.h"
 #include "cli/admin/fee_check.h"
 #include "cli/commands.h"
@@ -11,6 +12,7 @@
 #include "localnet/new_genesis.h"
 #include "net/loop.h"
 #include "net/system_rng.h"
+#include "net/transport.h"
 #include "protocol/checked_key.h"
 #include "reconfig/descriptor.h"
 #include "setup/new_key.h"
@@ -50,16 +52,25 @@ struct CreateFlags {
 struct Collected {
   std::vector<NewMember> seats;
   std::vector<client::Endpoint> endpoints;  // of the seats, if descriptors name them
+  bool is_local = true;                     // every validator is on this machine, as in a test
   std::vector<protocol::GenesisAccount> accounts;
   std::vector<std::pair<std::filesystem::path, crypto::SigningKey>> key_files;
   crypto::RecoveryPhrase phrase = crypto::RecoveryPhrase::generate();  // of the wallet
   std::vector<crypto::SigningKey> wallet_keys;                         // of the last accounts, in their order
 };
 
+bool is_local_address(const std::string& text) {
+  const auto address = net::parse_public_address(text);
+  return address && is_loopback(address->host);
+}
+
 Result<void> collect_validators(const CreateFlags& flags, Collected& all) {
   ZEF_TRY_ASSIGN(const auto& committee, reconfig::read_committee(flags.descriptors, flags.full_name()));
   for (const reconfig::ValidatorDescriptor& member : committee) {
-    if (reconfig::reward_is_unspendable(member)) print_err("warning: {}\n", setup::unspendable_reward(member.name));
+    if (reconfig::reward_is_unspendable(member))
+      return fail(ErrorKind::refused, setup::unspendable_reward(member.name) +
+                                          ": its operator must run 'zef validator init' again with --reward-key");
+    all.is_local &= is_local_address(member.address);
     const protocol::ValidatorIndex index(static_cast<std::uint16_t>(all.seats.size()));
     all.endpoints.push_back({.index = index, .name = member.name, .address = member.address});
     all.seats.push_back({.name = member.name, .key = member.public_key, .reward_owner = member.reward_key});
@@ -70,8 +81,13 @@ Result<void> collect_validators(const CreateFlags& flags, Collected& all) {
       return invalid_usage("--validator '{}': expected NAME:KEY or NAME:KEY:REWARD_KEY", text);
     ZEF_TRY_ASSIGN(const auto& key, public_key_from(parts[1]));
     ZEF_TRY_ASSIGN(const auto& reward, parts.size() == 3 ? public_key_from(parts[2]) : key);
-    if (parts.size() == 2 && protocol::read_key(parts[1]))  // such a key may be anywhere
-      print_err("warning: {}\n", setup::unspendable_reward(visible(parts[0])));
+    const bool is_elsewhere = protocol::read_key(parts[1]).has_value();  // than in a file on this machine
+    if (parts.size() == 2 && is_elsewhere)
+      return fail(ErrorKind::refused,
+                  fmt::format("--validator {0}: if this key is in an HSM or KMS, nobody can spend its fees. Name the "
+                              "reward key too, as {0}:KEY:REWARD_KEY",
+                              visible(parts[0])));
+    all.is_local &= !is_elsewhere;
     all.seats.push_back({.name = parts[0], .key = key, .reward_owner = reward});
   }
   if (flags.generate > protocol::committee_size_max)
@@ -182,6 +198,11 @@ Result<void> create_genesis(const CreateFlags& flags) {
   Collected all;
   ZEF_TRY(collect_validators(flags, all));
   ZEF_TRY(collect_accounts(flags, all));
+  if (!all.is_local && !flags.has_load && !flags.has_fees)
+    return invalid_usage(
+        "no default fee covers every network's costs: pass --unit-price with the value of one unit in dollars and "
+        "--load "
+        "with the lowest load that you expect, or set the fees with the --fee flags (docs/operate/costs.md)");
   protocol::FeeSchedule fees = flags.fees;
   const bool choose = flags.has_load && !flags.has_fees;
   if (choose) {
@@ -236,7 +257,7 @@ void add_create(Program& program, CLI::App& genesis) {
   add_currency_option(app, flags.currency);
   app.add_option("--validator", flags.validators,
                  "Add a validator, as NAME:KEY[:REWARD_KEY]. A key is 64 hexadecimal digits or a key file. Fees go to "
-                 "an account owned by REWARD_KEY, or by KEY if that is omitted");
+                 "an account owned by REWARD_KEY, which only a key file may omit, to own the account itself");
   app.add_option("--validators", flags.generate,
                  "Number of validators to add with newly generated, encrypted keys. Needs --keys-dir. 0: none");
   app.add_option("--keys-dir", flags.keys_dir, "Directory for the key files that --validators generates");
@@ -258,7 +279,8 @@ void add_create(Program& program, CLI::App& genesis) {
       ->default_str("")
       ->description(
           "Lowest sustained load that you expect, in operations per second. With --unit-price and no --fee flag, "
-          "chooses the lowest fees that cover it");
+          "chooses the lowest fees that cover it. Unless all validators are on this machine, this or a --fee flag is "
+          "required");
   flags.passphrase.add_to(app);
   add_json_flag(app, flags.json);
 }

@@ -45,21 +45,25 @@ void print_hazards(const std::vector<std::string>& lines) {
     if (!line.empty()) print_err("warning: {}\n", visible(line));
 }
 
-void warn_of_rewards(wallet_app::WalletSession& session, const protocol::NewEpoch& now, const protocol::NewEpoch& next,
-                     const std::vector<reconfig::ValidatorDescriptor>& descriptors) {
+Result<void> check_rewards(wallet_app::WalletSession& session, const reconfig::EpochChanges& changes,
+                           const protocol::NewEpoch& now, const protocol::NewEpoch& next,
+                           const std::vector<reconfig::ValidatorDescriptor>& descriptors) {
   for (std::size_t index = 0; index < next.seats.size(); ++index) {
     if (!reconfig::reward_needs_review(now, next, index)) continue;
-    const protocol::Seat& seat = next.seats[index];
+    protocol::Seat seat = next.seats[index];
+    const bool is_named = changes.names_reward_of(seat.validator.name) ||
+                          (index < now.seats.size() && changes.names_reward_of(now.seats[index].validator.name));
+    if (index < now.seats.size()) seat.validator.name = now.seats[index].validator.name;  // by which --reward knows it
     const protocol::Uid& account = seat.validator.reward_account;
-    std::optional<protocol::PublicKey> owner = session.genesis.accounts.at(account.parts()[0]).owner;
-    if (const auto state = session.run("querying account " + account.text(), session.quorum->query_account(account))) {
-      if (state->owner) owner = state->owner;
-      if (state->closed) owner.reset();
-    }
+    const auto state = session.run("querying account " + account.text(), session.quorum->query_account(account));
+    if (!state)
+      return with_context("cannot check the reward account " + account.text(), client::as_error(state.error()));
     const auto described =
         std::ranges::find(descriptors, seat.validator.public_key, &reconfig::ValidatorDescriptor::public_key);
-    print_hazards({reconfig::reward_hazard(now, seat, owner, described == descriptors.end() ? nullptr : &*described)});
+    ZEF_TRY(reconfig::check_reward(session.network.newest(), seat, state->closed ? std::nullopt : state->owner,
+                                   described == descriptors.end() ? nullptr : &*described, is_named));
   }
+  return {};
 }
 
 Result<void> check_swept(wallet_app::WalletSession& session, bool leave_behind) {
@@ -96,9 +100,10 @@ Result<void> draft(const DraftFlags& flags) {
                          flags.changes.fees_by);
   if (lines.empty())
     return invalid_usage("the proposal changes nothing: specify a change, such as --replace or --fees-by (see --help)");
+  ZEF_TRY(reconfig::check_admissible(newest, proposal.next));
+  ZEF_TRY(check_rewards(*session, flags.changes, now, proposal.next, descriptors));
   settle_bounds(*session);
   print_hazards(reconfig::hazards_of(newest, proposal.next));
-  warn_of_rewards(*session, now, proposal.next, descriptors);
   ZEF_TRY(reconfig::write_proposal(flags.out, proposal));
   print_out("proposal for epoch {}, written to {}:\n", proposal.next.number.value(), flags.out.string());
   print_lines(lines);
@@ -159,6 +164,8 @@ Result<void> approve(const VoteFlags& flags) {
   ZEF_TRY_ASSIGN(auto& proposal, gather(flags, ballots.network));
   const protocol::Network& newest = ballots.network.newest();
   if (flags.round) proposal.enter(protocol::Round(*flags.round), newest);
+  // What a quorum has approved in an earlier round may be decided already, and nothing else can replace it.
+  if (!proposal.carried) ZEF_TRY(reconfig::check_admissible(newest, proposal.next));
   print_out("epoch {} of network {}:\n", proposal.next.number.value(), newest.id.hex());
   const auto lines = reconfig::differences(ballots.now(), proposal.next);
   print_lines(lines);
@@ -186,13 +193,22 @@ Result<void> announce_to_all(wallet_app::WalletSession& to, const NetworkFlags& 
     print_err("warning: {}; clients will fetch the epochs from the validators instead\n", kept.error().message);
   to.learn_epochs();
   const auto silent = to.run("announcing the epoch to the validators", to.quorum->teach_all());
-  print_out("the network is in epoch {}\n", to.network.newest().epoch.value());
-  for (const protocol::ValidatorInfo& member : to.network.newest().committee.validators())
-    if (member.weight > 0 && std::ranges::count(silent, member.name) > 0)
+  const protocol::Network& newest = to.network.newest();
+  client::Weight acknowledged = 0;
+  for (const protocol::ValidatorInfo& member : newest.committee.validators())
+    if (std::ranges::count(silent, member.name) == 0)
+      acknowledged += member.weight;
+    else if (member.weight > 0)
       print_err(
           "{} has not acknowledged the epoch: it is offline, or its release does not support epochs. Clients will send "
           "it the epoch later\n",
           member.name);
+  if (!to.knows_newest() || acknowledged < newest.committee.quorum())
+    return fail(
+        ErrorKind::unavailable,
+        fmt::format("no quorum of validators has acknowledged epoch {}: start them, and run 'zef epoch announce'",
+                    newest.epoch.value()));
+  print_out("the network is in epoch {}\n", newest.epoch.value());
   print_out(
       "next: run 'zef epoch sweep' to migrate all accounts; keep replaced validators running until the sweep is "
       "complete\n");
@@ -273,7 +289,8 @@ void add_draft(Program& program, CLI::App& group) {
   app.add_option("--remove", changes.remove, "Remove the validator with this name from the committee");
   app.add_option("--address", changes.address, "Change a validator's public address, as NAME=HOST:PORT or NAME=URL");
   app.add_option("--reward", changes.reward,
-                 "Set the genesis account that receives a validator's fees, as NAME=ACCOUNT");
+                 "Set the genesis account that receives a validator's fees, as NAME=ACCOUNT. Required for a new key if "
+                 "a signing key owns the seat's account, or the descriptor's reward key does not");
   app.add_option("--rename", changes.rename, "Rename a validator, as NAME=NEW_NAME");
   add_ranged(
       app, "--fees-by", changes.fees_by, -99.0, 10'000.0,
@@ -295,6 +312,7 @@ void add_vote_options(CLI::App& app, VoteFlags& flags) {
   app.add_option("--store", voter.store, "URL of the object store of the validator that votes");
   voter.guard.add_pin_to(app);
   daemon::add_anchor_option(app, voter.anchor);
+  daemon::add_rollback_risk_flag(app, voter.accept_rollback_risk);
   voter.key.add_to(app);
   app.add_option("--signer", voter.signer.address,
                  "Address of the 'zef signer' that signs the vote, as HOST:PORT. An alternative to --key");

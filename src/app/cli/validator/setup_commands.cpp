@@ -55,14 +55,12 @@ void print_next_steps(const ValidatorInitFlags& flags, const ValidatorDirectory&
   if (result.was_configured && !flags.address.empty())
     print_err("The ports in {} are unchanged: check that 'listen' matches the address.\n",
               visible(directory.config_path().string()));
-  if (reconfig::reward_is_unspendable(descriptor))
-    print_err("warning: {}. Create one with 'zef keys create', and run this command again with --reward-key\n",
-              unspendable_reward(descriptor.name));
-  if (!result.rollback_risk.empty()) print_err("warning: {}\n", daemon::with_remedy(result.rollback_risk));
   if (descriptor.address.contains("://"))
     print_err("To serve {}, set {} in [validator] of {}, or put a proxy in front of the validator.\n",
               descriptor.address, listener_keys(descriptor.address), visible(directory.config_path().string()));
-  if (!result.generated_key.empty()) print_err("Back up {} and its passphrase.\n", visible(result.generated_key));
+  if (!result.generated_key.empty())
+    print_err("Back up {} and, separately, its passphrase{}.\n", visible(result.generated_key),
+              result.passphrase_file.empty() ? "" : " in " + visible(result.passphrase_file));
   if (!is_present(directory.joined_path()))
     print_err("Send {} to the other operators, then run: zef validator join {} --genesis FILE\n",
               visible(directory.descriptor_path().string()), visible(shell_word(flags.directory)));
@@ -78,7 +76,7 @@ std::string ask_for_anchor() {
       "empty\n"
       "directory on another disk, or an empty bucket under another account, and is never backed up.\n");
   for (;;) {
-    print_err("URL of the anchor (Enter: none): ");
+    print_err("URL of the anchor: ");
     std::string url;
     std::getline(std::cin, url);
     url = trimmed(url);
@@ -153,8 +151,9 @@ Result<void> recover_validator(const RecoverFlags& flags) {
   if (directory.has_separate_signer())
     print_out("give the signer the new key and passphrase, and 'store', 'store-id' and 'newcomer' from {}\n",
               visible(directory.config_path().string()));
-  print_out("the validator is recovered: back up its new key and passphrase\nunless it is running, {}\n",
-            how_to_start(directory));
+  print_out(
+      "the validator is recovered: back up its new key and, separately, its passphrase\nunless it is running, {}\n",
+      how_to_start(directory));
   return {};
 }
 
@@ -174,14 +173,16 @@ void add_validator_init(Program& program, CLI::App& group) {
                "URL of an empty object store (docs/operate/object-stores.md). Default: the subdirectory 'store'");
   add_nonempty(app, "--anchor", flags.anchor,
                "URL of an empty bucket or directory that is never backed up, with which the validator detects a "
-               "rolled-back store (docs/operate/rollback-protection.md). Default: ask at a terminal, otherwise none");
+               "rolled-back store (docs/operate/rollback-protection.md). Required without --accept-rollback-risk. "
+               "Default: ask at a terminal");
   daemon::add_rollback_risk_flag(app, flags.accept_rollback_risk);
   flags.key.add_to(app)->description(
       "Existing signing key: an encrypted key file, or the URI of a key in an HSM or a cloud KMS "
       "(docs/operate/signer.md). Default: generate a key file");
   app.get_option("--passphrase-file")
       ->description(
-          "File of mode 0600 with the key's passphrase or the HSM's PIN. Default: generate one for a new key");
+          "File of mode 0600 with the key's passphrase or the HSM's PIN. Default: generate DIRECTORY.passphrase for a "
+          "new key");
   app.add_flag("--key-is-unused", flags.key_is_unused,
                "Confirm that the existing key has never voted, so that it may get an empty store");
   add_nonempty(app, "--reward-key", flags.reward_key,
@@ -217,9 +218,9 @@ void add_validator_recover(Program& program, CLI::App& group) {
                                   recover_validator);
   add_nonempty(app, "directory", flags.directory, "Existing directory of the validator, with its zef.toml")->required();
   add_nonempty(app, "--store", flags.store, "URL of an empty object store, apart from the old one")->required();
-  add_nonempty(
-      app, "--anchor", flags.anchor,
-      "URL of an empty bucket or directory for the new store's external anchor. Required if the old store has one");
+  add_nonempty(app, "--anchor", flags.anchor,
+               "URL of an empty bucket or directory for the new store's external anchor. Required unless zef.toml has "
+               "no anchor and sets accept-rollback-risk");
   add_nonempty(app, "--address", flags.address,
                "New public address of the validator, as HOST:PORT, tls://HOST:PORT or https://HOST. Default: keep "
                "the address");
@@ -227,7 +228,11 @@ void add_validator_recover(Program& program, CLI::App& group) {
                "New signing key: an encrypted key file, or the URI of a key in an HSM or a cloud KMS. Default: "
                "generate a key file");
   add_nonempty(app, "--passphrase-file", flags.passphrase_file,
-               "File of mode 0600 with the new key's passphrase or the HSM's PIN. Default: generate a passphrase");
+               "File of mode 0600 with the new key's passphrase or the HSM's PIN. Default: generate "
+               "DIRECTORY.recovery-N.passphrase");
+  add_nonempty(app, "--reward", flags.reward,
+               "Genesis account that receives the validator's fees from now on. Required if the old key owns the "
+               "present one and cannot hand it over. Default: keep the account");
 }
 
 }  // namespace zef::cli
