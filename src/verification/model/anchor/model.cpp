@@ -3,6 +3,7 @@
 
 #include <cstring>
 
+#include "model/anchor/rotation.h"
 #include "model/anchor/steps.h"
 
 namespace zef::model::anchor {
@@ -148,6 +149,7 @@ class Model {
 }  // namespace
 
 SearchResult search(const Bounds& bounds, Rule rule) {
+  if (bounds.ring > 0) return search_rotation(bounds, rule);
   return epochs::search(Model(bounds, rule), epochs::all_steps, [](const State&) {}, epochs::AtRefusal::stop);
 }
 

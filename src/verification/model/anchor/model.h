@@ -58,6 +58,13 @@ enum class Rule : std::uint8_t {
   one_stale_object_tolerated,  // a process starts if only one object is stale, and its own shards are current
   start_without_test_write,    // a starting process does not test a write to the anchor
   pending_write_refused,       // a worker does not recognise its ambiguous write in the watermark
+  // A rotating watermark (rotation.h)
+  only_first_object_read,    // a reader ignores the other objects
+  closed_in_place,           // a sealer replaces the highest version instead of writing the next
+  next_version_overwritten,  // a sealer writes the next version without a compare-and-set
+  changed_object_replaced,   // after a lost compare-and-set, the worker only renews that object's tag
+  rotation_starts_anywhere,  // the first version does not go to object 0
+  rotation_restarts,         // after the loss of object 0, the worker starts again with the first version
 };
 
 // What the store may lose, or revert to an earlier version. A rollback reverts everything but the anchor.
@@ -86,6 +93,8 @@ struct Bounds {
   std::uint8_t changes = 1;  // of owner
   std::uint8_t slots = 1;    // in all WALs together
   std::uint8_t checkpoints = 0;
+  std::uint8_t ring = 0;    // not 0: search only a watermark that rotates through so many objects (rotation.h)
+  std::uint8_t writes = 3;  // of that watermark by its worker
   bool moves = false;
   bool collector = false;
   bool repair = false;

@@ -10,7 +10,8 @@ SearchResult searched(std::string_view bounds, Rule rule) { return search(parse_
 TEST(AnchorModel, rules_as_written_allow_no_double_vote_and_no_false_alarm) {
   for (const char* bounds : {"none,moves,checkpoints=1,collector,repair", "rollback,repair", "group,moves,repair",
                              "head,repair", "slot", "seal", "checkpoint,checkpoints=1", "owners", "watermark",
-                             "process,slots=2", "process,rescuers=0,slots=2,moves", "copy", "none,outages,read_only"}) {
+                             "process,slots=2", "process,rescuers=0,slots=2,moves", "copy", "none,outages,read_only",
+                             "none,ring=2,rescuers=2", "process,ring=2", "watermark,ring=2,writes=5"}) {
     const SearchResult result = searched(bounds, Rule::as_written);
     EXPECT_FALSE(result.conflict) << bounds << ": " << result.conflict->text;
     EXPECT_FALSE(result.refusal) << bounds << ": " << result.refusal->text;
@@ -39,8 +40,8 @@ TEST(AnchorModel, a_counterexample_lists_its_steps) {
 }
 
 TEST(AnchorModel, rejects_unknown_words_and_bounds_out_of_range) {
-  for (const char* text :
-       {"", ",", "flood", "slots", "slots=", "slots=5", "slots=11", "victims=3", "head,slot", "process,faults=2"})
+  for (const char* text : {"", ",", "flood", "slots", "slots=", "slots=5", "slots=11", "victims=3", "head,slot",
+                           "process,faults=2", "ring=1", "slot,ring=2"})
     EXPECT_FALSE(parse_bounds(text)) << text;
   for (const auto text : searches_of(Rule::as_written)) EXPECT_TRUE(parse_bounds(text)) << text;
   for (const Rule rule : all_rules()) EXPECT_EQ(rule_named(name_of(rule)), rule);

@@ -3,6 +3,7 @@
 #include <ranges>
 #include <utility>
 
+#include "model/anchor/rotation.h"
 #include "model/anchor/state.h"
 #include "model/named_rules.h"
 
@@ -58,6 +59,12 @@ constexpr NamedRule named_rules[] = {
     {Rule::one_stale_object_tolerated, "one_stale_object_tolerated", "copy,slots=0"},
     {Rule::start_without_test_write, "start_without_test_write", "none,read_only"},
     {Rule::pending_write_refused, "pending_write_refused", "none,outages"},
+    {Rule::only_first_object_read, "only_first_object_read", "none,ring=2"},
+    {Rule::closed_in_place, "closed_in_place", "none,ring=2"},
+    {Rule::next_version_overwritten, "next_version_overwritten", "none,ring=2"},
+    {Rule::changed_object_replaced, "changed_object_replaced", "process,ring=2,rescuers=0"},
+    {Rule::rotation_starts_anywhere, "rotation_starts_anywhere", "none,ring=2"},
+    {Rule::rotation_restarts, "rotation_restarts", "watermark,ring=2,writes=5"},
 };
 
 constexpr std::string_view default_searches[] = {
@@ -94,6 +101,10 @@ constexpr std::string_view default_searches[] = {
     "none,slots=2,moves,checkpoints=1,collector,starts,outages",
     "none,workers=3,victims=3,changes=2,slots=2,outages,read_only",
     "rollback,rescuers=2,slots=2,outages",
+    "none,ring=2,writes=6,rescuers=2",
+    "none,ring=3,writes=7",
+    "process,ring=2,writes=5",
+    "watermark,ring=3,writes=7",
 };
 
 constexpr std::pair<InjectedFault, std::string_view> fault_names[] = {
@@ -131,6 +142,8 @@ constexpr std::pair<Limit, std::string_view> limit_names[] = {
     {{&Bounds::changes, 0, changes_max}, "changes="},
     {{&Bounds::slots, 0, slots_max}, "slots="},
     {{&Bounds::checkpoints, 0, checkpoints_max}, "checkpoints="},
+    {{&Bounds::ring, 2, ring_max}, "ring="},
+    {{&Bounds::writes, 1, writes_max}, "writes="},
 };
 
 bool set_bound(Bounds& bounds, std::string_view word) {
@@ -174,6 +187,9 @@ std::optional<Bounds> parse_bounds(std::string_view text) {
     if (!set_bound(bounds, {word.begin(), word.end()})) return std::nullopt;
   if (text.empty() || bounds.victims > bounds.workers) return std::nullopt;
   if ((bounds.fault == InjectedFault::process || bounds.fault == InjectedFault::copy) && bounds.faults > 1)
+    return std::nullopt;
+  if (bounds.ring > 0 && bounds.fault != InjectedFault::none && bounds.fault != InjectedFault::process &&
+      bounds.fault != InjectedFault::watermark)
     return std::nullopt;
   if (bounds.fault == InjectedFault::copy) bounds.faults = 2;  // the return of the right store is the second
   bounds.starts = bounds.starts || bounds.fault == InjectedFault::copy || bounds.read_only;

@@ -15,7 +15,7 @@ namespace zef::model::anchor {
 
 constexpr char letter(Small worker) { return static_cast<char>('A' + worker); }
 
-// Only the loss of slots needs --anchor-wait. Under other faults, a vote is released as soon as it is confirmed.
+// Only the loss of slots needs the wait. Under other faults, the model also allows a vote to leave once it is confirmed.
 constexpr bool waits_for_anchor(InjectedFault fault, Rule rule) {
   return rule != Rule::anchor_wait_ignored &&
          (fault == InjectedFault::rollback || fault == InjectedFault::slot || fault == InjectedFault::seal ||
