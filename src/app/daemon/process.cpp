@@ -85,6 +85,9 @@ costs::Usage ServerRole::usage() {
   kept_mb_s_ += static_cast<double>(work.stored_bytes) / 1e6 *
                 std::chrono::duration<double>(now - std::exchange(sampled_, now)).count();
   costs::Usage used = costs::asked_of_store(process_.store->metrics());
+  if (const store::ServerStore* anchor = process_.store->companion())
+    used += store::is_remote_store(process_.store->url()) ? billed_by_bucket(*anchor)
+                                                          : costs::asked_of_store(anchor->metrics());
   used += process_.public_buckets.usage();
   used.bytes_sent = work.bytes_sent;
   used.cpu_us =
