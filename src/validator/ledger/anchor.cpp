@@ -8,29 +8,6 @@
 #include "ledger/objects.h"
 
 namespace zef::ledger {
-namespace {
-
-template <class T>
-Task<Result<Anchored<T>>> read_anchored(store::ObjectStore& store, std::string key,
-                                        std::optional<T> (*decode)(ByteView)) {
-  ZEF_CO_TRY_ASSIGN(auto& got, co_await get_object(store, std::move(key)));
-  if (!got) co_return Anchored<T>{};
-  std::optional<T> value = decode(got->bytes);
-  if (!value) co_return Anchored<T>{.tag = std::move(got->tag)};
-  co_return Anchored<T>{std::move(*value), std::move(got->tag), true};
-}
-
-struct WatermarkWithPrefix {
-  Watermark watermark;
-  WalPrefix prefix;
-  static constexpr auto fields = codec::fields<&WatermarkWithPrefix::watermark, &WatermarkWithPrefix::prefix>;
-};
-
-}  // namespace
-
-std::string watermark_key(const WorkerId& worker) {
-  return fmt::format("{}watermarks/{}", anchor_prefix, worker.hex());
-}
 
 std::optional<Owners> decode_owners(ByteView bytes) {
   auto owners = decode_checksummed<Owners>(bytes);
@@ -39,21 +16,12 @@ std::optional<Owners> decode_owners(ByteView bytes) {
   return owners;
 }
 
-store::Content encode_watermark(const Watermark& watermark) {
-  if (!watermark.prefix) return encode_checksummed(watermark);
-  ZEF_CHECK(watermark.prefix->slots > 0);  // an empty prefix has no last slot to hash
-  return encode_checksummed(WatermarkWithPrefix{watermark, *watermark.prefix});
-}
-
-std::optional<Watermark> decode_watermark(ByteView bytes) {
-  const auto decoded = decode_checksummed<WatermarkWithPrefix>(bytes);
-  if (!decoded) return decode_checksummed<Watermark>(bytes);
-  if (decoded->prefix.slots == 0) return std::nullopt;
-  return Watermark{decoded->watermark.slots, decoded->watermark.closed, decoded->prefix};
-}
-
 Task<Result<Anchored<Owners>>> read_owners_or_marker(store::ObjectStore& store) {
-  return read_anchored<Owners>(store, owners_key, decode_owners);
+  ZEF_CO_TRY_ASSIGN(auto& got, co_await get_object(store, owners_key));
+  if (!got) co_return Anchored<Owners>{};
+  std::optional<Owners> owners = decode_owners(got->bytes);
+  if (!owners) co_return Anchored<Owners>{.tag = std::move(got->tag)};
+  co_return Anchored<Owners>{std::move(*owners), std::move(got->tag), true};
 }
 
 Task<Result<Anchored<Owners>>> read_owners(store::ObjectStore& store) {
@@ -61,10 +29,6 @@ Task<Result<Anchored<Owners>>> read_owners(store::ObjectStore& store) {
   if (owners && owners->value.is_marker())
     co_return fail(ErrorKind::refused, "this store has an external anchor: pass its URL as --anchor or ZEF_ANCHOR");
   co_return owners;
-}
-
-Task<Result<Anchored<Watermark>>> read_watermark(store::ObjectStore& store, WorkerId worker) {
-  return read_anchored<Watermark>(store, watermark_key(worker), decode_watermark);
 }
 
 Task<Result<bool>> write_owners(store::ObjectStore& store, Rng& rng, Anchored<Owners> owners) {
@@ -75,8 +39,8 @@ Task<Result<bool>> write_owners(store::ObjectStore& store, Rng& rng, Anchored<Ow
   return write_object(store, owners_key, encode_checksummed(owners.value), std::move(owners.tag));
 }
 
-Task<Result<ComparedWal>> compare_wal(store::ObjectStore& store, WorkerId worker) {
-  ZEF_CO_TRY_ASSIGN(const auto& anchored, co_await read_watermark(store, worker));
+Task<Result<ComparedWal>> compare_wal(store::ObjectStore& store, WorkerId worker, Executor* executor) {
+  ZEF_CO_TRY_ASSIGN(const auto& anchored, co_await read_watermark(store, worker, executor));
   const Watermark& watermark = anchored.value;
   if (!watermark.prefix || mutant("wal_prefix_ignored")) co_return ComparedWal{watermark};
   const Slot slot = watermark.prefix->slots - 1;

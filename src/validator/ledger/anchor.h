@@ -10,13 +10,13 @@
 
 #include "ledger/store_id.h"
 #include "ledger/takeover.h"
+#include "ledger/watermark.h"
 
 namespace zef::ledger {
 
 inline constexpr const char* anchor_prefix = "anchor/";
 inline constexpr const char* owners_key = "anchor/owners";
 inline constexpr const char* anchored_ballot_key = "anchor/ballot";
-[[nodiscard]] std::string watermark_key(const WorkerId& worker);
 
 // The newest lineage range under which a shard may have been served. Epoch 0: none.
 struct AnchoredOwner {
@@ -44,26 +44,6 @@ struct Owners {
 };
 [[nodiscard]] std::optional<Owners> decode_owners(ByteView bytes);
 
-// Identifies a WAL's first `slots` slots by the hash of the last one, which covers the others. A count alone would not
-// tell a reverted worker's slots from those that it wrote before the revert.
-struct WalPrefix {
-  Slot slots = 0;  // at least one
-  crypto::Hash hash;
-  friend bool operator==(const WalPrefix&, const WalPrefix&) = default;
-  static constexpr auto fields = codec::fields<&WalPrefix::slots, &WalPrefix::hash>;
-};
-
-struct Watermark {
-  Slot slots = 0;       // confirmed
-  bool closed = false;  // the WAL is sealed
-  // The prefix that the worker itself anchored last. It is stored after the other fields; release 0.4.0 omits it.
-  std::optional<WalPrefix> prefix{};
-  friend bool operator==(const Watermark&, const Watermark&) = default;
-  static constexpr auto fields = codec::fields<&Watermark::slots, &Watermark::closed>;
-};
-[[nodiscard]] store::Content encode_watermark(const Watermark& watermark);
-[[nodiscard]] std::optional<Watermark> decode_watermark(ByteView bytes);
-
 // An object of the anchor as it was read. One that is missing or damaged has the default value, which proves nothing.
 template <class T>
 struct Anchored {
@@ -75,7 +55,6 @@ struct Anchored {
 // Errors: refused (the store is enrolled, and this is not its external anchor), and those of the store.
 Task<Result<Anchored<Owners>>> read_owners(store::ObjectStore& store);
 Task<Result<Anchored<Owners>>> read_owners_or_marker(store::ObjectStore& store);
-Task<Result<Anchored<Watermark>>> read_watermark(store::ObjectStore& store, WorkerId worker);
 // Compare-and-set under a new nonce. False: the object has changed.
 Task<Result<bool>> write_owners(store::ObjectStore& store, Rng& rng, Anchored<Owners> owners);
 
@@ -85,7 +64,7 @@ struct ComparedWal {
 };
 // Compares the last slot that the worker has anchored with the stored one. Errors: corrupt (the store holds a different
 // segment there), and those of the store.
-Task<Result<ComparedWal>> compare_wal(store::ObjectStore& store, WorkerId worker);
+Task<Result<ComparedWal>> compare_wal(store::ObjectStore& store, WorkerId worker, Executor* executor = nullptr);
 
 // Checks that the entry descends from the anchored owner, as it could otherwise lack that owner's votes (A2). `owners`
 // must not be a marker. Errors: corrupt.

@@ -20,7 +20,8 @@ constexpr const char* lost_anchor_message =
     "missing or damaged in the external anchor. Check --anchor. If the anchor is lost and the store was not restored, "
     "enrol the store again with 'zef store anchor' (docs/operate/rollback-protection.md)";
 
-constexpr const char* after_crash_without_anchor = "start it without --anchor, let it answer one query, and stop it";
+constexpr const char* after_crash_without_anchor =
+    "start it with --accept-rollback-risk instead of --anchor, let it answer one query, and stop it";
 constexpr const char* after_crash_with_anchor =
     "add --confirm-same-objects if this URL leads to the store itself, and not to a replica or a backup";
 
@@ -66,7 +67,7 @@ Task<Result<void>> check_watermarks(const AnchorPair& pair, Rng& rng) {
   for (const std::string& key : keys) {
     const auto worker = std::ranges::lower_bound(workers, key, {}, watermark_key);
     if (worker == workers.end() || watermark_key(*worker) != key) co_return lacks(key);
-    ZEF_CO_TRY_ASSIGN(const auto& watermark, co_await read_watermark(pair.anchor, *worker));
+    ZEF_CO_TRY_ASSIGN(const auto& watermark, co_await read_watermark(pair.anchor, *worker, &pair.executor));
     ZEF_CO_TRY_ASSIGN(auto& head, co_await read_head(pair.store, *worker));
     ZEF_CO_TRY_ASSIGN(const Slot end,
                       co_await measure_log({&pair.executor, pair.store, rng, {}}, std::move(head.value)));
@@ -119,8 +120,7 @@ Task<Result<void>> check_enrolment(AnchorPair pair) {
   const auto& [external, internal] = read;
   if (!external.intact && internal.value.is_marker())
     co_return fail(ErrorKind::refused, fmt::format("{}: {}", owners_key, lost_anchor_message));
-  if (!external.intact)
-    co_return refuse_anchor("this store has no external anchor: enrol it with 'zef store anchor', or remove --anchor");
+  if (!external.intact) co_return refuse_anchor("this store has no external anchor: enrol it with 'zef store anchor'");
   ZEF_CO_TRY_ASSIGN(const auto& id, co_await read_store_id(pair.store));
   ZEF_CO_TRY(check_belongs(external.value, internal.value, id));
   if (!internal.value.is_marker())

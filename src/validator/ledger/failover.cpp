@@ -32,13 +32,13 @@ Task<Result<std::vector<OwnedShard>>> fail_over(Executor& executor, store::Objec
     return allowing_damage(read_head_patiently(&executor, store, new_owners[i]));
   };
   const auto read_mark = [&](std::size_t i) {
-    return patiently(&executor, [&, i] { return read_watermark(store, new_owners[i]); });
+    return patiently(&executor, [&, i] { return read_watermark(store, new_owners[i], &executor); });
   };
   ZEF_CO_TRY_ASSIGN(
       const auto& states,
       co_await both(&executor,
                     gather<Result<Versioned<WorkerHead>>>(executor, new_owners.size(), requests_in_flight, read),
-                    gather<Anchored<Watermark>>(executor, new_owners.size(), requests_in_flight, read_mark)));
+                    gather<StoredWatermark>(executor, new_owners.size(), requests_in_flight, read_mark)));
   const auto& [heads, watermarks] = states;
   // A new owner's trimmed slots cannot hold records of a future epoch. A worker that was sealed meanwhile gets no
   // shard.

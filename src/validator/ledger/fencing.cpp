@@ -121,14 +121,14 @@ Task<Result<Slot>> find_seal(Sealer sealer, WorkerId victim, Slot from) {
 struct LogState {
   WorkerHead head;
   std::optional<store::Tag> tag;
-  Anchored<Watermark> watermark;
+  StoredWatermark watermark;
   bool damaged = false;  // `head` is a substitute
 };
 
 // A damaged head can be replaced only if there is a watermark, which is never below the lost `trim`.
 Task<Result<LogState>> read_log_state(Sealer sealer, WorkerId victim) {
   ZEF_CO_TRY_ASSIGN(auto& read, co_await both(sealer.executor, get_object(sealer.store, head_key(victim)),
-                                              read_watermark(sealer.store, victim)));
+                                              read_watermark(sealer.store, victim, sealer.parallel)));
   auto& [got, watermark] = read;
   auto head = got ? decode_head(victim, got->bytes)
                   : corrupt_object(head_key(victim), "missing, although the shard map refers to this worker");
@@ -149,18 +149,17 @@ Task<Result<bool>> mark_head(Sealer sealer, LogState& log, decltype(WorkerHead::
 }
 
 // Writes the SEAL and closes the watermark. Empty if the watermark has changed: it may now lie beyond that SEAL.
-Task<Result<std::optional<Slot>>> close_log(Sealer sealer, const LogState& log, Slot known) {
+Task<Result<std::optional<Slot>>> close_log(Sealer sealer, LogState& log, Slot known) {
   ZEF_CHECK(std::holds_alternative<Sealing>(log.head.state));  // `trim` is frozen before the first probe
   const WorkerId victim = log.head.worker;
-  const Watermark& anchored = log.watermark.value;
+  const Watermark anchored = log.watermark.value;
   if (!mutant("seal_ignores_watermark")) known = std::max(known, anchored.slots);
   ZEF_CO_TRY_ASSIGN(const Slot slot, co_await find_seal(sealer, victim, std::max(log.head.trim, known)));
   ZEF_CHECK(slot >= anchored.slots);  // A2: the SEAL cuts off no anchored slot
-  if (!log.watermark.tag && log.head.version != head_version) co_return slot;
+  if (!log.watermark.tags[0] && log.head.version != head_version) co_return slot;
   if (anchored.closed) co_return slot;  // it is final: what a zombie wrote after losing its SEAL is never anchored
   ZEF_CO_TRY_ASSIGN(const bool closed, co_await patiently(sealer.executor, [&] {
-                      return write_object(sealer.store, watermark_key(victim),
-                                          encode_watermark({slot, true, anchored.prefix}), log.watermark.tag);
+                      return write_watermark(sealer.store, victim, log.watermark, {slot, true, anchored.prefix});
                     }));
   co_return closed ? std::optional(slot) : std::nullopt;
 }
@@ -189,11 +188,11 @@ Task<Result<Slot>> seal_worker(Sealer sealer, WorkerId victim, Slot known) {
 
 Task<Result<Slot>> measure_log(Sealer reader, WorkerHead head) {
   if (const auto* sealed = std::get_if<Sealed>(&head.state)) co_return sealed->at;
-  ZEF_CO_TRY_ASSIGN(const auto& watermark, co_await read_watermark(reader.store, head.worker));
+  ZEF_CO_TRY_ASSIGN(const auto& watermark, co_await read_watermark(reader.store, head.worker, reader.parallel));
   co_return co_await skip_confirmed(reader, head.worker, std::max(head.trim, watermark.value.slots), true);
 }
 
-Task<Result<void>> check_active(store::ObjectStore& store, WorkerId self) {
+Task<Result<void>> check_active(store::ObjectStore& store, WorkerId self, Executor* executor, StoredWatermark known) {
   ZEF_CO_TRY_ASSIGN(auto& got, co_await get_object(store, head_key(self)));
   if (!got)
     co_return fail(ErrorKind::fenced,
@@ -202,7 +201,7 @@ Task<Result<void>> check_active(store::ObjectStore& store, WorkerId self) {
   const auto head = decode_head(self, got->bytes);
   if (head && !std::holds_alternative<Active>(head->state))
     co_return fail(ErrorKind::fenced, "another process has sealed this worker's WAL");
-  ZEF_CO_TRY_ASSIGN(const auto& watermark, co_await read_watermark(store, self));
+  ZEF_CO_TRY_ASSIGN(const auto& watermark, co_await refresh_watermark(store, self, std::move(known), executor));
   if (watermark.value.closed && !mutant("closed_watermark_ignored"))
     co_return fail(ErrorKind::fenced, "another process has closed this worker's watermark");
   if (!head && watermark.intact)

@@ -6,6 +6,7 @@
 #include "base/result.h"
 #include "base/task.h"
 #include "ledger/shard_map.h"
+#include "ledger/watermark.h"
 #include "store/object_store.h"
 
 namespace zef::ledger {
@@ -15,6 +16,7 @@ struct Sealer {
   store::ObjectStore& store;
   Rng& rng;
   WorkerId id;
+  Executor* parallel = executor;  // null: the objects of a watermark are read in turn
 };
 
 // Returns the slot of the SEAL. Every slot that the victim may have acknowledged is below it. Concurrent sealers find
@@ -26,7 +28,8 @@ Task<Result<Slot>> measure_log(Sealer reader, WorkerHead head);
 
 // Reads the worker's own head. The SEAL fences only the WAL, so a worker calls this before any other write that could
 // harm its successor (docs/internals/wal.md). Errors: fenced (the head is missing or not Active, or the watermark is
-// closed), and those of the store.
-Task<Result<void>> check_active(store::ObjectStore& store, WorkerId self);
+// closed), and those of the store. `known` saves requests if the watermark rotates.
+Task<Result<void>> check_active(store::ObjectStore& store, WorkerId self, Executor* executor = nullptr,
+                                StoredWatermark known = {});
 
 }  // namespace zef::ledger

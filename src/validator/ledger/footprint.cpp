@@ -67,7 +67,7 @@ Result<void> check_entry_follows(const Footprint& footprint, protocol::ShardId s
 }
 
 Task<bool> anchor_covers(Executor& executor, store::ObjectStore& store, const Footprint& footprint) {
-  const auto read = co_await both(&executor, read_owners(store), read_watermark(store, footprint.worker));
+  const auto read = co_await both(&executor, read_owners(store), read_watermark(store, footprint.worker, &executor));
   if (!read || read->second.value.slots < footprint.slots) co_return false;
   for (const auto& [shard, epoch] : footprint.epochs)
     if (read->first.value.shards[shard.value()].epoch < epoch) co_return false;

@@ -13,9 +13,9 @@ namespace {
 using LostSlots = std::map<WorkerId, Slot>;
 
 // The number of slots that the WAL must have. Errors: corrupt (its slots differ from the anchored ones).
-Task<Result<Slot>> count_slots(store::ObjectStore& store, const WorkerHead& head) {
+Task<Result<Slot>> count_slots(Executor& executor, store::ObjectStore& store, const WorkerHead& head) {
   if (const auto* sealed = std::get_if<Sealed>(&head.state)) co_return sealed->at;
-  ZEF_CO_TRY_ASSIGN(const auto& compared, co_await compare_wal(store, head.worker));
+  ZEF_CO_TRY_ASSIGN(const auto& compared, co_await compare_wal(store, head.worker, &executor));
   co_return compared.watermark.slots;
 }
 
@@ -24,8 +24,9 @@ Task<Result<bool>> is_missing(store::ObjectStore& store, WorkerId worker, Slot s
   co_return held && !*held;
 }
 
-Task<Result<std::optional<Slot>>> find_lost_slot(store::ObjectStore& store, const WorkerHead& head) {
-  ZEF_CO_TRY_ASSIGN(const Slot slots, co_await count_slots(store, head));
+Task<Result<std::optional<Slot>>> find_lost_slot(Executor& executor, store::ObjectStore& store,
+                                                 const WorkerHead& head) {
+  ZEF_CO_TRY_ASSIGN(const Slot slots, co_await count_slots(executor, store, head));
   if (slots <= head.trim) co_return std::nullopt;
   ZEF_CO_TRY_ASSIGN(const bool missing, co_await is_missing(store, head.worker, slots - 1));
   co_return missing ? std::optional(slots - 1) : std::nullopt;
@@ -59,7 +60,7 @@ Task<Result<LostSlots>> find_lost_slots(Executor& executor, store::ObjectStore& 
   const std::size_t owners = survey.owners.size();
   const auto find = [&](std::size_t i) {
     return patiently(&executor, [&, i] {
-      return i < owners ? find_lost_slot(store, survey.owners[i])
+      return i < owners ? find_lost_slot(executor, store, survey.owners[i])
                         : find_lost_slot(store, former[i - owners].first, former[i - owners].second);
     });
   };
@@ -144,7 +145,7 @@ WalComparison::WalComparison(Executor& executor, store::ObjectStore& store, std:
                                                            std::bind_front(&WalComparison::compare, this))) {}
 
 Task<Result<ComparedWal>> WalComparison::compare(std::size_t wal) {
-  return patiently(&executor_, [this, wal] { return compare_wal(store_, wals_[wal].worker); });
+  return patiently(&executor_, [this, wal] { return compare_wal(store_, wals_[wal].worker, &executor_); });
 }
 
 Task<Result<void>> WalComparison::finish(BlockedShards& blocked) {

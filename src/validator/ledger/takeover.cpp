@@ -235,8 +235,9 @@ Task<Result<std::vector<OwnedShard>>> begin_worker(Executor& executor, store::Ob
   co_return owned;
 }
 
-Task<Result<void>> seal_self(store::ObjectStore& store, Rng& rng, WorkerIdentity self, Slot search_from) {
-  ZEF_CO_TRY(co_await seal_worker({nullptr, store, rng, self.id}, self.id, search_from));
+Task<Result<void>> seal_self(store::ObjectStore& store, Rng& rng, WorkerIdentity self, Slot search_from,
+                             Executor* executor) {
+  ZEF_CO_TRY(co_await seal_worker({nullptr, store, rng, self.id, executor}, self.id, search_from));
   co_return Result<void>{};
 }
 

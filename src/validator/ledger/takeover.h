@@ -83,6 +83,7 @@ Task<Result<std::uint64_t>> replay_lineage(Executor& executor, store::ObjectStor
 // Seals a drained worker's own WAL and head after its last record is durable, which saves its successor the work. The
 // search for a free slot starts at `search_from`: Wal::slots_confirmed(), or 0. Store errors are not retried, because
 // the successor can seal instead.
-Task<Result<void>> seal_self(store::ObjectStore& store, Rng& rng, WorkerIdentity self, Slot search_from = 0);
+Task<Result<void>> seal_self(store::ObjectStore& store, Rng& rng, WorkerIdentity self, Slot search_from = 0,
+                             Executor* executor = nullptr);
 
 }  // namespace zef::ledger

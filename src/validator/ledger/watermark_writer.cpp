@@ -11,24 +11,9 @@ WatermarkWriter::WatermarkWriter(Parts parts, Options options)
   scope_.spawn(run());
 }
 
-// The greater age on the two clocks, because the monotonic clock may stop while a machine is suspended.
-Duration WatermarkWriter::lease_age() const {
-  if (!seen_open_) return Duration::max();
-  return std::max<Duration>(parts_.executor.now() - seen_open_->first,
-                            std::chrono::abs(parts_.executor.wall_now() - seen_open_->second));
-}
-
-// After an idle time, the lease is renewed by a read that runs concurrently with the next WAL write.
-bool WatermarkWriter::is_due() const {
-  if (parts_.log.slots_confirmed() > slots_) return true;
-  return !options_.wait && parts_.log.appended() > releasable_ && lease_age() > options_.lease / 2;
-}
-
 RecordNumber WatermarkWriter::releasable() {
   const RecordNumber confirmed = parts_.log.confirmed();
-  const bool waits = options_.wait && !mutant("anchor_wait_ignored");
-  if (confirmed > releasable_ && !waits && (lease_age() < options_.lease || mutant("lease_never_ends")))
-    releasable_ = confirmed;
+  if (mutant("anchor_wait_ignored")) releasable_ = confirmed;
   ZEF_CHECK(releasable_ <= confirmed);  // output commit: the anchor can only delay output
   if (idle_ && is_due()) {
     idle_ = false;
@@ -47,16 +32,20 @@ Task<bool> WatermarkWriter::await_releasable(RecordNumber records, MonotonicTime
   co_return true;
 }
 
+bool WatermarkWriter::is_overdue() const {
+  return updating_since_ && parts_.executor.now() - *updating_since_ >= options_.overdue_after;
+}
+
 std::string WatermarkWriter::error() const {
-  const Duration waited = parts_.executor.now() - updating_since_.value_or(parts_.executor.now());
-  if (waited < options_.lease / 3) return "";
+  if (!is_overdue()) return "";
+  const Duration waited = parts_.executor.now() - *updating_since_;
   return fmt::format("the anchor has not confirmed a request for {} s{}", waited / std::chrono::seconds(1),
                      failure_.empty() ? "" : ": " + failure_);
 }
 
-// Reads the watermark, to renew the lease or to learn the outcome of a write. Errors: fenced, and those of the store.
+// Reads the watermark, to learn the outcome of a write. Errors: fenced, and those of the store.
 Task<Result<void>> WatermarkWriter::read_back() {
-  ZEF_CO_TRY_ASSIGN(auto& found, co_await read_watermark(parts_.store, parts_.self));
+  ZEF_CO_TRY_ASSIGN(auto& found, co_await read_watermark(parts_.store, parts_.self, &parts_.executor));
   if (found.value.closed && !mutant("closed_watermark_ignored"))
     co_return fail(ErrorKind::fenced, "another process has closed this worker's watermark");
   if (found.value == sent_)
@@ -66,16 +55,16 @@ Task<Result<void>> WatermarkWriter::read_back() {
                    "the anchor has WAL slots of this worker that it has not written: its machine was reverted to a "
                    "snapshot, or cloned (docs/operate/runbooks/lost-store.md)");
   if (found.value.slots < slots_) parts_.on_lost();
-  tag_ = std::move(found.tag);
   slots_ = std::min(parts_.log.slots_confirmed(), found.value.slots);
+  // A10: after the loss of object 0, the rotation must resume above the versions that the other objects still hold.
+  if (!found.rotates) found.version = stored_.version;
+  stored_ = std::move(found);
   co_return Result<void>{};
 }
 
-// Renews the lease. All slots that were confirmed when the lease began are anchored.
+// Anchors all slots that are confirmed now, with one write in flight.
 Task<Result<void>> WatermarkWriter::update() {
-  const std::string key = watermark_key(parts_.self);
   for (;;) {
-    const std::pair sent(parts_.executor.now(), parts_.executor.wall_now());
     const Slot slots = parts_.log.slots_confirmed();
     const RecordNumber records = parts_.log.confirmed();
     if (!sent_ && slots > slots_) {
@@ -83,18 +72,16 @@ Task<Result<void>> WatermarkWriter::update() {
       if (mutant("watermark_without_prefix")) sent_->prefix.reset();
     }
     ZEF_CHECK(!sent_ || sent_->slots <= slots);  // A1: the anchor receives only slots that the store has confirmed
-    std::optional<store::Tag> written;
-    if (sent_) ZEF_CO_TRY_SET(written, co_await write_version(parts_.store, key, encode_watermark(*sent_), tag_));
-    if (written) {
-      tag_ = std::move(written);
+    bool written = false;
+    if (sent_)
+      ZEF_CO_TRY_SET(written, co_await write_watermark(parts_.store, parts_.self, stored_, *sent_, parts_.rotates()));
+    if (written)
       slots_ = std::exchange(sent_, std::nullopt)->slots;
-    } else {
+    else
       ZEF_CO_TRY(co_await read_back());
-    }
     ZEF_CHECK(slots_ <= parts_.log.slots_confirmed());  // garbage collection trims up to slots()
     slots_written_ = std::max(slots_written_, slots_);
     if (slots_ < slots) continue;
-    seen_open_ = sent;
     releasable_ = std::max(releasable_, records);
     co_return Result<void>{};
   }
@@ -105,9 +92,7 @@ Task<> WatermarkWriter::run() {
     idle_ = !updating_since_ && !is_due();
     due_.reset();
     if (idle_) co_await due_.wait();
-    const MonotonicTime began = parts_.executor.now();
-    const Slot before = slots_;
-    updating_since_ = updating_since_.value_or(began);
+    updating_since_ = updating_since_.value_or(parts_.executor.now());
     auto updated = co_await update();
     if (!updated && updated.error().kind == ErrorKind::fenced) co_return parts_.on_fenced(std::move(updated.error()));
     failure_ = updated ? "" : updated.error().message;
@@ -118,9 +103,6 @@ Task<> WatermarkWriter::run() {
     delays.reset();
     updating_since_.reset();
     parts_.on_progress();
-    if (const Duration left = began + options_.period - parts_.executor.now();
-        slots_ > before && !options_.wait && left > Duration::zero())
-      co_await sleep_for(parts_.executor, left);
   }
 }
 

@@ -156,7 +156,7 @@ Task<> OnDemand::check_head() {
   checking_head_ = true;
   while (pauses_checked_ != pauses_ && !fenced_) {
     const std::uint64_t pauses = pauses_;
-    auto active = co_await ledger::check_active(world_.store, worker_->id());
+    auto active = co_await ledger::check_active(world_.store, worker_->id(), &world_.executor);
     if (active)
       pauses_checked_ = pauses;
     else if (active.error().kind == ErrorKind::fenced)
@@ -262,7 +262,7 @@ Task<> OnDemand::live() {
   // would test the store at rest.
   const bool rested = ended_in == State::falling_asleep;
   ZEF_CHECK(rested || !last_end_);  // only an error ends an activation without a rest
-  if (rested && last_end_) last_end_ = co_await ledger::seal_self(gate_, world_.rng, gone, slots);
+  if (rested && last_end_) last_end_ = co_await ledger::seal_self(gate_, world_.rng, gone, slots, &world_.executor);
   if (rested || world_.executor.now() - began > options_.back_off_max) back_off_.reset();
   if (rested) {
     ++metrics_.rests;

@@ -182,7 +182,6 @@ Task<Result<void>> Worker::start() {
   ZEF_CO_TRY(co_await moves_->adopt(owned));
   if (shards_.size() == 0 && !blocked().empty()) co_return std::unexpected(blocked().begin()->second);
   std::erase_if(taken_at_, [this](const auto& taken) { return !serves(taken.first); });
-  requests_.release();                                       // starts the watermark's first read beside the first write
   if (!options_.single) ZEF_CO_TRY(co_await log_->drain());  // its first response waits for these records anyway
   ZEF_CO_TRY(co_await save_long_lineage(owned));
   start_background_work(index);
@@ -201,10 +200,13 @@ void Worker::open_log(ValidatorIndex index) {
     log::warning("worker", "{} was lost or stale, and is being written again", ledger::watermark_key(self_.id));
     if (scrubber_) scrubber_->scrub_soon();
   };
+  // Sealers of release 0.5.0, which may serve format 5, would read only the first object.
+  const auto rotates = [this] { return options_.rotates_watermark && format_.format() == ledger::store_format; };
   anchoring_ = std::make_unique<Anchoring>(Anchoring::Parts{.executor = world_.executor,
                                                             .store = world_.store,
                                                             .self = self_.id,
                                                             .log = *log_,
+                                                            .rotates = rotates,
                                                             .on_progress = [this] { requests_.release(); },
                                                             .on_fenced = stopper(),
                                                             .on_lost = on_lost},
@@ -414,7 +416,7 @@ Task<Result<void>> Worker::drain() {
   if (scrubber_) co_await scrubber_->finish();
   if (std::exchange(stopped_, true)) co_return fail(ErrorKind::fenced, "fenced while draining");
   // A long log has many slots: the search for the first free one begins where ours are known to end.
-  co_return co_await ledger::seal_self(world_.store, world_.rng, self_, slots_confirmed());
+  co_return co_await ledger::seal_self(world_.store, world_.rng, self_, slots_confirmed(), &world_.executor);
 }
 
 Task<Result<void>> Worker::rest() {

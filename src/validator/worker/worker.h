@@ -38,6 +38,7 @@ struct WorkerOptions {
   net::Address internal_advertised;
   ledger::Wal::Options log;
   ledger::WatermarkWriter::Options watermark;
+  bool rotates_watermark = false;  // the anchor allows only one write per second and object
   Duration scrub_period = std::chrono::hours(1);
   ledger::Directory::Options directory;
   Pacer::Options pacing;
@@ -77,7 +78,7 @@ struct WorkerOptions {
   Duration signing_period = Duration::zero();
   bool newcomer = false;  // the key joins the committee in the next epoch; until then it executes but does not vote
   Duration fee_period = std::chrono::seconds(10);
-  std::size_t releases_max = 200'000;  // responses awaiting the WAL; further queries get Overloaded
+  std::size_t releases_max = 200'000;  // responses awaiting the WAL or the anchor; further queries get Overloaded
   // Reads all that a balancer admits: a pause would hold orders behind queries that wait for the signing budget.
   net::RpcServerOptions server{.limits = {}, .calls_per_connection_max = Signing::free_waiting_max};
   HistoryOptions history;

@@ -1,6 +1,5 @@
 #include "sim/rival_voter.h"
 
-#include "ledger/anchor.h"
 #include "protocol/votes.h"
 #include "sim/generator.h"
 #include "worker/worker.h"
@@ -35,7 +34,7 @@ Task<> RivalVoter::run() {
 void RivalVoter::add_erased_votes(const worker::Worker& worker) {
   for (std::size_t account = accounts_.size() - std::exchange(spare_, 0); account < accounts_.size(); ++account) {
     if (!worker.serves(shard_of(Uid::genesis(account)))) continue;
-    accounts_[account].votes[0].push_back({worker.id(), 0});
+    ++accounts_[account].votes[0];
     ask(account, 0);
   }
 }
@@ -83,9 +82,7 @@ Task<> RivalVoter::send(ledger::WorkerId worker, net::Address address, std::size
   if (!reply) co_return;
   const Answer answer = codec::decode<Answer>(*reply).value();
   if (std::holds_alternative<Voted>(answer)) {
-    const auto workers = validator_.workers();
-    const auto voter = std::ranges::find(workers, worker, &worker::Worker::id);
-    account.votes[number].push_back({worker, voter == workers.end() ? ~ledger::Slot{0} : (*voter)->slots_confirmed()});
+    ++account.votes[number];
     journal_.event("worker {} votes for account {} at {}", worker.hex(), request.account.text(), number);
     journal_.count("storage: votes");
   }
@@ -93,17 +90,11 @@ Task<> RivalVoter::send(ledger::WorkerId worker, net::Address address, std::size
     certify(account, request);
 }
 
-void RivalVoter::judge(bool anchored_only) {
-  const auto counts = [&](const SeenVote& vote) {
-    if (!anchored_only) return true;
-    const auto stored = validator_.bucket().state().get(ledger::watermark_key(vote.worker), std::nullopt).value();
-    return stored && ledger::decode_watermark(stored->bytes).value_or(ledger::Watermark{}).slots >= vote.slots;
-  };
+void RivalVoter::judge() {
   for (std::size_t account = 0; account < accounts_.size(); ++account) {
     for (const auto& [number, votes] : accounts_[account].votes) {
-      const auto counted = static_cast<std::uint64_t>(std::ranges::count_if(votes, counts));
-      journal_.count("storage: votes judged", counted);
-      if (counted > 1)  // no request is sent twice
+      journal_.count("storage: votes judged", votes);
+      if (votes > 1)  // no request is sent twice
         journal_.violation("votes", "",
                            fmt::format("the key signed two requests for account {} at {} (shard {})", account, number,
                                        shard_of(Uid::genesis(account)).value()));

@@ -20,19 +20,14 @@ class RivalVoter {
   void add_erased_votes(const worker::Worker& worker);
   // Sends a new rival for every sequence number of every account.
   void ask_everywhere();
-  // Reports two votes for one sequence number. With `anchored_only`, a vote counts only if its worker's watermark has
-  // reached it, which is the promise without --anchor-wait.
-  void judge(bool anchored_only);
+  // Reports two votes for one sequence number.
+  void judge();
 
  private:
-  struct SeenVote {
-    ledger::WorkerId worker;
-    ledger::Slot slots = 0;  // that its worker had confirmed, at most
-  };
   struct Account {
     crypto::SigningKey key;
-    std::vector<protocol::Proof> chain{};  // certified by the other validators
-    std::map<std::size_t, std::vector<SeenVote>> votes{};
+    std::vector<protocol::Proof> chain{};          // certified by the other validators
+    std::map<std::size_t, std::uint64_t> votes{};  // by sequence number
   };
   Task<> run();
   void ask(std::size_t account, std::size_t number);

@@ -17,7 +17,7 @@ class StorageWorld {
       : options_(options),
         plan_(static_cast<Plan>(options.seed % plan_count)),
         rng_(options.seed),
-        waits_(plan_ == Plan::reverted_process || plan_ == Plan::old_copy || rng_.chance(600'000)),
+        rotates_(plan_ != Plan::reverted_process && plan_ != Plan::old_copy && !rng_.chance(600'000)),
         journal_(machine_, options.traced),
         network_(schedule_, rng_.fork()),
         genesis_(draw_genesis()),
@@ -45,7 +45,7 @@ class StorageWorld {
     }
     validator_.bucket().set_fault_rates({});
     finish();
-    voter_.judge(!waits_ && !heals());
+    voter_.judge();
     WorldResult result = result_of(options_, schedule_, journal_);
     result.faults = steps;
     validator_.count_up(result.counters);
@@ -82,7 +82,7 @@ class StorageWorld {
             .checkpoint_period = milliseconds(rng_.between(1000, 8000)),
             .garbage_grace = seconds(1),
             .repeats_upgrade = plan_ == Plan::needless_upgrade,
-            .anchor_wait = waits_,
+            .rotates_watermark = rotates_,
             .probes_anchor = plan_ == Plan::anchor_outage,
             .checks_rollback = plan_ == Plan::old_copy || rng_.chance(500'000),
             .watches_store = true,
@@ -245,7 +245,7 @@ class StorageWorld {
   WorldOptions options_;
   Plan plan_;
   SimRng rng_;
-  bool waits_;
+  bool rotates_;
   Schedule schedule_;
   SimExecutor& machine_ = schedule_.make_process();
   Journal journal_;

@@ -36,7 +36,7 @@ struct ValidatorOptions {
   bool pool = false;
   bool scaled = false;           // has the limits of sim/scaled_limits.h
   bool repeats_upgrade = false;  // its operator runs `zef store upgrade` under load, which must disturb nothing
-  bool anchor_wait = false;
+  bool rotates_watermark = false;
   bool probes_anchor = false;    // at each start and in health checks, as with an external anchor
   bool checks_rollback = false;  // at each start, as with an external anchor
   bool watches_store = false;    // its workers notice an outage even while they are idle, as real ones do
@@ -44,11 +44,11 @@ struct ValidatorOptions {
   Journal* false_alarms = nullptr;  // its store keeps everything, so a blocked shard is reported here
   bool cools = false;               // all the time, with a tiny cache, while its store damages tables
 
-  // One of eight validators waits for its anchor, and checks it as an external one.
+  // One of eight validators checks its anchor as an external one, and rotates its watermarks.
   void use_anchor_by(std::uint64_t number, Journal& journal, bool cooling = false) {
     false_alarms = &journal;
     cools = cooling;
-    anchor_wait = checks_rollback = number % 8 == 2;
+    rotates_watermark = checks_rollback = number % 8 == 2;
   }
 };
 

@@ -100,9 +100,8 @@ struct Validator::WorkerProcess {
     options.checkpoints.log_slots = validator.index_ % 2 == 0 ? 0 : 64;        // as on a disk, and as over a network
     if (validator.index_ % 3 != 0) options.checkpoints.skipped_slots_max = 8;  // or these short logs are never trimmed
     options.garbage_grace = validator.options_.garbage_grace;
-    options.watermark = {.period = std::chrono::milliseconds(500),
-                         .lease = std::chrono::seconds(3),
-                         .wait = validator.options_.anchor_wait};
+    options.watermark.overdue_after = std::chrono::seconds(1);
+    options.rotates_watermark = validator.options_.rotates_watermark;
     options.scrub_period = validator.options_.scrub_period;
     options.tables.cool_after = Duration::zero();
     if (validator.cools())

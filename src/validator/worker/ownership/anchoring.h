@@ -4,6 +4,7 @@
 // Thread rule: one executor.
 #pragma once
 
+#include "ledger/anchor.h"
 #include "ledger/watermark_writer.h"
 
 namespace zef::worker {

@@ -12,12 +12,16 @@ namespace zef::worker {
 namespace {
 
 struct Anchor : testing::AnchoredWorkers {
-  // Whether the worker at this address votes within two seconds.
-  bool votes_soon(const net::Address& worker, std::uint64_t amount) {
+  // The response of the worker at this address, if it comes within two seconds.
+  std::optional<protocol::Answer> answer_soon(const net::Address& worker, std::uint64_t amount) {
     const auto transport = validator.transport().transport();
     net::RpcClient client(executor, *transport, worker);
     const auto bytes = run(client.call(codec::encode(order(amount)), std::chrono::seconds(2)));
-    return bytes && std::holds_alternative<protocol::Voted>(codec::decode<protocol::Answer>(*bytes).value());
+    return bytes ? std::optional(codec::decode<protocol::Answer>(*bytes).value()) : std::nullopt;
+  }
+  bool votes_soon(const net::Address& worker, std::uint64_t amount) {
+    const auto answer = answer_soon(worker, amount);
+    return answer && std::holds_alternative<protocol::Voted>(*answer);
   }
   void cut_off_anchor() { anchor.fail_all(store::StoreError{store::StoreErrorKind::unavailable, "unreachable"}); }
   void fail_over(ledger::WorkerId victim, ledger::WorkerId new_owner) {
@@ -102,10 +106,12 @@ TEST_F(Anchor, a_lost_last_slot_blocks_until_it_is_restored) {
 TEST_F(Anchor, a_later_segment_proves_a_slot_that_the_watermark_lacks) {
   validator.start_all();
   pay_times(1);
-  const std::string slot = ledger::slot_key(entry().owner, validator.find(home)->slots_confirmed());
+  const ledger::WorkerId worker = entry().owner;
+  const std::string slot = ledger::slot_key(worker, validator.find(home)->slots_confirmed());
   pay_times(1);
   ASSERT_TRUE(votes(5));
   crash_all();
+  ASSERT_TRUE(run(anchor.del(ledger::watermark_key(worker))));
   lose(slot);
   const auto started = validator.try_start(home);
   ASSERT_FALSE(started);
@@ -170,9 +176,9 @@ TEST_F(Anchor, the_checkpoint_of_a_reverted_worker_is_not_served) {
   auto found = run(ledger::read_watermark(joined, worker)).value();
   ASSERT_EQ(entry().lineage.back().from, found.value.slots) << "nothing is replayed";
   found.value.prefix.value().hash.bytes[0] ^= 1U;
-  ASSERT_TRUE(
-      run(ledger::write_object(joined, ledger::watermark_key(worker), ledger::encode_watermark(found.value), found.tag))
-          .value());
+  ASSERT_TRUE(run(ledger::write_object(joined, ledger::watermark_key(worker), ledger::encode_watermark(found.value),
+                                       found.tags[0]))
+                  .value());
   const auto started = validator.try_start(home);
   ASSERT_FALSE(started);
   EXPECT_THAT(started.error().message, ::testing::HasSubstr("differs from the slot"));
@@ -200,7 +206,7 @@ TEST_F(Anchor, a_watermark_of_release_0_4_is_read_and_closed) {
   const auto found = run(ledger::read_watermark(joined, worker)).value();
   const auto released = ledger::encode_watermark({.slots = found.value.slots});
   ASSERT_EQ(released->size(), 13U);
-  ASSERT_TRUE(run(ledger::write_object(joined, ledger::watermark_key(worker), released, found.tag)).value());
+  ASSERT_TRUE(run(ledger::write_object(joined, ledger::watermark_key(worker), released, found.tags[0])).value());
   validator.start(home);
   expect_vote_remembered();
   EXPECT_EQ(run(ledger::read_watermark(joined, worker))->value, (ledger::Watermark{found.value.slots, true}));
@@ -245,20 +251,48 @@ TEST_F(Anchor, received_and_cancelled_moves_are_anchored_before_they_are_served)
   EXPECT_EQ(anchored_epoch(), 3U);
 }
 
-TEST_F(Anchor, an_outage_stops_votes_when_the_lease_ends_and_not_before) {
+TEST_F(Anchor, a_long_outage_is_a_fault_and_further_queries_are_refused) {
   const net::Address worker = validator.start(home).client_address();
-  pass(1);
-  cut_off_anchor();
   pay_times(1);
-  pass(31);
+  cut_off_anchor();
   EXPECT_FALSE(votes_soon(worker, 5));
+  pass(10);
   EXPECT_THAT(validator.find(home)->faults().at(0).detail, ::testing::HasSubstr("the anchor"));
+  EXPECT_TRUE(std::holds_alternative<protocol::Overloaded>(refusal_of(answer_soon(worker, 5).value())));
   anchor.fail_all(std::nullopt);
+  pass(3);
   EXPECT_TRUE(votes(5));
 }
 
-TEST_F(Anchor, with_anchor_wait_no_vote_leaves_before_its_watermark) {
-  validator.options().watermark.wait = true;
+TEST_F(Anchor, a_vote_is_not_repeated_after_the_store_loses_its_last_write) {
+  validator.options().checkpoints.every = Duration::zero();
+  for (const bool rotates : {false, true}) {
+    validator.options().rotates_watermark = rotates;
+    validator.start(home);
+    pay_times(40);
+    const Backup replica = back_up();
+    ASSERT_TRUE(votes(5));
+    crash_all();
+    const Backup right = back_up();
+    EXPECT_EQ(run(ledger::read_watermark(joined, entry().owner))->rotates, rotates);
+    restore(replica);
+    EXPECT_FALSE(run(ledger::check_not_rolled_back(executor, joined)));
+    restore(right);
+    EXPECT_TRUE(run(ledger::check_not_rolled_back(executor, joined)));
+  }
+}
+
+TEST_F(Anchor, a_rotating_watermark_resumes_above_its_old_versions_after_the_loss_of_its_first_object) {
+  validator.options().rotates_watermark = true;
+  const Worker& worker = validator.start(home);
+  pay_times(70);
+  ASSERT_TRUE(run(anchor.del(ledger::watermark_key(worker.id()))));
+  pay_times(ledger::watermark_objects);
+  pass(5);
+  EXPECT_EQ(run(ledger::read_watermark(joined, worker.id()))->value.slots, worker.slots_confirmed());
+}
+
+TEST_F(Anchor, no_vote_leaves_before_its_watermark) {
   const net::Address worker = validator.start(home).client_address();
   pay_times(1);
   cut_off_anchor();
@@ -267,8 +301,7 @@ TEST_F(Anchor, with_anchor_wait_no_vote_leaves_before_its_watermark) {
   EXPECT_TRUE(votes(5));
 }
 
-TEST_F(Anchor, with_anchor_wait_no_shard_leaves_before_its_watermark) {
-  validator.options().watermark.wait = true;
+TEST_F(Anchor, no_shard_leaves_before_its_watermark) {
   validator.start_all();
   pass(1);
   Worker& giver = *validator.find(home);
@@ -284,8 +317,7 @@ TEST_F(Anchor, with_anchor_wait_no_shard_leaves_before_its_watermark) {
   EXPECT_TRUE(votes(5));
 }
 
-TEST_F(Anchor, with_anchor_wait_no_checkpoint_is_published_before_its_watermark) {
-  validator.options().watermark.wait = true;
+TEST_F(Anchor, no_checkpoint_is_published_before_its_watermark) {
   validator.options().checkpoints.every = std::chrono::seconds(1);
   validator.start_all();
   pass(5);
@@ -306,8 +338,16 @@ TEST_F(Anchor, a_closed_watermark_fences_a_zombie_whose_seal_was_rolled_back) {
   const Backup old = back_up();
   ASSERT_TRUE(run(ledger::seal_worker({&executor, joined, rng, {}}, entry().owner)));
   restore(old);
-  executor.jump_wall(std::chrono::seconds(31));  // it was suspended, and its monotonic clock with it
-  pass(5);
+  EXPECT_FALSE(votes_soon(zombie, 5));
+}
+
+TEST_F(Anchor, the_next_version_of_a_rotating_watermark_fences_a_zombie) {
+  validator.options().rotates_watermark = true;
+  const net::Address zombie = validator.start(home).client_address();
+  pay_times(40);
+  const Backup old = back_up();
+  ASSERT_TRUE(run(ledger::seal_worker({&executor, joined, rng, {}}, entry().owner)));
+  restore(old);
   EXPECT_FALSE(votes_soon(zombie, 5));
 }
 

@@ -190,8 +190,8 @@ Task<Result<void>> Moves::note_blocked(ledger::BlockedShards blocked) {
   if (blocked.empty()) co_return Result<void>{};
   // A successor's claims and garbage collection look like damage to a worker that was replaced meanwhile.
   if (!mutant("zombie_reports_damage"))
-    ZEF_CO_TRY(co_await ledger::patiently(&parts_.executor,
-                                          [this] { return ledger::check_active(parts_.store, parts_.self.id); }));
+    ZEF_CO_TRY(co_await ledger::patiently(
+        &parts_.executor, [this] { return ledger::check_active(parts_.store, parts_.self.id, &parts_.executor); }));
   log::error("worker", "{} shards of {} are blocked, and will be retried: {}", blocked.size(), parts_.self.name,
              blocked.begin()->second.message);
   if (parts_.shards.blocked().empty()) blocked_delays_.reset();
@@ -206,7 +206,8 @@ Task<> Moves::watch() {
     co_await wanted_.wait_for(options_.watch_period);
     wanted_.reset();
     if (head_check_due()) {
-      auto active = co_await ledger::check_active(parts_.store, parts_.self.id);
+      auto active = co_await ledger::check_active(parts_.store, parts_.self.id, &parts_.executor,
+                                                  parts_.anchoring.watermark().stored());
       if (!active && active.error().kind == ErrorKind::fenced) co_return handlers_.on_sealed(std::move(active.error()));
       if (!active) unsealed_ = {};  // repeats the check in the next period
     }

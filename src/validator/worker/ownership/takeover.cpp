@@ -19,7 +19,8 @@ Task<Result<void>> Takeover::check_remembered(std::span<const ledger::OwnedShard
                       co_await ledger::check_wal_reaches(parts_.executor, parts_.store, *last));
     for (const auto& [shard, entry] : taken)
       if (auto follows = ledger::check_entry_follows(*last, shard, entry, trim); !follows) {
-        ZEF_CO_TRY(co_await ledger::check_active(parts_.store, parts_.self.id));  // a successor may have raised `trim`
+        ZEF_CO_TRY(co_await ledger::check_active(parts_.store, parts_.self.id,
+                                                 &parts_.executor));  // a successor may have raised `trim`
         co_return follows;
       }
     co_return Result<void>{};

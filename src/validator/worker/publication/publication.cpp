@@ -136,7 +136,8 @@ Task<Result<void>> Publication::publish_round(Round& round) {
   ZEF_CO_TRY_SET(round.seen, co_await publisher_->newest());
   // Z2. If the head is still Active now, every successor will see this public head or a later one, and its book sets
   // will win over ours (books::put_book_set), however long this worker pauses from here on.
-  if (!mutant("zombie_publishes")) ZEF_CO_TRY(co_await ledger::check_active(parts_.store, parts_.self));
+  if (!mutant("zombie_publishes"))
+    ZEF_CO_TRY(co_await ledger::check_active(parts_.store, parts_.self, &parts_.executor));
   ZEF_CO_TRY(co_await read_catalogs(round));
   ZEF_CO_TRY_ASSIGN(const bool news, co_await has_news(round));
   if (news) {

@@ -35,7 +35,8 @@ void RequestServer::on_client_call(Caller caller, ByteView body) {
     return;
   }
   if (!parts_.serving) return refuse(Unavailable{"this worker is starting"});
-  if (releases_.size() >= options_.releases_max || log_->backlog_bytes() >= options_.backlog_bytes_max)
+  if (releases_.size() >= options_.releases_max || log_->backlog_bytes() >= options_.backlog_bytes_max ||
+      watermark_->is_overdue())
     return refuse(Overloaded{retry_after_ms});
   if (ledger::is_totals_call(body)) return sum_totals(caller, body);
   const Stage before = parts_.stages.enter(Stage::decode);
@@ -268,7 +269,9 @@ EquivocationChecker::Parts RequestServer::equivocation_parts() {
 
 HistoryQueue::Parts RequestServer::history_parts() {
   const auto answer = [this](Caller caller, const Answer& response) {
-    if (!parts_.stopped) respond(caller, codec::encode(response));
+    const Bytes body = codec::encode(response);
+    if (!parts_.stopped) respond(caller, body);
+    return body.size();
   };
   const auto unsent_bytes = [this](net::ConnectionId connection) { return clients_.unsent_bytes(connection); };
   const auto sign = [this](Caller caller, ConfirmedAnswer confirmed) {
@@ -279,6 +282,7 @@ HistoryQueue::Parts RequestServer::history_parts() {
           .books = parts_.books,
           .network = parts_.network.id,
           .shards = parts_.shards,
+          .budget = bulk_,
           .answer = answer,
           .unsent_bytes = unsent_bytes,
           .sign = sign,
@@ -288,6 +292,7 @@ HistoryQueue::Parts RequestServer::history_parts() {
 Batches::Parts RequestServer::batch_parts() {
   return {.reader = parts_.tables,
           .shards = parts_.shards,
+          .budget = bulk_,
           .add =
               [this](Caller caller, Query query, bool follows) {
                 tick_->add(caller, std::move(query), follows);

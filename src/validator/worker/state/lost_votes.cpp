@@ -40,7 +40,7 @@ void LostVotes::report(const protocol::Uid& account, protocol::SequenceNumber nu
 Task<> LostVotes::confirm(protocol::Uid account, protocol::SequenceNumber number) {
   constexpr Duration retry_delay = std::chrono::seconds(1);
   while (!mutant("zombie_reports_lost_votes")) {
-    auto active = co_await ledger::check_active(parts_.store, parts_.self);
+    auto active = co_await ledger::check_active(parts_.store, parts_.self, &parts_.executor);
     if (active) break;
     if (active.error().kind == ErrorKind::fenced) co_return parts_.on_fenced(std::move(active.error()));
     co_await sleep_for(parts_.executor, retry_delay);

@@ -322,7 +322,7 @@ Task<Result<void>> Checkpointer::save(std::size_t group) {
 
 // A5: a checkpoint is output too. One that a reverted worker published would outlive the slots that expose the revert.
 Task<Result<void>> Checkpointer::await_anchor(ledger::RecordNumber records) {
-  constexpr Duration wait_max = std::chrono::seconds(30);  // after which an outage of the anchor stops votes too
+  constexpr Duration wait_max = std::chrono::seconds(30);
   if (parts_.watermark == nullptr || mutant("checkpoint_not_anchored")) co_return Result<void>{};
   if (co_await parts_.watermark->await_releasable(records, parts_.executor.now() + wait_max)) co_return Result<void>{};
   co_return fail(ErrorKind::unavailable, "the anchor has not confirmed this worker's watermark");

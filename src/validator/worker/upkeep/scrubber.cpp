@@ -172,7 +172,7 @@ Task<> Scrubber::write_note(bool rechecked) {
 
 Task<Result<void>> Scrubber::pass(Groups groups, bool full) {
   if (full) {
-    auto active = co_await ledger::check_active(parts_.store, parts_.self);
+    auto active = co_await ledger::check_active(parts_.store, parts_.self, &parts_.executor);
     if (!active && !ledger::is_damage(active.error())) co_return active;
     if (!unrepaired_.empty()) unrepaired_before_ = unrepaired_;
     unrepaired_ = active ? "" : active.error().message;
@@ -236,7 +236,7 @@ Task<Result<bool>> Scrubber::repair_group(std::size_t group, std::vector<ledger:
     co_return true;
   }
   // No other worker can have taken a shard that an Active worker still serves.
-  if (!mutant("zombie_repairs")) ZEF_CO_TRY(co_await ledger::check_active(parts_.store, parts_.self));
+  if (!mutant("zombie_repairs")) ZEF_CO_TRY(co_await ledger::check_active(parts_.store, parts_.self, &parts_.executor));
   std::vector<ShardId> rewritten;
   for (const ledger::OwnedShard& one : served) {
     if (!is_stale(one)) continue;
@@ -303,7 +303,7 @@ Task<Result<void>> Scrubber::repair_objects(std::vector<ledger::OwnedShard> own)
 // A new suspect is read at once, and a damaged one in every full scrub.
 Task<Result<void>> Scrubber::scrub_tables(bool full, bool all) {
   if (!full)  // what a successor has deleted is no damage
-    ZEF_CO_TRY(co_await ledger::allowing_damage(ledger::check_active(parts_.store, parts_.self)));
+    ZEF_CO_TRY(co_await ledger::allowing_damage(ledger::check_active(parts_.store, parts_.self, &parts_.executor)));
   const auto tables_of = [this](ShardId id) {
     const ServedShard* owned = parts_.shards.find(id);
     return owned != nullptr ? owned->shard.tables() : nullptr;
