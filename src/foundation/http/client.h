@@ -1,4 +1,5 @@
-// Asynchronous HTTP/1.1 requests: what the object stores of other companies speak. Connections are kept and used again.
+// Asynchronous HTTP/1.1 requests: what the object stores of other companies speak. Connections are kept and used again
+// for up to five minutes, but not after a status of 500 or above.
 //
 // The failure `never_sent` means that not one byte of the request left, so it certainly had no effect; anything else
 // may have been received, and may take effect even later. A request that may have been received is never sent again by

@@ -90,6 +90,14 @@ TEST_F(HttpClient, uses_connections_again) {
   EXPECT_EQ(server.connections(), 1U);
 }
 
+TEST_F(HttpClient, leaves_a_connection_on_which_the_server_fails) {
+  FakeServer server(
+      [](const FakeRequest& request) { return FakeReply{.status = request.connection == 0 ? 503 : 404}; });
+  use();
+  for (const int status : {503, 404, 404}) EXPECT_EQ(send(put(server.url(), "body")).value().status, status);
+  EXPECT_EQ(server.connections(), 2U);
+}
+
 TEST_F(HttpClient, a_closed_port_is_never_sent) {
   use();
   const TransferResult outcome = send(put("http://127.0.0.1:" + std::to_string(testing::closed_port()) + "/x", "body"));

@@ -14,6 +14,8 @@ namespace {
 
 constexpr std::size_t error_body_max = 64U << 10;
 constexpr std::size_t beginning_bytes = 64;
+constexpr long connection_seconds_max = 300;
+constexpr long address_seconds_max = 5;
 constexpr curl_off_t retry_after_seconds_max = 365L * 24 * 3600;
 
 long milliseconds(Duration duration) {
@@ -48,6 +50,10 @@ bool CurlTransfer::prepare(Easy easy, const ClientOptions& options, bool may_use
     curl_easy_setopt(handle, CURLOPT_CAINFO, options.ca_file.c_str());
     if (!options.also_system_cas) curl_easy_setopt(handle, CURLOPT_CAPATH, nullptr);
     curl_easy_setopt(handle, CURLOPT_PROXY_CAINFO, options.ca_file.c_str());
+  } else if (char* bundle = nullptr;
+             curl_easy_getinfo(handle, CURLINFO_CAINFO, &bundle) == CURLE_OK && bundle != nullptr) {
+    // The system's directory repeats its bundle, and with a directory libcurl parses the bundle for each connection.
+    curl_easy_setopt(handle, CURLOPT_CAPATH, nullptr);
   }
   curl_easy_setopt(handle, CURLOPT_HTTPHEADER, headers_.get());
   curl_easy_setopt(handle, CURLOPT_HEADERFUNCTION, &CurlTransfer::on_header);
@@ -106,6 +112,9 @@ void CurlTransfer::set_limits(const ClientOptions& options) {
   curl_easy_setopt(handle, CURLOPT_QUICK_EXIT, 1L);
   const auto idle = std::chrono::duration_cast<std::chrono::seconds>(options.idle_max).count();
   curl_easy_setopt(handle, CURLOPT_MAXAGE_CONN, std::max<long>(1, static_cast<long>(idle)));
+  // A server's name may move to another address.
+  curl_easy_setopt(handle, CURLOPT_MAXLIFETIME_CONN, connection_seconds_max);
+  curl_easy_setopt(handle, CURLOPT_DNS_CACHE_TIMEOUT, address_seconds_max);
 }
 
 // A large body may take its time, if it moves: 1 MB/s.
@@ -156,6 +165,8 @@ std::size_t CurlTransfer::on_header(char* data, std::size_t size, std::size_t co
   }
   if (line.starts_with("HTTP/")) {  // a new response: the previous one was interim
     transfer.response_.headers.clear();
+    // A load balancer that has been replaced may keep its connections open, and fail every request on them.
+    if (transfer.status() >= 500) curl_easy_setopt(transfer.easy(), CURLOPT_FORBID_REUSE, 1L);
     return line.size();
   }
   if (const auto colon = line.find(':'); colon != std::string_view::npos)

@@ -24,8 +24,8 @@ class AzureStore final : public HttpStore {
  public:
   AzureStore(AzureOptions options, Executor& executor, std::unique_ptr<http::Client> client,
              std::unique_ptr<http::Client> login)
-      : options_(std::move(options)),
-        executor_(executor),
+      : HttpStore(executor, options.total_timeout),
+        options_(std::move(options)),
         client_(std::move(client)),
         login_(std::move(login)),
         keys_(executor, [this] { return find_keys(); }) {}
@@ -59,7 +59,6 @@ class AzureStore final : public HttpStore {
   }
 
   const AzureOptions options_;
-  Executor& executor_;
   std::unique_ptr<http::Client> client_;
   std::unique_ptr<http::Client> login_;  // for the token of a workload; trusts whom the machine trusts
   bool has_start_from_ = true;           // until the server refuses it. One that ignores it only lists more
@@ -221,6 +220,18 @@ StoreError azure_error(const ErrorResponse& refusal, bool writes, const AzureOpt
         : !options.keys.sas_token.empty()
             ? "the SAS token is wrong, has expired, or is for another account or container"
             : "the workload identity's token was rejected: check that its tenant is that of the storage account");
+  if (code == "KeyBasedAuthenticationNotPermitted")
+    return denied(ErrorCause::bad_credentials,
+                  "the storage account forbids its keys, and SAS tokens that they sign: use an identity, or allow "
+                  "shared key access");
+  if (code == "AuthorizationSourceIPMismatch")
+    return denied(ErrorCause::bad_credentials, "the SAS token does not allow this machine's IP address");
+  if (code == "AuthorizationFailure")
+    return denied(
+        ErrorCause::none,
+        fmt::format(
+            "account {} refuses this machine: allow its network in the account's firewall, or use a private endpoint",
+            options.account));
   if (refusal.status == 403 || refusal.status == 401)
     return denied(ErrorCause::bad_credentials,
                   fmt::format("{} in container \"{}\": grant read, add, create, write, delete "

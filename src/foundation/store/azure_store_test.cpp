@@ -243,6 +243,8 @@ TEST(AzureErrors, say_what_to_do) {
   EXPECT_TRUE(message("AuthenticationFailed", "Request date header too old: 'x'").contains("clock"));
   EXPECT_TRUE(message("AuthenticationFailed", "no").contains("storage key is wrong"));
   EXPECT_TRUE(message("AuthorizationPermissionMismatch", "no").contains("grant read"));
+  EXPECT_TRUE(message("AuthorizationFailure", "no").contains("firewall"));
+  EXPECT_TRUE(message("KeyBasedAuthenticationNotPermitted", "no").contains("forbids its keys"));
 }
 
 TEST_F(Azure, only_the_public_head_forbids_caching) {

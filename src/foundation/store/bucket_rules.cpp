@@ -74,19 +74,25 @@ void add_google_rule(pugi::xml_node rule, std::string_view prefix, BucketHazards
 
 BucketHazards s3_hazards(const S3Settings& settings, std::string_view prefix) {
   BucketHazards found;
-  bool expires_versions = false;
+  bool expires_versions = false, expires_markers = false;
   const pugi::xml_document lifecycle = parse_xml(settings.lifecycle.value_or(""));
   for (const pugi::xml_node rule : lifecycle.child("LifecycleConfiguration").children("Rule")) {
     if (!applies(rule, prefix)) continue;
     add_s3_rule(rule, found);
     expires_versions |= static_cast<bool>(rule.child("NoncurrentVersionExpiration"));
+    expires_markers |= text_at(rule, "Expiration/ExpiredObjectDeleteMarker") == "true";
   }
   if (parse_xml(settings.object_lock.value_or(""))
           .first_element_by_path("ObjectLockConfiguration/Rule/DefaultRetention"))
     found.push_back({cost, "the bucket has a default retention (Object Lock), so deleted objects are still billed"});
   const pugi::xml_document versioning = parse_xml(settings.versioning.value_or(""));
-  if (settings.lifecycle && !expires_versions && text_at(versioning, "VersioningConfiguration/Status") == "Enabled")
+  if (!settings.lifecycle || text_at(versioning, "VersioningConfiguration/Status") != "Enabled") return found;
+  if (!expires_versions)
     found.push_back({cost, "the bucket has versioning, and no lifecycle rule deletes noncurrent versions"});
+  else if (!expires_markers)
+    found.push_back(
+        {cost,
+         "the bucket has versioning, and no lifecycle rule removes expired delete markers, which slow listings down"});
   return found;
 }
 

@@ -13,8 +13,9 @@ namespace zef::store {
 
 struct BucketHazard {
   enum class Harm {
-    cost,  // the bill grows
-    loss,  // objects become unreadable, or writes fail
+    cost,     // the bill grows
+    loss,     // objects become unreadable, or writes fail
+    unknown,  // the credentials may not read the lifecycle rules
   };
   Harm harm;
   std::string what;  // a sentence about "the bucket"
@@ -24,7 +25,7 @@ using BucketHazards = std::vector<BucketHazard>;
 // A provider whose API reports such settings.
 class RuleReader {
  public:
-  // Omits settings that the credentials may not read.
+  // Omits other settings that the credentials may not read.
   virtual Task<BucketHazards> hazards() = 0;
 
  protected:

@@ -54,6 +54,10 @@ TEST(BucketRules, that_keep_deleted_objects_are_costs) {
   settings.lifecycle = "";
   EXPECT_THAT(lines(s3_hazards(settings, "")), ElementsAre(ContainsRegex("cost: .*noncurrent")));
   settings.lifecycle = lifecycle("<Status>Enabled</Status><NoncurrentVersionExpiration/>");
+  EXPECT_THAT(lines(s3_hazards(settings, "")), ElementsAre(ContainsRegex("cost: .*delete markers")));
+  settings.lifecycle = lifecycle(
+      "<Status>Enabled</Status><NoncurrentVersionExpiration/>"
+      "<Expiration><ExpiredObjectDeleteMarker>true</ExpiredObjectDeleteMarker></Expiration>");
   settings.object_lock = "<ObjectLockConfiguration><Rule><DefaultRetention/></Rule></ObjectLockConfiguration>";
   EXPECT_THAT(lines(s3_hazards(settings, "")), ElementsAre(ContainsRegex("cost: .*Object Lock")));
 }

@@ -44,7 +44,8 @@ struct HttpCall {
   std::vector<http::Header> headers;
   Content body;
   std::optional<http::Window> window = {};
-  bool of_account = false;  // Azure: it concerns the account, not the container
+  bool of_account = false;               // Azure: it concerns the account, not the container
+  std::optional<Duration> timeout = {};  // else the client's
 
   [[nodiscard]] static HttpCall of(http::Method method, std::string key, Content body = nullptr) {
     return {method, std::move(key), {}, {}, std::move(body)};
@@ -66,7 +67,7 @@ struct HttpCall {
             fmt::format("{}{}{}", location.url(), encoded_query.empty() ? "" : "?", encoded_query),
             std::move(signed_headers),
             body,
-            std::nullopt,
+            timeout,
             window};
   }
 };
@@ -102,6 +103,8 @@ class HttpStore : public ObjectStore, public KeyHolder, public RuleReader {
   }
 
  protected:
+  HttpStore(Executor& executor, Duration timeout) : executor_(executor), timeout_(timeout) {}
+
   virtual Task<StoreResult<http::Response>> send(HttpCall call) = 0;
   // Whether it is the store's 404 for the key, rather than one for the bucket or from a proxy.
   [[nodiscard]] virtual bool has_no_object(const http::Response& response) const = 0;
@@ -121,13 +124,32 @@ class HttpStore : public ObjectStore, public KeyHolder, public RuleReader {
     co_return Object{{}, tag_of(response)};
   }
 
+  // A small write that gets no response is given up early, because its repetition on another connection usually
+  // succeeds at once. The limit doubles while that does not help, so a store that is merely slow still works.
   Task<StoreResult<http::Response>> put(std::string key, Content bytes, http::Header condition) {
     if (auto bad = check_key(key)) co_return std::unexpected(std::move(*bad));
     if (auto large = check_size(bytes->size())) co_return std::unexpected(std::move(*large));
     HttpCall call = HttpCall::of(http::Method::put, std::move(key), std::move(bytes));
     call.headers.push_back(std::move(condition));
-    co_return co_await send(std::move(call));
+    if (call.body->size() > small_write_bytes_max) co_return co_await send(std::move(call));
+    const Duration limit = std::min(small_write_timeout_, timeout_);
+    call.timeout = limit;
+    const MonotonicTime began = executor_.now();
+    auto response = co_await send(std::move(call));
+    const Duration took = executor_.now() - began;
+    if (!response && took >= limit) small_write_timeout_ = std::max(small_write_timeout_, 2 * limit);
+    if (response && took < small_write_timeout_min / 2) small_write_timeout_ = small_write_timeout_min;
+    co_return response;
   }
+
+  Executor& executor_;
+
+ private:
+  static constexpr std::size_t small_write_bytes_max = 1U << 20;
+  static constexpr Duration small_write_timeout_min = std::chrono::seconds(2);
+
+  const Duration timeout_;  // of the client
+  Duration small_write_timeout_ = small_write_timeout_min;
 };
 
 }  // namespace zef::store

@@ -11,6 +11,7 @@
 #include "store/errors.h"
 #include "store/http_errors.h"
 #include "store/profile_files.h"
+#include "store/signing.h"
 
 namespace zef::store {
 namespace {
@@ -129,7 +130,7 @@ std::string token_service(const CredentialOptions& options) {
     while (endpoint.ends_with('/')) endpoint.pop_back();
     if (!endpoint.empty()) return endpoint;
   }
-  return fmt::format("https://sts.{}.amazonaws.com{}", options.region, options.region.starts_with("cn-") ? ".cn" : "");
+  return amazon_endpoint("sts", options.region);
 }
 
 TemporaryKeys keys_in_xml(const Bytes& body) {

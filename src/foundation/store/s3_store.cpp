@@ -37,9 +37,9 @@ class S3Store final : public HttpStore {
  public:
   S3Store(S3Options options, Executor& executor, std::unique_ptr<http::Client> client,
           std::unique_ptr<CredentialSource> credentials)
-      : options_(std::move(options)),
+      : HttpStore(executor, options.total_timeout),
+        options_(std::move(options)),
         location_{options_.bucket, options_.endpoint, options_.region},
-        executor_(executor),
         client_(std::move(client)),
         credentials_(std::move(credentials)) {}
 
@@ -53,7 +53,7 @@ class S3Store final : public HttpStore {
   [[nodiscard]] std::optional<WallTime> keys_end() override { return credentials_->end(); }
 
  private:
-  Task<std::optional<std::string>> read_setting(std::string name);
+  Task<std::optional<std::string>> read_setting(std::string name, bool* denied = nullptr);
   Task<std::string> read_google_bucket();
   Task<StoreResult<http::Response>> send(HttpCall call) override;
   [[nodiscard]] http::Request signed_request(const HttpCall& call, const SigningCredentials& keys) const;
@@ -76,7 +76,6 @@ class S3Store final : public HttpStore {
 
   const S3Options options_;
   const S3Location location_;
-  Executor& executor_;
   std::unique_ptr<http::Client> client_;
   std::unique_ptr<CredentialSource> credentials_;
   std::optional<bool> quote_etags_ = options_.quote_etags;  // empty if not known yet
@@ -235,10 +234,14 @@ Task<StoreResult<std::monostate>> S3Store::check_settings() {
   co_return std::monostate{};
 }
 
-// Returns "" if the bucket has no such setting, and no value if that is unknown.
-Task<std::optional<std::string>> S3Store::read_setting(std::string name) {
-  const auto answer = co_await send({.query = {{std::move(name), ""}}, .headers = {}});
+// Returns "" if the bucket has no such setting, and no value if that is unknown. `denied` is set if the credentials may
+// not read it.
+Task<std::optional<std::string>> S3Store::read_setting(std::string name, bool* denied) {
+  const HttpCall call{.query = {{std::move(name), ""}}, .headers = {}};
+  auto answer = co_await send(call);
+  if (!answer || answer->status >= 500) answer = co_await send(call);  // one failure must not hide a rule
   if (!answer) co_return std::nullopt;
+  if (denied != nullptr) *denied = answer->status == 403;
   if (answer->status == 200) co_return std::string(as_text(answer->body));
   if (answer->status == 404 && !refusal_of(*answer).code.empty()) co_return std::string();
   co_return std::nullopt;
@@ -256,12 +259,23 @@ Task<std::string> S3Store::read_google_bucket() {
 }
 
 Task<BucketHazards> S3Store::hazards() {
-  S3Settings settings{.lifecycle = co_await read_setting("lifecycle")};
-  if (google())
-    co_return google_hazards(settings.lifecycle.value_or(""), co_await read_google_bucket(), options_.prefix);
-  settings.object_lock = co_await read_setting("object-lock");
-  settings.versioning = co_await read_setting("versioning");
-  co_return s3_hazards(settings, options_.prefix);
+  bool denied = false;
+  S3Settings settings{.lifecycle = co_await read_setting("lifecycle", &denied)};
+  BucketHazards found;
+  if (google()) {
+    found = google_hazards(settings.lifecycle.value_or(""), co_await read_google_bucket(), options_.prefix);
+  } else {
+    settings.object_lock = co_await read_setting("object-lock");
+    settings.versioning = co_await read_setting("versioning");
+    found = s3_hazards(settings, options_.prefix);
+  }
+  if (denied)
+    found.push_back({BucketHazard::Harm::unknown,
+                     fmt::format("the credentials may not read the bucket's lifecycle rules, so one that deletes "
+                                 "objects would go unnoticed: grant {}",
+                                 google() ? "storage.buckets.get, as in the role Storage Legacy Bucket Reader"
+                                          : "s3:GetLifecycleConfiguration")});
+  co_return found;
 }
 
 }  // namespace

@@ -13,6 +13,7 @@
 #include "base/testing/seeded_rng.h"
 #include "base/testing/temp_directory.h"
 #include "http/testing/fake_server.h"
+#include "store/bucket_rules.h"
 #include "store/conformance_probe.h"
 #include "store/s3_errors.h"
 
@@ -118,6 +119,21 @@ class S3 : public ::testing::Test {
   std::unique_ptr<FakeServer> server_;
   std::unique_ptr<ObjectStore> store_;
 };
+
+TEST_F(S3, a_small_write_without_a_response_is_given_up_long_before_the_timeout) {
+  serve([](const FakeRequest&) { return FakeReply{.then = FakeReply::Then::never_answer}; });
+  const auto began = std::chrono::steady_clock::now();
+  EXPECT_EQ(create().error().kind, StoreErrorKind::ambiguous);
+  EXPECT_LT(std::chrono::steady_clock::now() - began, S3Options().total_timeout);
+}
+
+TEST_F(S3, lifecycle_rules_that_the_credentials_may_not_read_are_reported) {
+  serve([](const FakeRequest&) { return refusal(403, "AccessDenied"); }, "", true);
+  const BucketHazards found = executor_.run_until(dynamic_cast<RuleReader&>(*store_).hazards());
+  ASSERT_EQ(found.size(), 1U);
+  EXPECT_EQ(found[0].harm, BucketHazard::Harm::unknown);
+  EXPECT_TRUE(found[0].what.contains("storage.buckets.get"));
+}
 
 TEST_F(S3, google_conditions_are_generations) {
   FakeBucket bucket;
@@ -377,6 +393,9 @@ TEST(S3Url, knows_its_settings_and_refuses_others) {
   EXPECT_EQ(amazon.prefix, "a/b/");
   EXPECT_TRUE(amazon.virtual_host);
   EXPECT_EQ(parse_s3_url("s3://bucket?region=cn-north-1", nothing)->endpoint, "https://s3.cn-north-1.amazonaws.com.cn");
+  const auto sovereign = parse_s3_url("s3://bucket?region=eusc-de-east-1", nothing).value();
+  EXPECT_EQ(sovereign.endpoint, "https://s3.eusc-de-east-1.amazonaws.eu");
+  EXPECT_TRUE(sovereign.of_amazon);
   EXPECT_FALSE(parse_s3_url("s3://with.dots", nothing)->virtual_host);
   EXPECT_FALSE(parse_s3_url("s3://bucket?endpoint=https://host:1", nothing)->virtual_host);
   for (const char* url :

@@ -64,10 +64,8 @@ Result<S3Options> parse_s3_url(std::string_view url, const VariableLookup& envir
   out.region = region_of(parsed, environment);
   if (!region_is_good(out.region))
     return fail(ErrorKind::invalid_input, "store URL: a region consists of lower-case letters, digits and '-'");
-  ZEF_TRY(set_endpoint(
-      parsed, fmt::format("https://s3.{}.amazonaws.com{}", out.region, out.region.starts_with("cn-") ? ".cn" : ""),
-      out));
-  out.of_amazon = out.endpoint.contains(".amazonaws.com");
+  ZEF_TRY(set_endpoint(parsed, amazon_endpoint("s3", out.region), out));
+  out.of_amazon = out.endpoint.contains(".amazonaws.com") || out.endpoint.contains(".amazonaws.eu");
   if (is_directory_bucket(out))
     return fail(ErrorKind::invalid_input,
                 fmt::format("store URL: \"{}\" is a directory bucket (S3 Express One Zone), which zef cannot use: it "

@@ -152,4 +152,9 @@ http::Header azure_authorization(std::string_view account, ByteView key, std::st
   return {"Authorization", fmt::format("SharedKey {}:{}", account, base64(hmac_sha256(key, text_to_sign)))};
 }
 
+std::string amazon_endpoint(std::string_view service, std::string_view region) {
+  const char* const domain = region.starts_with("cn-") ? "com.cn" : region.starts_with("eusc-") ? "eu" : "com";
+  return fmt::format("https://{}.{}.amazonaws.{}", service, region, domain);
+}
+
 }  // namespace zef::store

@@ -80,4 +80,7 @@ struct AzureToSign {
                                              const std::vector<http::Header>& headers);
 [[nodiscard]] http::Header azure_authorization(std::string_view account, ByteView key, std::string_view text_to_sign);
 
+// The URL of a service such as "s3" in one of Amazon's regions.
+[[nodiscard]] std::string amazon_endpoint(std::string_view service, std::string_view region);
+
 }  // namespace zef::store

@@ -200,8 +200,15 @@ Task<std::string> WatchedStore::check() {
   if (!writes_.since && writes_.succeeded && executor_.now() - *writes_.succeeded < fresh) co_return "";
   const std::uint64_t failures = writes_.failures;
   const MonotonicTime asked = executor_.now();
-  co_await ask(writes_);
-  if (writes_.succeeded && *writes_.succeeded >= asked) co_return "";
+  // Providers fail a few requests even while they are well.
+  constexpr Duration pause = std::chrono::milliseconds(200);
+  for (int tries_left = 2;; --tries_left) {
+    co_await ask(writes_);
+    if (writes_.succeeded && *writes_.succeeded >= asked) co_return "";
+    const bool may_pass = writes_.last && writes_.last->kind != StoreErrorKind::denied;
+    if (!may_pass || tries_left == 0 || executor_.now() - asked >= fresh) break;
+    co_await sleep_for(executor_, pause);
+  }
   if (std::string found = outage(); !found.empty()) co_return found;
   co_return fmt::format("the store accepts no writes: {}", writes_.failures > failures && writes_.last
                                                                ? writes_.last->message

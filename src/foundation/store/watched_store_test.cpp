@@ -211,6 +211,13 @@ TEST_F(Watched, takes_neither_one_refusal_nor_an_outage_for_an_unreadable_object
   EXPECT_NE(watched_.outage(), "");
 }
 
+TEST_F(Watched, a_check_outlasts_a_single_failure) {
+  store_.writes_fail = StoreError{StoreErrorKind::ambiguous, "503 SlowDown"};
+  executor_.after(100ms, [this] { store_.writes_fail.reset(); });
+  EXPECT_EQ(executor_.run_until(watched_.check()), "");
+  EXPECT_EQ(store_.puts, 2);
+}
+
 TEST_F(Watched, who_asks_is_told_at_once_also_when_nobody_writes) {
   EXPECT_EQ(executor_.run_until(watched_.check()), "");
   executor_.advance(1min);

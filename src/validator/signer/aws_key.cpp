@@ -13,6 +13,7 @@
 #include "signer/cloud_api.h"
 #include "signer/cloud_signer.h"
 #include "store/errors.h"
+#include "store/signing.h"
 
 namespace zef::signer {
 namespace {
@@ -138,8 +139,7 @@ Result<std::unique_ptr<CloudKey>> open_aws_key(Executor& executor, std::string_v
   ZEF_TRY_ASSIGN(auto& source, store::CredentialSource::make(executor, std::move(options)));
   ZEF_TRY_ASSIGN(auto& client, make_client(executor, parsed));
   std::string endpoint = parsed.value("endpoint");
-  if (endpoint.empty())
-    endpoint = fmt::format("https://kms.{}.amazonaws.com{}", region, region.starts_with("cn-") ? ".cn" : "");
+  if (endpoint.empty()) endpoint = store::amazon_endpoint("kms", region);
   return std::make_unique<AwsKey>(executor, std::move(endpoint), region, name.key, std::move(client),
                                   std::move(source));
 }
