@@ -1,6 +1,6 @@
 # One validator as a Cloud Run service that scales to zero; see docs/operate/hosted.md.
 # It matches the schema of Google's API, but has not run on Cloud Run.
-# Replace PROJECT, REGION, BUCKET, ANCHOR_URL and STORE_ID_HEX.
+# Replace PROJECT, REGION, BUCKET and STORE_ID_HEX.
 # On another Knative installation, point secretKeyRef at Kubernetes Secrets, name that cluster's buckets and service account,
 # and add the annotation `autoscaling.knative.dev/scale-down-delay: 150s`, so that the validator can come to rest.
 apiVersion: serving.knative.dev/v1
@@ -48,9 +48,8 @@ spec:
           env:
             - {name: ZEF_STORE, value: "gcs://BUCKET/validator?auth=identity"}
             - {name: ZEF_STORE_ID, value: STORE_ID_HEX}
-            # The external anchor, such as gcs://BUCKET-anchor/validator?auth=identity.
-            # Keep it empty for an existing store that is not enrolled. A restored store then goes undetected.
-            - {name: ZEF_ANCHOR, value: "ANCHOR_URL"}
+            # The external anchor, in which the store is enrolled.
+            - {name: ZEF_ANCHOR, value: "gcs://BUCKET-anchor/validator?auth=identity"}
             # "true" for a key that is not in the genesis.
             - {name: ZEF_NEWCOMER, value: "false"}
             - name: GENESIS

@@ -12,7 +12,7 @@ param location string = resourceGroup().location
 @maxLength(32)
 param storeId string = ''
 
-@description('URL of the store\'s anchor: the output `anchor`, or your own. Empty: a restored store goes undetected.')
+@description('URL of your own anchor, in which the store is enrolled. Empty: the anchor that this file creates.')
 param anchor string = ''
 
 @description('The key is not in the genesis: the validator joins later, or has replaced its key.')
@@ -44,6 +44,7 @@ param passphrase string = ''
 var storageBlobDataContributor = 'ba92f5b4-2d11-453d-a403-e96b0029c9fe'
 var store = 'azure://zef/validator${storeSuffix}?account=${account.name}'
 var createdAnchor = 'azure://anchor/validator${storeSuffix}?account=${anchorAccount.name}'
+var usedAnchor = empty(anchor) ? createdAnchor : anchor
 
 resource identity 'Microsoft.ManagedIdentity/userAssignedIdentities@2023-01-31' = {
   name: name
@@ -92,7 +93,6 @@ resource access 'Microsoft.Authorization/roleAssignments@2022-04-01' = {
 }
 
 // An account of its own, because Azure enables backups and point-in-time restores for whole accounts.
-// The app uses it only if the parameter `anchor` names it: an app with an anchor refuses a store that is not enrolled.
 resource anchorAccount 'Microsoft.Storage/storageAccounts@2023-05-01' = {
   name: 'zefanchor${uniqueString(resourceGroup().id, name)}'
   location: location
@@ -190,7 +190,7 @@ resource app 'Microsoft.App/containerApps@2024-03-01' = if (!empty(storeId)) {
             { name: 'PORT', value: '8080' }
             { name: 'ZEF_STORE', value: store }
             { name: 'ZEF_STORE_ID', value: storeId }
-            { name: 'ZEF_ANCHOR', value: anchor }
+            { name: 'ZEF_ANCHOR', value: usedAnchor }
             { name: 'ZEF_NEWCOMER', value: string(newcomer) }
             { name: 'AZURE_CLIENT_ID', value: identity.properties.clientId }
             { name: 'GENESIS', value: genesis }
@@ -212,6 +212,6 @@ resource app 'Microsoft.App/containerApps@2024-03-01' = if (!empty(storeId)) {
 }
 
 output store string = store
-output anchor string = empty(anchor) ? createdAnchor : anchor
+output anchor string = usedAnchor
 output principal string = identity.properties.principalId
 output address string = 'https://${name}.${apps.properties.defaultDomain}'

@@ -18,9 +18,7 @@ Parameters:
     Type: String
     Default: ""
     AllowedPattern: ^[a-z0-9.-]*$
-    Description: >-
-      Bucket of the anchor in which the store is enrolled. Use the output AnchorBucket, or your own bucket in this region.
-      If it is empty, a restored store goes undetected
+    Description: Your own bucket in this region for the store's anchor. If it is empty, the stack's bucket is used
   Newcomer:
     Type: String
     Default: "false"
@@ -38,7 +36,7 @@ Parameters:
 
 Conditions:
   Serves: !Not [!Equals [!Ref StoreId, ""]]
-  Anchored: !Not [!Equals [!Ref AnchorBucket, ""]]
+  HasOwnAnchor: !Not [!Equals [!Ref AnchorBucket, ""]]
 
 Resources:
   # A validator that loses its store needs a new key, so the bucket outlives the stack.
@@ -50,8 +48,7 @@ Resources:
       PublicAccessBlockConfiguration:
         {BlockPublicAcls: true, BlockPublicPolicy: true, IgnorePublicAcls: true, RestrictPublicBuckets: true}
 
-  # Never back it up or enable versioning. The tasks use it only if AnchorBucket names it: a task with an anchor refuses a
-  # store that is not enrolled.
+  # Never back it up or enable versioning. The tasks use it unless AnchorBucket names another.
   Anchor:
     Type: AWS::S3::Bucket
     DeletionPolicy: Retain
@@ -89,20 +86,30 @@ Resources:
               - Effect: Allow
                 Action: ["s3:GetObject", "s3:PutObject", "s3:DeleteObject"]
                 Resource: !Sub ${Store.Arn}/validator${StoreSuffix}/*
-              - {Effect: Allow, Action: ["s3:ListBucket", "s3:GetBucketVersioning"], Resource: !GetAtt Store.Arn}
-        - !If
-          - Anchored
-          - PolicyName: anchor
-            PolicyDocument:
-              Version: "2012-10-17"
-              Statement:
-                - Effect: Allow
-                  Action: ["s3:GetObject", "s3:PutObject", "s3:DeleteObject"]
-                  Resource: !Sub arn:${AWS::Partition}:s3:::${AnchorBucket}/anchor${StoreSuffix}/*
-                - Effect: Allow
-                  Action: ["s3:ListBucket", "s3:GetBucketVersioning"]
-                  Resource: !Sub arn:${AWS::Partition}:s3:::${AnchorBucket}
-          - !Ref AWS::NoValue
+              - Effect: Allow
+                Action:
+                  - s3:ListBucket
+                  - s3:GetBucketVersioning
+                  - s3:GetLifecycleConfiguration
+                  - s3:GetBucketObjectLockConfiguration
+                Resource: !GetAtt Store.Arn
+        - PolicyName: anchor
+          PolicyDocument:
+            Version: "2012-10-17"
+            Statement:
+              - Effect: Allow
+                Action: ["s3:GetObject", "s3:PutObject", "s3:DeleteObject"]
+                Resource: !If
+                  - HasOwnAnchor
+                  - !Sub arn:${AWS::Partition}:s3:::${AnchorBucket}/anchor${StoreSuffix}/*
+                  - !Sub ${Anchor.Arn}/anchor${StoreSuffix}/*
+              - Effect: Allow
+                Action:
+                  - s3:ListBucket
+                  - s3:GetBucketVersioning
+                  - s3:GetLifecycleConfiguration
+                  - s3:GetBucketObjectLockConfiguration
+                Resource: !If [HasOwnAnchor, !Sub "arn:${AWS::Partition}:s3:::${AnchorBucket}", !GetAtt Anchor.Arn]
 
   # What starts the tasks. The tasks themselves cannot read the secrets of other roles.
   ExecutionRole:
@@ -248,7 +255,10 @@ Resources:
             - {Name: ZEF_STORE, Value: !Sub "s3://${Store}/validator${StoreSuffix}?region=${AWS::Region}"}
             - {Name: ZEF_STORE_ID, Value: !Ref StoreId}
             - Name: ZEF_ANCHOR
-              Value: !If [Anchored, !Sub "s3://${AnchorBucket}/anchor${StoreSuffix}?region=${AWS::Region}", ""]
+              Value: !If
+                - HasOwnAnchor
+                - !Sub s3://${AnchorBucket}/anchor${StoreSuffix}?region=${AWS::Region}
+                - !Sub s3://${Anchor}/anchor${StoreSuffix}?region=${AWS::Region}
             - {Name: ZEF_NEWCOMER, Value: !Ref Newcomer}
           Secrets:
             - {Name: GENESIS, ValueFrom: !Sub "${Genesis}:genesis.json::"}
@@ -305,7 +315,10 @@ Resources:
             - {Name: ZEF_STORE, Value: !Sub "s3://${Store}/validator${StoreSuffix}?region=${AWS::Region}"}
             - {Name: ZEF_STORE_ID, Value: !Ref StoreId}
             - Name: ZEF_ANCHOR
-              Value: !If [Anchored, !Sub "s3://${AnchorBucket}/anchor${StoreSuffix}?region=${AWS::Region}", ""]
+              Value: !If
+                - HasOwnAnchor
+                - !Sub s3://${AnchorBucket}/anchor${StoreSuffix}?region=${AWS::Region}
+                - !Sub s3://${Anchor}/anchor${StoreSuffix}?region=${AWS::Region}
           Secrets:
             - {Name: GENESIS, ValueFrom: !Sub "${Genesis}:genesis.json::"}
             - {Name: NETWORK, ValueFrom: !Sub "${Genesis}:network.json::"}
@@ -425,11 +438,11 @@ Outputs:
     Value: !Sub s3://${Store}/validator${StoreSuffix}?region=${AWS::Region}
   Anchor:
     Value: !If
-      - Anchored
+      - HasOwnAnchor
       - !Sub s3://${AnchorBucket}/anchor${StoreSuffix}?region=${AWS::Region}
       - !Sub s3://${Anchor}/anchor${StoreSuffix}?region=${AWS::Region}
   AnchorBucket:
-    Value: !If [Anchored, !Ref AnchorBucket, !Ref Anchor]
+    Value: !If [HasOwnAnchor, !Ref AnchorBucket, !Ref Anchor]
   TaskRole:
     Value: !GetAtt TaskRole.Arn
   Genesis:

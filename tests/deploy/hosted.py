@@ -20,7 +20,7 @@ import googleapiclient
 import jsonschema
 import yaml
 from docs_shell import free_port
-from support import Server, done, patience, remove, temporary_folder, wait_until, zef
+from support import Server, WAIVER, done, patience, remove, temporary_folder, wait_until, zef
 
 source = pathlib.Path(os.environ["ZEF_SOURCE"])
 cloud_run, container_apps, fargate = (
@@ -162,9 +162,8 @@ class CloudRun:
         self.assertEqual([f"gs://{bucket_of(url)}" for url in urls], granted[1].split())
         return urls
 
-    def deploy(self, store_id, anchored=True, newcomer=False):
+    def deploy(self, store_id, newcomer=False):
         text = cloud_run.replace("STORE_ID_HEX", f'"{store_id}"')
-        text = text.replace("ANCHOR_URL", self.create()[1] if anchored else "")
         if newcomer:
             text = text.replace('ZEF_NEWCOMER, value: "false"', 'ZEF_NEWCOMER, value: "true"')
         (container,) = yaml.safe_load(text)["spec"]["template"]["spec"]["containers"]
@@ -193,14 +192,8 @@ class ContainerApps:
             self.assertIn(scope, each("/roleAssignments", "scope"))
         return urls
 
-    def deploy(self, store_id, anchored=True, newcomer=False):
+    def deploy(self, store_id, newcomer=False):
         parameters = last_parameters("Azure Container Apps", "-p") | {"storeId": store_id, "newcomer": newcomer}
-        if anchored:
-            parameters = {
-                name: {"ANCHOR_URL": self.create()[1]}.get(value, value) for name, value in parameters.items()
-            }
-        else:
-            del parameters["anchor"]
         (app,) = self.resources("/containerApps")
         (container,) = app["properties"]["template"]["containers"]
         variables = {
@@ -222,14 +215,9 @@ class Fargate:
             self.assertNotIn("VersioningConfiguration", buckets[bucket_of(url)]["Properties"])
         return urls
 
-    def deploy(self, store_id, anchored=True, newcomer=False):
+    def deploy(self, store_id, newcomer=False):
         parameters = last_parameters("ECS Fargate", "--parameter-overrides")
         parameters |= {"StoreId": store_id, "Newcomer": json.dumps(newcomer)}
-        if anchored:
-            bucket = evaluate_cloudformation(self.template, {})["Outputs"]["AnchorBucket"]["Value"]
-            parameters = {name: {"ANCHOR_BUCKET": bucket}.get(value, value) for name, value in parameters.items()}
-        else:
-            del parameters["AnchorBucket"]
         resources = evaluate_cloudformation(self.template, parameters)["Resources"]
         containers = []
         for role in ("Worker", "Controller", "Balancer"):
@@ -245,7 +233,9 @@ class Fargate:
     def assert_may_use(self, role, url):
         parts = urllib.parse.urlsplit(url)
         grants = [one for policy in role["Properties"]["Policies"] for one in policy["PolicyDocument"]["Statement"]]
-        needs = {f"s3:{verb}Object": f"{parts.path}/key" for verb in ("Get", "Put", "Delete")} | {"s3:ListBucket": ""}
+        needs = {f"s3:{verb}Object": f"{parts.path}/key" for verb in ("Get", "Put", "Delete")}
+        settings = ("BucketVersioning", "LifecycleConfiguration", "BucketObjectLockConfiguration")
+        needs |= {"s3:ListBucket": ""} | {f"s3:Get{setting}": "" for setting in settings}
         for action, path in needs.items():
             patterns = [one["Resource"] for one in grants if action in one["Action"]]
             resource = f"arn:aws:s3:::{parts.netloc}{path}"
@@ -293,6 +283,9 @@ class Deployment:
         own = pathlib.Path(temporary_folder())
         self.addCleanup(remove, own)
         environment = {"PATH": f"{source}/deploy/image:{os.path.dirname(zef)}", "PORT": "0"}
+        self.assertNotIn(WAIVER, variables)
+        if variables.get("ZEF_ANCHOR"):  # the directories that stand in for the two buckets share a device
+            environment[WAIVER] = "true"
         for name, value in variables.items():
             if name.startswith("ZEF_"):
                 environment[name] = self.stand_in(value) if name in ("ZEF_STORE", "ZEF_ANCHOR") else str(value)
@@ -354,21 +347,18 @@ class Deployment:
         right.rename(self.bucket)
         self.assertEqual(self.serve_a_payment(containers)[0], 3)
 
-    def test_a_deployment_without_an_anchor_warns_and_can_add_one(self):
-        store_id = self.initialise(self.store)
-        unanchored = self.deploy(store_id, anchored=False)
-        paid, output = self.serve_a_payment(unanchored)
-        self.assertEqual(paid, 1)
-        self.assertEqual(list(self.bucket.parent.iterdir()), [self.bucket])
-
+    def test_nothing_starts_until_the_store_is_enrolled(self):
+        containers = self.deploy(self.initialise(self.store))
+        command, variables = containers[0]
+        self.assertEqual(self.launch(command, variables).poll(), refused)
+        self.assertIn("no external anchor", self.launch(command, variables | {"ZEF_ANCHOR": ""}).output())
         done("store", "anchor", self.anchor, "--store", self.store)
-        self.assertEqual(self.launch(*unanchored[0]).poll(), refused)
-        self.assertEqual(self.serve_a_payment(self.deploy(store_id))[0], 2)
-        self.assertRegex(output, r'"level":"warn.*anchor')
+        self.assertEqual(self.serve_a_payment(containers)[0], 1)
 
     def test_a_newcomer_starts(self):
-        self.initialise(first := f"file://{self.home}/founder")
-        founder = Server("validator", "--genesis", self.genesis, "--store", first, "--key", self.key, *self.secret)
+        first = f"file://{self.home}/founder"
+        store = ("--store", first, "--store-id", self.initialise(first))
+        founder = Server("validator", "--genesis", self.genesis, *store, "--key", self.key, *self.secret)
         self.addCleanup(founder.kill)
         self.publish(founder.ready()["client"])
         self.key.unlink()

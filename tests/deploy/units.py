@@ -10,7 +10,7 @@ import unittest
 from unittest import mock
 
 import support
-from support import Server, done, remove, temporary_folder, zef
+from support import Server, done, folder_on_another_device, pin, remove, temporary_folder, zef
 
 systemd = pathlib.Path(os.environ["ZEF_SOURCE"]) / "deploy" / "systemd"
 known_directives = set(
@@ -33,7 +33,11 @@ class Units(unittest.TestCase):
         self.addCleanup(remove, self.root)
         self.etc = self.root / "etc/zef"
         store = f"file://{self.root}/var/lib/zef/store"
-        done("validator", "init", self.etc, "--name", "alpha", "--address", "127.0.0.1:1", "--store", store)
+        other_disk = folder_on_another_device()
+        self.addCleanup(remove, other_disk)
+        places = ("--store", store, "--anchor", f"file://{other_disk}")
+        done("validator", "init", self.etc, "--name", "alpha", "--address", "127.0.0.1:1", *places)
+        self.required = {"ZEF_STORE_ID": pin(store)[1], "ZEF_ANCHOR": places[-1]}
         genesis = self.root / "genesis.json"
         done("genesis", "create", self.etc / "descriptor.json", "--out", genesis)
         done("validator", "join", self.etc, "--genesis", genesis)
@@ -71,6 +75,11 @@ class Units(unittest.TestCase):
             shutil.copy(self.root / "etc/zef.passphrase", path.with_name("passphrase"))
             path.unlink()
         settings = self.local((systemd / "zef.env").read_text())
+        for name, value in self.required.items():
+            (self.etc / "zef.env").write_text(settings)
+            with self.assertRaisesRegex(AssertionError, "could sign twice"):
+                self.start("worker@")
+            settings = settings.replace(f"{name}=\n", f"{name}={value}\n")
         (self.etc / "zef.env").write_text(settings)
         self.assertEqual(self.start("worker@").stop(), 0)
         signer = self.start("signer").line["client"]

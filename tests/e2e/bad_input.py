@@ -13,7 +13,7 @@ import sys
 import unittest
 
 from support import (Network, Server, alive, done, own_mounts, patience, remove, run, temporary_folder, wait_until, zef)
-from support import end_pack_files
+from support import end_pack_files, pin
 
 failed, usage, unavailable, refused, corrupt, _, io = range(1, 8)
 
@@ -196,7 +196,7 @@ class Stores(Cases):
     def worker(self, store, **changes):
         flags = {"name": "w0", "genesis": f"{self.net}/genesis.json", "key": f"{self.net}/validator-0/key",
                  "passphrase-file": f"{self.net}/passphrase", "tls": f"{self.net}/validator-0/tls",
-                 "store": f"file://{store}"}
+                 "store": f"file://{store}", "store-id": content(f"{self.net}/validator-0/store-id").decode().strip()}
         flags.update({name.replace("_", "-"): value for name, value in changes.items()})
         return ["worker", *(word for name, value in flags.items() for word in (f"--{name}", value))]
 
@@ -252,8 +252,9 @@ class Stores(Cases):
                      *self.worker(self.copy_of_store(), genesis=edited))
 
     def test_store_of_another_validator(self):
+        store = self.copy_of_store(validator=1)
         self.refuses(refused, ["this store belongs to validator 1", "use another store"],
-                     *self.worker(self.copy_of_store(validator=1)))
+                     *self.worker(store, store_id=pin(f"file://{store}")[1]))
 
     def test_store_of_another_network(self):
         other = self.path("other")
@@ -262,12 +263,12 @@ class Stores(Cases):
         store = self.path("other_store")
         done("store", "init", "--genesis", self.path("other.json"), "--validator", 0, "--workers", 1, "--store",
              f"file://{store}")
-        self.refuses(refused, ["this store belongs to", "use another store"], *self.worker(store))
+        self.refuses(refused, ["this store belongs to", "use another store"],
+                     *self.worker(store, store_id=pin(f"file://{store}")[1]))
 
     def test_store_of_nobody(self):
         os.makedirs(self.path("empty"), exist_ok=True)
-        self.refuses(refused, ["not initialised", "zef store init"], *self.worker(self.path("empty")),
-                     "--store-wait-s", 0)
+        self.refuses(refused, ["this store has no id"], *self.worker(self.path("empty")))
         self.refuses(refused, ["not initialised", "zef store init"], "balancer", "--store-wait-s", 0, "--store",
                      f"file://{self.path('empty')}")
 

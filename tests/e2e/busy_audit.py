@@ -13,7 +13,7 @@ import subprocess
 import time
 import unittest
 
-from support import Server, done, patience, remove, run, temporary_folder, wait_until, zef
+from support import Server, done, patience, pin, remove, run, temporary_folder, wait_until, zef
 
 rate = int(os.environ.get("RATE", 10))
 audits = int(os.environ.get("AUDITS", 20))
@@ -35,6 +35,7 @@ class Validator:
         done("keys", "certificates", tls[1], "--workers", 3)
         done("store", "init", *test.genesis, *self.store, "--validator", index, "--workers", 3, *newcomer, *network)
         done("store", "publish", *self.store, f"file://{self.public}")
+        self.store += pin(self.store[1])
         self.workers = [self.start_worker(f"w{i}") for i in range(3)]
         self.address = self.start("balancer", "--listen", address).line["client"]
         self.controller = self.start("controller", *tls, "--workers-min", 3, "--workers-max", 3)

@@ -17,7 +17,7 @@ from docs_shell import free_port
 from epochs import Newcomer
 from stored_histories import assert_recorded_histories, history_of, recorded_histories
 from stored_objects import COOL_AT_ONCE, INTACT, assert_intact, format_of, working_rows
-from support import Server, alive, done, patience, remove, run, temporary_folder, wait_until
+from support import Server, alive, done, patience, pin, remove, run, temporary_folder, wait_until
 
 stored = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "compat")
 balances = {"0": 999_943_436, "0/2": 42_056, "1": 1_000_000_250, "3": 1_000_007_030, "4/0": 0}
@@ -407,7 +407,7 @@ class Anchored(Stored):
         self.store = ("--store", "file://" + self.file("store"))
         self.anchor = ("--anchor", "file://" + self.file("anchor"))
         self.validator = ("validator", *self.store, "--genesis", self.file("genesis.json"), "--key", self.file("key"),
-                          "--passphrase-file", self.file("passphrase"), "--store-wait-s", 0)
+                          "--passphrase-file", self.file("passphrase"), *pin(self.store[1]))
 
     def enrol(self):
         return run("store", "anchor", self.anchor[1], *self.store)
@@ -471,7 +471,8 @@ class Upgraded(WithShop):
             for name in ("w0", "w1"):
                 workers.append(Server("worker", "--name", name, "--store", "file://" + store, "--key", home + "/key",
                                       "--tls", home + "/tls", "--genesis", self.file("genesis.json"),
-                                      "--passphrase-file", self.file("passphrase"), *COOL_AT_ONCE))
+                                      "--passphrase-file", self.file("passphrase"), *pin("file://" + store),
+                                      *COOL_AT_ONCE))
                 self.addCleanup(workers[-1].kill)
                 workers[-1].ready()
         while left := sum(map(working_rows, workers)):
@@ -555,10 +556,11 @@ class Outdated(Stored):
                 for marker in ("~tmp", "~new"):
                     pathlib.Path(self.path, marker).touch()
             self.assertEqual(os.path.isfile(self.path + "/~new"), has_new_layout)
+            key = (*self.key, *pin(self.store[1]))
             tls, before = ("--tls", self.file("validator-0/tls")), self.files()
-            for command in (("worker", "--name", "w0", *self.key, *tls), ("controller", *tls, "--pool", "--wait-for-store"),
+            for command in (("worker", "--name", "w0", *key, *tls), ("controller", *tls, "--pool", "--wait-for-store"),
                             ("balancer", "--listen", "127.0.0.1:0"), ("status", *tls),
-                            ("validator", *self.key, "--listen", "127.0.0.1:0", "--http-listen", "127.0.0.1:0"),
+                            ("validator", *key, "--listen", "127.0.0.1:0", "--http-listen", "127.0.0.1:0"),
                             ("store", "publish", "--off")):
                 with self.subTest(version=version, name=name, command=command[0]):
                     outcome = run(*command, *self.store)
@@ -576,7 +578,7 @@ class Outdated(Stored):
     def test_a_single_process_upgrades_at_the_operators_request(self):
         self.unpack_validator(1, "killed")
         server = Server("validator", *self.store, *self.key, "--raise-format", "--listen", "127.0.0.1:0", "--http-listen",
-                        "127.0.0.1:0")
+                        "127.0.0.1:0", *pin(self.store[1]))
         self.addCleanup(server.kill)
         self.assertEqual(history_of(server.ready()["gateway"], "0"), recorded_histories(self.archive)["0"][0])
 

@@ -7,7 +7,7 @@ import unittest
 import urllib.request
 
 from memory_bucket import ENVIRONMENT, Bucket
-from support import Server, done, remove, run, temporary_folder, wait_until
+from support import Server, done, pin, remove, run, temporary_folder, wait_until
 
 
 class Costs(unittest.TestCase):
@@ -123,7 +123,8 @@ class Earned(unittest.TestCase):
         store = ("--store", "file://" + path("store"))
         done("store", "init", "--genesis", path("genesis.json"), "--validator", 0, "--workers", 1, *store)
         worker = Server("worker", "--name", "w0", "--genesis", path("genesis.json"), "--key", path("validator.key"),
-                        "--tls", path("tls"), "--fee-period-ms", 50, *secret, *store, err=path("worker.err"))
+                        "--tls", path("tls"), "--fee-period-ms", 50, *secret, *store, *pin(store[1]),
+                        err=path("worker.err"))
         self.addCleanup(worker.kill)
         worker.ready()
         balancer = Server("balancer", *store, err=path("balancer.err"))
@@ -191,6 +192,7 @@ class Publishing(unittest.TestCase):
         done("keys", "certificates", tls, "--workers", 1)
         done("store", "init", "--genesis", genesis, "--validator", 0, "--workers", 1, *store, env=ENVIRONMENT)
         done("store", "publish", public.url, *store, env=ENVIRONMENT)
+        store += pin(private.url, env=ENVIRONMENT)
         private.puts = public.puts = 0
         worker = Server("worker", "--name", "w0", "--genesis", genesis, "--key", key, "--tls", tls, *secret, *store,
                         env=ENVIRONMENT)

@@ -80,7 +80,7 @@ class Committee(Operators):
 
     def test_after_a_key_replacement(self):
         self.start_replacement(self.new_address())
-        done("status", "--once", *config("new"))  # the old key still votes
+        self.refused(3, "The old key still votes", "status", "--once", *config("new"))
         self.servers["gamma"].stop()
         for step in (["approve", "--yes"], ["adopt"]):
             for name in ("alpha", "beta", "delta"):
@@ -209,7 +209,11 @@ class Alone(Operators):
             ("balancer", f"tls-listen = '{address}'", "must be used together"),
             ("controller", "target = 0.9", "oscillate"),
             ("gateway", "controller = 'http://127.0.0.1:1'", "--operator-token-file"),
-            ("gateway", "controller = 'http://127.0.0.1:1'\noperator-token-file = 't'\nlisten = '[::]:0'", "clear text"),
+            (
+                "gateway",
+                "controller = 'http://127.0.0.1:1'\noperator-token-file = 't'\nlisten = '[::]:0'",
+                "clear text",
+            ),
         ]:
             with self.subTest(lines):
                 table = f"[{role}]\n"

@@ -9,10 +9,11 @@ import socket
 import subprocess
 import tempfile
 
-from support import alive, patience, remove, temporary_folder, wait_until, zef
+from support import alive, folder_on_another_device, patience, remove, temporary_folder, wait_until, without_waiver, zef
 
 LOOPBACK = re.compile(r"\b(?:127\.0\.0\.1|0\.0\.0\.0|localhost):([1-9]\d*)")
 # Commands that would leave the temporary directory or this machine.
+OTHER_DISK = "/mnt/other-disk"  # pages keep anchors there, and the test has a directory on another device in its place
 OUTSIDE = re.compile(
     r"\b(s3|azure|gcs|awskms|gcpkms)://|\b(https?|tls)://(?!127\.0\.0\.1:)|\.example\b|\bexample\.(com|org|net)\b"
     r"|\b(?!127\.0\.0\.1:)\d+\.\d+\.\d+\.\d+:\d|(?<![\w.$}/-])(file://)?/(etc|var|usr)/"
@@ -80,8 +81,9 @@ class Shell:
         os.mkdir(self.home)
         os.mkdir(programs)
         os.symlink(os.path.abspath(zef), os.path.join(programs, "zef"))
-        self.environment = {**os.environ, "PATH": programs + os.pathsep + os.environ["PATH"], "HOME": self.home}
+        self.environment = without_waiver() | {"PATH": programs + os.pathsep + os.environ["PATH"], "HOME": self.home}
         self.environment["no_proxy"] = "127.0.0.1"
+        self.other_disk = folder_on_another_device()
         self.ports = {}
         self.background = []
 
@@ -89,6 +91,7 @@ class Shell:
         for command in self.background:
             command.kill()
         remove(self.root)
+        remove(self.other_disk)
 
     @contextlib.contextmanager
     def scope(self):
@@ -122,9 +125,9 @@ class Shell:
 
     def _prepared(self, command):
         command = self.with_real_ports(command)
-        outside = OUTSIDE.search(command)
+        outside = OUTSIDE.search(command.replace(OTHER_DISK, ""))
         assert not outside, f"'{outside.group()}' reaches outside the test: mark the block with 'skip REASON'"
-        return command
+        return command.replace(OTHER_DISK, self.other_disk)
 
     def write(self, name, text):
         with open(os.path.join(self.directory, name), "w") as file:

@@ -240,7 +240,24 @@ class Buckets(Fixture):
             bucket.lifecycle = "<Transition><Days>30</Days><StorageClass>GLACIER</StorageClass></Transition>"
             outcome = run("doctor", "--json", *flags, env=ENVIRONMENT)
             self.assertRegex(problems(outcome)["bucket_rule"], f'{name}: .*"old" .* GLACIER')
+            status = run("status", "--once", "--json", *flags, env=ENVIRONMENT)
+            self.assertEqual((status.status, status.json["cause"]), (3, "bucket_rule"), status)
             bucket.lifecycle = "<Filter><Prefix>other/</Prefix></Filter>" + bucket.lifecycle
+
+    def test_set_up_refuses_a_store_or_an_anchor_whose_objects_expire(self):
+        for expiring in ("--store", "--anchor"):
+            buckets = {"--store": RuledBucket(), "--anchor": RuledBucket()}
+            for bucket in buckets.values():
+                self.addCleanup(bucket.close)
+            buckets[expiring].lifecycle = "<Expiration><Days>30</Days></Expiration>"
+            flags = [word for flag, bucket in buckets.items() for word in (flag, bucket.url)]
+            for command in (
+                ("validator", "init", self.folder / "new", "--name", "new", "--address", "127.0.0.1:1"),
+                ("store", "init", "--genesis", self.validator.genesis, "--validator", 0),
+            ):
+                outcome = run(*command, *flags, env=ENVIRONMENT)
+                self.assertEqual(outcome.status, 4, outcome)
+                self.assertIn('rule "old" deletes current objects', outcome.err)
 
     def test_a_bucket_that_has_lost_its_files_is_reported(self):
         validator, public = self.validator, self.folder / "public"
@@ -272,7 +289,7 @@ class Single(Fixture):
         wait_until(lambda: validator.page("validator", "/readyz") == (200, "rests\n"), "it rests")
         status = done("status", "--once", "--json", *flags, "--network", validator.network).json
         causes = [finding["cause"] for finding in status["findings"]]
-        self.assertEqual((status["mode"], status["state"], causes), ("single", "rests", ["rollback_unprotected"]))
+        self.assertEqual((status["mode"], status["state"], causes), ("single", "rests", []))
         addresses = [process["metrics"] for process in status["processes"]]
         self.assertEqual(addresses, [validator.servers["validator"].line["metrics"]])
         self.assertRegex(validator.page("validator", "/metrics")[1], r"zef_validator_awake\S* 0")

@@ -6,7 +6,7 @@ import threading
 import time
 import unittest
 
-from support import Network, Server, done, remove, run, temporary_folder, wait_until
+from support import Network, Server, done, pin, remove, run, temporary_folder, wait_until
 
 
 class Newcomer:
@@ -24,14 +24,14 @@ class Newcomer:
         done("keys", "certificates", file("tls"), "--workers", "2")
         done("store", "init", *genesis, "--validator", place, "--workers", "2", "--newcomer", "--store", self.store,
              "--network", os.path.join(net.dir, "network.json"))
+        self.vote = [*genesis, *secret, "--store", self.store, *pin(self.store), "--key", self.key]
         self.servers = [
-            Server("worker", "--name", name, *genesis, "--key", self.key, *secret, "--store", self.store, "--tls",
+            Server("worker", "--name", name, *self.vote, "--tls",
                    file("tls"), "--newcomer", "--fee-period-ms", "200", err=file(name + ".log")) for name in ("w0", "w1")]
         for server in self.servers:
             server.ready()
         self.address = "127.0.0.1:0"
         self.open()
-        self.vote = [*genesis, *secret, "--store", self.store, "--key", self.key]
 
     def open(self):
         """Lets clients in, where they found it before."""
@@ -258,7 +258,8 @@ class Epochs(unittest.TestCase):
         """Of a validator that the network began with."""
         file = lambda *names: os.path.join(self.net.dir, *names)
         validator = f"validator-{place}"
-        return ["--genesis", file("genesis.json"), "--store", f"file://{file(validator, 'store')}", "--key",
+        store = f"file://{file(validator, 'store')}"
+        return ["--genesis", file("genesis.json"), "--store", store, *pin(store), "--key",
                 file(validator, "key"), "--passphrase-file", file("passphrase")]
 
 

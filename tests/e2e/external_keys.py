@@ -13,7 +13,7 @@ import unittest
 import urllib.error
 import urllib.request
 
-from support import Server, done, remove, run, temporary_folder, wait_until
+from support import Server, done, pin, remove, run, temporary_folder, wait_until
 
 
 def tool(*command, **options):
@@ -58,6 +58,7 @@ class Validator(unittest.TestCase):
         done("genesis", "create", "--out", self.genesis[1], *member, *accounts)
         done("keys", "certificates", self.path("tls"), "--workers", 1)
         done("store", "init", *self.genesis, "--validator", 0, "--workers", 1, *self.store)
+        self.store += pin(self.store[1])
 
     def start(self, role, *arguments):
         server = Server(role, *arguments, *self.store, err=self.path(role + ".err"), env=self.environment)

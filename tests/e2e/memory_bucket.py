@@ -6,8 +6,11 @@ import socketserver
 import threading
 import urllib.parse
 
+from support import WAIVER
+
 # For the processes that use a bucket: they must not look for real credentials.
 ENVIRONMENT = {name: value for name, value in os.environ.items() if not name.startswith("AWS_")} | {
+    WAIVER: "true",
     "AWS_ACCESS_KEY_ID": "test",
     "AWS_SECRET_ACCESS_KEY": "test",
     "AWS_EC2_METADATA_DISABLED": "true",

@@ -8,7 +8,7 @@ import urllib.error
 import urllib.parse
 import urllib.request
 
-from support import Server, done, run
+from support import Server, done, pin, run
 
 source = pathlib.Path(__file__).resolve().parents[2]
 shipped = source / "deploy" / "monitoring"
@@ -109,9 +109,9 @@ class Validator:
             *secret,
         )
         self.key_file = next((self.folder / "keys").iterdir())
-        self.key = ("--key", self.key_file, *secret)
         done("keys", "certificates", self.tls, "--workers", 1)
         done("store", "init", "--genesis", self.genesis, "--validator", 0, "--workers", 1, "--store", self.store)
+        self.key = ("--key", self.key_file, *secret, *pin(self.store))
         self.network_id = done("genesis", "check", self.genesis, "--json").json["network"]
         self.publish_address("127.0.0.1:1")
         self.inside = ("--store", self.store, "--tls", self.tls, "--genesis", self.genesis)

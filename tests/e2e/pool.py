@@ -11,7 +11,7 @@ import unittest
 import urllib.error
 import urllib.request
 
-from support import Server, done, patience, remove, run, temporary_folder, wait_until
+from support import Server, done, patience, pin, remove, run, temporary_folder, wait_until
 
 QUERY_ACCOUNT = 2  # indices in the variants Query and Answer
 ACCOUNT_STATE = 2
@@ -77,7 +77,8 @@ class Pool(unittest.TestCase):
         done("genesis", "create", "--out", self.path("genesis.json"), "--validator", f"alpha:{key}", *accounts)
         done("keys", "certificates", self.path("tls"))
         done("store", "init", *self.genesis, "--validator", 0, *self.store)
-        self.signer = self.start("signer", "--pool", *self.genesis, "--key", key, *self.secret, *self.inside)
+        self.pinned = (*self.inside, *pin(self.store[1]))
+        self.signer = self.start("signer", "--pool", *self.genesis, "--key", key, *self.secret, *self.pinned)
         self.start("controller", "--pool", *self.inside)
         self.balancer = self.start("balancer", *self.store, "--metrics", "127.0.0.1:0", "--hold-ms", 60000)
 
@@ -92,7 +93,7 @@ class Pool(unittest.TestCase):
 
     def start_worker(self, *arguments):
         signer = ("--signer", self.signer.line["client"])
-        return self.start("worker", "--name", "auto", *self.genesis, *signer, *self.inside, *arguments)
+        return self.start("worker", "--name", "auto", *self.genesis, *signer, *self.pinned, *arguments)
 
     def shards(self):
         status = run("status", *self.inside, "--json").json

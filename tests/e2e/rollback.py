@@ -132,7 +132,8 @@ class Records(OneWorker):
 
         def approve(fees_by, *flags):
             proposal = shutil.copy(validator.path(f"{fees_by}.json"), validator.path("copy.json"))
-            return validator.run("epoch", "approve", proposal, *validator.genesis, *validator.key, "--yes", *flags)
+            voter = (*validator.genesis, *validator.key, *validator.pin)
+            return validator.run("epoch", "approve", proposal, *voter, "--yes", *flags)
 
         for fees_by in (10, 20):
             done("epoch", "draft", *network, "--out", validator.path(f"{fees_by}.json"), "--fees-by", fees_by)
@@ -171,8 +172,9 @@ class Records(OneWorker):
         validator.start(["w0"])
         rival, network = self.client.leave_pending(1), validator.publish_address()
         bucket = validator.new_bucket()
-        validator.url, validator.pin = bucket.url, ()
+        validator.url = bucket.url
         validator.done("store", "init", *network, "--validator", 0, "--workers", 1, "--newcomer")
+        validator.pin = ("--store-id", validator.done("store", "id").out.strip())
         validator.crash()
         self.assert_refused("could vote twice", ["w0"])
 
@@ -201,7 +203,7 @@ class Records(OneWorker):
     def test_a_damaged_external_anchor_is_named_and_can_be_replaced(self):
         validator, anchor = self.validator, self.validator.new_bucket()
         validator.enrol(anchor.url)
-        validator.start(["w0"], "--anchor-wait")
+        validator.start(["w0"])
         rival = self.client.leave_pending(1)
         validator.stop()
 
@@ -242,7 +244,7 @@ class PackFiles(OneWorker):
         backup = shutil.copytree(store, validator.path("backup"))
         for how in ("flipped", "deleted", "older"):
             with self.subTest(damage=how):
-                validator.start(["w0"], "--anchor-wait")
+                validator.start(["w0"])
                 self.client.pay(2)
                 (pack,) = pathlib.Path(store).rglob("*.pack")
                 before = pack.read_bytes()
@@ -330,6 +332,7 @@ class Restored(OneWorker):
         os.rename(self.store, validator.path("right"))
         os.rename(backup, self.store)
         approve = ("epoch", "approve", proposal, *validator.genesis, *validator.key, *validator.anchor, "--yes")
+        approve += validator.pin
         before = self.contents()
         refused = validator.run(*approve)
         self.assertEqual((refused.status, self.contents() == before), (REFUSED, True), refused)
@@ -383,30 +386,22 @@ class Restored(OneWorker):
 class EveryBackup(OneWorker):
     """Restores the store as it was after each write of a run."""
 
-    def record(self, wait):
+    def record(self):
         """Returns, for each vote, its rival and the backups of store and anchor from which on it is protected."""
         validator, votes = self.validator, []
         self.anchor = validator.new_bucket()
         validator.enrol(self.anchor.url)
         self.first = len(self.bucket.backup())
         for accounts, end in (((1, 2), validator.stop), ((3,), validator.crash)):
-            validator.start(["w0"], *(["--anchor-wait"] if wait else []))
+            validator.start(["w0"])
             for account in accounts:
                 first, rival = self.client.rivals(account)
                 self.client.vote(first)
-                if not wait:
-                    wait_until(lambda: self.is_anchored(first), "the vote's watermark is written")
                 anchor = self.anchor.backup()  # first, because the anchor never leads
                 votes.append((rival, self.bucket.backup(), anchor))
             end()
         self.assertTrue(self.bucket.keys("checkpoints/"))
         return votes
-
-    def is_anchored(self, order):
-        (key,) = [key for key in self.bucket.keys("workers/") if order.request in self.bucket.objects[key]]
-        _, worker, _, slot = key.split("/")
-        watermark = self.anchor.objects.get("anchor/watermarks/" + worker, b"")
-        return int.from_bytes(watermark[:8], "little") > int(slot, 16)
 
     def restart_from(self, store, anchor):
         self.validator.crash()
@@ -414,10 +409,10 @@ class EveryBackup(OneWorker):
         self.anchor.restore(anchor)
         return self.validator.attempt(["w0"])[0]
 
-    def check(self, wait):
+    def test_no_rival_gets_a_vote(self):
         """Each backup meets the oldest anchor that must protect the next vote. A later one only knows more."""
         rivals = []
-        for rival, store, anchor in self.record(wait):
+        for rival, store, anchor in self.record():
             rivals.append(rival)
             for count in range(self.first, len(store)):
                 with self.subTest(writes=count, first_lost=store[count][0]):
@@ -433,15 +428,9 @@ class EveryBackup(OneWorker):
             for one in rivals:
                 self.assert_serves(one)
 
-    def test_no_rival_gets_a_vote_with_anchor_wait(self):
-        self.check(wait=True)
-
-    def test_no_rival_gets_a_vote_once_the_watermark_is_written(self):
-        self.check(wait=False)
-
     def test_a_backup_that_includes_the_anchor_lets_the_rival_through(self):
         """This known limit shows that the rivals are valid orders, which only the anchor stops."""
-        (_, store, anchor), (rival, _, _), _ = self.record(wait=True)
+        (_, store, anchor), (rival, _, _), _ = self.record()
         self.restart_from(store, anchor)
         self.client.vote(rival)
 

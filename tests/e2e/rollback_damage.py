@@ -62,7 +62,7 @@ class DamagedStore(unittest.TestCase):
         validator.crash("w1")  # or it would receive the shards of w0
         validator.stop()
         cls.keys = {"checkpoint": cls.last_written("checkpoints/04/"), "book": cls.last_written("books/04/")}
-        validator.start(validator.workers, "--anchor-wait")
+        validator.start(validator.workers)
         cls.earlier_rivals.append(cls.vote_in("sealed slot", IN_SEALED_WAL))
         validator.crash()
         cls.backup = cls.bucket.backup()
@@ -93,7 +93,7 @@ class DamagedStore(unittest.TestCase):
     def run_workers(self):
         self.validator.crash()
         self.bucket.restore(self.backup)
-        self.validator.start(self.validator.workers, "--anchor-wait")
+        self.validator.start(self.validator.workers)
         votes = [self.vote_in("inner slot", IN_INNER_SLOT), self.vote_in("last slot", IN_LAST_SLOT)]
         self.rivals = self.earlier_rivals + votes
         sealed, active = (self.keys[kind].split("/")[1] for kind in ("sealed slot", "last slot"))

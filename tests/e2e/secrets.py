@@ -8,7 +8,7 @@ import subprocess
 import threading
 import unittest
 
-from support import Network, done, patience, remove, run, temporary_folder, wait_until, zef
+from support import Network, done, patience, pin, remove, run, temporary_folder, wait_until, zef
 
 passphrase = "planted passphrase correct-horse-battery"
 secret_key = "plantedSecretKey/K7MDENG+bPxRfiCYEXAMPLEKEY"
@@ -119,10 +119,11 @@ class Secrets(unittest.TestCase):
         self.secrets["another passphrase"] = passphrase[::-1]
         self.run_and_note("keys", "show", key, "--passphrase-file", other)
         validator = os.path.join(network.dir, "validator-0")
+        store = "file://" + os.path.join(validator, "store")
         self.assertEqual(self.run_and_note(
             "worker", "--name", "w0", "--genesis", os.path.join(network.dir, "genesis.json"), "--key", key,
-            "--passphrase-file", other, "--tls", os.path.join(validator, "tls"), "--store",
-            "file://" + os.path.join(validator, "store"), "--log-level", "debug").status, 4)
+            "--passphrase-file", other, "--tls", os.path.join(validator, "tls"), "--store", store, *pin(store),
+            "--log-level", "debug").status, 4)
 
     def kill_a_worker(self, network):
         pid = network.line["validators"][0]["workers"][0]["pid"]

@@ -3,7 +3,7 @@ import os
 import shutil
 import unittest
 
-from support import Server, done, remove, run, temporary_folder
+from support import Server, done, pin, remove, run, temporary_folder
 
 
 class Signer(unittest.TestCase):
@@ -30,8 +30,9 @@ class Signer(unittest.TestCase):
         self.assertIn(word, outcome.err)
 
     def test_says_why_it_cannot_begin_and_begins_when_it_can(self):
-        self.refused(self.path("tls"), "store")  # which nobody has prepared
+        self.refused(self.path("tls"), "no store id is pinned")
         done("store", "init", "--genesis", self.path("genesis.json"), "--validator", 0, "--workers", 1, *self.store)
+        self.arguments += pin(self.store[1])
         without = shutil.copytree(self.path("tls"), self.path("without"))
         os.remove(os.path.join(without, "signer.pem"))
         self.refused(without, "signer.pem")

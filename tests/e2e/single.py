@@ -12,7 +12,7 @@ import unittest
 import urllib.error
 import urllib.request
 
-from support import Network, Server, measure, patience, remove, run, temporary_folder, wait_until
+from support import Network, Server, WAIVER, measure, patience, pin, remove, run, temporary_folder, wait_until
 
 
 def get(url):
@@ -54,6 +54,7 @@ class Single(unittest.TestCase):
             "key": self.path("net/validator-0/key"),
             "passphrase-file": self.path("net/passphrase"),
         }
+        self.settings["store-id"] = pin(self.settings["store"])[1]
         self.flags = [word for name, value in self.settings.items() for word in (f"--{name}", value)]
         self.address = self.original.line["validators"][0]["address"]
 
@@ -209,8 +210,6 @@ class Single(unittest.TestCase):
         elsewhere = [
             "--store",
             "file://" + self.path("typo"),
-            "--store-wait-s",
-            "0",
             *self.flags[2:],
         ]
         for arguments, variables, code, words in [
@@ -218,8 +217,10 @@ class Single(unittest.TestCase):
             (self.flags, {"PORT": "http"}, 2, "PORT is 'http'"),
             ([*self.flags, "--https"], {}, 2, "need --certificate"),
             ([*self.flags, "--http-listen", "8080"], {}, 2, "--http-listen"),
-            ([*self.flags, "--store-id", "0" * 32], {}, 4, "id"),
-            (elsewhere, {}, 4, "not initialised"),
+            ([*self.flags[:-1], "0" * 32], {}, 4, "id"),
+            (self.flags[:-2], {}, 4, "no store id is pinned"),
+            (self.flags, {WAIVER: ""}, 4, "no external anchor"),
+            (elsewhere, {}, 4, "this store has no id"),
         ]:
             outcome = run("validator", *arguments, env={**os.environ, **variables})
             self.assertEqual((outcome.status, outcome.out), (code, ""), outcome)

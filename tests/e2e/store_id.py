@@ -6,9 +6,10 @@ import pathlib
 import shutil
 import unittest
 
-from support import Network, Server, done, remove, run, temporary_folder, wait_until
+from support import Network, Server, done, pin, remove, run, temporary_folder, wait_until
 
 refused = 4
+KEYLESS = ("controller", "balancer")
 
 
 class ByHand(unittest.TestCase):
@@ -69,19 +70,28 @@ class ByHand(unittest.TestCase):
         self.assertEqual((outcome.status, outcome.out), (refused, ""), outcome)
         self.assertIn(words, outcome.err)
 
-    def test_servers_wait_for_the_initialisation(self):
-        servers = [self.start(name, *command) for name, command in self.servers.items()]
+    def test_no_key_is_used_without_a_pinned_id(self):
+        self.new_store()
+        for command in (
+            self.servers["worker"],
+            self.servers["signer"],
+            (*self.keyless_worker, "--signer", "127.0.0.1:1"),
+        ):
+            self.assert_refused(run(*command), "no store id is pinned")
+
+    def test_servers_without_a_key_wait_for_the_initialisation(self):
+        servers = [self.start(name, *self.servers[name]) for name in KEYLESS]
         for server in servers:
             wait_until(lambda: "run 'zef store init' once" in server.errors(), "the server logs what it waits for")
         self.assert_refused(run("store", "id", *self.store), "not initialised")
         self.new_store()
         for server in servers:
             server.ready()
-        self.assertIn("no store id is pinned", servers[0].errors())
 
     def test_only_the_initialisation_creates_a_directory(self):
+        for name in KEYLESS:
+            self.assert_refused(run(*self.servers[name], "--store-wait-s", 0), "not initialised")
         for command in self.servers.values():
-            self.assert_refused(run(*command, "--store-wait-s", 0), "not initialised")
             self.assert_refused(run(*command, "--store-id", "0" * 32, "--wait-for-store"), "this store has no id")
         status = ("status", "--once", "--tls", self.path("tls"))
         for command in (("store", "id"), ("store", "publish"), ("costs",), status):
@@ -119,20 +129,19 @@ class ByHand(unittest.TestCase):
         self.assertEqual(run(*self.servers["balancer"], "--store-id", "abc").status, 2)
 
     def test_a_running_signer_does_not_sign_for_a_store_that_was_replaced(self):
-        self.new_store()
-        signer = self.start("signer", *self.servers["signer"])
+        signer = self.start("signer", *self.servers["signer"], "--store-id", self.new_store())
         address = signer.ready()["client"]
         self.init_again_in_place()
-        self.start("worker", *self.keyless_worker, "--signer", address).ready()
+        self.start("worker", *self.keyless_worker, "--signer", address, *pin(self.store[1])).ready()
         self.pay_in_background()
         wait_until(lambda: "it is the wrong store, or it was emptied" in signer.errors(), "the signer refuses")
 
     def test_a_worker_with_the_certificates_of_another_ca_does_not_seal_the_running_one(self):
-        self.new_store()
-        worker = self.start("worker", *self.servers["worker"])
+        pinned = (*self.servers["worker"], "--store-id", self.new_store())
+        worker = self.start("worker", *pinned)
         worker.ready()
         done("keys", "certificates", self.path("other"), "--workers", 1)
-        command = [self.path("other") if word == self.path("tls") else word for word in self.servers["worker"]]
+        command = [self.path("other") if word == self.path("tls") else word for word in pinned]
         self.assert_refused(run(*command), "Check that --tls has this validator's CA")
         self.assertEqual(worker.stop(), 0, "a worker that was sealed cannot drain")
 
@@ -154,8 +163,7 @@ class ByHand(unittest.TestCase):
         self.start("wallet", "wallet", "transfer", 0, 1, 5, "--dir", self.folder)
 
     def test_init_does_not_recreate_what_a_used_store_has_lost(self):
-        self.new_store()
-        worker = self.start("worker", *self.servers["worker"])
+        worker = self.start("worker", *self.servers["worker"], "--store-id", self.new_store())
         worker.ready()
         worker.kill()
         os.remove(self.path("store/id"))  # as an earlier release left it
@@ -166,31 +174,31 @@ class ByHand(unittest.TestCase):
         self.assert_refused(self.init(), "this store was partly emptied")
 
     def test_a_damaged_id_or_network_is_named_and_can_be_written_again(self):
-        pin = ("--store-id", self.new_store())
+        pinned = ("--store-id", self.new_store())
         worker = (*self.servers["worker"], "--store-wait-s", 0)
-        first = self.start("worker", *worker, *pin)
+        first = self.start("worker", *worker, *pinned)
         first.ready()
         self.assertEqual(first.stop(), 0)
         network = done("genesis", "check", self.path("genesis.json"), "--json").json["network"]
-        for key, digits in (("id", pin[1]), ("network", network + "0000")):
+        for key, digits in (("id", pinned[1]), ("network", network + "0000")):
             path, intact = pathlib.Path(self.path("store/" + key)), bytes.fromhex(digits)
             for damaged in (bytes([intact[0] ^ 1]) + intact[1:], None):
                 path.unlink()
                 if damaged:
                     path.write_bytes(damaged)
-                outcome = run(*worker, *pin)
+                outcome = run(*worker, *pinned)
                 self.assert_refused(outcome, "runbooks/store-damaged.md")
                 self.assertNotIn("zef store init", outcome.err)
                 self.assertEqual(
-                    run("doctor", "--json", *self.store, *self.genesis, *pin).json["cause"], "store_damaged"
+                    run("doctor", "--json", *self.store, *self.genesis, *pinned).json["cause"], "store_damaged"
                 )
             if key == "id":
-                self.assert_refused(run("store", "id", *self.store, *pin), "this store has no id")
+                self.assert_refused(run("store", "id", *self.store, *pinned), "this store has no id")
             else:
-                self.assert_refused(run(*worker), "network: missing")
+                self.assert_refused(run(*self.servers["balancer"], "--store-wait-s", 0), "network: missing")
             self.assertFalse(path.exists())
             path.write_bytes(intact)
-        self.start("worker", *worker, *pin).ready()
+        self.start("worker", *worker, *pinned).ready()
 
 
 class Local(unittest.TestCase):
@@ -244,7 +252,7 @@ class Newcomers(unittest.TestCase):
         network = ("--network", os.path.join(net.dir, "network.json"))
         done("store", "init", *place, "--validator", 0, "--workers", 1, "--newcomer", *network)
         for command in (("worker", "--name", "w0"), ("signer",)):
-            flags = (*command, *place, *secret, "--tls", tls)
+            flags = (*command, *place, *pin(place[-1]), *secret, "--tls", tls)
             for newcomer in ((), ("--newcomer",)):
                 outcome = run(*flags, *newcomer, "--key", os.path.join(net.dir, "validator-0", "key"))
                 self.assertEqual(outcome.status, refused, outcome)

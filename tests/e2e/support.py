@@ -18,6 +18,10 @@ zef = os.environ.get("ZEF", "zef")
 measure = os.environ.get("ZEF_MEASURE", "zef_measure")  # the benchmarks and drills of the code
 patience = 90
 
+# Most tests keep everything on one device, where no anchor protects. Tests of the defaults use without_waiver().
+WAIVER = "ZEF_ACCEPT_ROLLBACK_RISK"
+os.environ[WAIVER] = "true"
+
 
 class Outcome:
     def __init__(self, process):
@@ -46,8 +50,21 @@ def done(*arguments, **options):
     return outcome
 
 
+def pin(store, **options):
+    """The flag without which no key may use the store at this URL."""
+    return ("--store-id", done("store", "id", "--store", store, **options).out.strip())
+
+
+def without_waiver(environment=os.environ):
+    return {name: value for name, value in environment.items() if name != WAIVER}
+
+
 def temporary_folder():
     return tempfile.mkdtemp(prefix="zef-e2e-")
+
+
+def folder_on_another_device():
+    return tempfile.mkdtemp(prefix="zef-e2e-", dir="/dev/shm")
 
 
 def remove(folder):

@@ -18,7 +18,7 @@ import unittest
 
 from relay import SUBMIT_ATTEMPT, SUBMIT_RELEASE, deliver, first_held, validators_of
 from stored_objects import assert_intact, format_of
-from support import Network, done, remove, run, temporary_folder, wait_until, zef
+from support import Network, done, pin, remove, run, temporary_folder, wait_until, zef
 
 
 class Validator:
@@ -43,7 +43,7 @@ class Validator:
                      "--store", store)
         self.access = ["--store", store, "--tls", file("tls")]
         worker = ["--genesis", file("genesis.json"), "--key", file("keys/" + os.listdir(file("keys"))[0]), *secret,
-                  *self.access]
+                  *self.access, *pin(store)]
         self.commands = {"w0": ["worker", "--name", "w0", *worker], "w1": ["worker", "--name", "w1", *worker],
                          "controller": ["controller", "--workers-min", "2", "--workers-max", "2", *self.access],
                          "balancer": ["balancer", "--listen", "127.0.0.1:0", "--store", store]}

@@ -11,7 +11,7 @@ import urllib.request
 from pathlib import Path
 
 from docs_shell import free_port
-from support import Server, done, patience, remove, run, temporary_folder, zef
+from support import Server, done, folder_on_another_device, patience, remove, run, temporary_folder, without_waiver, zef
 
 
 class Case(unittest.TestCase):
@@ -117,52 +117,65 @@ class Setup(Case):
             self.refused(4, "zef store anchor", *command)
         self.assertEqual(contents("anchor"), {})
 
+    def other_disk(self):
+        folder = folder_on_another_device()
+        self.addCleanup(remove, folder)
+        return folder
+
     def test_at_a_terminal_it_asks_for_an_anchor(self):
         def init_at_terminal(name, typed, *flags):
             ours, theirs = os.openpty()
             os.write(ours, typed.encode())
             command = [zef, "validator", "init", name, "--name", name, "--address", "127.0.0.1:1", *flags]
-            subprocess.run(
-                command, stdin=theirs, stderr=theirs, stdout=subprocess.DEVNULL, check=True, timeout=patience
-            )
+            streams = {"stdin": theirs, "stderr": theirs, "stdout": subprocess.DEVNULL}
+            subprocess.run(command, **streams, env=without_waiver(), check=False, timeout=patience)
             shown = os.read(ours, 65536).decode()
             os.close(ours)
             os.close(theirs)
-            return shown, tomllib.loads(Path(name, "zef.toml").read_text())
+            file = Path(name, "zef.toml")
+            return shown, file.exists() and tomllib.loads(file.read_text())
 
-        shown, written = init_at_terminal("alpha", f"no-url\n{self.root}/anchor\n")
-        self.assertRegex(shown, "(?s)URL of the anchor.*not a store URL.*URL of the anchor.*own device")
-        self.assertEqual(written["anchor"], f"file://{self.root}/anchor")
-        shown, written = init_at_terminal("beta", "\n")
-        self.assertIn("warning: there is no external anchor", shown)
-        self.assertEqual(written.keys() & {"anchor", "accept-rollback-risk"}, set())
+        anchor = self.other_disk()
+        shown, written = init_at_terminal("alpha", f"no-url\n{anchor}\n")
+        self.assertRegex(shown, "(?s)URL of the anchor.*not a store URL.*URL of the anchor")
+        self.assertEqual(written["anchor"], f"file://{anchor}")
+        for typed, words in (("\n", "there is no external anchor"), (f"{self.root}/anchor\n", "own device")):
+            shown, written = init_at_terminal("beta", typed)
+            self.assertIn(words, shown)
+            self.assertFalse(written)
         shown, written = init_at_terminal("gamma", "", "--accept-rollback-risk")
         self.assertNotIn("anchor", shown)
         self.assertIs(written["accept-rollback-risk"], True)
 
-    def test_a_rollback_risk_is_reported_everywhere_until_it_is_accepted(self):
+    def test_nothing_votes_without_an_anchor_elsewhere_unless_the_risk_is_accepted(self):
         self.found()
-        config = ("--config", "alpha/zef.toml")
+        config, defaults = ("--config", "alpha/zef.toml"), {"env": without_waiver()}
 
-        def reports(*flags):
-            """Of the log, the metric, the status and the doctor."""
-            Path("servers.err").write_text("")
-            server = self.serve("validator", *config, "--log-to", "stderr", *flags)
-            with urllib.request.urlopen(f"http://{server.line['metrics']}/metrics") as response:
-                gauge = re.search(r"(?m)^zef_rollback_unprotected\S* (\d)", response.read().decode())[1]
-            status = done("status", *config, "--once", "--json", *flags).out
-            checks = done("doctor", *config, "--json", *flags).json["checks"]
+        def assert_refused(words, *flags):
+            for command in (["validator"], ["worker", "--name", "w0"], ["controller"]):
+                self.refused(4, words, *command, *config, *flags, **defaults)
+            server = self.serve("validator", *config, *flags)  # with the waiver
+            for command, status in ((["status"], 3), (["status", "--once"], 3), (["doctor"], 1)):
+                self.refused(status, words, *command, *config, *flags, **defaults)
             server.stop()
-            doctor = "".join(check["message"] for check in checks if check.get("cause") == "rollback_unprotected")
-            return gauge, [
-                re.findall("no external anchor|own device", text) for text in (server.errors(), status, doctor)
-            ]
 
-        self.assertEqual(reports(), ("1", [["no external anchor"]] * 3))
-        self.assertEqual(reports("--accept-rollback-risk"), ("0", [[]] * 3))
-        anchor = f"file://{self.root}/anchor"
-        self.assertIn("own device", done("store", "anchor", anchor, *config).err)
-        self.assertEqual(reports("--anchor", anchor), ("1", [["own device"]] * 3))
+        def gauge(*flags):
+            server = self.serve("validator", *config, *flags, **defaults)
+            with urllib.request.urlopen(f"http://{server.line['metrics']}/metrics") as response:
+                value = re.search(r"(?m)^zef_rollback_unprotected\S* (\d)", response.read().decode())[1]
+            done("status", "--once", *config, *flags, **defaults)
+            done("doctor", *config, *flags, **defaults)
+            server.stop()
+            return value
+
+        assert_refused("no external anchor")
+        self.assertEqual(gauge("--accept-rollback-risk"), "1")
+        near, far = self.root / "anchor", Path(self.other_disk(), "anchor")
+        self.refused(4, "own device", "store", "anchor", f"file://{near}", *config, **defaults)
+        done("store", "anchor", f"file://{near}", *config)
+        assert_refused("own device", "--anchor", f"file://{near}")
+        shutil.move(near, far)
+        self.assertEqual(gauge("--anchor", f"file://{far}"), "0")
 
     def test_descriptors_and_geneses_that_do_not_fit_are_refused(self):
         self.init("alpha")
@@ -203,7 +216,9 @@ class Setup(Case):
         lost = run("validator", "init", "alpha", "--name", "alpha", "--address", "127.0.0.1:1", *flags, env=env)
         self.assertEqual((lost.status, "--reward-key" in lost.err), (4, True), lost)
         done("keys", "create", "reward.key", "--passphrase-file", "pin")
-        public_key = self.init("alpha", *flags, "--key-is-unused", "--reward-key", "reward.key", env=env).json["public_key"]
+        public_key = self.init("alpha", *flags, "--key-is-unused", "--reward-key", "reward.key", env=env).json[
+            "public_key"
+        ]
         create = ("genesis", "create", "--out", "genesis.json")
         self.refused(4, "REWARD_KEY", *create, "--validator", f"alpha:{public_key}")
         done(*create, "alpha/descriptor.json")

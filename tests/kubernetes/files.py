@@ -12,7 +12,10 @@ import yaml
 from harness import call, chart, merged, source
 from support import Server, done, remove, temporary_folder, zef
 
-least = {"image": {"repository": "registry.example.org/zef"}, "store": {"url": "s3://bucket", "id": "0" * 32}}
+least = {
+    "image": {"repository": "registry.example.org/zef"},
+    "store": {"url": "s3://bucket", "id": "0" * 32, "anchor": "s3://anchor"},
+}
 everything = {
     "store": {"url": "s3://bucket/a?region=x-1&checksum=off", "anchor": "s3://other/$(a)"},
     "init": {"enabled": True, "index": 0},
@@ -89,27 +92,20 @@ class Chart(unittest.TestCase):
         settings = tomllib.loads(objects["ConfigMap", "zef-config"]["data"]["zef.toml"])
         self.assertEqual(settings["anchor"], "s3://other/$(a)")
         self.assertIn("--anchor=s3://other/$$(a)", container_of(objects["Job", "zef-init"])["args"])
-        self.assertNotIn("anchor", rendered({})["ConfigMap", "zef-config"]["data"]["zef.toml"])
 
-    def test_the_notes_warn_of_a_missing_anchor_unless_the_operator_accepts_the_risk(self):
-        def warnings(values):
-            command = ("helm", "install", "zef", chart, "--dry-run=client", "--values", "-")
-            notes = call(*command, stdin=json.dumps(merged(least, values))).stdout.partition("\nNOTES:\n")[2]
-            self.assertIn("zef status", notes)
-            return re.findall(r"WARNING: ([^,]*)", notes)
-
-        accepted = {"settings": {"accept-rollback-risk": True}}
-        for values, expected in [
-            ({}, ["store.anchor is empty"]),
-            ({"settings": {"accept-rollback-risk": False}}, ["store.anchor is empty"]),
-            ({"store": {"anchor": "s3://bucket/anchor"}}, ["store.anchor is in the store's bucket"]),
-            ({"store": {"anchor": "s3://other"}}, []),
-            ({"store": {"url": "azure://zef/a?account=a", "anchor": "azure://zef/a?account=b"}}, []),
-            (accepted, []),
-            ({"settings": {"worker": accepted["settings"]}}, []),
+    def test_a_missing_anchor_is_refused_unless_the_operator_accepts_the_risk(self):
+        unanchored = {"store": {"anchor": ""}}
+        accepted = unanchored | {"settings": {"accept-rollback-risk": True}, "init": {"enabled": True, "index": 0}}
+        for values, words in [
+            (unanchored, "store.anchor is empty"),
+            (unanchored | {"settings": {"accept-rollback-risk": False}}, "store.anchor is empty"),
+            (unanchored | {"settings": {"worker": accepted["settings"]}}, "store.anchor is empty"),
+            ({"store": {"anchor": "s3://bucket/anchor"}}, "store.anchor is in the store's bucket"),
         ]:
             with self.subTest(values):
-                self.assertEqual(warnings(values), expected)
+                self.assertIn(words, template(values, check=False).stderr)
+        rendered({"store": {"url": "azure://zef/a?account=a", "anchor": "azure://zef/a?account=b"}})
+        self.assertIn("--accept-rollback-risk", container_of(rendered(accepted)["Job", "zef-init"])["args"])
         path = os.path.join(self.folder, "accepted.toml")
         with open(path, "w") as file:
             file.write(text := rendered(accepted)["ConfigMap", "zef-config"]["data"]["zef.toml"])

@@ -43,7 +43,7 @@ class Guide(Scenario):
         values = merged(merged(values, local), {"settings": {"worker": {"successor-wait-s": 1}}})
         self.write("values.yaml", json.dumps(values))
         *install, check = guide_block("Install", "sh").splitlines()
-        self.assertNotIn("WARNING", self.shell("\n".join(install)).stdout)
+        self.shell("\n".join(install))
         self.publish_names()
         self.settle()
         self.await_workers(2)
@@ -69,11 +69,11 @@ class Unanchored(Scenario):
         lines = call("curl", "--noproxy", "*", *pages).stdout.splitlines()
         return [line.split()[-1] for line in lines if line.startswith("zef_rollback_unprotected")]
 
-    def test_it_only_warns_until_the_operator_adds_an_anchor(self):
+    def test_it_runs_without_an_anchor_only_on_the_operators_waiver_and_can_add_one(self):
         few = {"balancer": {"replicas": 1}, "controller": {"replicas": 1}}
-        for _ in ("install", "upgrade"):
-            notes = self.helm(merged(few, {"store": {"anchor": ""}})).stdout
-            self.assertIn("WARNING: store.anchor is empty", notes)
+        unanchored = merged(few, {"store": {"anchor": ""}})
+        self.assertIn("store.anchor is empty", self.helm(unanchored, check=False).stderr)
+        self.helm(merged(unanchored, {"settings": {"accept-rollback-risk": True}}))
         self.settle()
         self.await_workers(2)
         self.assertEqual(self.pay(), 1)
@@ -83,7 +83,7 @@ class Unanchored(Scenario):
 
         self.shell(guide_block("Add an anchor", "sh"))
         backup = Objects(self.store).backup()
-        self.assertNotIn("WARNING", self.helm(few).stdout)
+        self.helm(few)
         self.settle()
         self.await_workers(2)
         self.assertEqual(self.pay(), 2)
@@ -178,11 +178,11 @@ class Pool(Scenario):
 class Rendered(Scenario):
     """The output of `helm template`, applied with the guide's command."""
 
-    def initialise(self, anchor):
+    def initialise(self):
         init = ("store", "init", "--genesis", self.path("genesis.json"), "--validator", 0, "--workers", 1)
-        done(*init, "--store", self.store, *(("--anchor", anchor) if anchor else ()))
+        done(*init, "--store", self.store, "--anchor", self.anchor)
         store_id = done("store", "id", "--store", self.store).out.strip()
-        store = {"url": self.store, "anchor": anchor, "id": store_id, "credentialsSecret": "zef-store-credentials"}
+        store = {"url": self.store, "anchor": self.anchor, "id": store_id, "credentialsSecret": "zef-store-credentials"}
         self.write("values.yaml", json.dumps(merged(local, {"store": store, "worker": {"min": 1, "max": 2}})))
 
     def apply(self):
@@ -190,7 +190,7 @@ class Rendered(Scenario):
         self.publish_names()
 
     def test_a_restored_store_is_refused(self):
-        self.initialise(self.anchor)
+        self.initialise()
         backup = Objects(self.store).backup()
         self.apply()
         self.settle()
@@ -198,7 +198,7 @@ class Rendered(Scenario):
         self.assert_backup_is_refused(backup, self.apply)
 
     def test_the_only_worker_is_updated_without_an_outage(self):
-        self.initialise(anchor="")
+        self.initialise()
         self.apply()
         self.settle()
         self.await_workers(1)

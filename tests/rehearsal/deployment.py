@@ -29,7 +29,7 @@ class Deployment:
 
     def start(self):
         self.links.start()
-        in_parallel(RemoteOrganisation.init, self.members)
+        in_parallel(lambda it: it.init("--accept-rollback-risk"), self.members)  # the upgrade adds their anchors
         self.applicant.init("--anchor", self.applicant.anchor.url)
         descriptors = [f"{it.name}/descriptor.json" for it in self.members]
         accounts = [*self.clients.create_keys(), f"--account=epsilon/validator.key:{BALANCE}"]

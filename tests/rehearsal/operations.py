@@ -9,7 +9,12 @@ REFUSED = 4
 
 
 def upgrade(deployment, organisation, _rng):
-    """docs/operate/upgrading.md, then rollback-protection.md"""
+    """docs/operate/rollback-protection.md, then upgrading.md"""
+    organisation.stop()
+    organisation.done("store", "anchor", organisation.anchor.url)
+    organisation.edit("accept-rollback-risk = true", f'anchor = "{organisation.anchor.url}"\ntable-copies = 2')
+    organisation.start()
+    organisation.await_health()
     organisation.program = zef
     organisation.done("config", "check", organisation.config)
     for service in organisation.services:
@@ -17,10 +22,6 @@ def upgrade(deployment, organisation, _rng):
         service.command[0] = zef
         service.start()
         organisation.await_health()
-    organisation.stop()
-    organisation.done("store", "anchor", organisation.anchor.url)
-    organisation.configure(f'anchor = "{organisation.anchor.url}"\ntable-copies = 2')
-    organisation.start()
     if all(it.program == zef for it in deployment.members):
         deployment.clients.upgrade(zef)
 

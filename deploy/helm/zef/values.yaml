@@ -14,9 +14,9 @@ validator:
 store:
   url: ""  # Required: s3://, azure:// or gcs://.
   id: ""  # Printed by `zef validator init` and `zef store id`. Required, unless the job below creates the store.
-  # Set this for every new validator: the URL of the external anchor, another bucket that is never backed up or restored.
+  # Required: the URL of the external anchor, another bucket that is never backed up or restored.
   # Copy the anchor's and the store's URL exactly from zef.toml. The store's credentials must allow writes to the anchor.
-  # Empty: a restored store goes undetected, and the validator warns unless settings.accept-rollback-risk is true.
+  # Only settings.accept-rollback-risk allows none. The key then signs twice if the store is ever restored.
   anchor: ""
   credentialsSecret: ""  # Secret with variables such as AWS_ACCESS_KEY_ID. Empty: use a workload identity.
 

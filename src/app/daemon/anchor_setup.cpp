@@ -1,9 +1,9 @@
 #include "daemon/anchor_setup.h"
 
 #include "base/log.h"
+#include "daemon/destructive_rules.h"
 #include "daemon/store_access.h"
 #include "daemon/store_location.h"
-#include "health/finding.h"
 #include "ledger/formats.h"
 #include "ledger/objects.h"
 #include "ledger/rollback.h"
@@ -37,11 +37,8 @@ void add_anchor_option(CLI::App& app, std::string& url) {
 
 void add_rollback_risk_flag(CLI::App& app, bool& accepted) {
   app.add_flag("--accept-rollback-risk", accepted,
-               "Do not warn that the external anchor is missing, or shares the store's device or bucket");
-}
-
-std::string with_remedy(const std::string& risk) {
-  return fmt::format("{}. {}", risk, health::fix_for(health::Cause::rollback_unprotected));
+               "Do without an external anchor, or allow one on the store's own device or in its bucket. The key then "
+               "signs twice if the store is ever restored from a backup or snapshot");
 }
 
 Result<void> check_anchor_url(const std::string& url, const std::string& store_url) {
@@ -49,6 +46,20 @@ Result<void> check_anchor_url(const std::string& url, const std::string& store_u
   if (url.starts_with("memory:")) return terminal::invalid_usage("a memory: anchor would end with its process");
   ZEF_TRY(check_anchor_is_apart(url, store_url));
   return terminal::attributed_to("--anchor", store::check_store_url(url));
+}
+
+Result<void> check_rollback_protection(const std::string& url, const std::string& store_url, bool accept_risk) {
+  ZEF_TRY(check_anchor_url(url, store_url));
+  const std::string risk = accept_risk ? "" : rollback_risk(url, store_url);
+  if (risk.empty()) return {};
+  return fail(
+      ErrorKind::refused,
+      fmt::format("{}: {}. For a validator that guards nothing of value, set accept-rollback-risk instead "
+                  "(docs/operate/rollback-protection.md)",
+                  risk,
+                  url.empty() ? "set --anchor to a directory on another disk, or to another bucket. A store that is in "
+                                "use needs 'zef store anchor' first"
+                              : "mount the anchor's disk, or keep the anchor on another disk or in another bucket"));
 }
 
 Result<void> attach_anchor(Executor& executor, Rng& rng, store::ServerStore& server, const std::string& url) {
@@ -101,6 +112,7 @@ Result<void> enrol_store(const std::string& store_url, const std::string& anchor
   auto usable = access.run(server->companion()->check_readable());
   if (usable) usable = access.run(store::probe(server->companion()->store(), loop, rng, ledger::probe_prefix));
   if (!usable) return with_context("the anchor cannot be used; check its URL and credentials", usable.error());
+  ZEF_TRY(terminal::attributed_to("the anchor", access.run(check_no_destructive_rule(loop, *server->companion()))));
   return access.run(ledger::enrol(pair_of(loop, *server), rng, confirmed));
 }
 

@@ -13,11 +13,13 @@ namespace zef::daemon {
 
 void add_anchor_option(CLI::App& app, std::string& url);
 void add_rollback_risk_flag(CLI::App& app, bool& accepted);
-// A rollback_risk() with its remedy, for a log or a terminal.
-[[nodiscard]] std::string with_remedy(const std::string& risk);
 
 // What the two URLs alone show. An empty `url` means no anchor.
 [[nodiscard]] Result<void> check_anchor_url(const std::string& url, const std::string& store_url);
+
+// The same, for whatever sets a key up or lets it vote. Errors: also refused (rollback_risk(), unless it is accepted).
+[[nodiscard]] Result<void> check_rollback_protection(const std::string& url, const std::string& store_url,
+                                                     bool accept_risk);
 
 // Makes `server.store()` keep its anchor at this URL; does nothing for an empty one. Makes no request.
 [[nodiscard]] Result<void> attach_anchor(Executor& executor, Rng& rng, store::ServerStore& server,

@@ -154,10 +154,9 @@ void describe_process(metrics::Exposition& page, const ProcessState& state) {
                "Unix time at which the store's temporary credentials expire; they are renewed five minutes earlier",
                metrics::seconds(state.credentials_end->time_since_epoch()));
   if (state.rollback_unprotected)
-    page.gauge(
-        "zef_rollback_unprotected",
-        "1 if no external anchor would detect a restored store, unless --accept-rollback-risk is set; otherwise 0",
-        *state.rollback_unprotected);
+    page.gauge("zef_rollback_unprotected",
+               "1 if no external anchor would detect a restored store, which needs --accept-rollback-risk; otherwise 0",
+               *state.rollback_unprotected);
 }
 
 void describe_faults(metrics::Exposition& page, const std::vector<ledger::peer::WorkerFault>& faults) {

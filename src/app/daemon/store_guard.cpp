@@ -30,9 +30,9 @@ Result<void> with_location(const store::ServerStore& server, Result<void> checke
 }  // namespace
 
 void StoreGuard::add_pin_to(CLI::App& app) {
-  app.add_option(
-         "--store-id", id,
-         "Expected id of the store, as printed by 'zef store init' and 'zef store id'. Any other store is refused")
+  app.add_option("--store-id", id,
+                 "Expected id of the store, as printed by 'zef store init' and 'zef store id'. Any other store is "
+                 "refused. Required with a key or a signer")
       ->envname("ZEF_STORE_ID");
 }
 
@@ -102,11 +102,12 @@ Task<Result<void>> StoreGuard::admit(Executor& executor, store::ServerStore& ser
   co_return with_location(server, co_await admit(executor, server.store()));
 }
 
-void StoreGuard::warn_unless_pinned() const {
-  if (id.empty())
-    log::warning("store",
-                 "no store id is pinned, so a store that was emptied and initialised again would be accepted: pass the "
-                 "output of 'zef store id' as --store-id or ZEF_STORE_ID");
+Result<void> StoreGuard::require_pin() const {
+  ZEF_TRY_ASSIGN(const auto& pin, pinned());
+  if (pin) return {};
+  return fail(ErrorKind::refused,
+              "no store id is pinned, so the key could sign twice on a second store: set --store-id, ZEF_STORE_ID or "
+              "'store-id' to what 'zef store id' prints for the store with which this key has always voted");
 }
 
 }  // namespace zef::daemon

@@ -33,8 +33,8 @@ struct StoreGuard {
   // The same, but a refusal names the store's directory if there is no store in it.
   [[nodiscard]] Task<Result<void>> check_pin(store::ServerStore& server) const;
   [[nodiscard]] Task<Result<void>> admit(Executor& executor, store::ServerStore& server) const;
-  // For a process that signs.
-  void warn_unless_pinned() const;
+  // For whatever uses a key. Errors: refused (no id is pinned), invalid_input.
+  [[nodiscard]] Result<void> require_pin() const;
 };
 
 // Follows every recommendation of `zef validator join`.

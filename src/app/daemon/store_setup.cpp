@@ -5,6 +5,7 @@
 #include "books/public_files.h"
 #include "controller/kubernetes_api.h"
 #include "daemon/anchor_setup.h"
+#include "daemon/destructive_rules.h"
 #include "daemon/store_access.h"
 #include "ledger/epochs.h"
 #include "ledger/formats.h"
@@ -29,6 +30,9 @@ struct NewStore : StoreAccess {
     ZEF_CO_TRY(co_await ledger::check_format(loop, store()));
     ZEF_CO_TRY_ASSIGN(const auto& exposure, co_await exposure_of_new(*server, rng, flags.url));
     if (exposure == store::Exposure::open) co_return fail(ErrorKind::refused, store::too_open(flags.url));
+    // A deployment may repeat its set-up at every start, and stopping a store that is in use would save nothing.
+    ZEF_CO_TRY_ASSIGN(const bool used, co_await ledger::has_had_workers(store()));
+    if (!used) ZEF_CO_TRY(co_await check_no_destructive_rule(loop, *server));
     co_return co_await store::probe(server->store(), loop, rng, "probe");
   }
 

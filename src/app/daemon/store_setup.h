@@ -16,7 +16,8 @@ namespace zef::daemon {
 // Whether the store at this URL is publicly readable. It may be empty, so a temporary object is written.
 [[nodiscard]] Task<Result<store::Exposure>> exposure_of_new(store::ServerStore& server, Rng& rng, std::string url);
 
-// Whether a validator could use this store: it responds, passes the conformance probe and is private. Leaves no object.
+// Whether a validator could use this store: it responds, passes the conformance probe, is private, and has no rule
+// that destroys objects. Leaves no object.
 // Errors: refused (it does not qualify), and those of the store.
 [[nodiscard]] Result<void> check_new_store(const StoreFlags& flags);
 // The same for a store or an anchor that must also be empty.

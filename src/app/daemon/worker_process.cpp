@@ -108,7 +108,6 @@ class ProfileWindow {
 
 Task<Result<ExitCode>> serve_worker(ServerProcess& process, worker::Worker& worker, const WorkerFlags& flags,
                                     LogShipping& shipping) {
-  if (flags.key.signer.empty()) flags.guard.warn_unless_pinned();
   ZEF_CO_TRY(co_await ledger::probe_store(process.loop, process.store->store(), process.rng,
                                           process.store->companion() != nullptr));
   ZEF_CO_TRY(co_await worker.start());
@@ -165,6 +164,7 @@ Result<ExitCode> run_named_worker(WorkerFlags flags, const Startup& startup, con
   ServerProcess process;
   const auto clients = net::make_tcp_transport(process.loop);
   ZEF_TRY(process.join_validator(flags.tls, certificate));
+  ZEF_TRY(flags.tuning.check_votes_are_kept(flags));
   if (startup.dry_run) return ExitCode::ok;
   ZEF_TRY(process.open_store(flags.store, flags.tuning.anchor));
   ZEF_TRY(process.open_metrics(flags.metrics, "worker", flags.tuning.options.name, /*needs_store=*/true));

@@ -1,6 +1,5 @@
 #include "daemon/worker_tuning.h"
 
-#include "base/log.h"
 #include "daemon/process_usage.h"
 #include "daemon/store_location.h"
 #include "signer/watched_key.h"
@@ -42,9 +41,8 @@ worker::WorkerOptions::Usage usage_of(const store::ServerStore& store) {
 void WorkerTuning::add_to(CLI::App& app) {
   add_anchor_option(app, anchor);
   add_rollback_risk_flag(app, accept_rollback_risk);
-  app.add_flag("--anchor-wait", options.watermark.wait,
-               "Hold every response until the anchor has recorded its WAL slot. This adds one write to each, and "
-               "protects the last seconds before a crash too");
+  // Configuration files may contain this key, and an unknown key stops every command.
+  app.add_flag("--anchor-wait")->description("Has no effect: every response waits until the anchor has recorded it");
   app.add_flag("--newcomer", options.newcomer,
                "Accept a key that joins the committee in the next epoch. Until then the worker executes certificates "
                "but does not vote (docs/operate/reconfiguration.md)");
@@ -82,15 +80,18 @@ void WorkerTuning::add_to(CLI::App& app) {
              "Memory in MiB for caching cold accounts. All accounts fit into about 200 bytes each");
   add_ranged(app, "--cold-reads", options.tables.reads_max, std::size_t{1}, std::size_t{256},
              "Maximum number of concurrent store reads for queries about cold accounts. Credits have as many again. "
-             "So do listings, owner searches and batches, up to 16 each");
+             "So do wallets' listings and owner searches, up to 16 each");
   add_ranged(app, "--table-copies", table_copies, 1, int{shard::Table::copies_max},
              "Number of copies of each new table. With 1, a single lost object can cost the validator its key");
 }
 
+Result<void> WorkerTuning::check_votes_are_kept(const ProcessFlags& flags) const {
+  ZEF_TRY(check_rollback_protection(anchor, flags.store.url, accept_rollback_risk));
+  return flags.guard.require_pin();
+}
+
 void WorkerTuning::report_rollback_risk(ServerProcess& process) const {
-  const std::string risk = accept_rollback_risk ? "" : rollback_risk(anchor, process.store->url());
-  if (!risk.empty()) log::warning("store", "{}", with_remedy(risk));
-  process.pages->rollback_unprotected(!risk.empty());
+  process.pages->rollback_unprotected(!rollback_risk(anchor, process.store->url()).empty());
 }
 
 worker::WorkerOptions WorkerTuning::options_for(ServerProcess& process, const StoreFlags& store,
@@ -107,6 +108,7 @@ worker::WorkerOptions WorkerTuning::options_for(ServerProcess& process, const St
   out.clocks = stage_clocks();
   out.usage = [&opened = *process.store] { return usage_of(opened); };
   out.has_external_anchor = process.store->companion() != nullptr;
+  out.rotates_watermark = store::limits_writes_per_object(anchor.empty() ? store.url : anchor);
   out.store_error = [&opened = *process.store] { return opened.outage(); };
   out.known_store_error = [&opened = *process.store] { return opened.known_outage(); };
   out.refused_object = [&opened = *process.store] { return opened.refused_object(); };

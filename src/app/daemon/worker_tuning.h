@@ -20,7 +20,9 @@ struct WorkerTuning {
   bool accept_rollback_risk = false;
 
   void add_to(CLI::App& app);
-  // Warns in the log and in the metrics. The process has opened both its store and its pages.
+  // Errors: refused (a restored or a second store could make the key sign twice), invalid_input.
+  [[nodiscard]] Result<void> check_votes_are_kept(const ProcessFlags& flags) const;
+  // Shows an accepted risk in the metrics. The process has opened both its store and its pages.
   void report_rollback_risk(ServerProcess& process) const;
   // All options but the addresses. The process has opened its store, and outlives the worker. `key_is_local`: the key is
   // in this process's memory.

@@ -29,9 +29,9 @@ Result<std::unique_ptr<SingleProcess>> SingleProcess::start(net::Loop& loop, htt
   net::SystemRng rng;
   ZEF_TRY_ASSIGN(const auto& ports, localnet::free_ports(1, rng));
   const std::string address = fmt::format("127.0.0.1:{}", ports.front());
-  flags.insert(flags.begin(),
-               {"validator", "--http-listen", address, "--genesis", directory.genesis_path().string(), "--key",
-                directory.key_path(0).string(), "--passphrase-file", directory.passphrase_path().string()});
+  flags.insert(flags.begin(), {"validator", "--accept-rollback-risk", "--http-listen", address, "--genesis",
+                               directory.genesis_path().string(), "--key", directory.key_path(0).string(),
+                               "--passphrase-file", directory.passphrase_path().string()});
   ZEF_TRY_ASSIGN(auto& child, localnet::ChildProcess::spawn(flags, directory.log_path(0, "validator"), environment));
   return std::make_unique<SingleProcess>(loop, http, std::move(child), "http://" + address);
 }

@@ -7,6 +7,7 @@
 #include "base/concurrent.h"
 #include "base/parallel.h"
 #include "controller/lease_health.h"
+#include "daemon/destructive_rules.h"
 #include "daemon/single_note.h"
 #include "daemon/store_location.h"
 #include "health/redactor.h"
@@ -16,6 +17,7 @@
 #include "net/flow.h"
 #include "net/memory_network.h"
 #include "store/errors.h"
+#include "store/open_store.h"
 
 namespace zef::inspection {
 
@@ -102,7 +104,8 @@ StatusReader::StatusReader(FleetAccess& access, NetworkAccess* network, const In
       network_(network),
       url_(flags.url),
       anchor_(flags.anchor),
-      accepts_rollback_risk_(flags.accept_rollback_risk) {
+      accepts_rollback_risk_(flags.accept_rollback_risk),
+      known_conflicts_(flags.known_conflicts) {
   if (access.internal) workers_.emplace(access.loop, *access.internal);
 }
 
@@ -254,10 +257,28 @@ Task<Result<void>> StatusReader::read_rollback_risk(StatusView& view) {
   co_return Result<void>{};
 }
 
+Task<std::vector<std::string>> StatusReader::read_destructive_rules() {
+  constexpr Duration time_max = std::chrono::seconds(3);
+  std::unique_ptr<store::ServerStore> anchor;
+  if (store::is_remote_store(anchor_))  // the workers report an anchor that cannot be used
+    anchor = store::ServerStore::open(access_.loop, access_.rng, anchor_).value_or(nullptr);
+  std::vector<std::string> rules;
+  for (const auto& [name, bucket] : {std::pair("the store", access_.store.get()), {"the anchor", anchor.get()}}) {
+    if (bucket == nullptr) continue;
+    const store::BucketHazards hazards = co_await daemon::hazards_within(access_.loop, *bucket, time_max);
+    for (const auto& [harm, what] : hazards)
+      if (harm == store::BucketHazard::Harm::loss) rules.push_back(fmt::format("{}: {}", name, what));
+  }
+  co_return rules;
+}
+
 Task<Result<StatusView>> StatusReader::read(Depth depth) {
   StatusView view{.title = health::Redactor().text(access_.title), .seen = {.shards = protocol::shard_count}};
   if (!leak_) leak_ = co_await access_.store->leak();
   view.seen.leak = *leak_;
+  if (!destructive_rules_ && depth != Depth::doctor) destructive_rules_ = co_await read_destructive_rules();
+  if (destructive_rules_) view.seen.destructive_rules = *destructive_rules_;  // the doctor reports all rules itself
+  view.seen.known_conflicts = known_conflicts_;
   ZEF_CO_TRY_SET(view.store_format, co_await ledger::check_format(access_.loop, store_));
   ZEF_CO_TRY(co_await read_rollback_risk(view));
   if (network_ != nullptr) ZEF_CO_TRY(co_await network_->follow(store_));

@@ -21,6 +21,7 @@ struct InspectionFlags : FleetFlags {
   std::string url;
   std::string anchor;
   bool accept_rollback_risk = false;
+  std::uint64_t known_conflicts = 0;
   bool json = false;
 };
 
@@ -52,6 +53,7 @@ class StatusReader {
   Task<Result<void>> find_woken_process(StatusView& view);
   Task<Result<void>> read_lost_votes(StatusView& view);
   Task<Result<void>> read_rollback_risk(StatusView& view);
+  Task<std::vector<std::string>> read_destructive_rules();
 
   FleetAccess& access_;
   store::ObjectStore& store_;
@@ -61,9 +63,11 @@ class StatusReader {
   std::string url_;  // of a single process; empty: the one that it registered, if any
   std::string anchor_;
   bool accepts_rollback_risk_;
+  std::uint64_t known_conflicts_;
   std::string store_mark_;
   std::optional<WorkerProbe> workers_;
-  std::optional<std::string> leak_;  // asked once
+  std::optional<std::string> leak_;                            // asked once
+  std::optional<std::vector<std::string>> destructive_rules_;  // likewise
 };
 
 // What a controller shows at / and /status.json, and the survey behind its zef_network metrics. It causes no store write.

@@ -73,7 +73,13 @@ struct Planner {
     const Words costs = directory.store_url(index).starts_with("file:") ? Words{"--costs-ms", "10000"} : Words();
     const Words pages = ports.controllers.empty() ? Words() : Words{"--metrics", loopback(ports.controllers[index])};
     return plan(ProcessKind::controller, "controller",
-                {{"controller"}, with_network(), workers, costs, pages, with_store(), options.controller_flags});
+                {{"controller", "--accept-rollback-risk"},
+                 with_network(),
+                 workers,
+                 costs,
+                 pages,
+                 with_store(),
+                 options.controller_flags});
   }
 
   [[nodiscard]] ProcessPlan signer() const {

@@ -52,6 +52,8 @@ template <class Cast>
 Result<void> vote(const protocol::Network& network, const Voter& voter, const Cast& cast,
                   reconfig::EpochProposal::Votes& votes) {
   const protocol::Network& newest = network.newest();
+  ZEF_TRY(daemon::check_rollback_protection(voter.anchor, voter.store, voter.accepts_rollback_risk));
+  ZEF_TRY(voter.guard.require_pin());
   ZEF_TRY_ASSIGN(auto& secret, read_voter_secret(voter));
   daemon::StoreAccess access;
   VotingKey voting;
@@ -98,12 +100,13 @@ Result<std::vector<Voter>> voters_of(const VoterFlags& flags) {
       return terminal::invalid_usage(
           "--signer needs --tls, and --approver-key with a key that 'zef signer --approver' permits to vote");
     const daemon::KeyFlags approver{.key = flags.signer.approver_key.string(), .passphrase = flags.key.passphrase};
-    return std::vector<Voter>{
-        {flags.store, flags.guard, approver, /*may_have_left=*/false, flags.signer, flags.anchor}};
+    return std::vector<Voter>{{flags.store, flags.guard, approver, /*may_have_left=*/false, flags.signer, flags.anchor,
+                               flags.accept_rollback_risk}};
   }
   if (!flags.signer.approver_key.empty()) return terminal::invalid_usage("--approver-key needs --signer");
   if (flags.dir.empty())
-    return std::vector<Voter>{{flags.store, flags.guard, flags.key, /*may_have_left=*/false, {}, flags.anchor}};
+    return std::vector<Voter>{
+        {flags.store, flags.guard, flags.key, /*may_have_left=*/false, {}, flags.anchor, flags.accept_rollback_risk}};
   std::vector<Voter> voters;
   ZEF_TRY_ASSIGN(const auto& directory, localnet::NetworkDirectory::view(flags.dir));
   for (std::size_t i = 0; i < directory.settings.validators; ++i) {
@@ -111,7 +114,8 @@ Result<std::vector<Voter>> voters_of(const VoterFlags& flags) {
     voters.push_back({.store = directory.store_url(i),
                       .guard = {.id = pin ? pin->hex() : ""},
                       .key = {.key = directory.key_path(i), .passphrase = {directory.passphrase_path()}},
-                      .may_have_left = true});
+                      .may_have_left = true,
+                      .accepts_rollback_risk = true});
   }
   return voters;
 }

@@ -24,6 +24,7 @@ struct VoterFlags : NetworkFlags {  // `network` is optional
   daemon::KeyFlags key;
   VoteSigner signer;
   std::string anchor;
+  bool accept_rollback_risk = false;
 };
 
 struct Voter {
@@ -33,6 +34,7 @@ struct Voter {
   bool may_have_left;    // one of a local network's directory, which keeps those that were replaced
   VoteSigner signer{};
   std::string anchor{};
+  bool accepts_rollback_risk = false;
 };
 
 // Who votes, and the newest epoch that their stores know.

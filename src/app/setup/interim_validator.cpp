@@ -30,9 +30,8 @@ std::map<std::string, std::string> inherited_flags(const ValidatorDirectory& dir
     return take("certificate", role, "certificate") && take("certificate-key", role, "certificate-key");
   };
   // The recovery writes the key, the store and the anchor at the top level.
-  for (const char* key :
-       {"genesis", "pin-refusal-file", "key-signatures-per-second", "free-signatures-per-second", "flushes-per-second",
-        "anchor-wait", "accept-rollback-risk", "log-to", "log-days", "garbage-grace-s"})
+  for (const char* key : {"genesis", "pin-refusal-file", "key-signatures-per-second", "free-signatures-per-second",
+                          "flushes-per-second", "accept-rollback-risk", "log-to", "log-days", "garbage-grace-s"})
     if (lacks(key)) take(key, "worker", key);
 
   const bool is_http = net::is_http(address), is_tls = address.starts_with("tls://");

@@ -5,6 +5,7 @@
 #include "client/epochs_file.h"
 #include "client/genesis_file.h"
 #include "client/network_file.h"
+#include "daemon/anchor_setup.h"
 #include "daemon/store_access.h"
 #include "daemon/store_setup.h"
 #include "files/files.h"
@@ -135,6 +136,7 @@ Result<JoinResult> join_network(const ValidatorDirectory& directory, const JoinR
                             "--proposal to join a running network",
                             request.genesis.string(), own.name));
   ZEF_TRY(check_reservation(setup, directory, own));
+  ZEF_TRY(check_rollback_protection(directory.setting("anchor"), setup.store.url, directory.accepts_rollback_risk()));
   ZEF_TRY_ASSIGN(const auto& session, founder ? Result<std::unique_ptr<wallet_app::WalletSession>>()
                                               : wallet_app::WalletSession::open_newest(given));
   ZEF_TRY_ASSIGN(const auto& joined,

@@ -179,8 +179,10 @@ Finding silence_of_own_seat(const PeerSeen& seat) {
   return failure(
       Cause::own_address_silent,
       fmt::format("this validator's key has no seat yet: finish 'zef validator recover' or 'zef epoch adopt'. "
-                  "Clients get no vote from {} at {}: {}",
-                  seat.name, seat.address, seat.error));
+                  "{}",
+                  seat.error.empty()
+                      ? fmt::format("The old key still votes for {} at {}", seat.name, seat.address)
+                      : fmt::format("Clients get no vote from {} at {}: {}", seat.name, seat.address, seat.error)));
 }
 
 void diagnose_peers(const Observation& seen, Purpose purpose, Findings& found) {
@@ -194,16 +196,18 @@ void diagnose_peers(const Observation& seen, Purpose purpose, Findings& found) {
     if (!peer.error.empty() && !ours)
       found.push_back(
           warning(Cause::peer_down, fmt::format("{} at {} does not vote: {}", peer.name, peer.address, peer.error)));
-    if (!peer.error.empty() && ours && expected && !explained) found.push_back(silence_of_own_seat(peer));
+    const bool gives_own_vote = peer.own && peer.error.empty();
+    if (ours && !gives_own_vote && expected && !explained) found.push_back(silence_of_own_seat(peer));
     if (peer.own && peer.behind > behind_max)
       found.push_back(
           warning(Cause::validator_lags, fmt::format("this validator is {} requests behind the others", peer.behind)));
-    if (peer.conflicts > 0)
+    // Another validator's count proves nothing, so it must not be able to fail this one.
+    if (peer.conflicts > seen.known_conflicts)
       found.push_back(
-          warning(Cause::equivocation,
-                  fmt::format("{} has evidence of equivocation: more than a third of the committee signed two "
-                              "requests with the same sequence number ({} cases)",
-                              peer.name, peer.conflicts)));
+          failure_if(peer.own, Cause::equivocation,
+                     fmt::format("{} has evidence of equivocation: more than a third of the committee signed two "
+                                 "requests with the same sequence number ({} cases)",
+                                 peer.name, peer.conflicts)));
   }
   if (seen.quorum_needs_rester)
     found.push_back(skipped(Check::peers, "a quorum needs this validator, which rests and was not asked for a vote"));
@@ -282,8 +286,9 @@ Findings diagnose(const Observation& seen, Purpose purpose) {
     found.push_back(skipped(Check::peers, "needs --genesis and --network"));
   else
     diagnose_peers(seen, purpose, found);
-  if (!seen.leak.empty()) found.push_back(failure_if(purpose == Purpose::doctor, Cause::store_open, seen.leak));
-  if (!seen.rollback_risk.empty()) found.push_back(warning(Cause::rollback_unprotected, seen.rollback_risk));
+  if (!seen.leak.empty()) found.push_back(failure(Cause::store_open, seen.leak));
+  if (!seen.rollback_risk.empty()) found.push_back(failure(Cause::rollback_unprotected, seen.rollback_risk));
+  for (const std::string& rule : seen.destructive_rules) found.push_back(failure(Cause::bucket_rule, rule));
   return found;
 }
 

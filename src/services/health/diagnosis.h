@@ -73,10 +73,12 @@ struct Observation {
   std::size_t orphans = 0;  // shards without a running owner
   bool started = true;      // some shard has had an owner
   bool pool = false;
-  bool lost_votes = false;      // by the record in the store
-  std::string retired{};        // set if the committee has replaced or removed the store's key
-  std::string leak{};           // set if the store is publicly readable
-  std::string rollback_risk{};  // set unless an external anchor or the operator has dealt with it
+  bool lost_votes = false;                       // by the record in the store
+  std::string retired{};                         // set if the committee has replaced or removed the store's key
+  std::string leak{};                            // set if the store is publicly readable
+  std::string rollback_risk{};                   // set unless an external anchor or the operator has dealt with it
+  std::vector<std::string> destructive_rules{};  // of the buckets of the store and the anchor
+  std::uint64_t known_conflicts = 0;             // cases of equivocation that the operator has acknowledged
   LeaseSeen lease{};
   std::optional<SingleSeen> single{};  // if set, it replaces the workers and the lease
   std::vector<PeerSeen> peers{};       // empty: the committee is unknown
@@ -88,7 +90,7 @@ struct Observation {
 };
 
 enum class Purpose {
-  status,  // fails if the validator cannot work now
+  status,  // fails if the validator cannot work now, or if its votes are not safe
   doctor,  // also fails on what endangers it, and accepts a validator that has never started
 };
 

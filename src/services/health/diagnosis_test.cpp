@@ -182,13 +182,31 @@ TEST_F(Diagnosis, names_a_retired_key_once_whoever_knows_of_it) {
   EXPECT_THAT(doctor(), ElementsAre("failure key_retired"));
 }
 
-TEST_F(Diagnosis, fails_while_the_seat_that_its_key_awaits_gives_no_vote) {
+TEST_F(Diagnosis, fails_until_its_key_has_a_seat) {
   seen.peers[0] = {.name = "a", .awaited = true};
-  EXPECT_THAT(doctor(), IsEmpty());  // a planned replacement
+  EXPECT_THAT(status(), ElementsAre("failure own_address_silent"));
+  EXPECT_THAT(doctor(), ElementsAre("failure own_address_silent"));
   seen.peers[0].error = "connection refused";
   EXPECT_THAT(status(), ElementsAre("failure own_address_silent"));
   EXPECT_THAT(doctor(), ElementsAre("failure own_address_silent"));
   EXPECT_THAT(root_message(), HasSubstr("no seat yet"));
+}
+
+TEST_F(Diagnosis, fails_on_its_own_evidence_of_equivocation_until_the_count_is_acknowledged) {
+  seen.peers[1].conflicts = 2;
+  EXPECT_THAT(status(), ElementsAre("warning equivocation"));
+  seen.peers[0].conflicts = 2;
+  EXPECT_THAT(status(), ElementsAre("failure equivocation", "warning equivocation"));
+  seen.known_conflicts = 2;
+  EXPECT_THAT(doctor(), IsEmpty());
+  ++seen.peers[0].conflicts;
+  EXPECT_THAT(doctor(), ElementsAre("failure equivocation"));
+}
+
+TEST_F(Diagnosis, fails_while_the_store_could_lose_votes_unnoticed) {
+  seen.rollback_risk = "there is no external anchor";
+  seen.destructive_rules = {"a rule deletes current objects"};
+  EXPECT_THAT(status(), ElementsAre("failure bucket_rule", "failure rollback_unprotected"));
 }
 
 TEST_F(Diagnosis, does_not_take_the_old_keys_vote_for_a_sign_of_life) {
@@ -214,9 +232,9 @@ TEST_F(Diagnosis, counts_only_the_skew_that_a_slow_response_cannot_explain) {
   EXPECT_THAT(doctor(), ElementsAre("failure clock_skew"));
 }
 
-TEST_F(Diagnosis, fails_only_the_doctor_on_an_open_store) {
+TEST_F(Diagnosis, fails_on_an_open_store) {
   seen.leak = "publicly readable";
-  EXPECT_THAT(status(), ElementsAre("warning store_open"));
+  EXPECT_THAT(status(), ElementsAre("failure store_open"));
   EXPECT_THAT(doctor(), ElementsAre("failure store_open"));
 }
 

@@ -67,7 +67,7 @@ CauseInfo info_of(Cause cause) {
               "Replace the validator's key; a restart does not help (docs/operate/runbooks/lost-votes.md)"};
     case Cause::equivocation:
       return {"equivocation", votes,
-              "Unless this evidence is already known, follow docs/operate/runbooks/double-signing.md"};
+              "Follow docs/operate/runbooks/double-signing.md, which ends with setting known-conflicts"};
     case Cause::rollback_unprotected:
       return {"rollback_unprotected", votes,
               "Keep an anchor on another disk or in another bucket, or set accept-rollback-risk "

@@ -8,6 +8,7 @@
 #include "ledger/objects.h"
 #include "ledger/parallel.h"
 #include "localnet/ports.h"
+#include "localnet/store_pin.h"
 #include "measurements/commands.h"
 #include "measurements/large_state.h"
 #include "measurements/raw_flood.h"
@@ -168,8 +169,9 @@ class AccountsBench : public StandInTestbed {
     if (single_) ZEF_CO_TRY(co_await single_->stop());
     ZEF_CO_TRY_ASSIGN(const auto& ports, localnet::free_ports(1, rng));
     connect({"127.0.0.1", ports.front()});
-    flags.insert(flags.end(),
-                 {"--store", network->directory().store_url(0), "--listen", net::to_string(client_->address())});
+    ZEF_CO_TRY_ASSIGN(const auto& id, localnet::read_store_pin(network->directory(), 0));
+    flags.insert(flags.end(), {"--store", network->directory().store_url(0), "--store-id", id.value().hex(), "--listen",
+                               net::to_string(client_->address())});
     ZEF_CO_TRY_SET(single_, SingleProcess::start(loop, *http_, network->directory(), std::move(flags)));
     ZEF_CO_TRY(co_await single_->wait_for_state("resting"));
     co_await sleep_for(loop, 1s);  // for the probe of the store

@@ -7,6 +7,7 @@
 #include "crypto/sealed.h"
 #include "files/private_file.h"
 #include "ledger/shard_map.h"
+#include "ledger/store_id.h"
 #include "ledger/takeover.h"
 #include "net/asio_transport.h"
 #include "net/flow.h"
@@ -32,12 +33,12 @@ Result<std::unique_ptr<CoreSigner>> CoreSigner::start(net::Loop& loop, const pro
   std::unique_ptr<CoreSigner> out(new CoreSigner);
   ZEF_TRY(out->make_directory(loop, genesis, key, worker));
   const std::filesystem::path& dir = out->directory_->path();
-  ZEF_TRY_ASSIGN(
-      auto& process,
-      ChildProcess::spawn({"signer", "--genesis", (dir / "genesis.json").string(), "--key", (dir / "key").string(),
-                           "--passphrase-file", (dir / "passphrase").string(), "--tls", (dir / "tls").string(),
-                           "--store", store_url(*out->directory_), "--signatures-per-second", "1000000"},
-                          dir / "signer.log"));
+  ZEF_TRY_ASSIGN(auto& process,
+                 ChildProcess::spawn(
+                     {"signer", "--genesis", (dir / "genesis.json").string(), "--key", (dir / "key").string(),
+                      "--passphrase-file", (dir / "passphrase").string(), "--tls", (dir / "tls").string(), "--store",
+                      store_url(*out->directory_), "--store-id", out->store_id_, "--signatures-per-second", "1000000"},
+                     dir / "signer.log"));
   out->process_.emplace(std::move(process));
   ZEF_TRY_ASSIGN(const auto& address, out->wait_until_ready());
   ZEF_TRY_ASSIGN(const auto& files, net::make_node_certificate(dir / "tls", worker_name));
@@ -64,7 +65,9 @@ Result<void> CoreSigner::make_directory(net::Loop& loop, const protocol::Genesis
   const protocol::Network network(genesis);
   const auto index = network.committee.index_of(key.public_key());
   ZEF_CHECK(index);
-  ZEF_TRY(net::run_flow(loop, ledger::initialise_store(*store, rng, {network.id, *index}, {worker_name})));
+  ZEF_TRY_ASSIGN(const auto& id,
+                 net::run_flow(loop, ledger::set_up_store(*store, rng, {network.id, *index}, {worker_name})));
+  store_id_ = id.hex();
   ZEF_TRY(net::run_flow(
       loop,
       ledger::begin_worker(

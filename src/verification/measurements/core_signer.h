@@ -33,6 +33,7 @@ class CoreSigner {
   Result<net::Address> wait_until_ready();
 
   std::unique_ptr<localnet::ScratchDirectory> directory_;
+  std::string store_id_;
   std::optional<localnet::ChildProcess> process_;
   pid_t key_process_ = 0;
   std::unique_ptr<net::Transport> transport_;

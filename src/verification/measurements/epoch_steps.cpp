@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "localnet/child_process.h"
+#include "localnet/store_pin.h"
 #include "terminal/command.h"
 
 namespace zef::measurements {
@@ -73,7 +74,9 @@ Task<Result<void>> EpochSteps::change(std::vector<std::size_t> indexes, std::vec
 
 Task<Result<void>> EpochSteps::vote(std::string command, std::string proposal) const {
   for (const std::size_t member : members_) {
+    ZEF_CO_TRY_ASSIGN(const auto& id, localnet::read_store_pin(network_.directory(), member));
     Words words{"epoch", command, proposal, "--store", network_.directory().store_url(member)};
+    add(words, {"--store-id", id.value().hex(), "--accept-rollback-risk"});
     if (command == "approve") words.emplace_back("--yes");
     add(words, key_of(member));
     ZEF_CO_TRY(co_await run(std::move(words)));

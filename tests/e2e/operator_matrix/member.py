@@ -40,7 +40,9 @@ class Member(Organisation):
         return bucket
 
     def init(self, seat=None):
-        super().init("--workers", 2, *(("--anchor", self.anchor.url) if self.anchor else ()), seat=seat)
+        anchor = ("--anchor", self.anchor.url) if self.anchor else ()
+        waiver = ("--accept-rollback-risk",) if self.is_unprotected else ()
+        super().init("--workers", 2, *anchor, *waiver, seat=seat)
         if self.having("signer") and self.needs.approver:
             self.add_approver()
         resting = {"rest-after-s": REST_SECONDS} if self.row.shape == "resting" else {}

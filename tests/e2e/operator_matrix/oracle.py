@@ -128,7 +128,6 @@ class Oracle:
             yield f"the message should match '{truth.words}'"
         elif not causes and (outcome.status != 0 or failed) and not (failed and failed <= set(truth.tolerated)):
             yield "should not fail"
-        warnings += ("rollback_unprotected",) if self.subject.is_unprotected else ()
         if not truth.causes:
             yield from (f"should report {it}" for it in warnings if it not in found)
         yield from (f"{it} is unfounded" for it in self.unfounded(found, truth, causes + warnings))

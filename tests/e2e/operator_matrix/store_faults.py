@@ -53,7 +53,7 @@ def untested_store(stage, oracle):
 def hung_anchor(stage, oracle):
     stage.subject.anchor.responsive.clear()
     reveal(stage)
-    oracle.check("while the anchor hangs", ANCHOR_OUTAGE, seconds=75)  # votes stop after 30 s
+    oracle.check("while the anchor hangs", ANCHOR_OUTAGE, seconds=75)
     stage.subject.anchor.responsive.set()
 
 

@@ -16,7 +16,7 @@ import os
 import queue
 
 from shared_accounts import People, read, write
-from support import Network, Server, done, remove, temporary_folder
+from support import Network, Server, done, pin, remove, temporary_folder
 
 from .ledger import BALANCE, Ledger
 from .relay import Relays
@@ -74,6 +74,7 @@ class Stage(contextlib.ExitStack):
         place = ("--genesis", self.file("genesis.json"), "--store", f"file://{path}/store", "--newcomer")
         done("keys", "create", f"{path}/key", *secret)
         done("store", "init", *place, "--validator", seat, "--workers", 1, "--network", self.file("network.json"))
+        place += pin(f"file://{path}/store")
         server = Server(
             "validator", *place, "--key", f"{path}/key", *secret, "--rest-after-s", 0, *FAST, err=f"{path}/log"
         )

@@ -26,6 +26,9 @@
 {{- range $key := list "store" "store-id" "anchor" -}}
 {{- if hasKey $.Values.settings $key }}{{ fail (printf "remove settings.%s: use store.url, store.id and store.anchor" $key) }}{{ end -}}
 {{- end -}}
+{{- with include "zef.rollbackRisk" $ -}}
+{{- fail (printf "%s, so the key could sign twice after a restore: name another bucket (docs/operate/kubernetes.md#add-an-anchor), or set settings.accept-rollback-risk" .) -}}
+{{- end -}}
 {{- end -}}
 {{- end }}
 
@@ -34,7 +37,7 @@
 {{- $settings := .Values.settings | default dict -}}
 {{- $anchor := .Values.store.anchor | default "" -}}
 {{- $prefix := "(://[^/?]+)[^?]*" -}}
-{{- if dig "worker" "accept-rollback-risk" (get $settings "accept-rollback-risk") $settings -}}
+{{- if get $settings "accept-rollback-risk" -}}
 {{- else if not $anchor -}}
 store.anchor is empty
 {{- else if eq (regexReplaceAll $prefix $anchor "${1}") (regexReplaceAll $prefix .Values.store.url "${1}") -}}

@@ -13,6 +13,9 @@ args:
   {{- with .Values.store.anchor }}
   - {{ printf "--anchor=%s" . | replace "$" "$$" | toJson }}
   {{- end }}
+  {{- if get .Values.settings "accept-rollback-risk" }}
+  - --accept-rollback-risk
+  {{- end }}
   {{- if .Values.store.id }}
   - --store-id={{ .Values.store.id }}
   {{- else }}

@@ -39,6 +39,9 @@ void add_inspection_flags(CLI::App& app, InspectionFlags& flags) {
       "that the process recorded in its store");
   daemon::add_anchor_option(app, flags.anchor);
   daemon::add_rollback_risk_flag(app, flags.accept_rollback_risk);
+  add_ranged(app, "--known-conflicts", flags.known_conflicts, 0, 1'000'000'000,
+             "Number of cases of equivocation that the operators have dealt with. The evidence is permanent, so only "
+             "further cases are a failure");
   add_json_flag(app, flags.json);
 }
 

@@ -33,8 +33,13 @@ Task<Result<ExitCode>> show_again_and_again(net::Loop& loop, StatusReader& reade
 // Scripts poll without --once while processes start and shards move, so what is normal then does not fail.
 const health::Finding* failure_while_polling(const health::Findings& findings, const health::Observation& seen) {
   if (seen.unserved() == seen.shards) return health::root_failure(findings);
-  const auto flapping = std::ranges::find(findings, health::Cause::lease_flapping, &health::Finding::cause);
-  return flapping == findings.end() ? nullptr : &*flapping;
+  const auto lasts = [](const health::Finding& finding) {
+    using enum health::Cause;
+    constexpr std::array lasting{lease_flapping, store_open, bucket_rule, equivocation, rollback_unprotected};
+    return finding.severity == health::Severity::failure && std::ranges::count(lasting, finding.cause) > 0;
+  };
+  const auto found = std::ranges::find_if(findings, lasts);
+  return found == findings.end() ? nullptr : &*found;
 }
 
 Result<ExitCode> show_status(const StatusFlags& given) {
@@ -76,9 +81,9 @@ void add_status_command(Program& program) {
                   "Show the live status of a validator's workers and of the other validators", run_status);
   add_inspection_flags(app, flags);
   app.add_option("--html", flags.html, "Also write the status to this file as an HTML page, and exit");
-  app.add_flag(
-      "--once", flags.once,
-      "Have every worker write and sign, print the status once, and exit with status 3 if the validator cannot work");
+  app.add_flag("--once", flags.once,
+               "Have every worker write and sign, print the status once, and exit with status 3 if the validator "
+               "cannot work, or its votes are not safe");
 }
 
 }  // namespace zef::cli

@@ -27,6 +27,7 @@ constexpr unsigned refresh_seconds = 5;
 
 struct ControllerFlags : ProcessFlags {
   std::string anchor;
+  bool accept_rollback_risk = false;
   std::string name = "controller";
   std::filesystem::path tls;
   std::filesystem::path workers_file;
@@ -138,7 +139,7 @@ Result<ExitCode> run_controller(const ControllerFlags& flags, const Startup& sta
   if (!process.driver) process.driver = std::make_unique<controller::FixedDriver>(options.autoscaling.min);
   ZEF_TRY(process.join_validator(flags.tls, flags.name));
   ZEF_TRY_SET(process.network, NetworkAccess::open(process.loop, flags.genesis, flags.network));
-  ZEF_TRY(check_anchor_url(flags.anchor, flags.store.url));
+  ZEF_TRY(check_rollback_protection(flags.anchor, flags.store.url, flags.accept_rollback_risk));
   if (startup.dry_run) return ExitCode::ok;
   ZEF_TRY(process.open_store(flags.store, flags.anchor));
   ZEF_TRY(process.open_metrics(flags.metrics, "controller", flags.name, /*needs_store=*/false));
@@ -161,6 +162,7 @@ void add_controller_commands(Program& program) {
   app.add_option("--name", flags.name,
                  "Name of this process, which selects NAME.pem and NAME.key in the --tls directory");
   add_anchor_option(app, flags.anchor);
+  add_rollback_risk_flag(app, flags.accept_rollback_risk);
   controller::AutoscalingPolicy& policy = flags.options.autoscaling;
   add_ranged(app, "--workers-min", policy.min, 1, 1024, "Minimum number of workers that the autoscaler keeps");
   add_ranged(app, "--workers-max", policy.max, 1, 1024, "Maximum number of workers that the autoscaler starts");

@@ -37,16 +37,14 @@ struct SignerProcess : ServerProcess {
   std::unique_ptr<crypto::Signer> key;   // unless it is in a vault
 };
 
-// The id that the store must keep while the signer runs, whether it was pinned or not; nothing if it has none.
+// Returns the id that the store must keep while the signer runs.
 Task<Result<std::optional<ledger::StoreId>>> admit_store(SignerProcess& process, const SignerFlags& flags,
                                                          const protocol::Network& network, protocol::PublicKey key) {
   const StoreGuard& guard = flags.guard;
   store::ObjectStore& store = process.store->store();
   ZEF_CO_TRY(co_await guard.admit(process.loop, store));
   ZEF_CO_TRY(co_await ledger::find_seat(store, network, key, flags.newcomer));
-  guard.warn_unless_pinned();
-  if (!guard.id.empty()) co_return guard.pinned();
-  co_return co_await ledger::read_store_id(store);
+  co_return guard.pinned();
 }
 
 Task<Result<ExitCode>> serve_signer(SignerProcess& process, signer::Gate& gate, pid_t key_process) {
@@ -81,6 +79,7 @@ Result<ExitCode> run_signer(const SignerFlags& flags, const Startup& startup) {
       .address = address, .signatures_per_second_max = flags.signatures_per_second_max, .pool = flags.pool};
   for (const std::string& text : flags.approvers)
     ZEF_TRY_SET(options.approvers.emplace_back(), attributed_to("--approver", public_key_from(text)));
+  ZEF_TRY(flags.guard.require_pin());
   if (startup.dry_run) {
     ZEF_TRY(flags.key.check_files(genesis, flags.newcomer));
     return as_exit(ServerProcess().join_validator(flags.tls, flags.name));

@@ -184,6 +184,7 @@ Result<void> run_single(const SingleFlags& flags, const Startup& startup) {
   ZEF_TRY_ASSIGN(const auto& outside, flags.tls_listen.empty()
                                           ? net::make_tcp_transport(process.loop)
                                           : net::make_tcp_transport(process.loop, flags.certificate));
+  ZEF_TRY(flags.tuning.check_votes_are_kept(flags));
   if (startup.dry_run) return {};
 
   if (flags.raise_format) ZEF_TRY(upgrade_store(flags.store, flags.guard, flags.tuning.anchor));
@@ -192,7 +193,6 @@ Result<void> run_single(const SingleFlags& flags, const Startup& startup) {
   const SingleValidator* self = nullptr;
   ZEF_TRY_ASSIGN(const auto& key, flags.key.open(process, std::move(secret), flags.guard.wait_for_store,
                                                  [&self] { return self->worker_id(); }));
-  flags.guard.warn_unless_pinned();
   flags.tuning.report_rollback_risk(process);
   flags.key.own.warn_of_unspendable_fees(genesis, key->public_key());
   ZEF_TRY_ASSIGN(auto& options, single_options(flags, process, http, std::move(page)));
