@@ -188,7 +188,8 @@ async function orderPage(reference) {
 /** Staff can set any price and refund to any account. @param {import("node:http").IncomingMessage} request */
 function hasStaffToken({ headers: { authorization = "" } }) {
   const digest = (/** @type {string} */ text) => createHash("sha256").update(text).digest();
-  return Boolean(STAFF_TOKEN) && timingSafeEqual(digest(authorization), digest(`Bearer ${STAFF_TOKEN}`));
+  const token = /^bearer +(.+)$/i.exec(authorization)?.[1];
+  return Boolean(STAFF_TOKEN && token && timingSafeEqual(digest(token), digest(STAFF_TOKEN)));
 }
 
 /** @param {import("node:http").IncomingMessage} request @returns {Promise<Reply>} */

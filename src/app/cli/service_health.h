@@ -1,6 +1,7 @@
 // Runs the shop or the faucet with its metrics port. Thread rule: the loop's thread.
 #pragma once
 
+#include "base/log.h"
 #include "daemon/server_flags.h"
 #include "daemon/service_metrics.h"
 #include "shop/service.h"
@@ -12,11 +13,10 @@ inline void describe_health(metrics::Exposition& page, const shop::Health& healt
   for (const shop::Gauge& gauge : health.gauges) page.gauge(gauge.name, gauge.help, gauge.value);
 }
 
-// `on_listening` receives the address for clients.
-[[nodiscard]] Result<void> serve_until_stopped(net::Loop& loop, terminal::ServerSignals& stop,
-                                               shop::WalletService& service, const std::string& role,
-                                               const daemon::HttpFlags::Listener& listener,
-                                               const daemon::ServiceMetricsFlags& flags, const auto& on_listening) {
+[[nodiscard]] inline Result<void> serve_until_stopped(net::Loop& loop, terminal::ServerSignals& stop,
+                                                      shop::WalletService& service, const std::string& role,
+                                                      const daemon::HttpFlags::Listener& listener,
+                                                      const daemon::ServiceMetricsFlags& flags) {
   const auto describe = [&](metrics::Exposition& page) {
     daemon::describe_service(page, role, service.router().counts());
     describe_health(page, service.health());
@@ -26,7 +26,7 @@ inline void describe_health(metrics::Exposition& page, const shop::Health& healt
   ZEF_TRY_ASSIGN(const auto& real, net::run_flow(loop, service.start()));
   stop.serving();
   const std::string address = listener.address_text(real);
-  on_listening(address);
+  log::info("cli", "the {} is listening on {}", role, address);
   terminal::print_json(
       {{"ready", true}, {"client", address}, {"url", listener.url(real)}, {"metrics", pages.address()}});
   while (!stop.asked().is_set()) loop.turn();

@@ -1,5 +1,6 @@
 #include "daemon/server_flags.h"
 
+#include "base/text.h"
 #include "codec/text.h"
 #include "files/files.h"
 #include "files/private_file.h"
@@ -34,19 +35,33 @@ void LogFlags::add_to(CLI::App& app) {
   add_ranged(app, "--log-days", days, 0, 36'500, "Days for which service logs stay in the store. 0: never delete them");
 }
 
-Result<std::string> read_private_line(const std::filesystem::path& path) {
+Result<std::vector<std::string>> read_private_lines(const std::filesystem::path& path) {
   constexpr std::uint64_t bytes_max = 4096;
   ZEF_TRY(files::open_private_file(path));
   ZEF_TRY_ASSIGN(const auto& bytes, files::read_file(path, bytes_max));
   const auto text = codec::plain_text(as_text(bytes));
   if (!text) return invalid_usage("{}: {}", path.string(), text.error());
-  return text->substr(0, text->find_first_of("\r\n"));
+  std::vector<std::string> lines;
+  for (const std::string_view line : split(*text, '\n'))
+    if (!trimmed(line).empty()) lines.emplace_back(trimmed(line));
+  if (lines.empty()) return invalid_usage("{} is empty: write the secret into it", path.string());
+  return lines;
 }
 
 void HttpFlags::add_to(CLI::App& app, const std::string& purpose) {
   app.add_option("--listen", listen, purpose + ", as HOST:PORT. Port 0: any free port");
   app.add_option("--socket", socket, "Path of a Unix socket to listen on instead of --listen");
   add_certificate_options(app, certificate, "HTTPS");
+}
+
+Result<void> HttpFlags::check_tokens_are_protected() const {
+  if (private_network || !socket.empty() || !certificate.certificate.empty()) return {};
+  ZEF_TRY_ASSIGN(const auto& address, listen_address("--listen", listen));
+  if (is_loopback(address.host)) return {};
+  return invalid_usage(
+      "--listen {} would receive tokens in clear text: add --certificate, listen on 127.0.0.1, or pass "
+      "--private-network if only an ingress or a trusted cluster can reach this port",
+      listen);
 }
 
 Result<HttpFlags::Listener> HttpFlags::open(Executor& executor) const {
@@ -69,10 +84,6 @@ std::string HttpFlags::Listener::address_text(const net::Address& real) const {
 std::string HttpFlags::Listener::url(const net::Address& real) const {
   if (!listener.socket.empty()) return "http://localhost";  // as curl --unix-socket wants it
   return (listener.tls ? "https://" : "http://") + net::to_string(real);
-}
-bool HttpFlags::Listener::in_clear_for_all() const {
-  const std::string& host = address.host;
-  return listener.socket.empty() && !listener.tls && !host.starts_with("127.") && host != "::1" && host != "localhost";
 }
 
 Result<net::Address> listen_address(std::string_view flag, const std::string& text) {

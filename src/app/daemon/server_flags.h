@@ -7,6 +7,7 @@
 
 #include <filesystem>
 #include <string>
+#include <vector>
 
 #include "base/log.h"
 #include "net/http_server.h"
@@ -35,20 +36,23 @@ struct HttpFlags {
   std::string listen = "127.0.0.1:0";
   std::filesystem::path socket;
   net::PublicTlsFiles certificate;
+  bool private_network = false;                            // the operator vouches for what plain HTTP crosses
   void add_to(CLI::App& app, const std::string& purpose);  // like "Address for the HTTP API"
+  // For a server that receives tokens. Errors: invalid_input (other machines would send them in clear text).
+  [[nodiscard]] Result<void> check_tokens_are_protected() const;
 
   struct Listener {
     net::Address address;
     net::ListenerOptions listener;
     [[nodiscard]] std::string url(const net::Address& real) const;           // "https://127.0.0.1:8080"
     [[nodiscard]] std::string address_text(const net::Address& real) const;  // "127.0.0.1:8080", or the socket's path
-    [[nodiscard]] bool in_clear_for_all() const;                             // who is on the way can read what is sent
   };
   [[nodiscard]] Result<Listener> open(Executor& executor) const;
 };
 
-// The first line of a private file: a token, or another secret of a server. Errors: refused (others may read it), not_found.
-[[nodiscard]] Result<std::string> read_private_line(const std::filesystem::path& path);
+// The lines of a private file with a server's secrets, without blank lines and surrounding spaces. Errors: refused
+// (others may read it), not_found, invalid_input (it has no secret).
+[[nodiscard]] Result<std::vector<std::string>> read_private_lines(const std::filesystem::path& path);
 
 // Of a flag like --listen, which the error names.
 [[nodiscard]] Result<net::Address> listen_address(std::string_view flag, const std::string& text);

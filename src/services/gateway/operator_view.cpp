@@ -2,11 +2,11 @@
 
 #include "base/check.h"
 #include "crypto/sha256.h"
+#include "rest/request.h"
 
 namespace zef::gateway {
 namespace {
 
-constexpr std::string_view scheme = "Bearer ";
 constexpr std::size_t answer_bytes_max = 16U << 20;
 
 }  // namespace
@@ -15,6 +15,7 @@ OperatorView::OperatorView(Executor& executor, const OperatorOptions& options)
     : controller_(options.controller), token_(crypto::sha256(as_bytes(options.token))) {
   if (controller_.ends_with('/')) controller_.pop_back();
   if (controller_.empty()) return;
+  ZEF_CHECK(!options.token.empty());  // which a request without a token would match
   auto client = http::Client::make(
       executor, {.total_timeout = std::chrono::seconds(5), .connections_max = 4, .body_max = answer_bytes_max});
   ZEF_CHECK(client);  // it reads no file
@@ -23,9 +24,7 @@ OperatorView::OperatorView(Executor& executor, const OperatorOptions& options)
 
 Task<rest::Response> OperatorView::fetch(std::string authorization) {
   if (!open()) co_return rest::problem(404, "NoSuchPath", "the operator view is not enabled on this gateway");
-  const bool known =
-      authorization.starts_with(scheme) && crypto::sha256(as_bytes(authorization).subspan(scheme.size())) == token_;
-  if (!known)
+  if (crypto::sha256(as_bytes(rest::bearer_token(authorization))) != token_)
     co_return rest::problem(
         401, "Unauthorized",
         "send the header 'Authorization: Bearer <token>' with the token that the gateway was started with");

@@ -62,4 +62,9 @@ std::expected<void, Problem> check_json_size(std::string_view body) {
   return {};
 }
 
+std::string_view bearer_token(std::string_view authorization) {
+  constexpr std::string_view scheme = "bearer ";
+  return lower(authorization.substr(0, scheme.size())) == scheme ? trimmed(authorization.substr(scheme.size())) : "";
+}
+
 }  // namespace zef::rest

@@ -16,6 +16,9 @@ struct Request : net::HttpRequest {
 };
 [[nodiscard]] std::expected<Request, Problem> decode_target(net::HttpRequest request);
 
+// The token of an Authorization header with the scheme Bearer, in any case of letters. Empty for any other header.
+[[nodiscard]] std::string_view bearer_token(std::string_view authorization);
+
 // A parameter that is a whole number.
 [[nodiscard]] std::expected<std::uint64_t, Problem> number_in(const Request& request, const std::string& name,
                                                               std::uint64_t otherwise, std::uint64_t largest);

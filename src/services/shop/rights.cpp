@@ -7,6 +7,7 @@
 #include "files/files.h"
 #include "files/private_file.h"
 #include "protocol/address.h"
+#include "rest/request.h"
 
 namespace zef::shop {
 namespace {
@@ -81,12 +82,10 @@ Result<Rights> Rights::read(const std::filesystem::path& path, const protocol::N
 }
 
 const Token* Rights::find(std::string_view authorization) const {
-  constexpr std::string_view scheme = "Bearer ";
-  const bool bearer = authorization.starts_with(scheme);
-  const protocol::Hash hash = crypto::sha256(as_bytes(authorization.substr(bearer ? scheme.size() : 0)));
+  const protocol::Hash hash = crypto::sha256(as_bytes(rest::bearer_token(authorization)));
   const Token* found = nullptr;
   for (std::size_t i = 0; i < tokens_.size(); ++i)
-    if (bearer && hashes_[i] == hash) found = &tokens_[i];
+    if (hashes_[i] == hash) found = &tokens_[i];
   return found;
 }
 

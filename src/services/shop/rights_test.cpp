@@ -33,6 +33,7 @@ TEST_F(RightsTest, finds_who_asks) {
   ASSERT_TRUE(rights) << rights.error().message;
   ASSERT_NE(rights->find("Bearer " + secret), nullptr);
   EXPECT_EQ(rights->find("Bearer " + secret)->name, "shop");
+  for (const char* scheme : {"bearer ", "BEARER ", "Bearer  "}) EXPECT_NE(rights->find(scheme + secret), nullptr);
   for (const std::string& wrong :
        std::vector<std::string>{secret, "Bearer ", "Basic " + secret, "Bearer " + secret + "x", ""})
     EXPECT_EQ(rights->find(wrong), nullptr);
@@ -76,9 +77,15 @@ TEST_F(RightsTest, refuses_what_protects_nothing) {
 TEST(Webhooks, are_signed_as_the_specification_has_it) {
   const auto key = parse_webhook_secret("whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw");
   ASSERT_TRUE(key);
-  EXPECT_EQ(webhook_signature(*key, "msg_p5jXN8AQM9LWM0D4loKWxJek", "1614265330", R"({"test": 2432232314})"),
+  EXPECT_EQ(webhook_signature({&*key, 1}, "msg_p5jXN8AQM9LWM0D4loKWxJek", "1614265330", R"({"test": 2432232314})"),
             "v1,g0hM9SsE+OTPJTGt/tmIKtSyZlE3uFJELVlNIOLJ1OE=");
   EXPECT_FALSE(parse_webhook_secret("whsec_short"));
+}
+
+TEST(Webhooks, carry_one_signature_per_secret) {
+  const std::vector<Bytes> secrets{Bytes(32, 1), Bytes(32, 2)};
+  const auto signed_with = [](std::span<const Bytes> some) { return webhook_signature(some, "id", "1", "{}"); };
+  EXPECT_EQ(signed_with(secrets), signed_with({secrets.data(), 1}) + " " + signed_with({&secrets[1], 1}));
 }
 
 }  // namespace

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/backoff.h"
+#include "base/check.h"
 #include "base/log.h"
 #include "crypto/sha256.h"
 #include "store/signing.h"
@@ -114,7 +115,7 @@ http::Request Webhooks::request_for(const ShopEvent& event) const {
           .headers = {{"Content-Type", "application/json"},
                       {"webhook-id", event.key},
                       {"webhook-timestamp", timestamp},
-                      {"webhook-signature", webhook_signature(options_.secret, event.key, timestamp, event.json)}},
+                      {"webhook-signature", webhook_signature(options_.secrets, event.key, timestamp, event.json)}},
           .body = std::make_shared<const Bytes>(to_bytes(event.json))};
 }
 
@@ -128,8 +129,14 @@ Result<Bytes> parse_webhook_secret(std::string_view text) {
               "'openssl rand -base64 32'");
 }
 
-std::string webhook_signature(ByteView secret, std::string_view id, std::string_view timestamp, std::string_view body) {
-  return "v1," + store::base64(store::hmac_sha256(secret, fmt::format("{}.{}.{}", id, timestamp, body)));
+std::string webhook_signature(std::span<const Bytes> secrets, std::string_view id, std::string_view timestamp,
+                              std::string_view body) {
+  ZEF_CHECK(!secrets.empty());
+  const std::string content = fmt::format("{}.{}.{}", id, timestamp, body);
+  std::string header;
+  for (const Bytes& secret : secrets)
+    header += (header.empty() ? "v1," : " v1,") + store::base64(store::hmac_sha256(secret, content));
+  return header;
 }
 
 }  // namespace zef::shop

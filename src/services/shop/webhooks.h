@@ -8,7 +8,9 @@
 #pragma once
 
 #include <set>
+#include <span>
 #include <string>
+#include <vector>
 
 #include "base/log_digest.h"
 #include "shop/delivery.h"
@@ -19,7 +21,7 @@ class Webhooks {
  public:
   struct Options {
     std::string url;
-    Bytes secret;
+    std::vector<Bytes> secrets;  // each signs every event, so that a receiver can change from one to another
     WebhookRetryPolicy retries{};
   };
   enum class State { active, paused, disabled };  // paused: by Retry-After; disabled: by status 410
@@ -57,8 +59,8 @@ class Webhooks {
 // "whsec_..." or plain Base64.
 [[nodiscard]] Result<Bytes> parse_webhook_secret(std::string_view text);
 
-// The value of the header `webhook-signature`.
-[[nodiscard]] std::string webhook_signature(ByteView secret, std::string_view id, std::string_view timestamp,
-                                            std::string_view body);
+// The value of the header `webhook-signature`: one signature per secret, separated by spaces.
+[[nodiscard]] std::string webhook_signature(std::span<const Bytes> secrets, std::string_view id,
+                                            std::string_view timestamp, std::string_view body);
 
 }  // namespace zef::shop

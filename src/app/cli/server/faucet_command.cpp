@@ -1,6 +1,5 @@
 #include <fmt/core.h>
 
-#include "base/log.h"
 #include "cli/commands.h"
 #include "cli/service_health.h"
 #include "daemon/server_flags.h"
@@ -52,9 +51,7 @@ Result<void> run_faucet(const FaucetFlags& given) {
   options.gives = protocol::Amount(given.gives);
   options.a_day = protocol::Amount(given.a_day);
   const auto faucet = shop::make_faucet(*session, std::move(options));
-  return serve_until_stopped(
-      session->loop, stop, *faucet, "faucet", listener, given.metrics,
-      [](const std::string& address) { log::info("cli", "the faucet is listening on {}", address); });
+  return serve_until_stopped(session->loop, stop, *faucet, "faucet", listener, given.metrics);
 }
 
 }  // namespace

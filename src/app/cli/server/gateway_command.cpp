@@ -65,7 +65,12 @@ Result<gateway::OperatorOptions> operator_view_of(const GatewayFlags& flags) {
     return invalid_usage("--controller and --operator-token-file must be used together");
   if (flags.controller.empty()) return gateway::OperatorOptions();
   ZEF_TRY(check_url("--controller", flags.controller));
-  ZEF_TRY_ASSIGN(auto& token, read_private_line(flags.operator_token));
+  ZEF_TRY(flags.http.check_tokens_are_protected());
+  ZEF_TRY_ASSIGN(auto& lines, read_private_lines(flags.operator_token));
+  if (lines.size() > 1)
+    return invalid_usage("{} has {} lines, but the operator view has one token: remove the others",
+                         flags.operator_token.string(), lines.size());
+  std::string& token = lines.front();
   constexpr std::size_t token_length_min = 32;
   if (token.size() < token_length_min)
     return invalid_usage(
@@ -174,6 +179,9 @@ void add_gateway_command(Program& program) {
   app.add_option(
       "--operator-token-file", flags.operator_token,
       "File of mode 0600 with the token, at least 32 characters long, that grants access to the operator view");
+  app.add_flag("--private-network", flags.http.private_network,
+               "Accept the operator token without TLS from other machines. Use it only if an ingress or a trusted "
+               "cluster alone can reach the port");
   add_ranged(
       app, "--max-connections", flags.connections_max, 1, 1'000'000,
       "Maximum number of HTTP connections. Above the limit, the client address with the most connections loses one");

@@ -1,6 +1,6 @@
 // `zef wallet serve`: the wallet for a shop's back end.
 
-#include "base/log.h"
+#include "base/text.h"
 #include "cli/service_health.h"
 #include "cli/wallet/commands.h"
 #include "daemon/server_flags.h"
@@ -57,11 +57,20 @@ Result<std::optional<shop::Webhooks::Options>> webhooks_of(const ServeFlags& fla
   if (flags.webhook.contains('@'))  // it would appear in service logs
     return invalid_usage(
         "--webhook must not contain a user name or password; events are authenticated by their signatures");
-  if (!is_http_url(flags.webhook))
+  const std::string host = http::host_of(flags.webhook);
+  if (!is_http_url(flags.webhook) || host.empty())
     return invalid_usage("--webhook: '{}' is not an HTTP URL such as https://shop.example.com/paid", flags.webhook);
-  ZEF_TRY_ASSIGN(const auto& line, read_private_line(flags.webhook_secret));
-  ZEF_TRY_ASSIGN(auto& secret, attributed_to(flags.webhook_secret.string(), shop::parse_webhook_secret(line)));
-  return shop::Webhooks::Options{.url = flags.webhook, .secret = std::move(secret), .retries = flags.retries};
+  if (flags.webhook.starts_with("http://") && !is_loopback(host) && !flags.http.private_network)
+    return invalid_usage(
+        "--webhook would send events to {} in clear text: use https://, or pass --private-network if the receiver is "
+        "in a trusted cluster",
+        host);
+  shop::Webhooks::Options options{.url = flags.webhook, .secrets = {}, .retries = flags.retries};
+  ZEF_TRY_ASSIGN(const auto& lines, read_private_lines(flags.webhook_secret));
+  for (const std::string& line : lines)
+    ZEF_TRY_SET(options.secrets.emplace_back(),
+                attributed_to(flags.webhook_secret.string(), shop::parse_webhook_secret(line)));
+  return options;
 }
 
 Result<std::set<protocol::Uid>> ignored_accounts(const ServeFlags& flags, wallet::Session& session) {
@@ -76,6 +85,7 @@ Result<std::set<protocol::Uid>> ignored_accounts(const ServeFlags& flags, wallet
 }
 
 Exit run_shop(const ServeFlags& given) {
+  ZEF_TRY(given.http.check_tokens_are_protected());
   ZEF_TRY_ASSIGN(const auto& files, given.complete());
   ZEF_TRY_ASSIGN(const auto& genesis, files.read_genesis());
   ZEF_TRY_ASSIGN(auto& rights, shop::Rights::read(given.tokens, protocol::network_id_of(genesis), given.currency));
@@ -108,10 +118,7 @@ Exit run_shop(const ServeFlags& given) {
                                      .checkout = given.checkout,
                                      .ignored = std::move(ignored),
                                      .batch = given.batch});
-  ZEF_TRY(serve_until_stopped(session->loop, stop, *shop, "shop", listener, given.metrics, [&](const std::string&) {
-    if (listener.in_clear_for_all())
-      log::warning("cli", "tokens are received in clear text; use --certificate, or listen on 127.0.0.1");
-  }));
+  ZEF_TRY(serve_until_stopped(session->loop, stop, *shop, "shop", listener, given.metrics));
   return ExitCode::ok;
 }
 
@@ -124,12 +131,15 @@ void add_wallet_serve(Program& program, CLI::App& wallet) {
                   "JSON file (mode 0600) with the API tokens and their permissions; see docs/develop/shop.md")
       ->required();
   flags.http.add_to(*app, "Address of the merchant API");
+  app->add_flag("--private-network", flags.http.private_network,
+                "Accept tokens from other machines, and send webhooks to them, without TLS. Use it only behind an "
+                "ingress or in a trusted cluster");
   flags.metrics.add_to(*app);
   app->add_option("--state", flags.state,
                   "Database for events, invoices and spending totals. Default: the wallet path plus .shop");
   app->add_option("--webhook", flags.webhook, "URL that receives each event as a signed HTTP POST");
   app->add_option("--webhook-secret-file", flags.webhook_secret,
-                  "File (mode 0600) with the Base64 secret that signs webhook events");
+                  "File (mode 0600) with the Base64 secrets that sign webhook events, one per line");
   add_ranged(*app, "--webhook-attempts", flags.retries.attempts_max, std::uint64_t{1}, std::uint64_t{1'000'000},
              "Attempts after which a rejected webhook waits for a replay. The default lasts three days");
   app->add_option("--wallet-url", flags.checkout.wallet_url,
