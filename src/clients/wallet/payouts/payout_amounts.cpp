@@ -15,9 +15,9 @@ bool names_base_units(std::string_view unit) {
   return is_one_of(lower(unit), {"", "unit", "units", "base units", "smallest unit"});
 }
 
-// A sign alone names no currency, but a spreadsheet's money format adds it to amounts whose header has the code.
+// A sign beside an amount names no currency, because a spreadsheet's money format adds it. The header must name one.
 bool is_sign_of(const Currency& currency, std::string_view sign) {
-  return is_one_of(currency.code + std::string(sign), {"EUR€", "GBP£", "USD$", "JPY¥"});
+  return !sign.empty() && sign == sign_of(currency.code);
 }
 
 bool is_common_code(std::string_view cell) {

@@ -93,6 +93,19 @@ Result<void> check_shape_of(const PayoutRecord& record, const PayoutLayout& layo
   return {};
 }
 
+// Scripts that hold a column as floating-point numbers write account 7 as 7.0. Not 7.000, which may be thousands.
+std::string account_in(std::string cell) {
+  if (cell.size() > 2 && cell.ends_with(".0") && cell.find_first_not_of("0123456789") == cell.size() - 2)
+    cell.resize(cell.size() - 2);
+  return cell;
+}
+
+// DOS programs end a file with Ctrl-Z. Unless it has its own line, it may belong to a reference that has been paid.
+std::string_view without_end_mark(std::string_view text) {
+  if (!text.ends_with("\n\x1a") && !text.ends_with("\r\x1a")) return text;
+  return text.substr(0, text.size() - 1);
+}
+
 Result<PayoutRow> row_of(const PayoutRecord& record, const PayoutLayout& layout, const PayoutAmounts& amounts) {
   constexpr std::size_t memo_bytes_max = decltype(protocol::Payment::memo)::max_size_allowed;
   constexpr std::array<std::size_t, 4> bytes_max{700, 64, memo_bytes_max, payout_reference_bytes_max};
@@ -110,8 +123,8 @@ Result<PayoutRow> row_of(const PayoutRecord& record, const PayoutLayout& layout,
   }
   ZEF_TRY(check_reference_is_intact(cell(reference_column)));
   ZEF_TRY_ASSIGN(const protocol::Amount amount, amounts.read(*record.cells));
-  return PayoutRow{record.line,       cell(recipient_column), amount.value(),
-                   cell(memo_column), cell(reference_column), cell(from_column)};
+  return PayoutRow{record.line,       account_in(cell(recipient_column)), amount.value(),
+                   cell(memo_column), cell(reference_column), account_in(cell(from_column))};
 }
 
 // Finds rows in which an unquoted comma may have split the amount, as in 1,500, so that the later cells have moved. The row
@@ -166,18 +179,19 @@ class SplitAmounts {
 Result<PayoutTable> read_payout_table(std::string_view content, const protocol::Currency& currency) {
   if (content.starts_with("PK\3\4") || content.starts_with("\xd0\xcf\x11\xe0"))
     return bad_table("this is a workbook or an archive; save the sheet as 'CSV UTF-8'");
-  const auto text = codec::plain_text(content);
-  if (!text) return bad_table("{}", text.error());
-  ZEF_TRY_ASSIGN(const auto& layout, find_layout(*text, currency.code));
+  const auto decoded = codec::plain_text(content);
+  if (!decoded) return bad_table("{}", decoded.error());
+  const std::string_view text = without_end_mark(*decoded);
+  ZEF_TRY_ASSIGN(const auto& layout, find_layout(text, currency.code));
   PayoutAmounts amounts(currency, layout);
-  ZEF_TRY(visit_records(*text, layout, [&](const PayoutRecord& record) {
+  ZEF_TRY(visit_records(text, layout, [&](const PayoutRecord& record) {
     if (record.cells) amounts.observe(*record.cells);
   }));
 
   PayoutTable table{.ignored_columns = layout.ignored, .in_coins = amounts.in_coins()};
   SplitAmounts split(layout);
   std::map<std::string, std::size_t> lines;  // by reference
-  ZEF_TRY(visit_records(*text, layout, [&](const PayoutRecord& record) {
+  ZEF_TRY(visit_records(text, layout, [&](const PayoutRecord& record) {
     split.observe(record, amounts);
     auto row = row_of(record, layout, amounts);
     if (row && !lines.emplace(plain_spelling(row->reference), row->line).second)

@@ -119,6 +119,36 @@ TEST(PayoutFile, has_one_unit) {
   EXPECT_TRUE(amounts_of("1,25.00,USD,a").contains("looks like a currency"));
 }
 
+TEST(PayoutFile, reads_a_header_as_it_looks) {
+  const protocol::Currency euro{"EUR", 2};
+  for (const std::string header : {"Amount (€)", "amount in €", "Amount\u00a0(EUR)", "\"Amount \r\n(EUR)\"",
+                                   "\"Amount, EUR\"", "Amount: EUR", "amount\uff08EUR\uff09", "Amo\u00adunt (EUR)"})
+    EXPECT_EQ(amounts_of("to," + header + ",ref\r\n1,2500.00,a\r\n2,40,b\r\n", euro), "250000 4000 ") << header;
+  for (const auto& [content, cause] :
+       FileCases{{"to,Amount ($),ref\n1,12,a", "currency is EUR"},
+                 {"to,\"Amount, USD\",ref\n1,12,a", "currency is EUR"},
+                 {"to,amount,Betrag (€),ref\n1,2700,2500.00,a", "two columns name the amount"},
+                 {"to,amount,\uff25\uff35\uff32,ref\n1,2700,2500.00,a", "two columns name the amount"}})
+    EXPECT_TRUE(amounts_of(content, euro).contains(cause)) << amounts_of(content, euro);
+  EXPECT_TRUE(amounts_of("to,Amount (€),ref\n1,12,a").contains("no currency"));
+}
+
+TEST(PayoutFile, skips_the_end_mark_of_dos_only_on_a_line_of_its_own) {
+  EXPECT_EQ(read_as_text("to,amount,ref\r\n1,5,a\r\n\x1a"), "[1|5||a]");
+  EXPECT_TRUE(read_as_text("to,amount,ref\r\n1,5,a\x1a").contains("control character"));
+  EXPECT_EQ(read_as_text("to,amount,ref\n1,5,a\n\x1a\n2,5,b\n"), "[1|5||a][2|5||b]3: the amount is missing");
+}
+
+TEST(PayoutFile, reads_an_account_that_was_saved_as_a_floating_point_number) {
+  const auto table = read_payout_table("from,to,amount,ref\n3.0,17.0,5,1.0\n3,1.000,5,b\n3,v1.0,5,c", {});
+  ASSERT_EQ(table.value().rows.size(), 3U);
+  EXPECT_EQ(table->rows[0].from, "3");
+  EXPECT_EQ(table->rows[0].recipient, "17");
+  EXPECT_EQ(table->rows[0].reference, "1.0");
+  EXPECT_EQ(table->rows[1].recipient, "1.000");
+  EXPECT_EQ(table->rows[2].recipient, "v1.0");
+}
+
 TEST(PayoutFile, refuses_an_amount_that_a_comma_may_have_split) {
   for (const char* content : {"1,1,500,a", "to,amount,ref,memo\n1,1,500,a\n2,900,b", "to,amount,ref,memo\n1,1,500,a"})
     EXPECT_TRUE(amounts_of(content).contains("'1,500' may be one amount")) << content;

@@ -6,11 +6,30 @@
 
 #include "base/text.h"
 #include "codec/csv.h"
+#include "codec/text.h"
 
 namespace zef::wallet {
 namespace {
 
 constexpr std::size_t title_rows_max = 20;
+
+// A header as it looks: each run of spaces and line breaks is one space, and full-width characters are ASCII.
+std::string plain_header(std::string_view cell) {
+  constexpr std::uint32_t full_width_first = 0xff01, full_width_last = 0xff5e;
+  std::string plain;
+  while (!cell.empty()) {
+    const codec::Character next = codec::first_character(as_bytes(cell));
+    const codec::Decoration decoration = codec::decoration_of(next.code);
+    if (next.code >= full_width_first && next.code <= full_width_last)
+      plain += static_cast<char>(next.code - full_width_first + '!');
+    else if (decoration == codec::Decoration::space)
+      plain += plain.ends_with(' ') ? "" : " ";
+    else if (decoration != codec::Decoration::invisible)
+      plain += cell.substr(0, next.size);
+    cell.remove_prefix(next.size);
+  }
+  return std::string(trimmed(plain));
+}
 
 std::optional<Column> column_named(std::string_view cell) {
   const std::string name = lower(cell);
@@ -20,13 +39,13 @@ std::optional<Column> column_named(std::string_view cell) {
   return found == column_names.end() ? std::nullopt : std::optional(static_cast<Column>(found - column_names.begin()));
 }
 
-// "EUR" for "Amount (EUR)", "amount in EUR" and "amount_EUR".
+// "EUR" for "Amount (EUR)", "Amount, EUR", "amount in EUR" and "amount_EUR".
 std::optional<std::string_view> unit_in_header(std::string_view cell) {
   const std::string_view name = column_names[amount_column];
   if (cell.size() <= name.size() || !lower(cell).starts_with(name) ||
-      !std::string_view(" _([").contains(cell[name.size()]))
+      !std::string_view(" _([,:").contains(cell[name.size()]))
     return std::nullopt;
-  const std::string_view unit = trimmed(cell.substr(name.size()), " _()[]");
+  const std::string_view unit = trimmed(cell.substr(name.size()), " _()[],:");
   return lower(unit).starts_with("in ") ? unit.substr(3) : unit;
 }
 
@@ -42,14 +61,16 @@ Result<PayoutLayout> layout_of_header(const Cells& cells, char separator, std::s
   // Beside a plain "amount", other amounts are remarks. With a currency, they could be the ones to pay.
   const bool has_plain_amount = std::ranges::count(cells, amount_column, column_named) > 0;
   const auto may_be_due = [&](const std::string& header) {
-    return !currency.empty() && (lower(header).contains("amount") || header.contains(currency));
+    const std::string_view sign = sign_of(currency);
+    return !currency.empty() &&
+           (lower(header).contains("amount") || header.contains(currency) || (!sign.empty() && header.contains(sign)));
   };
   for (std::size_t i = 0; i < cells.size(); ++i) {
     auto column = column_named(cells[i]);
     const auto unit = unit_in_header(cells[i]);
     if (has_plain_amount ? !column && may_be_due(cells[i]) : unit.has_value()) {
       column = amount_column;
-      layout.unit = unit.value_or("");
+      layout.unit = unit && !unit->empty() && unit == sign_of(currency) ? currency : unit.value_or("");
     }
     if (!column && !cells[i].empty()) layout.ignored.push_back(cells[i]);
     if (column && std::exchange(layout.columns.at(*column), i))
@@ -72,6 +93,12 @@ std::string_view PayoutLayout::cell(const Cells& row, Column column) const {
 
 bool PayoutLayout::is_ignored(std::size_t position) const { return std::ranges::count(columns, position) == 0; }
 
+std::string_view sign_of(std::string_view currency) {
+  for (const std::string_view known : {"EUR€", "GBP£", "USD$", "JPY¥"})
+    if (known.substr(0, 3) == currency) return known.substr(3);
+  return {};
+}
+
 std::size_t filled_width(const Cells& cells) {
   return static_cast<std::size_t>(cells.rend() -
                                   std::find_if_not(cells.rbegin(), cells.rend(), std::mem_fn(&std::string::empty)));
@@ -86,7 +113,9 @@ Result<PayoutLayout> find_layout(std::string_view text, std::string_view currenc
     while (!reader.at_end() && reader.line() <= title_rows_max) {
       const std::size_t line = reader.line();
       const Cells cells = reader.next().value_or(Cells());
-      if (is_header(cells)) return layout_of_header(cells, separator, line, currency);
+      Cells names(cells.size());
+      std::ranges::transform(cells, names.begin(), plain_header);
+      if (is_header(names)) return layout_of_header(names, separator, line, currency);
       if (filled_width(cells) == headerless.width) ++fitting;
     }
     if (fitting > most) headerless.separator = separator;

@@ -42,6 +42,9 @@ struct PayoutLayout {
 // The separator is the one that yields a header, or else the most rows of four cells. `currency` is the network's code.
 [[nodiscard]] Result<PayoutLayout> find_layout(std::string_view text, std::string_view currency);
 
+// "€" for "EUR". Empty for a code without a common sign.
+[[nodiscard]] std::string_view sign_of(std::string_view currency);
+
 // Up to the last cell that is not empty.
 [[nodiscard]] std::size_t filled_width(const Cells& cells);
 
