@@ -51,7 +51,7 @@ class Visitor final : public HttpConnection, public std::enable_shared_from_this
   Visitor(const Visitor&) = delete;
   Visitor& operator=(const Visitor&) = delete;
 
-  void begin() { read(); }
+  void begin() { read(/*follows_response=*/false); }
   void take_turn() override;
   void close() override {
     const auto self = std::exchange(queued_, nullptr);
@@ -103,7 +103,8 @@ class Visitor final : public HttpConnection, public std::enable_shared_from_this
 
   void wait_for_client() {
     shared_->clients.set_waiting(id_, true);
-    close_after(admitted_ ? options_.idle_max : linger_max);
+    if (!admitted_) return close_after(linger_max);
+    close_after(between_requests_ ? options_.keep_alive_max : options_.idle_max);
   }
   // Each request postpones the deadline, so the timer is moved only when it fires too early.
   void close_after(Duration time) {
@@ -170,17 +171,18 @@ class Visitor final : public HttpConnection, public std::enable_shared_from_this
   void on_response_sent() {
     if (!keep_alive_) return finish();
     shared_->loop.post([self = shared_from_this()] {
-      if (!self->closed_) self->read();
+      if (!self->closed_) self->read(/*follows_response=*/true);
     });
   }
 
   // ---- requests
 
-  void read() {
+  void read(bool follows_response) {
     parser_.emplace(options_.head_bytes_max, options_.body_bytes_max);
     request_bytes_ = 0;
     head_only_ = keep_alive_ = wants_events_ = false;
     if (buffer_.size() == 0 && buffer_.capacity() > first_read_bytes) buffer_.shrink_to_fit();
+    between_requests_ = follows_response && buffer_.size() == 0;
     wait_for_client();
     parse();
   }
@@ -195,6 +197,7 @@ class Visitor final : public HttpConnection, public std::enable_shared_from_this
     stream_.read(buffer_.prepare(room), [self = shared_from_this()](const ErrorCode& error, std::size_t size) {
       if (error) return self->close();
       self->buffer_.commit(size);
+      if (std::exchange(self->between_requests_, false) && !self->closed_) self->wait_for_client();
       self->parse();
     });
   }
@@ -334,6 +337,7 @@ class Visitor final : public HttpConnection, public std::enable_shared_from_this
   std::uint64_t held_ = 0;           // its part of HttpShared::held_bytes
   std::uint64_t request_bytes_ = 0;  // read of this request, as they were sent
   bool working_ = false;             // a handler has the request
+  bool between_requests_ = false;    // a response is sent, and no byte of the next request has arrived
   bool closed_ = false;
   // Of the current request:
   unsigned version_ = 11;

@@ -80,6 +80,9 @@ class HttpServer {
     std::uint64_t bodies_bytes_max = 64U << 20;  // of all connections together: buffers, requests and unsent responses
     std::size_t unsent_bytes_max = 256U << 10;   // of a streamed response
     Duration idle_max = std::chrono::seconds(30);  // to send a request, or to read a response
+    // Between a response and the first byte of the next request. A load balancer must be the one to close an idle
+    // connection, or it may send a request into the closing; common ones wait for up to 600 s.
+    Duration keep_alive_max = std::chrono::seconds(620);
     ListenerOptions door{};
   };
   // `path` is as it was asked, without what follows a '?'. Only GET and HEAD are answered.

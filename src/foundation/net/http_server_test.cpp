@@ -376,6 +376,27 @@ TEST_F(HttpLimitsTest, memory_is_counted_as_it_arrives_and_the_largest_holder_gi
   EXPECT_EQ(status("127.0.0.1", post(1'000'001, 1'000'001)), "503");
 }
 
+TEST_F(HttpLimitsTest, a_connection_may_idle_between_requests_but_not_within_one) {
+  serve({.idle_max = 300ms});
+  const std::string request = "GET / HTTP/1.1\r\n\r\n";
+  Tcp::socket& idle = send("127.0.0.1", request);
+  ASSERT_TRUE(response(idle).ends_with("end"));
+  EXPECT_EQ(response(send("127.0.0.1", "")), "")
+      << "closed after idle_max, which has then passed for the other one too";
+  asio::write(idle, asio::buffer(request));
+  ASSERT_TRUE(response(idle).ends_with("end"));
+  asio::write(idle, asio::buffer(request, 5));
+  EXPECT_EQ(response(idle), "");
+}
+
+TEST_F(HttpLimitsTest, an_idle_connection_is_closed_in_the_end) {
+  EXPECT_GT(HttpServer::Options().keep_alive_max, 600s);
+  serve({.idle_max = 1h, .keep_alive_max = 50ms});
+  Tcp::socket& idle = send("127.0.0.1", "GET / HTTP/1.1\r\n\r\n");
+  ASSERT_TRUE(response(idle).ends_with("end"));
+  EXPECT_EQ(response(idle), "");
+}
+
 TEST_F(HttpLimitsTest, an_idle_connection_keeps_no_response) {
   serve({.bodies_bytes_max = 1'000'000});
   for (int i = 0; i < 4; ++i) EXPECT_EQ(status("127.0.0.1", "GET /long HTTP/1.1\r\n\r\n"), "200");
