@@ -4,6 +4,7 @@
 #include <fmt/core.h>
 #include <sqlite3.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <array>
 #include <cerrno>
@@ -48,7 +49,20 @@ bool set_inode_lock(const files::Descriptor& file, short type) {
   return ::fcntl(file.get(), F_OFD_SETLK, &range) == 0;
 }
 
+std::string uri_of(const std::filesystem::path& path) {
+  std::string uri = "file:";
+  for (const char c : path.string()) uri += fmt::format("%{:02x}", static_cast<unsigned char>(c));
+  return uri;
+}
+
 }  // namespace
+
+bool is_read_only(const std::filesystem::path& path) {
+  const auto denies_writes = [](const std::filesystem::path& it) {
+    return ::faccessat(AT_FDCWD, it.c_str(), W_OK, AT_EACCESS) != 0 && (errno == EROFS || errno == EACCES);
+  };
+  return denies_writes(path) || denies_writes(path.parent_path() / ".");
+}
 
 // Prepared statements by their text, for the next use.
 struct Database::Cache {
@@ -74,7 +88,28 @@ Result<std::unique_ptr<Database>> Database::open(const std::filesystem::path& pa
   sqlite3_busy_timeout(database->handle_, database_busy_ms_max);  // another program may be reading the file
   database->cache_ = std::make_unique<Cache>();
   ZEF_TRY(database->set_aside_foreign_log());
+  if (database->inode_ && is_read_only(path)) ZEF_TRY(database->read_without_shared_memory());
   return database;
+}
+
+// In WAL mode, SQLite needs the files -wal and -shm even to read, and cannot create them here. If one is missing, no
+// process has the database open, as in a snapshot, so it is read without locks.
+Result<void> Database::read_without_shared_memory() {
+  const int probed = sqlite3_exec(handle_, "PRAGMA schema_version", nullptr, nullptr, nullptr) & 0xff;
+  std::error_code ignored;
+  const bool has_log = std::filesystem::exists(path_.string() + "-wal", ignored);
+  if ((probed != SQLITE_CANTOPEN && probed != SQLITE_READONLY) ||
+      (has_log && std::filesystem::exists(path_.string() + "-shm", ignored)) ||
+      std::filesystem::exists(path_.string() + "-journal", ignored))  // only a writer can roll it back
+    return {};
+  ZEF_CHECK(sqlite3_close(std::exchange(handle_, nullptr)) == SQLITE_OK);
+  // An immutable database ignores its log. An exclusive one keeps the log's index in this process's memory.
+  const std::string uri = uri_of(path_) + (has_log ? "?vfs=unix-none" : "?immutable=1");
+  const int code =
+      sqlite3_open_v2(uri.c_str(), &handle_, SQLITE_OPEN_READONLY | SQLITE_OPEN_URI | SQLITE_OPEN_NOMUTEX, nullptr);
+  if (code != SQLITE_OK) return std::unexpected(error(code));
+  sqlite3_extended_result_codes(handle_, 1);
+  return run("PRAGMA locking_mode = EXCLUSIVE");
 }
 
 // SQLite applies any log that it finds beside a database, and so would mix the pages of a killed process into a copy that

@@ -64,9 +64,13 @@ class Statement {
 template <class Read>
 using RowOf = typename std::invoke_result_t<Read&, const Statement&>::value_type;
 
+// Whether this process may not write to the file, or to the directory that holds its journal.
+[[nodiscard]] bool is_read_only(const std::filesystem::path& path);
+
 class Database {
  public:
   // The file must exist. If it is a restored copy, a write-ahead log that its predecessor left is renamed first.
+  // A database in a read-only place can be read, with the changes in its log.
   [[nodiscard]] static Result<std::unique_ptr<Database>> open(const std::filesystem::path& path);
   ~Database();
   Database(const Database&) = delete;
@@ -119,6 +123,7 @@ class Database {
   friend class Statement;
   explicit Database(std::filesystem::path path);
   Result<void> set_aside_foreign_log();
+  Result<void> read_without_shared_memory();
   void leave_inode();
   template <class... Values>
   Result<Statement> bound(std::string_view sql, const Values&... values) {

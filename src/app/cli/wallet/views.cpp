@@ -261,7 +261,11 @@ Result<void> export_keys(WalletSession& session, const ViewFlags& flags, const s
 
 Exit export_wallet(const ViewFlags& flags) {
   const bool keys = !flags.keys_to.empty();
-  ZEF_TRY_ASSIGN(auto& session, WalletSession::open(flags, Reach::offline, keys ? Keys::unlocked : Keys::locked));
+  ZEF_TRY_ASSIGN(auto& session, WalletSession::open(flags, Reach::offline, Keys::locked));
+  if (keys) {
+    ZEF_TRY_ASSIGN(const auto& passphrase, flags.with_directory().read_passphrase());
+    ZEF_TRY(session->unlock(passphrase));
+  }
   ZEF_TRY_ASSIGN(const auto& views, chosen(*session->wallet, flags.accounts));
   if (keys) ZEF_TRY(export_keys(*session, flags, views));
   codec::Json accounts = codec::Json::array();

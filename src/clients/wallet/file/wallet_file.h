@@ -290,7 +290,7 @@ class WalletFile final : public AccountStorage, public ProofSource {
     std::move_only_function<void(Result<void>)> done;
   };
   std::filesystem::path path_;
-  std::optional<files::FileLock> lock_;  // Empty if the file is read-only, because another process has it open.
+  std::optional<files::FileLock> lock_;  // Empty if another process has the file open, or it is read-only.
   std::unique_ptr<Database> database_;
   Executor& executor_;
   NetworkId network_;

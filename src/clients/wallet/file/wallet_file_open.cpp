@@ -183,10 +183,16 @@ Result<void> WalletFile::create(const std::filesystem::path& path, const Network
 Result<std::unique_ptr<WalletFile>> WalletFile::open(const std::filesystem::path& path, Executor& executor,
                                                      const NetworkId& network, const WalletUse& use) {
   ZEF_TRY(check_private(path));
+  const bool is_read_only = sqlite::is_read_only(path);
+  if (is_read_only && !use.only_look)
+    return fail(ErrorKind::io, fmt::format("the wallet {} or its directory is read-only; to change the wallet or to "
+                                           "sign, copy it to a directory that you can write to",
+                                           path.string()));
   // The WAL is beside the name, so a process that uses another name for the file would not even read the same data.
   std::unique_ptr<Database> under_lock;
   const auto take_locks = [&]() -> Result<files::FileLock> {
     under_lock.reset();
+    if (is_read_only) return fail(ErrorKind::io, "a read-only wallet has no lock");
     ZEF_TRY_ASSIGN(auto& of_name, lock_wallet(path));
     ZEF_TRY_SET(under_lock, Database::open(path));
     ZEF_TRY(under_lock->lock_inode());
@@ -201,7 +207,8 @@ Result<std::unique_ptr<WalletFile>> WalletFile::open(const std::filesystem::path
     lock = take_locks();
   }
   auto opened = std::move(under_lock);  // closes before `lock` is released
-  const bool only_look = !lock && lock.error().kind == ErrorKind::refused && !opened && use.only_look;
+  const bool is_in_use = !lock && lock.error().kind == ErrorKind::refused && !opened;
+  const bool only_look = use.only_look && (is_read_only || is_in_use);
   if (!lock && !only_look) return std::unexpected(lock.error());
   if (only_look) {
     ZEF_TRY_SET(opened, Database::open(path));
