@@ -39,7 +39,7 @@ Task<> CostMeter::run() {
     } else if (executor_.now() >= *next) {
       // WatchedStore reports outages. Meanwhile the last rates are kept, with their time.
       if (const auto all = co_await read_registry(store_))
-        rates_ = rates_of(*all, options_.prices, executor_.wall_now());
+        rates_ = rates_of(without_future(*all, executor_.wall_now()), options_.prices, executor_.wall_now());
       next = executor_.now() + options_.every;
     }
     co_await sleep_for(executor_, std::min(attention, options_.every));

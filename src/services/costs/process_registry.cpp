@@ -17,6 +17,13 @@ namespace {
 constexpr int tries_max = 8;                                // when others write the same page
 constexpr Duration silence_max = std::chrono::minutes(25);  // two news missed
 
+// The wall clock may have been set while the process ran. Its running time comes from the monotonic clock.
+void correct_start(ProcessInfo& process) {
+  constexpr Duration drift_max = std::chrono::minutes(1);
+  const WallTime began = process.seen - std::chrono::milliseconds(process.used.run_ms);
+  if (std::chrono::abs(began - process.began) > drift_max) process.began = began;
+}
+
 }  // namespace
 
 Usage asked_of_store(const store::StoreMetrics& asked) {
@@ -125,6 +132,7 @@ Task<Result<Registry>> read_registry(store::ObjectStore& store) {
     std::ranges::move(page->processes(), std::back_inserter(all.processes));
     std::ranges::move(page->history(), std::back_inserter(all.history));
   }
+  std::ranges::for_each(all.processes, correct_start);
   std::ranges::sort(all.processes, [](const ProcessInfo& a, const ProcessInfo& b) {
     return std::tie(a.role, a.name, b.began, a.id) < std::tie(b.role, b.name, a.began, b.id);
   });
@@ -139,6 +147,13 @@ Task<Result<Registry>> read_registry(store::ObjectStore& store) {
   }
   all.history = std::move(joined);
   co_return all;
+}
+
+Registry without_future(Registry all, WallTime now) {
+  const WallTime latest = now + silence_max;
+  std::erase_if(all.processes, [latest](const ProcessInfo& process) { return process.seen > latest; });
+  std::erase_if(all.history, [latest](const UsagePeriod& period) { return period.from > latest; });
+  return all;
 }
 
 bool seems_alive(const ProcessInfo& process, WallTime now) {

@@ -69,6 +69,9 @@ struct Registry {
 // Damaged pages are left out, and logged. Errors: those of the store.
 [[nodiscard]] Task<Result<Registry>> read_registry(store::ObjectStore& store);
 
+// Leaves out what was recorded by a clock that was far ahead of `now`. A bill would otherwise last until then.
+[[nodiscard]] Registry without_future(Registry all, WallTime now);
+
 // Whether a process is alive, as far as the register knows: one that was killed is missed after some time. A
 // report from far in the future proves as little as an old one.
 [[nodiscard]] bool seems_alive(const ProcessInfo& process, WallTime now);

@@ -4,6 +4,7 @@
 
 #include "base/testing/manual_executor.h"
 #include "base/testing/seeded_rng.h"
+#include "costs/account.h"
 #include "store/memory_store.h"
 #include "store/metered_store.h"
 
@@ -119,6 +120,40 @@ TEST_F(ProcessRegister, begins_a_damaged_page_anew_and_leaves_one_of_a_later_rel
   next.start();
   executor.run_until_idle();
   EXPECT_EQ(all_puts(), 5U);
+}
+
+constexpr hours year(24 * 365);
+
+TEST_F(ProcessRegister, a_clock_that_is_corrected_after_the_start_bills_only_the_running_time) {
+  for (const hours error : {-year, year}) {
+    executor.advance(hours(48));
+    const WallTime from = executor.wall_now() - hours(24);
+    std::uint64_t puts = 0;
+    executor.jump_wall(error);
+    ProcessRecord record(executor, rng, store, options("w0", puts));
+    executor.jump_wall(-error);
+    record.start();
+    executor.advance(minutes(30));
+    executor.run_until(record.end());
+    EXPECT_EQ(account_since(read(), from, executor.wall_now()).time, minutes(30));
+  }
+}
+
+TEST_F(ProcessRegister, a_wake_with_a_clock_that_is_ahead_bills_no_rest_until_then) {
+  const auto wake = [&] {
+    ProcessRecord record(executor, rng, store, {.role = std::string(single_role), .name = "w0", .usage = {}});
+    record.start();
+    executor.advance(minutes(30));
+    executor.run_until(record.end());
+  };
+  executor.jump_wall(year);
+  wake();
+  executor.jump_wall(-year);
+  wake();
+  const WallTime now = executor.wall_now();
+  const UsageAccount account = account_since(without_future(read(), now), now - hours(24), now);
+  EXPECT_EQ(account.time, minutes(30));
+  EXPECT_EQ(account.until, now);
 }
 
 }  // namespace

@@ -222,6 +222,7 @@ Result<void> show_costs(const CostsFlags& flags) {
   ZEF_TRY(access.reach(url));
   ZEF_TRY_SET(report.known, access.run(read_registry(access.store())));
   report.now = access.loop.wall_now();
+  report.known = without_future(std::move(report.known), report.now);
   report.mode = mode_of(report.known);
   report.prices.bill.scales_to_zero = report.mode == Mode::single;
   report.account = account_since(
