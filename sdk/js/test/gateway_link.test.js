@@ -7,6 +7,7 @@ import { test } from "node:test";
 
 import { decode, encode, list, rawBytes } from "../src/foundation/bcs.js";
 import { GatewayLink } from "../src/connection/gateway_link.js";
+import { Http } from "../src/connection/http.js";
 
 const Batch = list(rawBytes);
 const binary = { "Content-Type": "application/octet-stream" };
@@ -38,6 +39,24 @@ for (const usesFetch of [false, true]) {
     assert.deepEqual(gateway.paths(), ["batch", "queries", "queries"]);
     assert.equal("user-agent" in gateway.requests[0].headers, usesFetch);
     assert.ok(gateway.requests.every((it) => !("content-type" in it.headers)));
+  });
+
+  each("connections to a replaced load balancer are given up", async (t) => {
+    let hasMoved = false;
+    const server = createServer((request, response) =>
+      (hasMoved && request.socket.isOld ? response.writeHead(503) : response.writeHead(200, binary)).end(),
+    );
+    server.on("connection", (socket) => (socket.isOld = !hasMoved));
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    const [http, url] = [new Http(!usesFetch), new URL(`http://127.0.0.1:${server.address().port}`)];
+    t.after(() => (http.close(), server.close().closeAllConnections()));
+    const status = async () => (await http.post(url, Uint8Array.of(1)).reply).status;
+    assert.equal(await status(), 200);
+    await new Promise(setImmediate); // the connection returns to its pool
+    hasMoved = true;
+    const statuses = [];
+    for (let i = 0; i < 8; ++i) statuses.push(await new Promise(setImmediate).then(status));
+    assert.deepEqual([statuses[0], ...statuses.slice(-2)], [503, 200, 200]);
   });
 
   each("a gateway that refuses a batch request gets no second one", async (t) => {

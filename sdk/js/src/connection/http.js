@@ -8,7 +8,7 @@ import { nodeModule } from "../foundation/node.js";
 const binary = "application/octet-stream";
 const headers = { Accept: binary };
 const bodyBytesMax = 4 << 20; // as in a frame of the protocol
-const idleMs = 25_000; // a gateway closes an idle connection after 30 s
+const idleMs = 25_000; // gateways of release 0.5.0 close an idle connection after 30 s
 
 /**
  * `body`: null unless it is binary.
@@ -18,8 +18,8 @@ const idleMs = 25_000; // a gateway closes an idle connection after 30 s
 
 const tooLong = () => new Unavailable("the gateway's response is too long");
 
-/** @param {URL} url @param {Uint8Array<ArrayBuffer>} body @returns {Post} */
-function postByFetch(url, body) {
+/** @param {URL} url @param {Uint8Array<ArrayBuffer>} body @param {Record<string, string>} headers @returns {Post} */
+function postByFetch(url, body, headers) {
   const control = new AbortController();
   /** @returns {Promise<Reply>} */
   const exchange = async () => {
@@ -74,6 +74,7 @@ export class Http {
   /** @type {any} */
   #agent;
   #nodeHttp;
+  #isFailing = false;
 
   /** @param {boolean} nodeHttp whether to use Node's client where it exists */
   constructor(nodeHttp) {
@@ -83,7 +84,7 @@ export class Http {
   /** @param {URL} url @param {Uint8Array<ArrayBuffer>} body @returns {Post} */
   post(url, body) {
     const http = this.#nodeHttp && nodeModule(url.protocol === "https:" ? "node:https" : "node:http");
-    if (!http) return postByFetch(url, body);
+    if (!http) return this.#fetch(url, body);
     const agent = (this.#agent ??= new http.Agent({ keepAlive: true, timeout: idleMs }));
     /** @type {any} */
     let request;
@@ -109,6 +110,20 @@ export class Http {
       request?.destroy();
     };
     return { reply: exchange(), cancel };
+  }
+
+  /**
+   * A load balancer that has been replaced may keep its connections open, and fail every request on them. fetch cannot
+   * drop a connection, so requests ask to close theirs until one succeeds. Browsers ignore that header.
+   * @param {URL} url @param {Uint8Array<ArrayBuffer>} body @returns {Post}
+   */
+  #fetch(url, body) {
+    const post = postByFetch(url, body, this.#isFailing ? { ...headers, Connection: "close" } : headers);
+    const observe = (/** @type {Reply} */ reply) => {
+      this.#isFailing = reply.status >= 500 && reply.body === null;
+      return reply;
+    };
+    return { ...post, reply: post.reply.then(observe) };
   }
 
   close() {
