@@ -13,6 +13,7 @@ import { showContacts } from "./wallet/contacts_view.js";
 import { showHome } from "./wallet/home_view.js";
 import { isKey, readLink } from "./wallet/links.js";
 import { showMove } from "./wallet/move_view.js";
+import { protectionRequest } from "./wallet/protection_view.js";
 import { showReceive } from "./wallet/receive_view.js";
 import { showSend } from "./wallet/send_view.js";
 import { startSession } from "./wallet/session.js";
@@ -25,6 +26,9 @@ import { Wallet } from "./wallet/wallet.js";
 
 /** @typedef {import("./page.js").View} View */
 
+/** The views in which a user saves a phrase or sets a password. */
+const protectingViews = [showBackup, showSettings, showMove];
+
 /**
  * Shows a view once there is an unlocked wallet. The fragment stays, so a payment link survives setup and unlocking.
  * @param {import("./wallet/parts.js").WalletView} view @param {string} [why] tells a visitor why a wallet is needed
@@ -34,10 +38,10 @@ const withWallet =
   (view, why = "") =>
   async (app, params, stay) => {
     const { wallet } = app;
-    const parts = !wallet
-      ? showBeginning(app, why)
-      : await (wallet.keyring.isLocked ? showUnlock(wallet) : view({ ...app, wallet }, params, stay));
-    return walletPage(parts);
+    if (!wallet) return walletPage(showBeginning(app, why));
+    if (wallet.keyring.isLocked) return walletPage(await showUnlock(wallet));
+    const request = protectingViews.includes(view) ? null : protectionRequest(wallet.keyring, view === showClaim);
+    return walletPage(request ?? (await view({ ...app, wallet }, params, stay)));
   };
 
 /** @param {Node[]} parts */
@@ -73,8 +77,11 @@ export const walletViews = {
   // A visitor without a wallet can follow a swap.
   swap: (app, params, stay) => (app.wallet ? withWallet(showSwap)(app, params, stay) : showSwap(app, params, stay)),
   // Receiving needs no key, so the screen keeps watching while the wallet is locked.
-  receive: (app, params, stay) =>
-    app.wallet || params.get("receive") ? showReceive(app, params, stay) : withWallet(showHome)(app, params, stay),
+  receive: async (app, params, stay) => {
+    const request = app.wallet && protectionRequest(app.wallet.keyring, true);
+    if (request) return walletPage(request);
+    return (app.wallet || params.get("receive") ? showReceive : withWallet(showHome))(app, params, stay);
+  },
 };
 
 /** @param {import("./page.js").App} app */

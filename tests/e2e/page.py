@@ -1,6 +1,7 @@
 """The web wallet in Chromium: page.mjs has the everyday flows, page_occasional.mjs the rarer ones,
-page_accidents.mjs what can go wrong, page_accounts.mjs addresses, cheques and shared accounts, and
-page_storefront.mjs the example shop. The first and the last run on a network with a currency."""
+page_accidents.mjs what can go wrong, page_accounts.mjs addresses, cheques and shared accounts,
+page_protection.mjs the rules of a public site, and page_storefront.mjs the example shop. The first and the last run
+on a network with a currency."""
 
 import json
 import os
@@ -59,6 +60,11 @@ class Accounts(WalletTest):
         net = self.network()
         self.use_wallet("sdk_cheques.mjs", net)
         self.use_wallet("page_accounts.mjs", net)
+
+
+class Protection(WalletTest):
+    def test_a_public_site_requires_a_password_and_a_saved_phrase(self):
+        self.use_wallet("page_protection.mjs", self.network())
 
 
 class Storefront(WalletTest):

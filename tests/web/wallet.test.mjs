@@ -9,6 +9,7 @@ import { inBatches } from "../../web/wallet/batches.js";
 import { contactNamed, nameOf, withContact } from "../../web/wallet/contacts.js";
 import { idOf, merged, repeatOf, withOpeningTimes, withSeen } from "../../web/wallet/entries.js";
 import { IdleTimer } from "../../web/wallet/idle.js";
+import { isLoopback } from "../../web/wallet/protection.js";
 import { checkNewPassword, decrypt, encrypt } from "../../web/wallet/vault.js";
 import { fromWeb } from "./modules.mjs";
 
@@ -235,4 +236,10 @@ test("a cheque link is kept in memory if the browser blocks site data", (t) => {
   assert.equal(keptLink("3/1"), null);
   assert.equal(keepLink("#cheque=3/1&key=00"), "claim=3/1");
   assert.equal(keptLink("3/1"), "cheque=3/1&key=00");
+});
+
+test("only this machine's own addresses may keep an unprotected wallet", () => {
+  for (const host of ["127.0.0.1", "127.8.9.10", "[::1]", "localhost", "shop.localhost"]) assert.ok(isLoopback(host));
+  for (const host of ["", "10.0.0.1", "127.example.com", "127.0.0.1.example.com", "localhost.example", "mylocalhost"])
+    assert.ok(!isLoopback(host), host);
 });

@@ -9,12 +9,13 @@ import { ask, fingerprint, form, link, make, text } from "../dom.js";
 import { cluster, hint, stack } from "../layout.js";
 import { money } from "../money.js";
 import { amountField, amountOf } from "../wallet/amount_field.js";
-import { createUnseenWallet } from "../wallet/begin_view.js";
+import { createUnseenWallet, newWalletCard } from "../wallet/begin_view.js";
 import { confirmation } from "../wallet/confirm.js";
 import { faucetButton } from "../wallet/faucet.js";
 import { mergeOffer, paymentFee } from "../wallet/merge.js";
 import { backupNotice, live, payerChoice } from "../wallet/parts.js";
 import { memoBytes, refusePaid, reviewPayment } from "../wallet/payment_review.js";
+import { requiresProtection } from "../wallet/protection.js";
 import { unlockForm } from "../wallet/unlock_view.js";
 
 /**
@@ -85,12 +86,20 @@ const costFrom = (wallet, { to, amount, memo }, from) => (amount ?? 1n) + paymen
 /** @param {import("../page.js").App} app */
 function newcomerCard(app) {
   const funds = app.faucet ? "free test money" : "a cheque or a payment";
-  return card(
-    "This browser has no wallet yet",
-    hint(`Creating one takes a click. You can then fund it with ${funds}.`),
-    ask([], "Create a wallet", () => createUnseenWallet(app).then(() => "")),
-    hint("If you know and trust this site, you can also ", link("wallet", "restore your wallet"), "."),
+  const create = async () => {
+    if (!requiresProtection()) return createUnseenWallet(app).then(() => "");
+    box.replaceChildren(await newWalletCard(app));
+    return [];
+  };
+  const box = stack(
+    card(
+      "This browser has no wallet yet",
+      hint(`Create one, and then fund it with ${funds}.`),
+      ask([], "Create a wallet", create),
+      hint("If you know and trust this site, you can also ", link("wallet", "restore your wallet"), "."),
+    ),
   );
+  return box;
 }
 
 /**

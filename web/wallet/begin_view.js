@@ -17,19 +17,13 @@ const phraseHelp =
 
 /** @param {import("../page.js").App} app @param {string} why a wallet is needed, or "" */
 export function showBeginning(app, why) {
-  /** @param {string} input @param {Record<string, string>} values @param {boolean} isNew */
-  const create = async (input, values, isNew) => {
-    const password = newPasswordOf(values);
-    await startSession(app, await Wallet.create(app.client, await readSecret(input), { password, isNew }));
-    return "";
-  };
-  const password = () => newPasswordFields("Password (optional)", false);
   const box = stack();
   const fresh = form([], "Create a wallet", async () => {
-    box.replaceChildren(narrow(await phraseCard(password(), (phrase, values) => create(phrase, values, true))));
+    box.replaceChildren(narrow(await newWalletCard(app)));
     return [];
   });
-  const existing = form([phraseField(phraseHelp), ...password()], "Use it here", (it) => create(it.secret, it, false));
+  const fields = [phraseField(phraseHelp), ...newPasswordFields("Password")];
+  const existing = form(fields, "Use it here", (values) => createWallet(app, values.secret, values, false));
   const welcome = card("New wallet", promises(), fresh);
   welcome.classList.add("banner");
   // A link must not lead to a request for the phrase.
@@ -43,7 +37,18 @@ export function showBeginning(app, why) {
   ];
 }
 
-/** A wallet whose phrase stays in the browser until the user has written it down. @param {import("../page.js").App} app */
+/** @param {import("../page.js").App} app @param {string} input @param {Record<string, string>} values @param {boolean} isNew */
+async function createWallet(app, input, values, isNew) {
+  const password = newPasswordOf(values);
+  await startSession(app, await Wallet.create(app.client, await readSecret(input), { password, isNew }));
+  return "";
+}
+
+/** Creates a wallet once the user has saved its phrase, and then shows the view again. @param {import("../page.js").App} app */
+export const newWalletCard = (app) =>
+  phraseCard(newPasswordFields("Password"), (phrase, values) => createWallet(app, phrase, values, true));
+
+/** On loopback, a wallet whose phrase stays in the browser until the user has written it down. @param {import("../page.js").App} app */
 export async function createUnseenWallet(app) {
   const secret = await readSecret(await newPhrase());
   const wallet = await Wallet.create(app.client, secret, { password: "", isNew: true, keepsPhrase: true });

@@ -12,6 +12,7 @@ import { amountField, amountOf } from "./amount_field.js";
 import { confirmation, Outdated } from "./confirm.js";
 import { readSecret } from "./keyring.js";
 import { live, payerChoice, phraseField, secretInput, taskHead } from "./parts.js";
+import { requiresProtection } from "./protection.js";
 import { shareable } from "./qr.js";
 import { isUnused } from "./written_cheques.js";
 
@@ -80,6 +81,7 @@ async function writeCard(wallet, stay) {
 
 /** For a wallet that was stored without the keys of cheques. @param {Wallet} wallet */
 function enableForm(wallet) {
+  if (requiresProtection()) return hint("To write cheques, first ", link("settings", "set a password"), ".");
   const phrase = phraseField("Needed once, to derive the keys of cheques. The phrase is not stored.");
   return form([phrase], "Enable cheques", async (values) => {
     const secret = await readSecret(values.secret);

@@ -1,6 +1,6 @@
 // @ts-check
-// A cheque that the user received (`#claim=UID`, see cheque_handover.js). A visitor without a wallet gets one with the
-// click that claims: its keys are stored before the claim is signed.
+// A cheque that the user received (`#claim=UID`, see cheque_handover.js). A visitor without a wallet sets one up first.
+// On loopback, the click that claims creates it: its keys are stored before the claim is signed.
 
 import { addressOf, Cheques, FeeTooHigh } from "../../sdk/index.js";
 import { accountLink, addressText } from "../addresses.js";
@@ -10,8 +10,9 @@ import { ask, facts, make, more, note, sentence, siteUrl, text, title } from "..
 import { icon } from "../icons.js";
 import { emblem, hint, narrow, stack, strong } from "../layout.js";
 import { money } from "../money.js";
-import { createUnseenWallet } from "./begin_view.js";
+import { createUnseenWallet, newWalletCard } from "./begin_view.js";
 import { backupNotice, live } from "./parts.js";
+import { requiresProtection } from "./protection.js";
 import { Failed, Pending } from "./wallet.js";
 import { isUnused } from "./written_cheques.js";
 
@@ -35,6 +36,10 @@ export async function showClaim(app, params, stay) {
 
   /** @param {Cheque} report */
   const claim = async (report) => {
+    if (!app.wallet && requiresProtection()) {
+      box.replaceChildren(note("", "Set up your wallet. You can then claim the cheque."), await newWalletCard(app));
+      return [];
+    }
     isClaiming = true;
     problem.replaceChildren();
     try {

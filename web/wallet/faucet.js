@@ -4,6 +4,7 @@
 import { sleep, urlAt } from "../../sdk/quorum/gateways.js";
 import { ask, note } from "../dom.js";
 import { money } from "../money.js";
+import { mayReceive } from "./protection.js";
 
 const bitsMax = 24; // takes minutes
 const attemptsMax = 10;
@@ -15,6 +16,7 @@ const timeoutMs = 60_000; // a payment may have to wait for validators
  */
 export function faucetButton(faucet, wallet) {
   return ask([], "Get test money", async () => {
+    if (!mayReceive(wallet.keyring)) throw new Error("save your recovery phrase before you receive money");
     const account = await wallet.proposals.firstReceiver(await wallet.owned());
     const signal = AbortSignal.timeout(timeoutMs);
     const { challenge, bits } = await jsonOf(fetch(urlAt(faucet, "v1/challenge"), { signal }));

@@ -17,6 +17,7 @@ import { confirmation } from "./confirm.js";
 import { faucetButton } from "./faucet.js";
 import { mergeOffer } from "./merge.js";
 import { addressField, holdNotice, live, tabbedHead } from "./parts.js";
+import { mayReceive } from "./protection.js";
 import { forgetSection } from "./settings_view.js";
 import { drawSharedAccounts } from "./shared_view.js";
 
@@ -113,6 +114,8 @@ function balance(own, accounts) {
 
 /** @param {Wallet} wallet @param {Accounts} accounts @param {string} key the wallet's checked key */
 function accountList(wallet, accounts, key) {
+  if (accounts.length === 0 && !mayReceive(wallet.keyring))
+    return [text("This wallet has no account yet. Save your recovery phrase to receive money.")];
   if (accounts.length === 0)
     return [
       text(

@@ -1,6 +1,7 @@
 // @ts-check
 // The wallet's keys. Without a password, the store holds non-extractable keys and no phrase. With a password, it holds
-// only the encrypted phrase and the public keys; secret keys then exist in the memory of an unlocked tab alone.
+// only the encrypted phrase and the public keys; secret keys then exist in the memory of an unlocked tab alone. Most sites
+// require a password (protection.js).
 //
 // The first stored key carries what belongs to the whole phrase: `chequebook`, from which the keys of cheques derive, and
 // `phrase`, only until a user who has never seen it has written it down.
@@ -10,6 +11,7 @@
 
 import { fromHex } from "../../sdk/foundation/bytes.js";
 import { Chequebook, Key, keysOf, readPhrase } from "../../sdk/index.js";
+import { requiresProtection } from "./protection.js";
 import { decrypt, encrypt } from "./vault.js";
 
 /**
@@ -38,6 +40,7 @@ export async function readSecret(input) {
 export async function storedForm({ text, keys, chequebook }, password, keepsPhrase = false) {
   if (password !== "")
     return { vault: { ...(await encrypt(text, password)), publicKeys: keys.map((it) => it.publicKey) } };
+  if (requiresProtection()) throw new RangeError("this site stores keys only under a password; choose one");
   const [first, ...rest] = keys.map(({ secret, publicKey }) => ({ secret, publicKey }));
   return { keys: [{ ...first, chequebook: chequebook?.node, phrase: keepsPhrase ? text : undefined }, ...rest] };
 }
@@ -157,12 +160,15 @@ export class Keyring {
     await this.#write({ keys, vault, ...(before && { oldKeys: before.keys, oldVault: before.vault }) }, current);
   }
 
-  /** Makes a new phrase the current one, and keeps the keys of the old one. @param {Secret} secret @param {string} password */
+  /**
+   * Makes a new phrase the current one, and keeps the keys of the old one.
+   * @param {Secret} secret @param {string} password the current one; if there is none, a new one or ""
+   */
   async startMove(secret, password) {
     const stored = await this.#read();
     if (stored.oldKeys || stored.oldVault) throw new Error("a move is already in progress; finish it first");
     if (stored.vault) await decrypt(stored.vault, password);
-    const { keys, vault } = await storedForm(secret, stored.vault ? password : "");
+    const { keys, vault } = await storedForm(secret, password);
     await this.#write({ keys, vault, oldKeys: stored.keys, oldVault: stored.vault }, secret);
   }
   async endMove() {

@@ -11,7 +11,8 @@ import { money } from "../money.js";
 import { phraseCard } from "./begin_view.js";
 import { readSecret } from "./keyring.js";
 import { planMove, runMove } from "./move.js";
-import { passwordField, taskHead } from "./parts.js";
+import { newPasswordFields, newPasswordOf, passwordField, taskHead } from "./parts.js";
+import { lacksPassword } from "./protection.js";
 
 /** @typedef {import("./wallet.js").Wallet} Wallet */
 
@@ -25,13 +26,15 @@ export async function showMove({ wallet }) {
 /** @param {Wallet} wallet @param {HTMLElement} box */
 function introduction(wallet, box) {
   /** @param {string} phrase @param {Record<string, string>} values */
-  const start = async (phrase, { password = "" }) => {
-    const secret = await readSecret(phrase);
+  const start = async (phrase, values) => {
+    const [password, secret] = [values.password ?? newPasswordOf(values), await readSecret(phrase)];
     await wallet.changeKeys((keyring) => keyring.startMove(secret, password));
     return "";
   };
   const create = form([], "Create a new phrase", async () => {
-    box.replaceChildren(await phraseCard(wallet.keyring.hasPassword ? [passwordField("Current password")] : [], start));
+    const current = wallet.keyring.hasPassword ? [passwordField("Current password")] : [];
+    const fields = lacksPassword(wallet.keyring) ? newPasswordFields("Password") : current;
+    box.replaceChildren(await phraseCard(fields, start));
     return [];
   });
   return card(

@@ -10,6 +10,7 @@ import { actionRow, stack, strong } from "../layout.js";
 import { money } from "../money.js";
 import { nameOf } from "./contacts.js";
 import { keyPaidBy, requestOf } from "./history.js";
+import { requiresProtection } from "./protection.js";
 import { lock } from "./session.js";
 import { checkNewPassword, passwordLengthMin } from "./vault.js";
 
@@ -156,19 +157,19 @@ export const phraseField = (help) =>
 export const passwordField = (label) =>
   field(label, { name: "password", type: "password", autocomplete: "current-password", required: "" });
 
-/** The fields that `newPasswordOf` reads. @param {string} label @param {boolean} isRequired */
-export function newPasswordFields(label, isRequired) {
+/** The fields that `newPasswordOf` reads. @param {string} label @param {boolean} [isRequired] by default, as the site requires */
+export function newPasswordFields(label, isRequired = requiresProtection()) {
   const input = { type: "password", autocomplete: "new-password", ...(isRequired ? { required: "" } : {}) };
   const help = `At least ${passwordLengthMin} characters.${isRequired ? "" : " Without one, anyone at this browser can spend."}`;
   const repeat = field("Type it again", { name: "repeated", ...input });
-  const first = field(label, { name: "newPassword", ...input }, help);
+  const first = field(isRequired ? label : `${label} (optional)`, { name: "newPassword", ...input }, help);
   repeat.hidden = !isRequired;
   first.addEventListener("input", () => (repeat.hidden = false));
   return [first, repeat];
 }
 
 /** The validated new password, or "" if the user wants none. @param {Record<string, string>} values */
-export function newPasswordOf({ newPassword, repeated }) {
+export function newPasswordOf({ newPassword = "", repeated = "" }) {
   if (newPassword !== "" || repeated !== "") checkNewPassword(newPassword, repeated);
   return newPassword;
 }

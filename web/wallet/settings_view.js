@@ -8,6 +8,7 @@ import { halves, hint, stack, strong } from "../layout.js";
 import { lockMinutesChoices } from "./idle.js";
 import { readSecret } from "./keyring.js";
 import { backupNotice, newPasswordFields, newPasswordOf, passwordField, phraseField, tabbedHead } from "./parts.js";
+import { requiresProtection } from "./protection.js";
 import { lockMinutesOf } from "./session.js";
 
 /** @typedef {import("./wallet.js").Wallet} Wallet */
@@ -77,7 +78,7 @@ async function passwordCard(wallet) {
     hint("Your phrase is stored encrypted. The wallet also locks when you close or reload its tab."),
     minutes,
     more("Change the password", change),
-    more("Remove the password", remove),
+    requiresProtection() ? "" : more("Remove the password", remove),
   );
 }
 

@@ -20,10 +20,7 @@ export function unlockForm(wallet) {
 
 /** @param {import("./wallet.js").Wallet} wallet */
 export async function showUnlock(wallet) {
-  const fields = [
-    phraseField("It must be the phrase of this wallet."),
-    ...newPasswordFields("New password (optional)", false),
-  ];
+  const fields = [phraseField("It must be the phrase of this wallet."), ...newPasswordFields("New password")];
   const reset = protectForm(wallet, fields, "Reset password");
   const moving = "A move is in progress. Enter the new phrase. Accounts that have not moved yet stay with the old one.";
   const waiting = (await wallet.proposals.open()).length > 0;
