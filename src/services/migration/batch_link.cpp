@@ -103,9 +103,17 @@ Task<Result<BatchLink::Answers>> BatchLink::ask_part(const Batch& batch, std::ve
 Task<Result<std::vector<Proof>>> BatchLink::read(ShardId shard, std::vector<HistoryCursor> accounts) {
   QueryHistories query{shard, {}};
   query.accounts.assign(accounts.begin(), accounts.end());
-  auto answer = co_await validator_.ask(std::move(query), quorum_.options().answer_time_max);
-  if (auto* page = answer ? std::get_if<Histories>(&*answer) : nullptr) co_return std::move(page->proofs);
-  co_return failure(answer);
+  Executor& executor = quorum_.executor();
+  const MonotonicTime give_up = executor.now() + quorum_.options().operation_time_max;
+  for (;;) {
+    auto answer = co_await validator_.ask(query, quorum_.options().answer_time_max);
+    if (auto* page = answer ? std::get_if<Histories>(&*answer) : nullptr) co_return std::move(page->proofs);
+    const auto* refused = answer ? std::get_if<Refused>(&*answer) : nullptr;
+    if (refused == nullptr || !std::holds_alternative<Overloaded>(refused->why) || executor.now() >= give_up)
+      co_return failure(answer);
+    // The validator's budget for bulk queries paces the catch-up.
+    co_await sleep_for(executor, std::max(asked_delay(refused->why), quorum_.options().retry_delay_min));
+  }
 }
 
 std::vector<BatchLink*> BatchLinks::members(Epoch epoch) {

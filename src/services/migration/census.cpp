@@ -42,6 +42,7 @@ Task<void> list_shard(Taking& taking, ValidatorConnection& validator, ShardId sh
                       bool& silent) {
   Executor& executor = taking.quorum.executor();
   std::optional<Uid> after;
+  MonotonicTime progressed = executor.now();
   for (int attempt = 0; !silent;) {
     const Duration timeout = taking.quorum.options().query_time_max * (attempt + 1) / attempts_max;
     const auto answer = co_await validator.ask(QueryListing{shard, taking.listing, taking.epoch, after}, timeout);
@@ -50,7 +51,11 @@ Task<void> list_shard(Taking& taking, ValidatorConnection& validator, ShardId sh
     if (late || (page && !go_on(*page, shard, after))) silent = true;
     if (silent) co_return;
     if (!page) {
-      silent = ++attempt == attempts_max;
+      // A validator whose budget for bulk queries is spent is not silent.
+      const auto* refused = answer ? std::get_if<Refused>(&*answer) : nullptr;
+      const bool is_paced = refused != nullptr && std::holds_alternative<Overloaded>(refused->why) &&
+                            executor.now() < progressed + taking.quorum.options().operation_time_max;
+      silent = !is_paced && ++attempt == attempts_max;
       co_await sleep_for(executor, census_pause);
       continue;
     }
@@ -58,6 +63,7 @@ Task<void> list_shard(Taking& taking, ValidatorConnection& validator, ShardId sh
     if (!taking.counts_only) its.insert(its.end(), page->accounts.begin(), page->accounts.end());
     if (!page->more_after) co_return;
     after = page->more_after;
+    progressed = executor.now();
     attempt = 0;
   }
 }

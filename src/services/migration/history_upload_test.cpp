@@ -262,6 +262,19 @@ TEST_F(UsedAccounts, a_catch_up_reads_past_members_that_refuse_pages_of_history)
   expect_level(catch_up(3));
 }
 
+TEST_F(UsedAccounts, a_catch_up_waits_while_the_budgets_for_bulk_queries_are_spent) {
+  (void)net.change({3});
+  for (const auto& validator : net.validators)
+    validator->intercept([this, funded = std::map<std::size_t, MonotonicTime>()](const Query& query) mutable {
+      const bool is_bulk = std::holds_alternative<QueryHistories>(query) || std::holds_alternative<QueryListing>(query);
+      const MonotonicTime now = net.executor.now();
+      const bool waits =
+          is_bulk && now < funded.try_emplace(query.index(), now + std::chrono::seconds(8)).first->second;
+      return waits ? std::optional<Answer>(Refused{Overloaded{200}}) : std::nullopt;
+    });
+  expect_level(catch_up(3));
+}
+
 TEST_F(UsedAccounts, certificates_of_a_retired_committee_come_with_testimonies) {
   announce(net.change({0, 1}));
   EXPECT_EQ(sweep().moved, 8 + used);

@@ -16,6 +16,7 @@ using ledger::BookName;
 
 constexpr std::size_t reads_in_flight = 16;
 constexpr std::size_t silent_max = 4;
+constexpr std::size_t range_overhead_bytes = 256;  // of a cache entry
 
 }  // namespace
 
@@ -27,8 +28,11 @@ Library::Library(Executor& executor, store::ObjectStore& store, std::size_t byte
           bytes_max / 2, [](const Index& index) { return index.memory(); },
           [this](BookKey key) { return read_index(key); }),
       blocks_(
-          bytes_max / 2, [](const Block& block) { return block.bytes; },
-          [this](BookKey key) { return read_block(key); }) {}
+          bytes_max / 8 * 3, [](const Block& block) { return block.bytes; },
+          [this](BookKey key) { return read_block(key); }),
+      ranges_(
+          bytes_max / 8, [](const Bytes& bytes) { return bytes.size() + range_overhead_bytes; },
+          [this](RangeKey key) { return read_range(key); }) {}
 
 Task<Library::Indexes::Shared> Library::read_index(BookKey key) {
   const std::string name = ledger::book_key(key.group, key.name.worker, key.name.number);
@@ -49,6 +53,17 @@ Task<Library::Blocks::Shared> Library::read_block(BookKey key) {
       Block{std::move(segments), std::max(packed, BookWriter::block_bytes) * bytes_in_memory});
 }
 
+Task<Library::Ranges::Shared> Library::read_range(RangeKey key) {
+  const std::string name = ledger::book_key(key.book.group, key.book.name.worker, key.book.name.number);
+  ZEF_CO_TRY_ASSIGN(auto& bytes, co_await ledger::get_book(store_, name, key.range));
+  co_return std::make_shared<const Bytes>(std::move(bytes));
+}
+
+Task<Result<Bytes>> Library::get_range(RangeKey key) {
+  ZEF_CO_TRY_ASSIGN(const auto& bytes, co_await ranges_.get(key));
+  co_return *bytes;
+}
+
 Task<> Library::get_index(BookKey key) { (void)co_await indexes_.get(key); }
 
 Task<Result<std::shared_ptr<const Library::Block>>> Library::block_for(BookKey book, const Wanted& wanted) {
@@ -59,18 +74,26 @@ Task<Result<std::shared_ptr<const Library::Block>>> Library::block_for(BookKey b
 }
 
 Task<Result<void>> Library::extend(ShardId shard, BookList books, std::span<RequestRun> runs,
-                                   std::function<Task<>()> yield) {
+                                   std::function<Task<>()> yield, std::size_t& gets) {
   if (runs.empty()) co_return Result<void>{};
   const std::size_t group = ledger::group_of(shard);
   const auto key_of = [&](std::size_t i) { return ledger::book_key(group, books[i].worker, books[i].number); };
   ZEF_CO_TRY_ASSIGN(auto& indexes, co_await ledger::gather<std::shared_ptr<const Index>>(
-                                       executor_, books.size(), reads_in_flight,
-                                       [&](std::size_t i) { return index(group, books[i]); }));
+                                       executor_, books.size(), reads_in_flight, [&](std::size_t i) {
+                                         gets += indexes_.find({group, books[i], 0}) ? 0 : 1;
+                                         return index(group, books[i]);
+                                       }));
+  std::vector<RangeKey> used;
   const Shelf shelf{executor_,
                     shard,
                     std::move(indexes),
-                    [&](std::size_t i, store::Range range) { return ledger::get_book(store_, key_of(i), range); },
+                    [&](std::size_t i, store::Range range) {
+                      const RangeKey& key = used.emplace_back(RangeKey{{group, books[i], 0}, range});
+                      gets += ranges_.find(key) ? 0 : 1;
+                      return get_range(key);
+                    },
                     [&](std::size_t i, const Error& error) {
+                      for (const RangeKey& key : used) ranges_.erase(key);  // the book may be repaired
                       if (on_damage_) on_damage_(books[i].hash);
                       return with_context(key_of(i), error).error();
                     },

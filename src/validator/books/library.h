@@ -22,9 +22,10 @@ class Library {
   static constexpr std::size_t blocks_max = 64;
   Task<Result<std::optional<AccountSegment>>> find(std::size_t group, ledger::BookList books, Wanted wanted);
 
-  // read_histories() over these books of the shard. Their blocks bypass the cache, which a catch-up would flush.
+  // read_histories() over these books of the shard. Their bytes have a cache of their own, so that a catch-up does not flush the
+  // blocks that wallets use. Adds the store reads to `gets`.
   Task<Result<void>> extend(protocol::ShardId shard, ledger::BookList books, std::span<RequestRun> runs,
-                            std::function<Task<>()> yield);
+                            std::function<Task<>()> yield, std::size_t& gets);
 
   [[nodiscard]] Task<Result<std::shared_ptr<const Index>>> index(std::size_t group, ledger::BookName book) {
     return indexes_.get({group, book, 0});
@@ -50,6 +51,15 @@ class Library {
     std::vector<AccountSegment> segments;
     std::size_t bytes = 0;
   };
+  struct RangeKey {
+    BookKey book;
+    store::Range range;
+    friend bool operator<(const RangeKey& a, const RangeKey& b) {
+      return std::tie(a.book.name.worker, a.book.name.number, a.range.from, a.range.length) <
+             std::tie(b.book.name.worker, b.book.name.number, b.range.from, b.range.length);
+    }
+  };
+  using Ranges = ledger::SharedReads<RangeKey, Bytes>;
   using Indexes = ledger::SharedReads<BookKey, Index>;
   using Blocks = ledger::SharedReads<BookKey, Block>;
 
@@ -57,12 +67,15 @@ class Library {
   Task<> get_index(BookKey key);
   Task<Indexes::Shared> read_index(BookKey key);
   Task<Blocks::Shared> read_block(BookKey key);
+  Task<Ranges::Shared> read_range(RangeKey key);
+  Task<Result<Bytes>> get_range(RangeKey key);
 
   Executor& executor_;
   store::ObjectStore& store_;
   OnDamage on_damage_;
   Indexes indexes_;
   Blocks blocks_;
+  Ranges ranges_;  // not verified yet
 };
 
 }  // namespace zef::books

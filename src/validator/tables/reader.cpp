@@ -53,18 +53,21 @@ Task<Result<TableReader::Block>> TableReader::read_one(Address address) {
 }
 
 Task<Result<std::vector<TableReader::Block>>> TableReader::blocks(ShardId shard, const shard::Table& table,
-                                                                  std::size_t first, std::size_t end) {
+                                                                  std::size_t first, std::size_t end,
+                                                                  std::size_t* gets) {
   ZEF_CHECK(first < end && end <= table.blocks().size());
   ZEF_CHECK(table.blocks()[first].part == table.blocks()[end - 1].part);  // one GET reads one object
   const Address address{{shard, table.name()}, first, table.copies()};
   std::vector<Block> found;
   for (std::size_t number = first; number < end; ++number) found.push_back(cache_.find({address.table, number}));
-  if (std::ranges::count(found, Block()) > 0)
-    ZEF_CO_TRY(co_await read(address, std::span(table.blocks()).subspan(first, end - first), found));
+  if (std::ranges::count(found, Block()) == 0) co_return found;
+  if (gets != nullptr) ++*gets;
+  ZEF_CO_TRY(co_await read(address, std::span(table.blocks()).subspan(first, end - first), found));
   co_return found;
 }
 
-Task<> TableReader::prefetch(ShardId shard, const shard::TableList& tables, std::span<const std::string> keys) {
+Task<std::size_t> TableReader::prefetch(ShardId shard, const shard::TableList& tables,
+                                        std::span<const std::string> keys) {
   constexpr std::size_t runs_max = 4;              // for each table
   ZEF_COSTLY_CHECK(std::ranges::is_sorted(keys));  // a run only grows forwards
   std::vector<Run> runs;
@@ -83,6 +86,7 @@ Task<> TableReader::prefetch(ShardId shard, const shard::TableList& tables, std:
     }
   }
   co_await in_parallel(executor_, runs.size(), runs.size(), [&](std::size_t i) { return cache_run(shard, runs[i]); });
+  co_return runs.size();
 }
 
 Task<> TableReader::cache_run(ShardId shard, Run run) {

@@ -29,14 +29,16 @@ class TableReader {
   Task<Result<Bytes>> find(protocol::ShardId shard, const shard::TableList& tables, std::string_view key);
 
   Task<Result<Block>> block(protocol::ShardId shard, const shard::Table& table, std::size_t number);
-  // The blocks [first, end) of one object. They are not added to the cache, which a scan would flush.
+  // The blocks [first, end) of one object. They are not added to the cache, which a scan would flush. Increments
+  // `gets`, if given, unless all of them were cached.
   Task<Result<std::vector<Block>>> blocks(protocol::ShardId shard, const shard::Table& table, std::size_t first,
-                                          std::size_t end);
+                                          std::size_t end, std::size_t* gets = nullptr);
 
   // Caches the blocks that may hold these keys, which are sorted, with a few large GETs in parallel. Blocks beyond
-  // `prefetch_bytes_max` for one table are left out, and errors are left to the lookups that follow.
+  // `prefetch_bytes_max` for one table are left out, and errors are left to the lookups that follow. Returns the number of GETs.
   static constexpr std::size_t prefetch_bytes_max = 1U << 20;
-  Task<> prefetch(protocol::ShardId shard, const shard::TableList& tables, std::span<const std::string> keys);
+  Task<std::size_t> prefetch(protocol::ShardId shard, const shard::TableList& tables,
+                             std::span<const std::string> keys);
 
   // Caches a new block, unless that would evict another.
   void offer(const TableId& table, std::size_t number, const Bytes& block);

@@ -49,7 +49,7 @@ Task<Result<void>> Scan::read(Cursor& cursor) {
     cursor.blocks.push_back(std::move(block));
   } else {
     const std::size_t end = cursor.table->run_end(cursor.next, range_.read_bytes);
-    ZEF_CO_TRY_SET(cursor.blocks, co_await reader_.blocks(shard_, *cursor.table, cursor.next, end));
+    ZEF_CO_TRY_SET(cursor.blocks, co_await reader_.blocks(shard_, *cursor.table, cursor.next, end, range_.gets));
     for (std::size_t i = 0; range_.offers_blocks && i < cursor.blocks.size(); ++i)
       reader_.offer({shard_, cursor.table->name()}, cursor.next + i, *cursor.blocks[i]);
     std::ranges::reverse(cursor.blocks);

@@ -14,7 +14,8 @@ struct ScanRange {
   std::size_t read_bytes = 512U << 10;  // per GET; 0: single blocks, through the cache
   // Lets the scan skip blocks of the last table, which hide no older row. It may still visit rows that are not wanted.
   std::function<bool(shard::RowSummary)> wants_block{};
-  bool offers_blocks = false;  // to the cache, as the rows are about to be requested
+  bool offers_blocks = false;   // to the cache, as the rows are about to be requested
+  std::size_t* gets = nullptr;  // if set, counts the GETs of `read_bytes`
 };
 
 class Scan {

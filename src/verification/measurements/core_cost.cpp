@@ -159,7 +159,8 @@ class Inside {
   worker::EpochKeeper epochs_;
   tables::TableReader tables_{loop_, *store_, 0};  // nothing cools here
   worker::ColdReads cold_{tables_, 1};
-  worker::Listings listings_{tables_, shards_, {}, 1};
+  worker::BulkBudget bulk_{loop_, {}};
+  worker::Listings listings_{tables_, shards_, bulk_, {}, 1};
   worker::CreditWaiters waiters_{loop_, nullptr};
   worker::Tick tick_;
   std::uint64_t answers_ = 0;

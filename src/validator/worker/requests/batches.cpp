@@ -11,7 +11,6 @@ using namespace protocol;
 
 constexpr std::size_t held_kib_max = 8U << 10;
 constexpr std::size_t query_bytes_min = 256;  // what a short query costs, as bytes of work and of memory
-constexpr std::size_t prefetches_max = 16;
 constexpr std::uint64_t effects_waiting_max = 1U << 17;
 constexpr Duration effects_wait_max = std::chrono::seconds(2);
 constexpr Overloaded too_many_batches{.retry_after_ms = 200};
@@ -49,10 +48,7 @@ bool has_proofs(const QueryBatch& batch) {
 
 }  // namespace
 
-Batches::Batches(Parts parts, std::size_t reads_max)
-    : parts_(std::move(parts)), work_(parts_.reader.executor(), work_per_iteration) {
-  prefetches_.set_slots(std::min(reads_max, prefetches_max));
-}
+Batches::Batches(Parts parts) : parts_(std::move(parts)), work_(parts_.reader.executor(), work_per_iteration) {}
 
 void Batches::ask(Caller caller, QueryBatch batch, std::size_t bytes) {
   ZEF_CHECK(caller.part == 0);  // batches do not nest
@@ -76,7 +72,8 @@ Task<> Batches::feed(std::uint64_t number, QueryBatch batch, std::size_t bytes) 
   Caller caller = open_.at(number).caller;
   if (has_proofs(batch) && !co_await wait_for_effects())
     co_return finish(open_.find(number), encoded_refusal(too_many_batches));
-  co_await prefetch_rows(net::flow_of_request(caller.request_id), batch);
+  if (!co_await prefetch_rows(net::flow_of_request(caller.request_id), batch))
+    co_return finish(open_.find(number), encoded_refusal(Overloaded{BulkBudget::retry_after_ms}));
   caller.asked = MonotonicTime::max();  // yielding is no reason to log a slow response
   const std::size_t count = batch.queries.size();
   const std::size_t slice = std::max<std::size_t>(count * work_per_iteration / bytes, 1);
@@ -99,19 +96,21 @@ Task<bool> Batches::wait_for_effects() {
   co_return true;
 }
 
-Task<> Batches::prefetch_rows(net::FlowId flow, const QueryBatch& batch) {
+// False if the budget has no funds for that.
+Task<bool> Batches::prefetch_rows(net::FlowId flow, const QueryBatch& batch) {
   const ServedShard* owned = parts_.shards.find(batch.shard);
-  if (owned == nullptr) co_return;
+  if (owned == nullptr) co_return true;
   std::vector<std::string> keys;
   for (const BatchedQuery& query : batch.queries)
     if (const shard::RowId id{shard::RowKind::account, &account_in(query)}; owned->shard.needs_read(id))
       keys.push_back(shard::row_key(id));
-  if (keys.empty()) co_return;
+  if (keys.empty()) co_return true;
   std::ranges::sort(keys);
   const shard::Tables tables = owned->shard.tables();
-  co_await wait_for_turn(prefetches_, flow);
-  co_await parts_.reader.prefetch(batch.shard, *tables, keys);
-  prefetches_.finish();
+  if (!co_await parts_.budget.enter(flow)) co_return false;
+  parts_.budget.spend_reads(co_await parts_.reader.prefetch(batch.shard, *tables, keys));
+  parts_.budget.leave();
+  co_return true;
 }
 
 // A refusal or a standing may repeat large stored values. Those beyond a page are left for another try.

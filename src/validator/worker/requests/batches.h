@@ -9,6 +9,7 @@
 
 #include "net/fair_queue.h"
 #include "tables/reader.h"
+#include "worker/requests/bulk_budget.h"
 #include "worker/state/page_work.h"
 #include "worker/state/release.h"
 #include "worker/state/shard_table.h"
@@ -21,12 +22,12 @@ class Batches {
   struct Parts {
     tables::TableReader& reader;
     const ShardTable& shards;
+    BulkBudget& budget;  // for prefetching cold rows
     // Queues a query for the next tick. `follows`: the previous one was about the same account.
     std::function<void(Caller, protocol::Query, bool follows)> add;
     std::function<void(Caller, ByteView)> respond;
   };
-  // At most `reads_max` batches prefetch rows at a time.
-  Batches(Parts parts, std::size_t reads_max);
+  explicit Batches(Parts parts);
 
   // `bytes`: the length of the encoded batch.
   void ask(Caller caller, protocol::QueryBatch batch, std::size_t bytes);
@@ -44,13 +45,12 @@ class Batches {
   using OpenBatches = std::map<std::uint64_t, Open>;  // by number
   Task<> feed(std::uint64_t number, protocol::QueryBatch batch, std::size_t bytes);
   Task<bool> wait_for_effects();
-  Task<> prefetch_rows(net::FlowId flow, const protocol::QueryBatch& batch);
+  Task<bool> prefetch_rows(net::FlowId flow, const protocol::QueryBatch& batch);
   void finish(OpenBatches::iterator batch, const Bytes& answer);
 
   Parts parts_;
   PageWork work_;
   net::FairShares held_;  // KiB
-  net::FairQueue prefetches_;
   OpenBatches open_;
   std::uint64_t last_number_ = 0;
   TaskScope scope_;  // last: its tasks use everything above

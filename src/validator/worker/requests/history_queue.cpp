@@ -1,6 +1,7 @@
 #include "worker/requests/history_queue.h"
 
 #include "base/overload.h"
+#include "net/flow_tag.h"
 #include "protocol/verification.h"
 
 namespace zef::worker {
@@ -29,9 +30,10 @@ std::optional<Hash> hash_at(const NetworkId& network, const ExecutedPage& page, 
 }  // namespace
 
 void HistoryQueue::ask(HistoryRead query) {
+  if (std::holds_alternative<QueryHistories>(query.query)) return scope_.spawn(serve_bulk(std::move(query)));
   std::deque<WaitingQuery>& waiting = query.acknowledges || query.caller.part != 0 ? proofs_ : pages_;
   if (waiting.size() >= options_.queries_max)
-    return parts_.answer(query.caller, Refused{Overloaded{history_retry_after_ms}});
+    return (void)parts_.answer(query.caller, Refused{Overloaded{history_retry_after_ms}});
   waiting.push_back({std::move(query), parts_.executor.now()});
   begin_next();
 }
@@ -39,7 +41,8 @@ void HistoryQueue::ask(HistoryRead query) {
 void HistoryQueue::begin_next() {
   if (std::exchange(beginning_, true)) return;  // a page that had nothing to wait for has ended inside the loop below
   while (reading_ < options_.reads_max && (!pages_.empty() || !proofs_.empty())) {
-    const bool takes_proof = pages_.empty() || (!proofs_.empty() && last_number_ % 2 == 0);
+    const bool takes_proof = pages_.empty() || (!proofs_.empty() && proofs_are_next_);
+    proofs_are_next_ = !proofs_are_next_;
     std::deque<WaitingQuery>& waiting = takes_proof ? proofs_ : pages_;
     WaitingQuery next = std::move(waiting.front());
     waiting.pop_front();
@@ -50,37 +53,61 @@ void HistoryQueue::begin_next() {
 }
 
 Task<> HistoryQueue::serve(WaitingQuery request, std::uint64_t number) {
-  const Caller caller = request.read.caller;
-  const ShardId shard = shard_of(request.read);
-  Answer answer = Refused{Overloaded{history_retry_after_ms}};
-  co_await work_.take(number, 0);  // a reader starts by copying up to a page
-  const auto found = co_await parts_.books.find_list(shard);
-  if (const ServedShard* owned = parts_.shards.find(shard); owned == nullptr) {
-    answer = Refused{Moved{shard}};
-  } else if (!found) {
-    answer = Refused{Unavailable{"cannot read the history from the store"}};
-  } else if (parts_.executor.now() - request.asked < options_.wait_max) {  // otherwise the client is about to time out
-    const HistoryRead& read = request.read;
-    const ledger::RecordNumber end = std::holds_alternative<QueryHistories>(read.query) ? parts_.durable() : read.end;
-    const PageReader reader{*owned,     parts_.books.library(), parts_.network, work_, number, end,
-                            read.count, options_.page_bytes};
-    answer = co_await std::visit([&](const auto& query) { return reader.read(query); }, request.read.query);
-    if (!co_await wait_for_space(caller.connection)) answer = Refused{Overloaded{history_retry_after_ms}};
-  }
+  const bool is_funded = parts_.budget.has_spare_bytes();
+  std::size_t gets = 0;
+  const Answer answer = co_await read_page(request, number, is_funded, gets);
   const auto* page = std::get_if<ExecutedPage>(&answer);
   if (page != nullptr && (request.read.testifies || request.read.acknowledges))
     confirm(request.read, *page);
-  else
-    parts_.answer(caller, answer);
+  else if (!is_funded && page != nullptr && codec::encode(*page).size() > options_.bulk_proof_bytes)
+    scope_.spawn(serve_bulk(std::move(request.read)));
+  else if (const std::size_t bytes = parts_.answer(request.read.caller, answer);
+           bytes > options_.short_page_bytes && is_funded)
+    parts_.budget.spend_bytes(bytes);
   --reading_;
   begin_next();
+}
+
+Task<> HistoryQueue::serve_bulk(HistoryRead read) {
+  const Caller caller = read.caller;
+  if (!co_await parts_.budget.enter(net::flow_of_request(caller.request_id)))
+    co_return (void) parts_.answer(caller, Refused{Overloaded{BulkBudget::retry_after_ms}});
+  std::size_t gets = 0;
+  const Answer answer = co_await read_page({std::move(read), parts_.executor.now()}, ++last_number_, true, gets);
+  parts_.budget.spend_reads(gets);
+  parts_.budget.spend_bytes(parts_.answer(caller, answer));
+  parts_.budget.leave();
+}
+
+Task<Answer> HistoryQueue::read_page(WaitingQuery request, std::uint64_t number, bool is_funded, std::size_t& gets) {
+  const HistoryRead& read = request.read;
+  const ShardId shard = shard_of(read);
+  const Refused overloaded{Overloaded{history_retry_after_ms}};
+  co_await work_.take(number, 0);  // a reader starts by copying up to a page
+  const auto found = co_await parts_.books.find_list(shard);
+  const ServedShard* owned = parts_.shards.find(shard);
+  if (owned == nullptr) co_return Refused{Moved{shard}};
+  if (!found) co_return Refused{Unavailable{"cannot read the history from the store"}};
+  if (parts_.executor.now() - request.asked >= options_.wait_max) co_return overloaded;  // the client times out
+  const bool is_bulk = std::holds_alternative<QueryHistories>(read.query);
+  const std::size_t bytes_max =
+      is_funded ? options_.page_bytes : std::min(options_.page_bytes, options_.short_page_bytes);
+  const PageReader reader{*owned,         parts_.books.library(),
+                          parts_.network, work_,
+                          number,         is_bulk ? parts_.durable() : read.end,
+                          read.count,     bytes_max};
+  Answer answer = co_await std::visit(Overload{[&](const QueryHistories& query) { return reader.read(query, gets); },
+                                               [&](const auto& query) { return reader.read(query); }},
+                                      read.query);
+  if (!co_await wait_for_space(read.caller.connection)) co_return overloaded;
+  co_return answer;
 }
 
 void HistoryQueue::confirm(const HistoryRead& read, const ExecutedPage& page) {
   ZEF_CHECK(read.testifies != (read.acknowledges != nullptr));
   const auto& asked = std::get<QueryExecuted>(read.query);
   const auto executed = hash_at(parts_.network, page, asked.from);
-  if (!executed) return parts_.answer(read.caller, Refused{NotFound{}});
+  if (!executed) return (void)parts_.answer(read.caller, Refused{NotFound{}});
   if (read.testifies) return parts_.sign(read.caller, Testimony{asked.account, asked.from, *executed});
   if (*executed == read.acknowledges->request) return parts_.sign(read.caller, read.acknowledges->state);
   // This is no evidence of equivocation (C5), because retired keys may have signed the proof.

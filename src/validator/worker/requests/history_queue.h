@@ -3,11 +3,16 @@
 // (worker/state/page_work.h), and unsent bytes per connection, which all clients of a balancer share. Excess queries are
 // refused as Overloaded.
 //
+// QueryHistories is a bulk query, and waits for the worker's BulkBudget instead of this queue. Payments need the pages
+// of one account, so those do not wait for the budget: they are short while it is spent. Only a page whose
+// first proof alone is very large then becomes a bulk query.
+//
 // Thread rule: one executor.
 #pragma once
 
 #include <deque>
 
+#include "worker/requests/bulk_budget.h"
 #include "worker/requests/history_reader.h"
 #include "worker/state/book_access.h"
 #include "worker/state/release.h"
@@ -21,6 +26,9 @@ struct HistoryOptions {
   std::size_t bytes_per_iteration = 64U << 10;          // of records and responses processed
   std::size_t unsent_bytes_max = std::size_t{1} << 20;  // per connection; above this, pages are throttled
   std::size_t page_bytes = page_bytes_max;              // of history and of epochs
+  std::size_t short_page_bytes = 16U << 10;             // that the budget neither limits nor counts
+  std::size_t bulk_proof_bytes = 64U << 10;             // more than 256 ordinary payments under one certificate
+  BulkOptions bulk{};
 };
 
 class HistoryQueue {
@@ -31,7 +39,8 @@ class HistoryQueue {
     BookAccess& books;
     const protocol::NetworkId& network;
     const ShardTable& shards;
-    std::function<void(Caller, const protocol::Answer&)> answer;
+    BulkBudget& budget;
+    std::function<std::size_t(Caller, const protocol::Answer&)> answer;  // returns the bytes sent
     std::function<std::uint64_t(net::ConnectionId)> unsent_bytes;
     std::function<void(Caller, ConfirmedAnswer)> sign;  // signs and sends the response
     std::function<ledger::RecordNumber()> durable;      // the records below it may leave the worker
@@ -50,6 +59,8 @@ class HistoryQueue {
   };
   void begin_next();
   Task<> serve(WaitingQuery request, std::uint64_t number);
+  Task<> serve_bulk(HistoryRead read);
+  Task<protocol::Answer> read_page(WaitingQuery request, std::uint64_t number, bool is_funded, std::size_t& gets);
   void confirm(const HistoryRead& read, const protocol::ExecutedPage& page);
   Task<bool> wait_for_space(net::ConnectionId connection);
 
@@ -61,6 +72,7 @@ class HistoryQueue {
   std::deque<WaitingQuery> pages_;
   std::deque<WaitingQuery> proofs_;
   std::size_t reading_ = 0;
+  bool proofs_are_next_ = true;
   bool beginning_ = false;
   std::uint64_t last_number_ = 0;
   MonotonicTime next_page_{};  // when the next page may be sent on a full connection

@@ -107,6 +107,38 @@ TEST_F(HistoryDeskTest, a_bounded_number_waits_and_the_rest_is_told_overloaded) 
   EXPECT_EQ(overloaded, 37U);
 }
 
+TEST_F(HistoryDeskTest, a_spent_budget_refuses_bulk_queries_and_only_shortens_a_wallets_page) {
+  validator.options().history.bulk = {.bytes_per_second = 1, .bytes_burst = 1};
+  validator.options().history.short_page_bytes = 1;
+  start(3);
+  QueryHistories bulk{shard_of(net.uid(0)), {}};
+  bulk.accounts.push_back({net.uid(0), SequenceNumber(0)});
+  ASSERT_TRUE(std::holds_alternative<Histories>(validator.ask(bulk)));
+  const QueryListing listing{bulk.shard, list_behind, Epoch(1), std::nullopt};
+  for (const Query& query : {Query(bulk), Query(listing)})
+    client->call(codec::encode(query), std::chrono::seconds(60), [this](const Result<Bytes>& bytes) {
+      const Answer answer = codec::decode<Answer>(bytes.value()).value();
+      overloaded += std::holds_alternative<Overloaded>(std::get<Refused>(answer).why) ? 1 : 0;
+    });
+  const auto page = std::get<ExecutedPage>(validator.ask(QueryExecuted{net.uid(0), SequenceNumber(0), 256}));
+  EXPECT_EQ(page.more_from, SequenceNumber(1));
+  EXPECT_TRUE(std::holds_alternative<Behind>(validator.ask(QueryBehind{bulk.shard, first_epoch, std::nullopt})));
+  EXPECT_EQ(overloaded, 0U) << "the wallet's queries have not waited for the bulk ones";
+  wait_for_all(2);
+}
+
+TEST_F(HistoryDeskTest, a_proof_that_no_short_page_holds_is_sent_only_within_the_budget) {
+  validator.options().history.bulk = {.bytes_per_second = 1, .bytes_burst = 1};
+  validator.options().history.short_page_bytes = validator.options().history.bulk_proof_bytes = 1;
+  start(1);
+  ask_for_page();
+  wait_for_all(1);
+  ask_for_page();
+  wait_for_all(2);
+  EXPECT_EQ(pages, 1U);
+  EXPECT_EQ(overloaded, 1U);
+}
+
 TEST_F(HistoryDeskTest, others_are_answered_before_the_pages_that_were_asked_for_first) {
   validator.options().history.bytes_per_iteration = 100;
   start(3);

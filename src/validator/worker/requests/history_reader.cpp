@@ -73,7 +73,7 @@ Task<Answer> PageReader::read(QueryExecuted query) const {
   co_return page;
 }
 
-Task<Answer> PageReader::read(QueryHistories query) const {
+Task<Answer> PageReader::read(QueryHistories query, std::size_t& gets) const {
   const auto is_foreign = [&](const HistoryCursor& it) { return shard_of(it.account) != query.shard; };
   if (std::ranges::any_of(query.accounts, is_foreign) ||
       std::ranges::adjacent_find(query.accounts, std::greater_equal(), &HistoryCursor::account) != query.accounts.end())
@@ -89,7 +89,7 @@ Task<Answer> PageReader::read(QueryHistories query) const {
     if (requests > page_requests_max) break;
   }
   const auto yield = [this] { return work.take(query_number, books::BookWriter::block_bytes); };
-  if (const auto done = co_await library.extend(query.shard, owned.books, in_books, yield); !done)
+  if (const auto done = co_await library.extend(query.shard, owned.books, in_books, yield, gets); !done)
     co_return not_now(done.error());
   std::vector<books::RequestRun> runs;
   auto older = in_books.begin();

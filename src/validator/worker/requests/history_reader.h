@@ -21,7 +21,8 @@ struct PageReader {
   std::size_t bytes_max = page_bytes_max;
 
   [[nodiscard]] Task<protocol::Answer> read(protocol::QueryExecuted query) const;
-  [[nodiscard]] Task<protocol::Answer> read(protocol::QueryHistories query) const;  // does not use `count`
+  // Does not use `count`. Adds its store reads to `gets`.
+  [[nodiscard]] Task<protocol::Answer> read(protocol::QueryHistories query, std::size_t& gets) const;
   [[nodiscard]] Task<protocol::Answer> read(protocol::QueryReceived query) const;
 };
 

@@ -77,5 +77,24 @@ TEST_F(HistoryReaderTest, a_page_ends_at_its_size_in_the_journal_in_books_and_in
   EXPECT_EQ(page(net.uid(0), 0).more_from, SequenceNumber(256)) << "a page holds at least one proof";
 }
 
+TEST_F(HistoryReaderTest, a_bulk_query_pays_for_its_store_reads_and_a_repeated_one_has_none) {
+  validator.options().checkpoints.every = std::chrono::seconds(10);
+  validator.start_all();
+  execute(alice.proof(pay(net.uid(1), 1)));
+  validator.executor().advance(std::chrono::seconds(30));
+  const QueryHistories query{shard_of(net.uid(0)), {{net.uid(0), SequenceNumber(0)}}};
+  validator.options().history.bulk = {.reads_per_second = 1e-3, .reads_burst = 10};
+  validator.start_all();
+  for (int i = 0; i < 100; ++i) ASSERT_EQ(std::get<Histories>(validator.ask(query)).proofs.size(), 1U) << i;
+  validator.options().history.bulk = {.reads_per_second = 0.1, .reads_burst = 0};
+  validator.start_all();
+  ASSERT_TRUE(std::holds_alternative<Histories>(validator.ask(query)));
+  const MonotonicTime began = validator.executor().now();
+  EXPECT_EQ(page(net.uid(0), 0).proofs.size(), 1U);
+  EXPECT_LT(validator.executor().now() - began, std::chrono::milliseconds(500));
+  (void)validator.ask(query);
+  EXPECT_GE(validator.executor().now() - began, std::chrono::seconds(1)) << "it waits for funds";
+}
+
 }  // namespace
 }  // namespace zef::worker

@@ -63,8 +63,13 @@ std::optional<Answer> list_from_memory(const ShardTable& shards, const SweepList
 
 }  // namespace
 
-Listings::Listings(tables::TableReader& reader, const ShardTable& shards, Respond respond, std::size_t reads_max)
-    : reader_(reader), shards_(shards), respond_(std::move(respond)), owner_work_(reader.executor(), 4 * shard_count) {
+Listings::Listings(tables::TableReader& reader, const ShardTable& shards, BulkBudget& budget, Respond respond,
+                   std::size_t reads_max)
+    : reader_(reader),
+      shards_(shards),
+      budget_(budget),
+      respond_(std::move(respond)),
+      owner_work_(reader.executor(), 4 * shard_count) {
   owner_scans_.set_slots(std::min(reads_max, scans_max));
   sweep_scans_.set_slots(std::min(reads_max, scans_max));
 }
@@ -72,7 +77,16 @@ Listings::Listings(tables::TableReader& reader, const ShardTable& shards, Respon
 // ---- for sweeps
 
 std::optional<Answer> Listings::ask(Caller caller, SweepListing query) {
-  if (auto known = list_from_memory(shards_, query)) return known;
+  if (!query.is_bulk || budget_.has_spare_bytes()) {
+    if (auto known = list_from_memory(shards_, query)) {
+      if (query.is_bulk) budget_.spend_bytes(codec::encode(*known).size());
+      return known;
+    }
+  }
+  if (query.is_bulk) {
+    scope_.spawn(list_within_budget(caller, std::move(query)));
+    return std::nullopt;
+  }
   if (!sweeps_waiting_.admits(net::flow_of_request(caller.request_id), listings_max)) return Refused{too_many_listings};
   scope_.spawn(list_in_turn(caller, std::move(query)));
   return std::nullopt;
@@ -88,11 +102,23 @@ Task<> Listings::list_in_turn(Caller caller, SweepListing query) {
   sweep_scans_.finish();
 }
 
-Task<Answer> Listings::list_page(SweepListing query) {
+Task<> Listings::list_within_budget(Caller caller, SweepListing query) {
+  const bool has_entered = co_await budget_.enter(net::flow_of_request(caller.request_id));
+  co_await next_iteration(reader_.executor());  // not inside the tick
+  if (!has_entered) co_return respond_(caller, Refused{Overloaded{BulkBudget::retry_after_ms}});
+  std::size_t gets = 0;
+  const Answer page = co_await list_page(std::move(query), &gets);
+  budget_.spend_reads(gets);
+  budget_.spend_bytes(codec::encode(page).size());
+  respond_(caller, page);
+  budget_.leave();
+}
+
+Task<Answer> Listings::list_page(SweepListing query, std::size_t* gets) {
   constexpr std::size_t read_bytes_max = 2U << 20;
   for (std::size_t read_bytes = listing_read_bytes;; read_bytes = read_bytes_max) {
     if (auto known = list_from_memory(shards_, query)) co_return std::move(*known);
-    auto page = co_await scan(shards_.find(query.shard)->shard, query, read_bytes);
+    auto page = co_await scan(shards_.find(query.shard)->shard, query, read_bytes, gets);
     if (!page) co_return Refused{refusal_for_read(page.error())};
     if (!query.as_behind || !page->accounts.empty() || !page->more_after) co_return answer_of(query, std::move(*page));
     query.after = std::move(page->more_after);
@@ -100,7 +126,8 @@ Task<Answer> Listings::list_page(SweepListing query) {
 }
 
 // Ends after `read_bytes` of rows, whether or not they are listed. Uses the shard only until its first suspension.
-Task<Result<ListingPage>> Listings::scan(const shard::Shard& shard, const SweepListing& query, std::size_t read_bytes) {
+Task<Result<ListingPage>> Listings::scan(const shard::Shard& shard, const SweepListing& query, std::size_t read_bytes,
+                                         std::size_t* gets) {
   const std::vector<shard::Row> working = shard.account_rows(query.after, listed_accounts_max);
   // NOLINTNEXTLINE(performance-unnecessary-copy-initialization): the shard may replace its tables during the scan
   const shard::Tables cold = shard.tables();
@@ -112,7 +139,8 @@ Task<Result<ListingPage>> Listings::scan(const shard::Shard& shard, const SweepL
        .from = query.after ? shard::key_after(shard::row_key({shard::RowKind::account, &*query.after})) : "",
        .read_bytes = read_bytes,
        .wants_block = [&](shard::RowSummary block) { return may_list(query, block); },
-       .offers_blocks = true});
+       .offers_blocks = true,
+       .gets = gets});
   ListingPage page;
   std::size_t bytes = 0, working_seen = 0;
   ZEF_CO_TRY(co_await scan.run([&](tables::RowView row) {

@@ -6,6 +6,7 @@
 
 #include "net/fair_queue.h"
 #include "tables/scan.h"
+#include "worker/requests/bulk_budget.h"
 #include "worker/state/page_work.h"
 #include "worker/state/release.h"
 #include "worker/state/shard_table.h"
@@ -14,6 +15,7 @@ namespace zef::worker {
 
 struct SweepListing : protocol::QueryListing {
   bool as_behind = false;  // for QueryBehind and QueryBound: only the last page may be empty
+  bool is_bulk = true;     // otherwise a payment may need it, and it does not wait for the budget
 };
 
 class Listings {
@@ -21,7 +23,8 @@ class Listings {
   using Respond = std::function<void(Caller, const protocol::Answer&)>;
   // `respond` is for responses that come later. It must hold them until the records logged so far are durable.
   // At most `reads_max` scans of each kind run at a time.
-  Listings(tables::TableReader& reader, const ShardTable& shards, Respond respond, std::size_t reads_max);
+  Listings(tables::TableReader& reader, const ShardTable& shards, BulkBudget& budget, Respond respond,
+           std::size_t reads_max);
 
   // Each returns the response if that needs no waiting.
   [[nodiscard]] std::optional<protocol::Answer> ask(Caller caller, protocol::QueryOwned query);
@@ -32,12 +35,14 @@ class Listings {
   Task<> list_owned(Caller caller, protocol::QueryOwned query);
   Task<Result<protocol::OwnedPage>> add_entries(net::FlowId flow, OwnerSearch& search, std::size_t size);
   Task<> list_in_turn(Caller caller, SweepListing query);
-  Task<protocol::Answer> list_page(SweepListing query);
-  Task<Result<protocol::ListingPage>> scan(const shard::Shard& shard, const SweepListing& query,
-                                           std::size_t read_bytes);
+  Task<> list_within_budget(Caller caller, SweepListing query);
+  Task<protocol::Answer> list_page(SweepListing query, std::size_t* gets = nullptr);
+  Task<Result<protocol::ListingPage>> scan(const shard::Shard& shard, const SweepListing& query, std::size_t read_bytes,
+                                           std::size_t* gets);
 
   tables::TableReader& reader_;
   const ShardTable& shards_;
+  BulkBudget& budget_;
   Respond respond_;
   PageWork owner_work_;  // index lookups per tick
   std::uint64_t owner_queries_begun_ = 0, owner_queries_ended_ = 0;

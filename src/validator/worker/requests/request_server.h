@@ -121,11 +121,12 @@ class RequestServer {
   ReleaseQueue releases_;
   EffectDelivery delivery_;
   EquivocationChecker equivocation_{equivocation_parts()};
+  BulkBudget bulk_{parts_.executor, options_.history.bulk};
   HistoryQueue history_{history_parts(), options_.history};
   ColdReads cold_{parts_.tables, options_.cold_reads_max};
-  Listings listings_{parts_.tables, parts_.shards, std::bind_front(&RequestServer::respond_when_durable, this),
+  Listings listings_{parts_.tables, parts_.shards, bulk_, std::bind_front(&RequestServer::respond_when_durable, this),
                      options_.cold_reads_max};
-  Batches batches_{batch_parts(), options_.cold_reads_max};
+  Batches batches_{batch_parts()};
   CreditWaiters waiters_{parts_.executor, std::bind_front(&RequestServer::respond_when_durable, this)};
   net::RpcServer clients_;
   net::RpcServer internals_;

@@ -295,6 +295,8 @@ void Tick::handle_client(FromClient& message, Prepared& prepared) {
 }
 
 void Tick::list_accounts(Caller caller, SweepListing query) {
+  // Before a sweep, wallets ask whether a shard has any account left. Afterwards, that needs no read.
+  query.is_bulk = !query.as_behind || query.after || query.epoch > parts_.network.newest().epoch;
   if (query.listing != list_bound)
     query.epoch = std::min(query.epoch, Epoch(parts_.network.newest().epoch.value() + 1));
   if (const auto page = parts_.listings.ask(caller, std::move(query))) answer(caller, *page);
