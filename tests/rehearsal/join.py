@@ -66,7 +66,7 @@ class Joins:
 
     def set_up(self):
         self.links.start()
-        in_parallel(RemoteOrganisation.init, self.members + self.newcomers)
+        in_parallel(lambda it: it.init("--anchor", it.anchor.url), self.members + self.newcomers)
         self.machine.done("genesis", "create", *(f"{it}/descriptor.json" for it in NAMES), "--out", "genesis.json")
         population.add_parents(self.machine)
         in_parallel(self.start, self.members)

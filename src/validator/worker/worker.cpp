@@ -18,7 +18,8 @@ constexpr Duration garbage_period_min = std::chrono::seconds(1);
 constexpr Duration garbage_period_max = std::chrono::minutes(10);
 constexpr Duration last_publication_time_max = std::chrono::seconds(8);  // twice in a drain
 constexpr Duration last_effects_time_max = std::chrono::seconds(2);  // before a rest; the successor delivers the others
-constexpr int graces_between_wake_passes = 24;                       // a day, by default
+constexpr Duration last_anchor_time_max = std::chrono::seconds(2);
+constexpr int graces_between_wake_passes = 24;                           // a day, by default
 constexpr Duration wake_publication_time_max = std::chrono::minutes(1);  // for which it delays the rest
 
 Duration garbage_period(Duration grace) {
@@ -405,10 +406,7 @@ Task<Result<void>> Worker::drain() {
   requests_.drain([done] { done->set(); });
   co_await done->wait_for(std::chrono::seconds(10));
   if (stopped_) co_return fail(ErrorKind::fenced, "fenced while draining");
-  if (log_) {
-    ZEF_CO_TRY(co_await log_->drain());
-    requests_.release();  // what waited for the last records
-  }
+  if (log_) ZEF_CO_TRY(co_await release_last_output());
   // What happened since the drain began, in shards that no other worker took.
   if (publication_ && !stopped_ && shards_.size() > 0) co_await publication_->flush(last_publication_time_max);
   if (publication_) publication_->stop();
@@ -431,7 +429,13 @@ Task<Result<void>> Worker::rest() {
     requests_.send_fee_totals();
     co_await sleep_for(world_.executor, std::chrono::milliseconds(1));
   }
+  co_return co_await release_last_output();
+}
+
+// Output that the anchor does not confirm in time never leaves, so its callers retry with the successor.
+Task<Result<void>> Worker::release_last_output() {
   ZEF_CO_TRY(co_await log_->drain());
+  co_await anchoring_->watermark().await_releasable(log_->confirmed(), world_.executor.now() + last_anchor_time_max);
   requests_.release();
   co_return Result<void>{};
 }

@@ -201,6 +201,7 @@ class Worker {
   void start_background_work(protocol::ValidatorIndex index);
   void broadcast_lost_votes();
   Task<> ask_to_check_health(net::Address worker);
+  Task<Result<void>> release_last_output();
   Task<> save_for_successor();
   Task<> collect_garbage();
   Task<> run_maintenance();
