@@ -62,7 +62,7 @@ def evaluate_cloudformation(template, parameters):
     values |= {"AWS::Region": "eu-west-1", "AWS::Partition": "aws", "AWS::NoValue": None}
 
     def lookup(name):
-        return f"arn:aws:s3:::{values[name[:-4]]}" if name == "Store.Arn" else values.get(name, name)
+        return f"arn:aws:s3:::{values[name[:-4]]}" if name in ("Store.Arn", "Anchor.Arn") else values.get(name, name)
 
     def holds(condition):
         return evaluate(template["Conditions"][condition])
