@@ -27,7 +27,9 @@ Result<protocol::Uid> choose_reward_account(const ValidatorDirectory& directory,
                                             const RecoveryRecord& record, const std::string& named) {
   protocol::Uid account = peers.unchanged().seats.at(record.seat.value()).validator.reward_account;
   if (!named.empty()) {
-    ZEF_TRY_SET(account, terminal::attributed_to("--reward", protocol::parse_address(peers.network.id, named)));
+    const auto parsed = protocol::parse_address(peers.network.id, named);
+    if (!parsed) return terminal::invalid_usage("--reward: {}", parsed.error().message);
+    account = *parsed;
     if (account.parent() || account.parts()[0] >= peers.genesis.accounts.size())
       return terminal::invalid_usage("--reward {}: a reward account must be an account of the genesis", named);
   }

@@ -113,18 +113,18 @@ TEST_F(Drafts, refuse_the_address_of_another_member) {
 }
 
 TEST_F(Drafts, accept_a_seat_that_only_http_reaches) {
-  EXPECT_THAT(hazards_of(net.network(), now), IsEmpty());
+  EXPECT_THAT(hazards_of(now), IsEmpty());
   ASSERT_EQ(draft({.address = {name(1) + "=https://b.example"}}), "");
-  EXPECT_THAT(hazards_of(net.network(), next), IsEmpty());
+  EXPECT_THAT(hazards_of(next), IsEmpty());
 }
 
 TEST_F(Drafts, warn_of_a_member_whose_weight_exceeds_f) {
   now.seats[0].validator.weight = 2;
-  EXPECT_THAT(hazards_of(net.network(), now), ElementsAre(HasSubstr(name(0) + " has weight 2")));
+  EXPECT_THAT(hazards_of(now), ElementsAre(HasSubstr(name(0) + " has weight 2")));
   ASSERT_EQ(draft({.remove = {name(3)}}), "");
-  EXPECT_THAT(hazards_of(net.network(), next), IsEmpty()) << "three members";
+  EXPECT_THAT(hazards_of(next), IsEmpty()) << "three members";
   for (const std::size_t i : {1U, 2U}) now.seats[i].validator.weight = 2;
-  EXPECT_THAT(hazards_of(net.network(), now), IsEmpty()) << "f is 2";
+  EXPECT_THAT(hazards_of(now), IsEmpty()) << "f is 2";
 }
 
 TEST_F(Drafts, refuse_fees_that_the_operator_may_be_unable_to_spend) {

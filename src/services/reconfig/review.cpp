@@ -94,7 +94,7 @@ std::vector<std::string> differences(const protocol::NewEpoch& now, const protoc
   return lines;
 }
 
-std::vector<std::string> hazards_of(const protocol::Network& newest, const protocol::NewEpoch& next) {
+std::vector<std::string> hazards_of(const protocol::NewEpoch& next) {
   std::vector<std::string> lines;
   warn_of_heavy_members(next, lines);
   return lines;

@@ -14,8 +14,8 @@ namespace zef::reconfig {
 // `now`: protocol::same_again() of the current epoch. Its addresses are empty where they are unknown.
 [[nodiscard]] std::vector<std::string> differences(const protocol::NewEpoch& now, const protocol::NewEpoch& next);
 
-// `newest`: the epoch before `next`.
-[[nodiscard]] std::vector<std::string> hazards_of(const protocol::Network& newest, const protocol::NewEpoch& next);
+// What the operators may accept knowingly.
+[[nodiscard]] std::vector<std::string> hazards_of(const protocol::NewEpoch& next);
 
 // Whether the key had weight in an earlier epoch, and has none in the newest.
 [[nodiscard]] bool is_retired(const protocol::Network& newest, const protocol::PublicKey& key);

@@ -171,7 +171,7 @@ Result<void> run_init(const InitFlags& flags) {
   if (flags.anchor.empty() && !flags.accept_rollback_risk)
     print_out("servers need an external anchor: unless the store has one, run 'zef store anchor'\n");
   if (urls.certified.empty()) return {};
-  ZEF_TRY(check_public(flags.published.urls, identity));
+  ZEF_TRY(check_public(urls, identity));
   StoreAccess access;
   ZEF_TRY(access.open(flags.store.url, flags.store.threads));
   ZEF_TRY(check_continues(access, urls.certified));

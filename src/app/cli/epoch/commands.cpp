@@ -103,7 +103,7 @@ Result<void> draft(const DraftFlags& flags) {
   ZEF_TRY(reconfig::check_admissible(newest, proposal.next));
   ZEF_TRY(check_rewards(*session, flags.changes, now, proposal.next, descriptors));
   settle_bounds(*session);
-  print_hazards(reconfig::hazards_of(newest, proposal.next));
+  print_hazards(reconfig::hazards_of(proposal.next));
   ZEF_TRY(reconfig::write_proposal(flags.out, proposal));
   print_out("proposal for epoch {}, written to {}:\n", proposal.next.number.value(), flags.out.string());
   print_lines(lines);
@@ -170,7 +170,7 @@ Result<void> approve(const VoteFlags& flags) {
   const auto lines = reconfig::differences(ballots.now(), proposal.next);
   print_lines(lines);
   if (lines.empty()) print_err("warning: the proposal changes nothing, yet every account would have to migrate\n");
-  print_hazards(reconfig::hazards_of(newest, proposal.next));
+  print_hazards(reconfig::hazards_of(proposal.next));
   ZEF_TRY(agree(flags));
   ZEF_TRY(ballots.approve(proposal));
   ZEF_TRY(reconfig::write_proposal(flags.file, proposal));

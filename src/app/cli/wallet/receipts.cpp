@@ -56,7 +56,8 @@ Exit make_receipt(const ReceiptFlags& flags) {
 }
 
 // E11 in docs/reference/epoch-rules.md. Without a session, only the known epochs count.
-Attempt<> check_signers(WalletSession* session, const protocol::Network& network, const protocol::Proof& proof) {
+wallet_app::Attempt<> check_signers(WalletSession* session, const protocol::Network& network,
+                                    const protocol::Proof& proof) {
   if (session == nullptr) {
     if (protocol::speaks_for_itself(network, network.newest().epoch, proof.certificate)) return {};
     return reject("proves_nothing",
