@@ -26,11 +26,18 @@ const disabledFeatures = [
   ...["CertificateTransparencyComponentUpdater", "DialMediaRouteProvider", "GlobalMediaControls"],
 ];
 
-/** Starts Chromium. Pages may load only URLs that begin with one of `allowedUrls`. */
+/**
+ * Starts Chromium. Pages may load only URLs that begin with one of `allowedUrls`. One whose host ends in ".test" stands
+ * for a public HTTPS site: it leads to this machine, and is a secure context.
+ */
 export async function openBrowser(allowedUrls) {
+  const publicSite = allowedUrls.find((it) => /^http:\/\/[a-z]+\.test:/.test(it));
+  const asPublic = publicSite
+    ? ["--host-resolver-rules=MAP *.test 127.0.0.1", `--unsafely-treat-insecure-origin-as-secure=${publicSite}`]
+    : [];
   const browser = await fromNpm("playwright-core").chromium.launch({
     executablePath: process.env.CHROMIUM ?? "/usr/bin/chromium",
-    args: ["--disable-gpu", `--disable-features=${disabledFeatures.join()}`],
+    args: ["--disable-gpu", `--disable-features=${disabledFeatures.join()}`, ...asPublic],
   });
   const errors = [];
   const watch = (page) => {

@@ -5,22 +5,10 @@ import { appears, fill, inspect, press } from "./browser.mjs";
 import { check, choosePassword, copyPhrase, home, newUser, restore, run, signAndSend } from "./page_steps.mjs";
 import { unlock, visit, wallet } from "./page_steps.mjs";
 
-const site = "https://wallet.test/";
+const site = `${home.replace("127.0.0.1", "wallet.test")}/`;
 const password = "correct horse";
 const follow = (page, name) => page.getByRole("link", { name }).first().click();
 const buttons = (page, name) => page.getByRole("button", { name }).count();
-
-/** A page for which the local gateway answers under the site's name. No request leaves the machine. */
-async function publicPage(newPage) {
-  const page = await newPage();
-  await page.context().grantPermissions(["local-network-access"]);
-  await page.context().route(`${site}**`, async (route) => {
-    const url = route.request().url().replace(site, `${home}/`);
-    if (process.env.WEB_FROM_SOURCE && /\.(js|css)$/.test(url)) return route.fallback();
-    await route.fulfill({ response: await route.fetch({ url }) });
-  });
-  return page;
-}
 
 /** Runs steps as a release without these rules would, and then loads the current one. */
 async function withoutRules(page, steps) {
@@ -52,7 +40,7 @@ async function savePhrase(page) {
 const chequeLink = async (amount) => (await wallet("cheque", "write", "2", amount, "--url", site)).link;
 
 async function aNewcomerSavesThePhraseBeforeClaiming(newPage) {
-  const page = await publicPage(newPage);
+  const page = await newPage();
   await page.goto(await chequeLink("250000"));
   await press(page, "Claim 250,000");
   await copyPhrase(page);
@@ -73,7 +61,7 @@ async function aNewcomerSavesThePhraseBeforeClaiming(newPage) {
 }
 
 async function aCheckoutCreatesOnlyAProtectedWallet(newPage) {
-  const page = await publicPage(newPage);
+  const page = await newPage();
   await visit(page, "pay=1&amount=900&memo=order-1&invoice=1", site);
   await press(page, "Create a wallet");
   await savePhrase(page);
@@ -82,7 +70,7 @@ async function aCheckoutCreatesOnlyAProtectedWallet(newPage) {
 }
 
 async function anUnsavedPhraseStopsReceiving(newPage) {
-  const page = await publicPage(newPage);
+  const page = await newPage();
   await withoutRules(page, async () => {
     await page.goto(await chequeLink("90000"));
     await press(page, "Claim 90,000");
@@ -106,7 +94,7 @@ async function anUnsavedPhraseStopsReceiving(newPage) {
 }
 
 async function aUserWithoutThePhrasePaysAndMoves(newPage) {
-  const page = await publicPage(newPage);
+  const page = await newPage();
   const { phrase } = await newUser(2_000_000);
   await withoutRules(page, () => restore(page, phrase, { site }));
   await visit(page, "pay=1&amount=700", site);
@@ -128,7 +116,7 @@ async function aUserWithoutThePhrasePaysAndMoves(newPage) {
 }
 
 async function aUserWithThePhraseSetsAPassword(newPage) {
-  const page = await publicPage(newPage);
+  const page = await newPage();
   const { phrase } = await newUser(5000);
   await withoutRules(page, () => restore(page, phrase, { site }));
   await follow(page, "Set a password");
