@@ -73,10 +73,11 @@ TEST_F(BatchingTest, its_own_vote_counts_only_for_what_it_signed) {
   EXPECT_EQ(worker->totals().executed, 0U);
 }
 
-TEST_F(BatchingTest, ticks_that_share_a_slot_share_a_signature_and_wait_for_the_slot_only) {
+TEST_F(BatchingTest, ticks_that_share_a_slot_share_a_signature_and_wait_only_for_the_slot_and_its_watermark) {
   constexpr Duration write = std::chrono::milliseconds(10);
   faulty->set_plan({.delay_min = write, .delay_max = write});
   for (std::uint64_t account = 1; account <= 4; ++account) submit(account);
+  validator.executor().advance(write);
   EXPECT_TRUE(votes.empty());
   validator.executor().advance(write);
   EXPECT_EQ(votes.size(), 1U);

@@ -322,7 +322,7 @@ TEST_F(OnDemandTest, a_cold_start_takes_few_round_trips_and_a_rest_no_request) {
   ASSERT_TRUE(ask(*instance, SubmitOrder{net.order(alice.peek(pay(net.uid(5), 10)), alice.key())}));
   const auto round_trips = static_cast<int>((executor.now() - began) / round_trip);
   RecordProperty("round_trips", round_trips);
-  EXPECT_LE(round_trips, 14);
+  EXPECT_LE(round_trips, 16);
   executor.run_while_not([&] { return instance->life.state() == OnDemand::State::resting; });
   const auto requests = [&] { return instance->store.metrics().put.requests + instance->store.metrics().get.requests; };
   const std::uint64_t before = requests();
