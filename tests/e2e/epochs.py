@@ -12,7 +12,7 @@ from support import Network, Server, done, pin, remove, run, temporary_folder, w
 class Newcomer:
     """A validator of its own, made by the steps of the operators' guide."""
 
-    def __init__(self, net, folder, place):
+    def __init__(self, net, folder, place, publishes=False):
         self.folder = os.path.join(folder, f"newcomer-{time.monotonic_ns()}")
         os.mkdir(self.folder)
         file = lambda name: os.path.join(self.folder, name)
@@ -24,9 +24,12 @@ class Newcomer:
         done("keys", "certificates", file("tls"), "--workers", "2")
         done("store", "init", *genesis, "--validator", place, "--workers", "2", "--newcomer", "--store", self.store,
              "--network", os.path.join(net.dir, "network.json"))
+        self.public = file("public")
+        if publishes:
+            done("store", "publish", f"file://{self.public}", "--store", self.store)
         self.vote = [*genesis, *secret, "--store", self.store, *pin(self.store), "--key", self.key]
         self.servers = [
-            Server("worker", "--name", name, *self.vote, "--tls",
+            Server("worker", "--name", name, *self.vote, "--publish-every-ms", "2000", "--tls",
                    file("tls"), "--newcomer", "--fee-period-ms", "200", err=file(name + ".log")) for name in ("w0", "w1")]
         for server in self.servers:
             server.ready()
@@ -78,8 +81,8 @@ class Epochs(unittest.TestCase):
         self.net = Network(self.folder, "--accounts", "8", "--workers", "2", "--fee-period-ms", "200", "--public")
         self.addCleanup(self.net.kill)
 
-    def newcomer(self, place):
-        made = Newcomer(self.net, self.folder, place)
+    def newcomer(self, place, **options):
+        made = Newcomer(self.net, self.folder, place, **options)
         self.addCleanup(made.kill)
         return made
 
@@ -188,7 +191,7 @@ class Epochs(unittest.TestCase):
         # One loses its store, and comes back.
         third.kill()
         shutil.rmtree(os.path.join(third.folder, "store"))
-        back = self.newcomer(3)
+        back = self.newcomer(3, publishes=True)
         self.assertEqual(run("validator", "catch-up", "--dir", self.net.dir, "--to", back.address).status, 2)
         early = os.path.join(self.folder, "early.json")
         done("epoch", "draft", "--dir", self.net.dir, "--out", early, f"--replace=validator-3={back.key}@{back.address}")
@@ -202,7 +205,10 @@ class Epochs(unittest.TestCase):
 
         # What is public follows from the genesis, certificates of all committees included.
         wait_until(lambda: self.published("epochs") >= 3, "the newest epoch is public")
-        audit = wait_until(lambda: (it := run("audit", "--dir", self.net.dir)).status != 8 and it, "the audit is complete")
+        alone = run("audit", "--dir", self.net.dir, "--json")  # only one of these sources is still a member
+        self.assertEqual((alone.status, alone.json["unconfirmed_requests"] > 0), (8, True), alone)
+        with_second_member = ("audit", "--dir", self.net.dir, back.public)
+        audit = wait_until(lambda: (it := run(*with_second_member)).status != 8 and it, "the audit is complete")
         self.assertEqual(audit.status, 0, audit)
 
         received = self.net.balance("5")

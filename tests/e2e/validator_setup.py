@@ -193,7 +193,7 @@ class Setup(Case):
         done("validator", "init", "beta", "--name", "alpha", "--network-name", "zefchain")
         self.refused(2, "the same name", *create, "beta/descriptor.json")
         self.assertFalse(Path("genesis.json").exists() or Path("network.json").exists())
-        done(*create)
+        done(*create, "--fee-base", 100)
         self.refused(4, "no seat", "validator", "join", "beta", "--genesis", "genesis.json")
         done("validator", "init", "alpha", "--reward-key", "beta/validator.key")
         self.refused(4, "reward key", "validator", "join", "alpha", "--genesis", "genesis.json")

@@ -80,7 +80,7 @@ void WorkerTuning::add_to(CLI::App& app) {
              "Memory in MiB for caching cold accounts. All accounts fit into about 200 bytes each");
   add_ranged(app, "--cold-reads", options.tables.reads_max, std::size_t{1}, std::size_t{256},
              "Maximum number of concurrent store reads for queries about cold accounts. Credits have as many again. "
-             "So do wallets' listings and owner searches, up to 16 each");
+             "So do wallets' listings and owner searches, up to 16 each, and bulk queries, up to 4");
   add_ranged(app, "--table-copies", table_copies, 1, int{shard::Table::copies_max},
              "Number of copies of each new table. With 1, a single lost object can cost the validator its key");
 }

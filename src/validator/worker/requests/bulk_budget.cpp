@@ -23,12 +23,12 @@ void BulkBudget::Allowance::spend(std::size_t count, MonotonicTime now) {
   full_at_ = std::max(full_at_, now) + time_to_earn(static_cast<double>(count), per_second_);
 }
 
-BulkBudget::BulkBudget(Executor& executor, BulkOptions options)
+BulkBudget::BulkBudget(Executor& executor, BulkOptions options, std::size_t reads_max)
     : executor_(executor),
       options_(options),
       reads_(options.reads_per_second, options.reads_burst, executor.now()),
       bytes_(options.bytes_per_second, options.bytes_burst, executor.now()) {
-  running_.set_slots(options.running_max);
+  running_.set_slots(std::min(options.running_max, reads_max));
 }
 
 Task<bool> BulkBudget::enter(net::FlowId flow) {

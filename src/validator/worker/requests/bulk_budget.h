@@ -28,7 +28,8 @@ class BulkBudget {
  public:
   static constexpr std::uint32_t retry_after_ms = 200;  // for a query that enter() refuses
 
-  BulkBudget(Executor& executor, BulkOptions options);
+  // `reads_max`: the worker's limit on concurrent reads, which lowers `running_max`.
+  BulkBudget(Executor& executor, BulkOptions options, std::size_t reads_max = SIZE_MAX);
 
   // Waits for the client's turn and for funds. After true, the caller must call leave().
   [[nodiscard]] Task<bool> enter(net::FlowId flow);

@@ -109,7 +109,7 @@ TEST_F(HistoryDeskTest, a_bounded_number_waits_and_the_rest_is_told_overloaded) 
 
 TEST_F(HistoryDeskTest, a_spent_budget_refuses_bulk_queries_and_only_shortens_a_wallets_page) {
   validator.options().history.bulk = {.bytes_per_second = 1, .bytes_burst = 1};
-  validator.options().history.short_page_bytes = 1;
+  validator.options().history.short_page_bytes = 100;
   start(3);
   QueryHistories bulk{shard_of(net.uid(0)), {}};
   bulk.accounts.push_back({net.uid(0), SequenceNumber(0)});
@@ -129,7 +129,7 @@ TEST_F(HistoryDeskTest, a_spent_budget_refuses_bulk_queries_and_only_shortens_a_
 
 TEST_F(HistoryDeskTest, a_proof_that_no_short_page_holds_is_sent_only_within_the_budget) {
   validator.options().history.bulk = {.bytes_per_second = 1, .bytes_burst = 1};
-  validator.options().history.short_page_bytes = validator.options().history.bulk_proof_bytes = 1;
+  validator.options().history.short_page_bytes = validator.options().history.bulk_proof_bytes = 100;
   start(1);
   ask_for_page();
   wait_for_all(1);

@@ -121,7 +121,7 @@ class RequestServer {
   ReleaseQueue releases_;
   EffectDelivery delivery_;
   EquivocationChecker equivocation_{equivocation_parts()};
-  BulkBudget bulk_{parts_.executor, options_.history.bulk};
+  BulkBudget bulk_{parts_.executor, options_.history.bulk, options_.cold_reads_max};
   HistoryQueue history_{history_parts(), options_.history};
   ColdReads cold_{parts_.tables, options_.cold_reads_max};
   Listings listings_{parts_.tables, parts_.shards, bulk_, std::bind_front(&RequestServer::respond_when_durable, this),
