@@ -51,7 +51,7 @@ class BeforeTheStart(Fixture):
         results = {check["check"]: check["result"] for check in outcome.json["checks"]}
         for check in ("files", "store", "credentials", "signature", "certificates"):
             self.assertEqual(results[check], "ok", outcome)
-        self.assertEqual((results["workers"], results["votes"]), ("warning", "warning"))  # not started, and no anchor
+        self.assertEqual((results["workers"], results["votes"]), ("warning", "ok"))  # not started
         changed = files_below(self.validator.folder).items() ^ before.items()
         self.assertEqual([path for path, _ in changed if "~lock" not in path.parts], [])
 
