@@ -12,6 +12,13 @@
 namespace zef {
 namespace {
 
+// Returns the number of bytes that it took.
+std::size_t fill_pipe(int descriptor) {
+  const std::string filler(static_cast<std::size_t>(::fcntl(descriptor, F_GETPIPE_SZ)), '.');
+  EXPECT_EQ(::write(descriptor, filler.data(), filler.size()), static_cast<ssize_t>(filler.size()));
+  return filler.size();
+}
+
 class ErrorOutputTest : public ::testing::Test {
  protected:
   ErrorOutputTest() {
@@ -25,12 +32,6 @@ class ErrorOutputTest : public ::testing::Test {
     ::close(pipe_[1]);
   }
 
-  // Returns the number of bytes that it took.
-  std::size_t fill_pipe() {
-    const std::string filler(static_cast<std::size_t>(::fcntl(pipe_[1], F_GETPIPE_SZ)), '.');
-    EXPECT_EQ(::write(pipe_[1], filler.data(), filler.size()), static_cast<ssize_t>(filler.size()));
-    return filler.size();
-  }
   std::string read(std::size_t size) {
     std::string text(size, '\0');
     for (std::size_t at = 0; at < size;) {
@@ -46,7 +47,7 @@ class ErrorOutputTest : public ::testing::Test {
 };
 
 TEST_F(ErrorOutputTest, a_stalled_reader_later_gets_the_first_lines_and_the_count_of_the_others) {
-  const std::size_t filled = fill_pipe();
+  const std::size_t filled = fill_pipe(pipe_[1]);
   for (int i = 0; i < 1000; ++i) output_->write(fmt::format("line {}\n", i));
   (void)read(filled);
   const std::string expected = "line 0\nline 1\ndropped 998\n";
@@ -57,7 +58,7 @@ TEST_F(ErrorOutputTest, a_stalled_reader_later_gets_the_first_lines_and_the_coun
 }
 
 TEST_F(ErrorOutputTest, a_descriptor_that_does_not_block_loses_nothing) {
-  const std::size_t filled = fill_pipe();
+  const std::size_t filled = fill_pipe(pipe_[1]);
   ASSERT_EQ(::fcntl(pipe_[1], F_SETFL, O_NONBLOCK), 0);
   output_->write("kept\n");
   output_->flush(std::chrono::milliseconds(10));
@@ -71,16 +72,17 @@ TEST_F(ErrorOutputTest, a_reader_that_is_gone_stops_nothing) {
   output_.reset();  // which would wait for a queue that is not empty
 }
 
-using LastWordsDeathTest = ErrorOutputTest;
+void end_with_a_stalled_reader() {
+  std::array<int, 2> ends{};
+  ASSERT_EQ(::pipe(ends.data()), 0);
+  (void)fill_pipe(ends[1]);
+  ::dup2(ends[1], STDERR_FILENO);
+  write_last_words("the end\n");
+  ::_exit(7);
+}
 
-TEST_F(LastWordsDeathTest, a_process_ends_although_its_reader_has_stalled) {
-  (void)fill_pipe();
-  const auto end = [this] {
-    ::dup2(pipe_[1], STDERR_FILENO);
-    write_last_words("the end\n");
-    ::_exit(7);
-  };
-  EXPECT_EXIT(end(), ::testing::ExitedWithCode(7), "");
+TEST(LastWordsDeathTest, a_process_ends_although_its_reader_has_stalled) {
+  EXPECT_EXIT(end_with_a_stalled_reader(), ::testing::ExitedWithCode(7), "");
 }
 
 }  // namespace
