@@ -248,7 +248,7 @@ class Changes(Committee):
         self.refused(2, "zef keys create", "validator", "recover", "alpha", *new)
         done("keys", "create", *key[1:])
         self.refused(4, "the signer has that key", "validator", "recover", "alpha", *new, *key)
-        run = self.recover(*new, *key, "--reward", 100).reach(WAITING)
+        run = self.recover(*new, *key, "--reward", "100").reach(WAITING)
         adopt("alpha/recovery-1/proposal.json")
         self.assertRegex(run.finish(), "(?s)keep the old key.*zef store publish.*give the signer the new key")
         self.recover(*new).finish()
@@ -271,7 +271,7 @@ class Changes(Committee):
         for reward in ((), ("--reward", 100)):
             self.refused(4, "fees would be lost", "validator", "recover", "alpha", *flags, *reward)
         self.assertFalse(Path("alpha/recovery-1").exists())
-        run = self.recover(*flags, "--reward", 5).reach(WAITING)
+        run = self.recover(*flags, "--reward", "5").reach(WAITING)
         done("epoch", "draft", "--out", "fees.json", "--fees-by", 10, *NETWORK)
         adopt("fees.json")
         run.reach("for epoch 2")
@@ -326,7 +326,7 @@ class Unswept(Committee):
 
     def test_without_the_old_key_it_waits_for_another_operators_sweep(self):
         os.remove("alpha/validator.key")
-        run = self.recover("--store", self.url("new")).reach("ask another operator to run 'zef epoch sweep'")
+        run = self.recover("--store", self.url("new"), "--reward", "101").reach("ask another operator to run 'zef epoch sweep'")
         run_zef("epoch", "sweep", "--config", "beta/zef.toml")  # its status depends on the unseated validator
         self.assert_finishes(run)
 

@@ -11,6 +11,7 @@ std::vector<std::string> arguments_for(const ValidatorDirectory& directory, cons
   const daemon::KeyFlags key = record.new_key.flags(directory);
   std::vector<std::string> arguments{"validator", "--config=" + directory.config_path().string(), "--key=" + key.key};
   if (!key.passphrase.file.empty()) arguments.push_back("--passphrase-file=" + key.passphrase.file.string());
+  if (directory.accepts_rollback_risk()) arguments.emplace_back("--accept-rollback-risk");  // it gets no ZEF_ variable
   for (const auto& [flag, value] : inherited_flags(directory, record.old_address, record.address))
     arguments.push_back(fmt::format("--{}={}", flag, value));
   return arguments;
@@ -31,7 +32,7 @@ std::map<std::string, std::string> inherited_flags(const ValidatorDirectory& dir
   };
   // The recovery writes the key, the store and the anchor at the top level.
   for (const char* key : {"genesis", "pin-refusal-file", "key-signatures-per-second", "free-signatures-per-second",
-                          "flushes-per-second", "accept-rollback-risk", "log-to", "log-days", "garbage-grace-s"})
+                          "flushes-per-second", "log-to", "log-days", "garbage-grace-s"})
     if (lacks(key)) take(key, "worker", key);
 
   const bool is_http = net::is_http(address), is_tls = address.starts_with("tls://");

@@ -153,7 +153,8 @@ TEST_F(VerdictTest, a_saved_audit_follows_a_key_to_other_urls_and_accuses_no_lag
 
 TEST_F(VerdictTest, a_retired_key_stays_clean_only_if_other_sources_corroborate_its_last_claims) {
   Bucket other(net_, 1);
-  transfer(other, alice_, 5);
+  other.execute(net_.uid(0), net_.proof(alice_.next(pay(net_.uid(2), 5)), {1, 2, 3}));  // which one source confirms
+  other.receive(net_.uid(2), net_.uid(0), 0, 5);
   other.publish();
   bucket_.publish();
   LocalAudit watch(net_, {bucket_, other});
@@ -299,10 +300,11 @@ TEST_F(VerdictTest, a_quorum_covers_only_the_epochs_in_which_its_keys_were_a_quo
 TEST_F(VerdictTest, a_payment_by_retired_keys_needs_more_than_f_weight_of_publishers) {
   Bucket other(net_, 1);
   const Proof proof = net_.proof(alice_.next(pay(net_.uid(2), 5)), {1, 2, 3});
+  const Bytes epoch = codec::encode(net_.next_epoch({2, 3}));
   for (Bucket* source : {&bucket_, &other}) {
     source->execute(net_.uid(0), proof);
     source->receive(net_.uid(2), net_.uid(0), 0, 5);
-    Bucket::put(*source->certified, ledger::epoch_key(Epoch(1)), codec::encode(net_.next_epoch({2, 3})));
+    Bucket::put(*source->certified, ledger::epoch_key(Epoch(1)), epoch);
     source->publish();
   }
   for (const Auditor::Options& options : {Auditor::Options{}, {.account = net_.uid(0)}, {.account = net_.uid(2)}}) {
