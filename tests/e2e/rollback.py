@@ -103,7 +103,7 @@ class Records(OneWorker):
         validator = self.validator
         validator.start(["validator"], "--raise-format", "--rest-after-s", 1)
         rival = self.client.leave_pending(1)
-        self.assertEqual(self.bucket.objects["format"][0], 5)
+        self.assertEqual(self.bucket.objects["format"][0], 6)
         wait_until(lambda: self.bucket.keys("garbage"), "the collector writes its notes")
         validator.stop()
         for key in ("controller/lease", "controller/takeovers"):
