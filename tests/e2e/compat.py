@@ -556,7 +556,7 @@ class Outdated(Stored):
                 for marker in ("~tmp", "~new"):
                     pathlib.Path(self.path, marker).touch()
             self.assertEqual(os.path.isfile(self.path + "/~new"), has_new_layout)
-            key = (*self.key, *pin(self.store[1]))
+            key = (*self.key, *(pin(self.store[1]) if has_new_layout else ("--store-id", "ab" * 16)))
             tls, before = ("--tls", self.file("validator-0/tls")), self.files()
             for command in (("worker", "--name", "w0", *key, *tls), ("controller", *tls, "--pool", "--wait-for-store"),
                             ("balancer", "--listen", "127.0.0.1:0"), ("status", *tls),
@@ -576,7 +576,7 @@ class Outdated(Stored):
         self.assertEqual(self.files(), before)
 
     def test_a_single_process_upgrades_at_the_operators_request(self):
-        self.unpack_validator(1, "killed")
+        self.unpack_validator(4, "killed")  # an older store has no id to pin
         server = Server("validator", *self.store, *self.key, "--raise-format", "--listen", "127.0.0.1:0", "--http-listen",
                         "127.0.0.1:0", *pin(self.store[1]))
         self.addCleanup(server.kill)
