@@ -29,7 +29,7 @@ def readiness(server):
 
 
 class Validator(unittest.TestCase):
-    """A network of one validator. `self.key` has the flags of its signing key."""
+    """A network of one validator, which is its own reward key. `self.key` has the flags of its signing key."""
 
     def setUp(self):
         self.folder = temporary_folder()
@@ -53,8 +53,7 @@ class Validator(unittest.TestCase):
     def create(self):
         public_key = done("keys", "show", *self.key[1:], env=self.environment).out.strip()
         accounts = ("--accounts", 2, "--wallet", self.path("wallet.sqlite"), *self.secret)
-        reward_key = done("keys", "create", self.path("reward.key"), *self.secret, "--json").json["public_key"]
-        member = ("--validator", f"alpha:{public_key}:{reward_key}", "--fee-base", 100)
+        member = ("--validator", f"alpha:{public_key}:{public_key}", "--fee-base", 100)
         done("genesis", "create", "--out", self.genesis[1], *member, *accounts)
         done("keys", "certificates", self.path("tls"), "--workers", 1)
         done("store", "init", *self.genesis, "--validator", 0, "--workers", 1, *self.store)
@@ -177,7 +176,7 @@ class Kms(Validator):
             return 200, {"Signature": base64.b64encode(made).decode()}
 
     def costs(self):
-        return done("costs", *self.store, "--provider", "s3-standard", "--json").json
+        return done("costs", *self.store[:2], "--provider", "s3-standard", "--json").json
 
     def test_a_signer_reports_its_kms_and_workers_record_its_signatures(self):
         generated = self.write("zef.toml", "[signer]\nrefuse-opaque-roots = true\n")  # the key has no effect
