@@ -350,6 +350,7 @@ class Deployment:
     def test_nothing_starts_until_the_store_is_enrolled(self):
         containers = self.deploy(self.initialise(self.store))
         command, variables = containers[0]
+        command = [word for word in command if word != "--wait-for-store"]  # which would await the enrolment
         self.assertEqual(self.launch(command, variables).poll(), refused)
         self.assertIn("no external anchor", self.launch(command, variables | {"ZEF_ANCHOR": ""}).output())
         done("store", "anchor", self.anchor, "--store", self.store)
