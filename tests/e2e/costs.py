@@ -192,10 +192,10 @@ class Publishing(unittest.TestCase):
         done("keys", "certificates", tls, "--workers", 1)
         done("store", "init", "--genesis", genesis, "--validator", 0, "--workers", 1, *store, env=ENVIRONMENT)
         done("store", "publish", public.url, *store, env=ENVIRONMENT)
-        store += pin(private.url, env=ENVIRONMENT)
+        pinned = pin(private.url, env=ENVIRONMENT)
         private.puts = public.puts = 0
         worker = Server("worker", "--name", "w0", "--genesis", genesis, "--key", key, "--tls", tls, *secret, *store,
-                        env=ENVIRONMENT)
+                        *pinned, env=ENVIRONMENT)
         self.addCleanup(worker.kill)
         worker.ready()
         worker.stop()  # it publishes at shutdown
