@@ -211,7 +211,7 @@ class Alone(Operators):
             ("gateway", "controller = 'http://127.0.0.1:1'", "--operator-token-file"),
             (
                 "gateway",
-                "controller = 'http://[::1]:1'\noperator-token-file = 't'\nlisten = '[::]:0'",
+                "controller = 'http://[::1]:1'\noperator-token-file = 'tls/w1.key'\nlisten = '[::]:0'",
                 "clear text",
             ),
         ]:
