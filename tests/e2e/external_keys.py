@@ -236,7 +236,7 @@ class Kms(Validator):
         self.assertEqual((costs["mode"], costs["used"]["wakes"], costs["used"]["operations"]), ("single", 1, 1))
         self.assertTrue(2 <= costs["used"]["kms_signatures"] <= self.signatures, (costs["used"], self.signatures))
         self.assertIn("container_hour", [item["price"] for item in costs["items"]])
-        self.assertIn("scale to zero: 1 wakes", done("costs", *self.store).out)
+        self.assertIn("scale to zero: 1 wakes", done("costs", *self.store[:2]).out)
 
 
 if __name__ == "__main__":

@@ -326,7 +326,8 @@ class Unswept(Committee):
 
     def test_without_the_old_key_it_waits_for_another_operators_sweep(self):
         os.remove("alpha/validator.key")
-        run = self.recover("--store", self.url("new"), "--reward", "101").reach("ask another operator to run 'zef epoch sweep'")
+        run = self.recover("--store", self.url("new"), "--reward", "101")
+        run.reach("ask another operator to run 'zef epoch sweep'")
         run_zef("epoch", "sweep", "--config", "beta/zef.toml")  # its status depends on the unseated validator
         self.assert_finishes(run)
 

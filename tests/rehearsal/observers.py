@@ -27,7 +27,8 @@ class Observers:
         for organisation in organisations:
             self.monitor(organisation.name, organisation.metrics, validator=organisation.name)
         self.sources += [it.public.web_url for it in organisations if it.public.web_url not in self.sources]
-        flags = ["--genesis", "genesis.bcs", "--offline", "--resume", "audit.state", "--metrics", self.metrics, "--json"]
+        flags = ["--genesis", "genesis.bcs", "--offline", "--resume", "audit.state"]
+        flags += ["--metrics", self.metrics, "--json"]
         self.auditor.command = ["nice", zef, "audit", *self.sources, "--watch", *flags]
         self.verdict = None
         self.auditor.launch()
