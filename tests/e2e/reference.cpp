@@ -265,6 +265,7 @@ std::string exit_statuses_page() {
           "exits with status 0 immediately. A second signal ends the process at once, with status 128 plus the "
           "signal's number. A wallet command that is interrupted while it can sign exits with the same status and "
           "lists its unfinished requests.");
+  page += paragraph("Servers ignore SIGHUP, so log rotation or a closed terminal does not stop them.");
   page +=
       "## Errors as JSON\n\n" +
       paragraph(
