@@ -76,16 +76,17 @@ class ColdKeys(WithMembers):
         for file, kind in wrong.items():
             self.assertRegex(self.offline("alice", file, "--yes").err, f"is {kind}.*but an order file is needed")
         self.refused(2, "is an order file, but a public key", "bank", "give", 8, self.order)
+        self.refused(2, "is a public key, but an encrypted key", "bank", "import", self.second)
         self.assertIn("add --offline", run("wallet", "approve", self.order, *self.people.files("alice")[:4]).err)
         self.assertIn("this file is unsigned", done("wallet", "approve", self.order, *self.people.files("empty")).out)
 
     def test_the_submitter_verifies_what_the_signer_could_not(self):
         self.watch(2)
         self.do("empty", "transfer", 2, 9, 5, "--out", self.order)
-        with open(self.order, encoding="utf-8") as file:
-            changed = file.read().replace('"uid": "9"', '"uid": "9/0"')
-        with open(self.order, "w", encoding="utf-8") as file:
-            file.write(changed)
+        order = Path(self.order)
+        account, unopened = "0109" + "00" * 7, "0209" + "00" * 15  # 9 and 9/0 in BCS
+        self.assertEqual(order.read_text().count(account), 1)
+        order.write_text(order.read_text().replace(account, unopened))
         self.sign("alice")
         self.refused(2, "is not open", "empty", "approve", self.order, "--yes")
 

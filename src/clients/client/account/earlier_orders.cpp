@@ -24,7 +24,7 @@ Task<Outcome<Completed>> AccountDriver::run_sequel() {
   co_return co_await complete_pending();
 }
 
-Task<Outcome<void>> AccountDriver::prepare() {
+Task<Outcome<void>> AccountDriver::finish_earlier() {
   // A sweep (E9) or another copy of the key may have ended a lock.
   const bool late_lock = pending_lock() && pending_->request.epoch < quorum_.network().epoch;
   if (late_lock) (void)co_await certify_pending();
@@ -73,12 +73,20 @@ void AccountDriver::note_finished(const Request& request) const {
 Task<Outcome<void>> AccountDriver::certify_sequel() {
   if (pending_ && sequel_) {
     ZEF_CO_TRY(co_await certify_pending());
+    if (!sequel_) co_return Outcome<void>{};  // adopt_sequel()
     ZEF_CO_TRY(co_await execute_pending());
   }
   while (sequel_ && sequel_->request.previous == chain_.head) {
     ZEF_CO_TRY(check_signer(true));
     const Request request = make_request(sequel_->request.operation);
+    if (auto allowed = policy_.check_fee(quorum_.network(), request); !allowed) {  // a new epoch may have raised it
+      ZEF_CO_TRY(co_await adopt_network(Fresh::operations));
+      if (proof_) co_return Outcome<void>{};
+      if (sequel_) co_return allowed;  // it stays, for a higher limit or a skip
+      break;
+    }
     auto certified = co_await try_request(request, {.references = sequel_->references}, std::nullopt);
+    if (proof_) co_return Outcome<void>{};
     if (certified || pending_) co_return certified;  // it is the pending order now
     const FailureKind why = certified.error().kind;
     if (why == FailureKind::out_of_date && quorum_.network().epoch != request.epoch) continue;
