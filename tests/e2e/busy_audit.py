@@ -13,7 +13,7 @@ import subprocess
 import time
 import unittest
 
-from support import Server, done, patience, remove, run, temporary_folder, wait_until, zef
+from support import Server, done, patience, pin, remove, run, temporary_folder, wait_until, zef
 
 rate = int(os.environ.get("RATE", 10))
 audits = int(os.environ.get("AUDITS", 20))
@@ -34,7 +34,8 @@ class Validator:
         network = ["--network", test.dir / "network.json"] if newcomer else []
         done("keys", "certificates", tls[1], "--workers", 3)
         done("store", "init", *test.genesis, *self.store, "--validator", index, "--workers", 3, *newcomer, *network)
-        done("store", "publish", *self.store, *(f"--{it}=file://{self.public}/{it}" for it in ("certified", "states")))
+        done("store", "publish", *self.store, f"file://{self.public}")
+        self.store += pin(self.store[1])
         self.workers = [self.start_worker(f"w{i}") for i in range(3)]
         self.address = self.start("balancer", "--listen", address).line["client"]
         self.controller = self.start("controller", *tls, "--workers-min", 3, "--workers-max", 3)
@@ -67,7 +68,7 @@ class BusyAudit(unittest.TestCase):
         self.outcomes = []
 
     def audit(self, validators, *flags):
-        return run("audit", *(it.public for it in validators), *self.genesis, "--json", *flags)
+        return run("audit", *(it.public for it in validators), *self.genesis, "--offline", "--json", *flags)
 
     def audit_during(self, phase, event):
         """Runs the phase's share of the audits over 1.5 periods, beside the event. Every second audit resumes."""

@@ -12,7 +12,7 @@ from docs_shell import free_port
 from support import done, run, wait_until
 from validator_setup import Case, contents, variables
 
-WALLET = ("--wallet", "wallet.sqlite", "--passphrase-file", "alpha/passphrase")
+WALLET = ("--wallet", "wallet.sqlite", "--passphrase-file", "alpha.passphrase")
 
 
 def config(name):
@@ -72,13 +72,15 @@ class Committee(Operators):
 
     def start_replacement(self, address):
         done("validator", "init", "new", "--name", "delta", "--address", address)
-        done("epoch", "draft", "--out", "next.json", "--replace", "delta=new/descriptor.json", *config("alpha"))
+        draft = ("epoch", "draft", "--out", "next.json", "--replace", "delta=new/descriptor.json", *config("alpha"))
+        self.refused(4, "--reward delta=ACCOUNT", *draft)
+        done(*draft, "--reward", "delta=5")
         done("validator", "join", "new", "--genesis", "genesis.json", "--proposal", "next.json")
         self.start("new")
 
     def test_after_a_key_replacement(self):
         self.start_replacement(self.new_address())
-        done("status", "--once", *config("new"))  # the old key still votes
+        self.refused(3, "The old key still votes", "status", "--once", *config("new"))
         self.servers["gamma"].stop()
         for step in (["approve", "--yes"], ["adopt"]):
             for name in ("alpha", "beta", "delta"):
@@ -207,6 +209,11 @@ class Alone(Operators):
             ("balancer", f"tls-listen = '{address}'", "must be used together"),
             ("controller", "target = 0.9", "oscillate"),
             ("gateway", "controller = 'http://127.0.0.1:1'", "--operator-token-file"),
+            (
+                "gateway",
+                "controller = 'http://[::1]:1'\noperator-token-file = 'tls/w1.key'\nlisten = '[::]:0'",
+                "clear text",
+            ),
         ]:
             with self.subTest(lines):
                 table = f"[{role}]\n"

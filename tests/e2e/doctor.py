@@ -51,7 +51,7 @@ class BeforeTheStart(Fixture):
         results = {check["check"]: check["result"] for check in outcome.json["checks"]}
         for check in ("files", "store", "credentials", "signature", "certificates"):
             self.assertEqual(results[check], "ok", outcome)
-        self.assertEqual((results["workers"], results["votes"]), ("warning", "warning"))  # not started, and no anchor
+        self.assertEqual((results["workers"], results["votes"]), ("warning", "ok"))  # not started
         changed = files_below(self.validator.folder).items() ^ before.items()
         self.assertEqual([path for path, _ in changed if "~lock" not in path.parts], [])
 
@@ -240,25 +240,44 @@ class Buckets(Fixture):
             bucket.lifecycle = "<Transition><Days>30</Days><StorageClass>GLACIER</StorageClass></Transition>"
             outcome = run("doctor", "--json", *flags, env=ENVIRONMENT)
             self.assertRegex(problems(outcome)["bucket_rule"], f'{name}: .*"old" .* GLACIER')
+            status = run("status", "--once", "--json", *flags, env=ENVIRONMENT)
+            self.assertEqual((status.status, status.json["cause"]), (3, "bucket_rule"), status)
             bucket.lifecycle = "<Filter><Prefix>other/</Prefix></Filter>" + bucket.lifecycle
+
+    def test_set_up_refuses_a_store_or_an_anchor_whose_objects_expire(self):
+        for expiring in ("--store", "--anchor"):
+            buckets = {"--store": RuledBucket(), "--anchor": RuledBucket()}
+            for bucket in buckets.values():
+                self.addCleanup(bucket.close)
+            buckets[expiring].lifecycle = "<Expiration><Days>30</Days></Expiration>"
+            flags = [word for flag, bucket in buckets.items() for word in (flag, bucket.url)]
+            for command in (
+                ("validator", "init", self.folder / "new", "--name", "new", "--address", "127.0.0.1:1"),
+                ("store", "init", "--genesis", self.validator.genesis, "--validator", 0),
+            ):
+                outcome = run(*command, *flags, env=ENVIRONMENT)
+                self.assertEqual(outcome.status, 4, outcome)
+                self.assertIn('rule "old" deletes current objects', outcome.err)
 
     def test_a_bucket_that_has_lost_its_files_is_reported(self):
         validator, public = self.validator, self.folder / "public"
-        urls = ("--certified", f"file://{public}/certified", "--states", f"file://{public}/states")
-        done("store", "publish", "--store", validator.store, *urls)
+        done("store", "publish", "--store", validator.store, f"file://{public}")
 
-        def warnings():
+        def failures():
             checks = run("doctor", "--json", "--store", validator.store).json["checks"]
-            return " ".join(it["message"] for it in checks if it.get("cause") == "publication_failed")
+            found = [it for it in checks if it.get("cause") == "publication_failed"]
+            self.assertLessEqual({it["result"] for it in found}, {"failure"})
+            return " ".join(it["message"] for it in found)
 
-        self.assertEqual(warnings(), "")
+        self.assertEqual(failures(), "")
         validator.serve("worker", "--name", "w0", *validator.inside, *validator.key)
         wait_until((public / "certified/head").exists, "it publishes")
         validator.kill()
-        self.assertEqual(warnings(), "")
-        for part, missing in (("catalogs", "catalogs/"), ("heads", "lacks head"), ("", "directory is missing")):
-            shutil.rmtree(public / "certified" / part)
-            self.assertIn(missing, warnings())
+        self.assertEqual(failures(), "")
+        losses = {"states/tables": "tables/", "certified/catalogs": "catalogs/", "certified/heads": "lacks head"}
+        for part, missing in (losses | {"certified": "directory is missing"}).items():
+            shutil.rmtree(public / part)
+            self.assertIn(missing, failures())
 
 
 class Single(Fixture):
@@ -270,7 +289,7 @@ class Single(Fixture):
         wait_until(lambda: validator.page("validator", "/readyz") == (200, "rests\n"), "it rests")
         status = done("status", "--once", "--json", *flags, "--network", validator.network).json
         causes = [finding["cause"] for finding in status["findings"]]
-        self.assertEqual((status["mode"], status["state"], causes), ("single", "rests", ["rollback_unprotected"]))
+        self.assertEqual((status["mode"], status["state"], causes), ("single", "rests", []))
         addresses = [process["metrics"] for process in status["processes"]]
         self.assertEqual(addresses, [validator.servers["validator"].line["metrics"]])
         self.assertRegex(validator.page("validator", "/metrics")[1], r"zef_validator_awake\S* 0")

@@ -6,13 +6,13 @@ import threading
 import time
 import unittest
 
-from support import Network, Server, done, remove, run, temporary_folder, wait_until
+from support import Network, Server, done, pin, remove, run, temporary_folder, wait_until
 
 
 class Newcomer:
     """A validator of its own, made by the steps of the operators' guide."""
 
-    def __init__(self, net, folder, place):
+    def __init__(self, net, folder, place, publishes=False):
         self.folder = os.path.join(folder, f"newcomer-{time.monotonic_ns()}")
         os.mkdir(self.folder)
         file = lambda name: os.path.join(self.folder, name)
@@ -24,14 +24,17 @@ class Newcomer:
         done("keys", "certificates", file("tls"), "--workers", "2")
         done("store", "init", *genesis, "--validator", place, "--workers", "2", "--newcomer", "--store", self.store,
              "--network", os.path.join(net.dir, "network.json"))
+        self.public = file("public")
+        if publishes:
+            done("store", "publish", f"file://{self.public}", "--store", self.store)
+        self.vote = [*genesis, *secret, "--store", self.store, *pin(self.store), "--key", self.key]
         self.servers = [
-            Server("worker", "--name", name, *genesis, "--key", self.key, *secret, "--store", self.store, "--tls",
+            Server("worker", "--name", name, *self.vote, "--publish-every-ms", "2000", "--tls",
                    file("tls"), "--newcomer", "--fee-period-ms", "200", err=file(name + ".log")) for name in ("w0", "w1")]
         for server in self.servers:
             server.ready()
         self.address = "127.0.0.1:0"
         self.open()
-        self.vote = [*genesis, *secret, "--store", self.store, "--key", self.key]
 
     def open(self):
         """Lets clients in, where they found it before."""
@@ -78,8 +81,8 @@ class Epochs(unittest.TestCase):
         self.net = Network(self.folder, "--accounts", "8", "--workers", "2", "--fee-period-ms", "200", "--public")
         self.addCleanup(self.net.kill)
 
-    def newcomer(self, place):
-        made = Newcomer(self.net, self.folder, place)
+    def newcomer(self, place, **options):
+        made = Newcomer(self.net, self.folder, place, **options)
         self.addCleanup(made.kill)
         return made
 
@@ -188,9 +191,13 @@ class Epochs(unittest.TestCase):
         # One loses its store, and comes back.
         third.kill()
         shutil.rmtree(os.path.join(third.folder, "store"))
-        back = self.newcomer(3)
+        back = self.newcomer(3, publishes=True)
+        self.assertEqual(run("validator", "catch-up", "--dir", self.net.dir, "--to", back.address).status, 2)
+        early = os.path.join(self.folder, "early.json")
+        done("epoch", "draft", "--dir", self.net.dir, "--out", early, f"--replace=validator-3={back.key}@{back.address}")
         # With certificates of keys that have left.
-        done("validator", "catch-up", "--dir", self.net.dir, "--to", back.address)
+        source = os.path.join(self.net.dir, "validator-2", "public")
+        done("validator", "catch-up", early, "--dir", self.net.dir, "--from", source)
         self.assertIn("valid: account 0", done("wallet", "verify", receipt, "--dir", self.net.dir).out)
         self.change("--replace", f"validator-3={back.key}@{back.address}",
                     votes=[first.vote, second.vote, self.vote_of(2)])
@@ -198,7 +205,10 @@ class Epochs(unittest.TestCase):
 
         # What is public follows from the genesis, certificates of all committees included.
         wait_until(lambda: self.published("epochs") >= 3, "the newest epoch is public")
-        audit = wait_until(lambda: (it := run("audit", "--dir", self.net.dir)).status != 8 and it, "the audit is complete")
+        alone = run("audit", "--dir", self.net.dir, "--json")  # only one of these sources is still a member
+        self.assertEqual((alone.status, alone.json["unconfirmed_requests"] > 0), (8, True), alone)
+        with_second_member = ("audit", "--dir", self.net.dir, back.public)
+        audit = wait_until(lambda: (it := run(*with_second_member)).status != 8 and it, "the audit is complete")
         self.assertEqual(audit.status, 0, audit)
 
         received = self.net.balance("5")
@@ -234,12 +244,17 @@ class Epochs(unittest.TestCase):
         asked = run("wallet", "verify", receipt, "--dir", self.net.dir, "--json")
         self.assertEqual((asked.status, asked.json["error"]), (1, "proves_nothing"), asked)
         self.assertIn("retired committee", asked.err)
-        alone = done("wallet", "verify", receipt, "--genesis", os.path.join(self.net.dir, "genesis.json"))
-        self.assertIn("check with the current one using --network", alone.err)
+        genesis = os.path.join(self.net.dir, "genesis.json")
+        self.assertEqual(run("wallet", "verify", receipt, "--genesis", genesis).status, 1)
+        self.assertEqual(run("wallet", "verify", receipt, "--genesis", genesis, "--offline").status, 1)
+        alone = ("wallet", "verify", receipt, "--genesis", shutil.copy(genesis, twin))
+        self.assertEqual(run(*alone).status, 2)
+        self.assertIs(done(*alone, "--offline", "--json").json["validators_asked"], False)
         self.net.stop()
-        nobody = run("wallet", "verify", receipt, "--genesis", os.path.join(self.net.dir, "genesis.json"), "--network",
-                     os.path.join(self.net.dir, "network.json"))
-        self.assertEqual(nobody.status, 3, nobody)
+        self.assertEqual(run("wallet", "verify", receipt, "--dir", self.net.dir).status, 3)
+        self.assertEqual(run("audit", os.path.join(self.net.dir, "validator-2"), "--genesis", genesis).status, 3)
+        for command in ("status", "announce"):
+            self.assertEqual(run("epoch", command, "--dir", self.net.dir).status, 3)
 
     def published(self, kind):
         folder = os.path.join(self.net.dir, "validator-2", "public", "certified", kind)
@@ -249,7 +264,8 @@ class Epochs(unittest.TestCase):
         """Of a validator that the network began with."""
         file = lambda *names: os.path.join(self.net.dir, *names)
         validator = f"validator-{place}"
-        return ["--genesis", file("genesis.json"), "--store", f"file://{file(validator, 'store')}", "--key",
+        store = f"file://{file(validator, 'store')}"
+        return ["--genesis", file("genesis.json"), "--store", store, *pin(store), "--key",
                 file(validator, "key"), "--passphrase-file", file("passphrase")]
 
 

@@ -13,7 +13,7 @@ import unittest
 import urllib.error
 import urllib.request
 
-from support import Server, done, remove, run, temporary_folder, wait_until
+from support import Server, done, pin, remove, run, temporary_folder, wait_until
 
 
 def tool(*command, **options):
@@ -29,7 +29,7 @@ def readiness(server):
 
 
 class Validator(unittest.TestCase):
-    """A network of one validator, which names no reward key. `self.key` has the flags of its signing key."""
+    """A network of one validator, which is its own reward key. `self.key` has the flags of its signing key."""
 
     def setUp(self):
         self.folder = temporary_folder()
@@ -53,9 +53,11 @@ class Validator(unittest.TestCase):
     def create(self):
         public_key = done("keys", "show", *self.key[1:], env=self.environment).out.strip()
         accounts = ("--accounts", 2, "--wallet", self.path("wallet.sqlite"), *self.secret)
-        done("genesis", "create", "--out", self.genesis[1], "--validator", f"alpha:{public_key}", *accounts)
+        member = ("--validator", f"alpha:{public_key}:{public_key}", "--fee-base", 100)
+        done("genesis", "create", "--out", self.genesis[1], *member, *accounts)
         done("keys", "certificates", self.path("tls"), "--workers", 1)
         done("store", "init", *self.genesis, "--validator", 0, "--workers", 1, *self.store)
+        self.store += pin(self.store[1])
 
     def start(self, role, *arguments):
         server = Server(role, *arguments, *self.store, err=self.path(role + ".err"), env=self.environment)
@@ -174,7 +176,7 @@ class Kms(Validator):
             return 200, {"Signature": base64.b64encode(made).decode()}
 
     def costs(self):
-        return done("costs", *self.store, "--provider", "s3-standard", "--json").json
+        return done("costs", *self.store[:2], "--provider", "s3-standard", "--json").json
 
     def test_a_signer_reports_its_kms_and_workers_record_its_signatures(self):
         generated = self.write("zef.toml", "[signer]\nrefuse-opaque-roots = true\n")  # the key has no effect
@@ -234,7 +236,7 @@ class Kms(Validator):
         self.assertEqual((costs["mode"], costs["used"]["wakes"], costs["used"]["operations"]), ("single", 1, 1))
         self.assertTrue(2 <= costs["used"]["kms_signatures"] <= self.signatures, (costs["used"], self.signatures))
         self.assertIn("container_hour", [item["price"] for item in costs["items"]])
-        self.assertIn("scale to zero: 1 wakes", done("costs", *self.store).out)
+        self.assertIn("scale to zero: 1 wakes", done("costs", *self.store[:2]).out)
 
 
 if __name__ == "__main__":

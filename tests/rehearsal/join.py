@@ -66,7 +66,7 @@ class Joins:
 
     def set_up(self):
         self.links.start()
-        in_parallel(RemoteOrganisation.init, self.members + self.newcomers)
+        in_parallel(lambda it: it.init("--anchor", it.anchor.url), self.members + self.newcomers)
         self.machine.done("genesis", "create", *(f"{it}/descriptor.json" for it in NAMES), "--out", "genesis.json")
         population.add_parents(self.machine)
         in_parallel(self.start, self.members)
@@ -104,7 +104,8 @@ class Joins:
 
     def join(self, what, newcomer, *flags):
         proposal = f"{newcomer.name}.json"
-        self.publisher.done("epoch", "draft", "--out", proposal, "--replace", f"alpha={newcomer.name}/descriptor.json")
+        replace = ("--replace", f"alpha={newcomer.name}/descriptor.json", "--reward", "alpha=0")
+        self.publisher.done("epoch", "draft", "--out", proposal, *replace)
         self.start(newcomer, "--proposal", proposal, "--network", f"{self.publisher.name}/network.json")
         self.measure(what, [newcomer, *self.members], "validator", "catch-up", proposal, *flags)
         return proposal

@@ -125,8 +125,7 @@ net::Page ServerPages::page(std::string_view path) {
   if (path == "/readyz") return readiness();
   if (path == "/" && render_status_) return {.content_type = "text/html; charset=utf-8", .body = render_status_()};
   if (path == "/status.json" && status_json_)
-    return {.content_type = "application/json",
-            .body = status_json_().dump(-1, ' ', false, codec::Json::error_handler_t::replace) + "\n"};
+    return {.content_type = "application/json", .body = codec::json_line(status_json_()) + "\n"};
   if (path == "/")
     return {.body = fmt::format("{} {}: see /metrics, /healthz and /readyz\n", parts_.role, parts_.name)};
   return {.status = 404, .body = "not found; the endpoints are /metrics, /healthz and /readyz\n"};
@@ -155,10 +154,9 @@ void describe_process(metrics::Exposition& page, const ProcessState& state) {
                "Unix time at which the store's temporary credentials expire; they are renewed five minutes earlier",
                metrics::seconds(state.credentials_end->time_since_epoch()));
   if (state.rollback_unprotected)
-    page.gauge(
-        "zef_rollback_unprotected",
-        "1 if no external anchor would detect a restored store, unless --accept-rollback-risk is set; otherwise 0",
-        *state.rollback_unprotected);
+    page.gauge("zef_rollback_unprotected",
+               "1 if no external anchor would detect a restored store, which needs --accept-rollback-risk; otherwise 0",
+               *state.rollback_unprotected);
 }
 
 void describe_faults(metrics::Exposition& page, const std::vector<ledger::peer::WorkerFault>& faults) {

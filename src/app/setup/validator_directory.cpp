@@ -1,7 +1,11 @@
 #include "setup/validator_directory.h"
 
+#include <sys/stat.h>
+#include <unistd.h>
+
 #include <algorithm>
 
+#include "base/text.h"
 #include "daemon/store_setup.h"
 #include "files/files.h"
 #include "net/transport.h"
@@ -30,6 +34,24 @@ Result<ValidatorDirectory> ValidatorDirectory::open(const std::filesystem::path&
   for (const config::Entry& entry : directory.file_.entries)  // such as a `network` that no role uses yet
     if (entry.table.empty() && !entry.values.empty()) directory.written_.emplace(entry.key, entry.values.front());
   return directory;
+}
+
+std::filesystem::path ValidatorDirectory::beside(const std::string& suffix) const {
+  std::error_code ignored;
+  return std::filesystem::absolute(path_ / "", ignored).lexically_normal().parent_path() += "." + suffix;
+}
+
+// Outside a container's volume, the file would vanish with the container.
+Result<void> ValidatorDirectory::check_passphrase_place(const std::filesystem::path& file) const {
+  struct stat own{}, parent{};
+  const std::filesystem::path place = file.parent_path();
+  if (::stat(path_.c_str(), &own) == 0 && ::stat(place.c_str(), &parent) == 0 && own.st_dev == parent.st_dev &&
+      ::access(place.c_str(), W_OK) == 0)
+    return {};
+  return terminal::invalid_usage(
+      "the new key's passphrase must stay outside {}, but {} is not writable or is another volume: write a passphrase "
+      "to a file of mode 0600, and name it with --passphrase-file",
+      path_.string(), place.string());
 }
 
 std::string ValidatorDirectory::setting(const std::string& key, const std::string& otherwise) const {
@@ -76,9 +98,8 @@ config::Listeners listeners_for(const std::string& address, const std::string& s
   net::Address own{.host = "0.0.0.0", .port = 7000};
   if (const auto plain = net::parse_address(address); plain && !address.contains("://")) own = *plain;
   const bool is_ipv6 = own.host.contains(':');
-  const bool is_loopback = own.host.starts_with("127.") || own.host == "::1" || own.host == "localhost";
   const auto on = [&](const char* host) {
-    return net::to_string({.host = is_loopback ? own.host : host, .port = own.port});
+    return net::to_string({.host = is_loopback(own.host) ? own.host : host, .port = own.port});
   };
   return {.clients = on(is_ipv6 ? "::" : "0.0.0.0"), .balancer = on(is_ipv6 ? "::1" : "127.0.0.1"), .signer = signer};
 }

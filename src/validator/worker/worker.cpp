@@ -18,7 +18,8 @@ constexpr Duration garbage_period_min = std::chrono::seconds(1);
 constexpr Duration garbage_period_max = std::chrono::minutes(10);
 constexpr Duration last_publication_time_max = std::chrono::seconds(8);  // twice in a drain
 constexpr Duration last_effects_time_max = std::chrono::seconds(2);  // before a rest; the successor delivers the others
-constexpr int graces_between_wake_passes = 24;                       // a day, by default
+constexpr Duration last_anchor_time_max = std::chrono::seconds(2);
+constexpr int graces_between_wake_passes = 24;                           // a day, by default
 constexpr Duration wake_publication_time_max = std::chrono::minutes(1);  // for which it delays the rest
 
 Duration garbage_period(Duration grace) {
@@ -182,7 +183,6 @@ Task<Result<void>> Worker::start() {
   ZEF_CO_TRY(co_await moves_->adopt(owned));
   if (shards_.size() == 0 && !blocked().empty()) co_return std::unexpected(blocked().begin()->second);
   std::erase_if(taken_at_, [this](const auto& taken) { return !serves(taken.first); });
-  requests_.release();                                       // starts the watermark's first read beside the first write
   if (!options_.single) ZEF_CO_TRY(co_await log_->drain());  // its first response waits for these records anyway
   ZEF_CO_TRY(co_await save_long_lineage(owned));
   start_background_work(index);
@@ -201,10 +201,13 @@ void Worker::open_log(ValidatorIndex index) {
     log::warning("worker", "{} was lost or stale, and is being written again", ledger::watermark_key(self_.id));
     if (scrubber_) scrubber_->scrub_soon();
   };
+  // Sealers of release 0.5.0, which may serve format 5, would read only the first object.
+  const auto rotates = [this] { return options_.rotates_watermark && format_.format() == ledger::store_format; };
   anchoring_ = std::make_unique<Anchoring>(Anchoring::Parts{.executor = world_.executor,
                                                             .store = world_.store,
                                                             .self = self_.id,
                                                             .log = *log_,
+                                                            .rotates = rotates,
                                                             .on_progress = [this] { requests_.release(); },
                                                             .on_fenced = stopper(),
                                                             .on_lost = on_lost},
@@ -403,10 +406,7 @@ Task<Result<void>> Worker::drain() {
   requests_.drain([done] { done->set(); });
   co_await done->wait_for(std::chrono::seconds(10));
   if (stopped_) co_return fail(ErrorKind::fenced, "fenced while draining");
-  if (log_) {
-    ZEF_CO_TRY(co_await log_->drain());
-    requests_.release();  // what waited for the last records
-  }
+  if (log_) ZEF_CO_TRY(co_await release_last_output());
   // What happened since the drain began, in shards that no other worker took.
   if (publication_ && !stopped_ && shards_.size() > 0) co_await publication_->flush(last_publication_time_max);
   if (publication_) publication_->stop();
@@ -414,7 +414,7 @@ Task<Result<void>> Worker::drain() {
   if (scrubber_) co_await scrubber_->finish();
   if (std::exchange(stopped_, true)) co_return fail(ErrorKind::fenced, "fenced while draining");
   // A long log has many slots: the search for the first free one begins where ours are known to end.
-  co_return co_await ledger::seal_self(world_.store, world_.rng, self_, slots_confirmed());
+  co_return co_await ledger::seal_self(world_.store, world_.rng, self_, slots_confirmed(), &world_.executor);
 }
 
 Task<Result<void>> Worker::rest() {
@@ -429,7 +429,13 @@ Task<Result<void>> Worker::rest() {
     requests_.send_fee_totals();
     co_await sleep_for(world_.executor, std::chrono::milliseconds(1));
   }
+  co_return co_await release_last_output();
+}
+
+// Output that the anchor does not confirm in time never leaves, so its callers retry with the successor.
+Task<Result<void>> Worker::release_last_output() {
   ZEF_CO_TRY(co_await log_->drain());
+  co_await anchoring_->watermark().await_releasable(log_->confirmed(), world_.executor.now() + last_anchor_time_max);
   requests_.release();
   co_return Result<void>{};
 }

@@ -53,7 +53,7 @@ def untested_store(stage, oracle):
 def hung_anchor(stage, oracle):
     stage.subject.anchor.responsive.clear()
     reveal(stage)
-    oracle.check("while the anchor hangs", ANCHOR_OUTAGE, seconds=75)  # votes stop after 30 s
+    oracle.check("while the anchor hangs", ANCHOR_OUTAGE, seconds=75)
     stage.subject.anchor.responsive.set()
 
 
@@ -205,7 +205,7 @@ def emptied_publication(stage, oracle):
         public.write(key, None)
     stage.probe.must_pay()
     stage.await_rest()
-    oracle.check_lasting("while the buckets are empty", UNPUBLISHED.but(doctor_causes=()))
+    oracle.check_lasting("while the buckets are empty", UNPUBLISHED)
     for key, content in lost.items():
         if public.read(key) is None:
             public.write(key, content)
