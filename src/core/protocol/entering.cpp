@@ -183,6 +183,18 @@ std::vector<RequestOrder> VerifiedStandings::bound(const Network& network, Seque
   return bound;
 }
 
+Epoch same_seats_since(const Network& network, Epoch epoch) {
+  const auto is_same = [](const ValidatorInfo& one, const ValidatorInfo& other) {
+    return one.public_key == other.public_key && one.weight == other.weight;
+  };
+  const auto& seats = network.in(epoch).committee.validators();
+  std::uint64_t since = epoch.value();
+  while (since > 0 && (std::ranges::equal(network.in(Epoch(since - 1)).committee.validators(), seats, is_same) ||
+                       mutant("skips_new_seats")))
+    --since;
+  return Epoch(since);
+}
+
 std::vector<RequestOrder> intersect_bounds(std::span<const RequestOrder> first, std::span<const RequestOrder> second) {
   if (second.size() == 2) return {first.begin(), first.end()};
   if (first.size() == 2) return {second.begin(), second.end()};

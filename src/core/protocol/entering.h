@@ -101,6 +101,9 @@ class VerifiedStandings {
   codec::Rare<Release> attached_;
 };
 
+// H11: the earliest epoch from which every seat has had the key and the weight that it has in `epoch`.
+[[nodiscard]] Epoch same_seats_since(const Network& network, Epoch epoch);
+
 // E12: what two bounds for the same number both allow. A pair allows any request, also one that it does not list; of two
 // pairs, the first is kept.
 [[nodiscard]] std::vector<RequestOrder> intersect_bounds(std::span<const RequestOrder> first,

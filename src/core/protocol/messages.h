@@ -254,10 +254,12 @@ struct QueryBatch {
 };
 
 // Selects the accounts that a QueryListing returns.
-using Listing = Strong<struct ListingTag, std::uint8_t, 2>;
+using Listing = Strong<struct ListingTag, std::uint8_t, 3>;
 inline constexpr Listing list_behind{0};  // the accounts of QueryBehind
 inline constexpr Listing list_bound{1};   // the accounts of QueryBound
 inline constexpr Listing list_active{2};  // the accounts of QueryBehind that are in memory or have an open vote
+// The accounts of QueryBehind that a sweep must migrate (H12). Refused with WrongEpoch until the epoch is known.
+inline constexpr Listing list_unswept{3};
 // Lists accounts of a shard. The response is a ListingPage. Unlike Behind, a page may be empty before the end, so that
 // the work for each page is bounded.
 struct QueryListing {

@@ -136,7 +136,9 @@ struct AccountRecord : OwnerLinks {
   // P2: the bound, unless a lock outranks it.
   [[nodiscard]] std::span<const RequestOrder> bound_in_force() const;
   // Whether a fast vote or a lock of this epoch may be part of a certificate that is not executed here.
-  [[nodiscard]] bool has_open_vote() const { return !left && (pending || (rounds && rounds->lock)); }
+  [[nodiscard]] bool has_open_vote() const { return pending || (rounds && rounds->lock); }
+  // H11: it has no vote, lock or bound, so its standing names nothing.
+  [[nodiscard]] bool is_idle() const { return !has_open_vote() && !is_bound_in(Epoch(epoch)); }
   // E3: the orders that a standing names now. Empty if the vote lacks its owner's signature: a standing can neither
   // name nor omit such a vote.
   [[nodiscard]] std::optional<std::vector<RequestOrder>> named() const;

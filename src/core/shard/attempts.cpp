@@ -144,7 +144,7 @@ ShardOutput Shard::handle(const VerifiedAttempt& verified, WallTime now) {
     const Epoch epoch(account->epoch);
     // A quorum has checked the funds and the late window, perhaps with credits that this validator lacks.
     const bool is_certified = carried && carried->epoch == epoch;
-    ZEF_TRY(check_epoch(*account, order.request, is_certified));
+    ZEF_TRY(state_->check_epoch(*account, order.request, is_certified));
     if (carried && carried->epoch > epoch) return refuse(WrongEpoch{epoch});
     ZEF_TRY(state_->check_content(*account, order, is_certified ? covers_any_request : account->balance));
     if (!is_round_free(*account, attempt) || !permits(*account, order.request, carried)) {
@@ -173,7 +173,7 @@ ShardOutput Shard::handle(const VerifiedRelease& verified, WallTime now) {
   const RoundVote& certified = release.certificate.vote;
   const auto check = [&]() -> RuleResult<AccountRecord*> {
     ZEF_TRY_ASSIGN(AccountRecord* const account, state_->check_at_next(release.order.order));
-    ZEF_TRY(check_epoch(*account, release.request(), true));
+    ZEF_TRY(state_->check_epoch(*account, release.request(), true));
     if (certified.epoch.value() != account->epoch) return refuse(WrongEpoch{Epoch(account->epoch)});
     // No signature covers the proof of a LockInto's start, so the certificate does not vouch for it.
     if (std::holds_alternative<LockInto>(release.request().operation) && !mutant("release_without_start"))
@@ -205,7 +205,7 @@ ShardOutput Shard::handle(const VerifiedRelease& verified, WallTime now) {
 
 void Shard::State::apply_preparation(AccountRecord& account, const AttemptPrepared& record) {
   ZEF_CHECK(account.owner.has_value());               // R2: only an open account gets votes
-  ZEF_CHECK(!account.left);                           // E3: the account's standing ends its epoch
+  ZEF_CHECK(!has_left(account));                      // E3: the account's standing ends its epoch
   ZEF_CHECK(is_round_free(account, record.attempt));  // P3: a second Prepare vote in a round would be equivocation
   touch(account);
   uses_tables = true;
@@ -214,7 +214,7 @@ void Shard::State::apply_preparation(AccountRecord& account, const AttemptPrepar
 
 void Shard::State::apply_lock(AccountRecord& account, const LockTaken& record) {
   const Release& lock = *record.lock;
-  ZEF_CHECK(!account.left);                                   // E3: the account's standing must name its last lock
+  ZEF_CHECK(!has_left(account));                              // E3: the account's standing must name its last lock
   ZEF_CHECK(lock.request().sequence_number == account.next);  // R4
   ZEF_CHECK(lock.rank().epoch.value() == account.epoch);      // P4: only standings supply a lock of another epoch
   ZEF_CHECK(replaces_lock(account, lock.certificate.vote));   // P2: a lock's rank never falls

@@ -58,7 +58,8 @@ std::optional<std::string> effect_problem(const Network& network, ShardId destin
 }
 
 RuleResult<VerifiedEffects> VerifiedEffects::derive(const Network& network, const EffectBatch& batch,
-                                                    const std::vector<VerifiedProof>& proofs) {
+                                                    const std::vector<VerifiedProof>& proofs, Epoch learned) {
+  if (network.find(learned) == nullptr) return refuse(WrongEpoch{network.newest().epoch});
   const auto invalid = [](std::string why) { return refuse(InvalidCertificate{std::move(why)}); };
   if (batch.first > UINT64_MAX - batch.effects.size()) return invalid("the effect indexes overflow");
   for (const VerifiedProof& proof : proofs) {
@@ -69,6 +70,7 @@ RuleResult<VerifiedEffects> VerifiedEffects::derive(const Network& network, cons
   VerifiedEffects result;
   result.source_ = batch.source;
   result.destination_ = batch.destination;
+  result.learned_ = learned;
   result.first_ = batch.first;
   result.effects_.reserve(batch.effects.size());
   const VerifiedProof::Item* derived_from = nullptr;  // effects of one request are usually adjacent
@@ -107,6 +109,7 @@ VerifiedEffects VerifiedEffects::of_neighbour(const Shard& source, ShardId desti
   VerifiedEffects result;
   result.source_ = state.id;
   result.destination_ = destination;
+  result.learned_ = state.learned;
   result.first_ = outbox.first();
   end = std::min<std::uint64_t>(end, outbox.first() + std::min<std::uint64_t>(limit, outbox.waiting()));
   for (std::uint64_t index = outbox.first(); index < end; ++index) {
@@ -135,7 +138,8 @@ ShardOutput Shard::receive(const VerifiedEffects& effects) {
   const std::uint64_t expected = mutant("forget_inbox_mark") ? effects.first() : watermark(effects.source());
   // A batch after a gap will be resent. One below the watermark is a retry after a lost acknowledgement.
   if (effects.first() > expected || effects.end() <= expected) return {};
-  ShardOutput outcome;
+  // H10: a new account must not get votes in an epoch for which its parent has given a standing (E8).
+  ShardOutput outcome = mutant("child_votes_in_ended_epoch") ? ShardOutput() : learn(effects.learned_);
   const auto& listings = effects.listings_;
   auto listing = std::ranges::lower_bound(listings, expected, {}, [](const auto& it) { return it.first; });
   const std::uint64_t run_end = listing == listings.end() ? effects.end() : listing->first;

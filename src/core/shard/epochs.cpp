@@ -1,4 +1,5 @@
-// Accounts between epochs: rules E3 to E6, E12, P6 and P7 (docs/reference/epoch-rules.md). E7 is in proofs.cpp.
+// Accounts between epochs: rules E3 to E6, E12, H10, H11, P6 and P7 (docs/reference/epoch-rules.md). E7 is in
+// proofs.cpp.
 #include <algorithm>
 
 #include "base/mutant.h"
@@ -8,7 +9,8 @@
 
 namespace zef::shard {
 
-RuleResult<> check_epoch(const AccountRecord& account, const Request& request, bool is_certified) {
+RuleResult<> Shard::State::check_epoch(const AccountRecord& account, const Request& request, bool is_certified) const {
+  if (account.epoch < learned.value() && !mutant("leaving_binds_not")) return refuse(WrongEpoch{learned});
   const Epoch here(account.epoch);
   const bool in_window = account.epoch_entry && request.sequence_number.value() <= account.epoch_entry->at.value() + 1;
   const bool is_late = request.epoch < here && (in_window || is_certified);
@@ -26,6 +28,13 @@ bool is_held(const Request& voted, const AccountRecord& account, const Commit* a
   if (lock == nullptr || account.left || voted.epoch.value() != account.epoch || mutant("locked_leaves")) return false;
   return aborted == nullptr || aborted->epoch != voted.epoch || aborted->proposal.instance != lock->instance ||
          !std::holds_alternative<Aborted>(aborted->proposal.decision);
+}
+
+// E9: whether only an abort lets the account leave. Its release is then logged, so that the abort is needed only once.
+bool is_locked(const AccountRecord& account) {
+  const Release* lock = account.highest_lock();
+  return (account.pending && is_held(account.pending->request, account, nullptr)) ||
+         (lock != nullptr && is_held(lock->request(), account, nullptr));
 }
 
 // E9: with the proof of the instance's start, if that was kept.
@@ -117,12 +126,31 @@ Answer Shard::pending_order(const AskPending& query, crypto::RootCache& cache) c
   return PendingOrder{account->pending ? with_kept_start(std::move(order), *account->pending) : std::move(order)};
 }
 
+ShardOutput Shard::learn(Epoch epoch) {
+  if (epoch <= state_->learned) return {};
+  state_->apply_learning(epoch);
+  return {.answer = {}, .records = {EpochLearned{epoch}}};
+}
+
+Epoch Shard::learned() const { return state_->learned; }
+
+// The honest voters of a certificate keep their seats, and each holds its request as a vote, a lock or a bound. None of
+// them skips, so every quorum of standings passes the request on as if no epoch lay in between.
+bool Shard::State::skips(const AccountRecord& account, Epoch later) const {
+  return later < learned && (account.is_idle() || mutant("skips_with_open_vote")) &&
+         same_seats_since(*network, later).value() <= account.epoch;
+}
+
 ShardOutput Shard::leave(const Uid& uid, Epoch epoch, const Commit* aborted) {
   AccountRecord* account = state_->find(uid);
   if (state_->network->newest().epoch <= epoch) return {.answer = Refusal(WrongEpoch{state_->network->newest().epoch})};
   if (account != nullptr && account->closed) return {.answer = Refusal(AccountClosed{account->next, account->head})};
   if (account == nullptr || !account->owner) return {.answer = Refusal(InactiveAccount{uid})};
-  if (account->epoch < epoch.value()) return {.answer = Refusal(WrongEpoch{Epoch(account->epoch)})};
+  Standing standing{.account = uid, .epoch = epoch, .next = account->next, .head = account->head, .pending = {}};
+  if (account->epoch < epoch.value()) {
+    if (state_->skips(*account, epoch)) return {.answer = std::move(standing)};
+    return {.answer = Refusal(WrongEpoch{Epoch(account->epoch)})};
+  }
 
   auto named = named_for(*account, epoch);
   // Without the signature the next committee would have to believe this validator.
@@ -137,11 +165,10 @@ ShardOutput Shard::leave(const Uid& uid, Epoch epoch, const Commit* aborted) {
     return {.answer = Refusal(contention_at(*account))};
 
   ShardOutput outcome;
-  Standing standing{.account = uid, .epoch = epoch, .next = account->next, .head = account->head, .pending = {}};
   ZEF_CHECK(named->size() <= EpochEntry::orders_max);  // no client could decode a longer standing
   standing.pending.assign(named->begin(), named->end());
   if (mutant("approvals_not_kept") && has_approvals(standing)) standing.pending.clear();
-  if (account->epoch == epoch.value() && !account->left) {
+  if (account->epoch == epoch.value() && (!state_->has_left(*account) || is_locked(*account))) {
     state_->apply_leaving(*account);
     outcome.records.emplace_back(Left{uid});
   }
@@ -161,7 +188,8 @@ ShardOutput Shard::enter(const VerifiedStandings& standings) {
   if (account->epoch >= next.value()) return state_->narrow(*account, standings);
   if (standings.highest() > account->next && !mutant("behind"))
     return {.answer = Refusal(MissingOperations{account->next})};
-  if (account->epoch < standings.left().value() && !standings.vouch_for(*state_->network, account->next, account->head))
+  if (account->epoch < same_seats_since(*state_->network, standings.left()).value() &&
+      !standings.vouch_for(*state_->network, account->next, account->head))
     return {.answer =
                 Refusal(Unavailable{"the members of the previous epoch do not yet agree on this account's history"})};
 
@@ -224,6 +252,13 @@ void Shard::State::apply_narrowing(const Narrowed& record, AccountRecord& accoun
   accounts.change_orders(account, [&] { account.epoch_entry->bound.assign(record.bound.begin(), record.bound.end()); });
 }
 
+void Shard::State::apply_learning(Epoch epoch) {
+  ZEF_CHECK(epoch > learned && network->find(epoch) != nullptr);
+  learned = epoch;
+  uses_tables = true;
+  mark_changed();
+}
+
 void Shard::State::apply_leaving(AccountRecord& account) {
   ZEF_CHECK(!account.left);  // E3: replay refuses a second Left in one epoch
   touch(account);
@@ -237,7 +272,10 @@ void Shard::State::apply_epoch_entry(AccountRecord& account, Epoch epoch, std::v
   ZEF_CHECK(epoch.value() > account.epoch);           // E4: entering clears the vote, so no epoch may be entered twice
   ZEF_CHECK(bound.size() <= EpochEntry::orders_max);  // E5: Entered cannot hold more
   touch(account);
-  auto named = revised && account.epoch + 1 == epoch.value() ? account.named() : std::nullopt;
+  // H11: an account that skips keeps its empty standing too, or no standing could ever narrow its new bound (E12).
+  const bool has_standing = account.epoch + 1 == epoch.value() ||
+                            (skips(account, Epoch(epoch.value() - 1)) && !mutant("skipped_standing_not_kept"));
+  auto named = revised && has_standing ? account.named() : std::nullopt;
   Rounds::Lock lock = lock_to_pass_on(account);
   account.epoch = static_cast<std::uint32_t>(epoch.value());
   account.left = false;
@@ -256,6 +294,18 @@ Epoch Shard::votes_in(const Uid& uid) const {
 std::vector<Uid> Shard::behind(Epoch epoch, const std::optional<Uid>& after, std::size_t limit) const {
   return page_of(state_->accounts, after, limit,
                  [&](const AccountRecord& account) { return account.epoch < epoch.value(); });
+}
+
+Epoch Shard::idle_from(Epoch epoch) const {
+  const bool has_ended_earlier = state_->learned >= epoch || mutant("listing_before_epoch_logged");
+  return has_ended_earlier ? same_seats_since(*state_->network, epoch) : epoch;
+}
+
+std::vector<Uid> Shard::unswept(Epoch epoch, const std::optional<Uid>& after, std::size_t limit) const {
+  const Epoch idle = idle_from(epoch);
+  return page_of(state_->accounts, after, limit, [&](const AccountRecord& account) {
+    return account.epoch < (account.is_idle() ? idle : epoch).value();
+  });
 }
 
 std::vector<Uid> Shard::bound_in(Epoch epoch, const std::optional<Uid>& after, std::size_t limit) const {

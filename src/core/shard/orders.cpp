@@ -38,7 +38,7 @@ RuleResult<AccountRecord*> Shard::State::check_at_next(const RequestOrder& order
 }
 
 // Clients of earlier releases send fast orders, so only the refusals that they know are used.
-RuleResult<> Shard::State::check_fast_vote(const AccountRecord& account, const Request& request) {
+RuleResult<> Shard::State::check_fast_vote(const AccountRecord& account, const Request& request) const {
   ZEF_TRY(check_epoch(account, request));
   if (const Release* lock = account.highest_lock(); lock != nullptr && !mutant("fast_vote_beside_lock"))
     return refuse(PreviousRequestPending{lock->request()});
@@ -164,7 +164,7 @@ void Shard::State::apply_vote(AccountRecord& account, const Request& request, co
   ZEF_CHECK(request.sequence_number == account.next);  // R4: no number is skipped or reused
   ZEF_CHECK(request.previous == account.head);         // R4: the request extends the executed history
   ZEF_CHECK(!account.pending);                         // R5: a second vote would be equivocation
-  ZEF_CHECK(!account.left);                            // E3: the account's standing must name every vote of its epoch
+  ZEF_CHECK(!has_left(account));                       // E3: the account's standing must name every vote of its epoch
   ZEF_CHECK(request.epoch.value() <= account.epoch);   // E6: a request may be late, but never early
   const auto bound = account.bound();
   ZEF_CHECK(bound.size() < 2);  // E5: either request of a pair may be certified, so neither gets a vote

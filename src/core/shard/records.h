@@ -199,11 +199,17 @@ struct LockInherited {
   static constexpr auto fields = codec::fields<&LockInherited::entry, &LockInherited::lock>;
 };
 
+// H10: all accounts of the shard have left the epochs before this one.
+struct EpochLearned {
+  Epoch epoch;
+  static constexpr auto fields = codec::fields<&EpochLearned::epoch>;
+};
+
 using Record =
     std::variant<Adopted, VoteMade, Executed, EffectsReceived, EffectsAcknowledged, FeeTotalsQueued, ConflictSeen,
                  InstanceShown, InstanceChanged, InstanceConflictSeen, HandedOff, NewestHandedOff, OldConflictSeen,
                  OrderVoted, Left, Entered, RulesRevised, Narrowed, StartKept, GroupVoted, Fetched, Cooled,
-                 OwnersIndexed, ListingsReceived, AttemptPrepared, LockTaken, LockInherited>;
+                 OwnersIndexed, ListingsReceived, AttemptPrepared, LockTaken, LockInherited, EpochLearned>;
 
 // Whether it is the last one of its epoch.
 [[nodiscard]] inline bool is_hand_over(const Record& record) {

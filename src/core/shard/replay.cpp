@@ -71,7 +71,7 @@ struct Shard::Replay {
   Result<void> check_new_vote(const AccountRecord& account, const Request& request) const {
     if (account.pending) return corrupt_log("second vote for one sequence number");
     const AccountFacts facts = account.facts();
-    if (!check_shape(request) || !check_position(facts, request) || !State::check_fast_vote(account, request) ||
+    if (!check_shape(request) || !check_position(facts, request) || !state.check_fast_vote(account, request) ||
         !check_operation(*state.network, facts, request))
       return corrupt_log("vote that violates the voting rules");
     return {};
@@ -79,7 +79,8 @@ struct Shard::Replay {
 
   Result<void> operator()(const AttemptPrepared& record) const {
     AccountRecord* account = state.find(record.account);
-    if (account == nullptr || !account->owner || account->left) return corrupt_log("attempt for an inactive account");
+    if (account == nullptr || !account->owner || state.has_left(*account))
+      return corrupt_log("attempt for an inactive account");
     if (!is_round_free(*account, record.attempt)) return corrupt_log("second Prepare vote in one round");
     state.apply_preparation(*account, record);
     return {};
@@ -88,7 +89,7 @@ struct Shard::Replay {
   Result<void> operator()(const LockTaken& record) const {
     const Release& lock = *record.lock;
     AccountRecord* account = state.find(lock.request().account);
-    if (account == nullptr || account->left) return corrupt_log("lock for an inactive account");
+    if (account == nullptr || state.has_left(*account)) return corrupt_log("lock for an inactive account");
     const Rounds alone{.prepared = lock.attempt(), .entered = 1, .lock = record.lock};
     if (!alone.is_possible(account->uid, account->facts(), Epoch(account->epoch)) ||
         !replaces_lock(*account, lock.certificate.vote))
@@ -114,6 +115,14 @@ struct Shard::Replay {
     AccountRecord* account = state.find(record.account);
     if (account == nullptr || !account->owner || account->left) return corrupt_log("account leaves an epoch twice");
     state.apply_leaving(*account);
+    return {};
+  }
+
+  Result<void> operator()(const EpochLearned& record) const {
+    if (record.epoch <= state.learned) return corrupt_log("shard learns an epoch twice");
+    if (state.network->find(record.epoch) == nullptr)
+      return corrupt_log("shard learns an unknown epoch", ErrorCause::unknown_epoch);
+    if (!mutant("learned_epoch_forgotten")) state.apply_learning(record.epoch);
     return {};
   }
 

@@ -72,9 +72,9 @@ class VerifiedEffects {
  public:
   // Fails with InvalidCertificate if an effect names a proof, sequence number or ordinal that does not exist, a sender
   // or target of another shard than the batch says, or a fee total of no reward account. `proofs` are the verified
-  // proofs of batch.proofs, in order.
+  // proofs of batch.proofs, in order. `learned` is at least the source's Shard::learned(); WrongEpoch if it is unknown.
   static RuleResult<VerifiedEffects> derive(const Network& network, const EffectBatch& batch,
-                                            const std::vector<VerifiedProof>& proofs);
+                                            const std::vector<VerifiedProof>& proofs, Epoch learned = first_epoch);
   // Returns up to `limit` effects below the index `end`, from a shard's outbox for another shard of the same worker.
   // Their proofs were verified before they were executed. Stops early once `caused` has derived `derived_at_once_max`
   // effects, but returns at least one if any waits. The caller must not drop effects from an outbox while it uses
@@ -93,6 +93,7 @@ class VerifiedEffects {
   VerifiedEffects() = default;
   ShardId source_;
   ShardId destination_;
+  Epoch learned_ = first_epoch;
   std::uint64_t first_ = 0;
   std::vector<Effect> effects_;
   std::vector<std::pair<std::uint64_t, Listed>> listings_;  // with their indexes
@@ -145,7 +146,11 @@ class Shard {
   [[nodiscard]] ShardOutput handle(const VerifiedRelease& release, WallTime now);
   // Rules L. `now` only times rounds (L5).
   [[nodiscard]] ShardOutput handle(const VerifiedInstanceMessage& message, MonotonicTime now);
-  // E3: ends the account's voting in this epoch, and returns its standing. Only the first call makes a record.
+  // H10: ends the voting of all accounts in the epochs before this known one. Makes a record if the epoch is new here.
+  // Needs store format 6.
+  [[nodiscard]] ShardOutput learn(Epoch epoch);
+  [[nodiscard]] Epoch learned() const;
+  // E3, H11: ends the account's voting in this epoch, and returns its standing. Only the first call can make a record.
   // `aborted`: of a valid certificate, the decision of the instance into which the account is locked.
   [[nodiscard]] ShardOutput leave(const Uid& account, Epoch epoch, const Commit* aborted = nullptr);
   // E4, E5: moves the account into the epoch after that of the standings, unless it is further. E12: if it is already
@@ -155,13 +160,18 @@ class Shard {
   // start of a LockInto's instance if that was kept. NotFound: there is none at that number, or the query is not signed
   // by the owner or a member.
   [[nodiscard]] protocol::Answer pending_order(const AskPending& query, crypto::RootCache& cache) const;
-  [[nodiscard]] Epoch votes_in(const Uid& account) const;  // the epoch of its next vote; 0 if unknown
+  [[nodiscard]] Epoch votes_in(const Uid& account) const;  // the earliest epoch of its next vote; 0 if unknown
   // Up to `limit` open accounts that are in an earlier epoch, ascending.
   [[nodiscard]] std::vector<Uid> behind(Epoch epoch, const std::optional<Uid>& after, std::size_t limit) const;
+  // H12: the earliest epoch in which the sweep of `epoch` leaves accounts that have no vote, lock or bound.
+  [[nodiscard]] Epoch idle_from(Epoch epoch) const;
+  // The accounts of behind() that the sweep of this epoch must migrate.
+  [[nodiscard]] std::vector<Uid> unswept(Epoch epoch, const std::optional<Uid>& after, std::size_t limit) const;
   // Up to `limit` accounts that are in this epoch with a bound or an inherited lock; ascending.
   [[nodiscard]] std::vector<Uid> bound_in(Epoch epoch, const std::optional<Uid>& after, std::size_t limit) const;
   // Applies the new effects. Indexes below the watermark are skipped. A batch after a gap is ignored, and will be
-  // resent. Makes at most one record, so a batch that mixes owner entries with other effects takes several calls.
+  // resent. Makes at most one record, so a batch that mixes owner entries with other effects takes several calls. The
+  // record of learn() may precede that one.
   [[nodiscard]] ShardOutput receive(const VerifiedEffects& effects);
   // receive() will be called soon with effects of this shard: fetches what it looks at first.
   void expect(ShardId source) const;

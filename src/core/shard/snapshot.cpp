@@ -102,6 +102,7 @@ Bytes finish_snapshot(VersionedSnapshot parts, const auto& state, const Totals& 
   parts.epochs.fees = state.later_fees;
   parts.tables.revised = state.revised;
   parts.tables.cold = state.cold;
+  parts.learned = state.learned;
   if (state.uses_tables && snapshot.whole) pack_counters(snapshot, parts.tables);
 
   if (state.forgets) snapshot.version = snapshot_version_of_newest;
@@ -109,19 +110,21 @@ Bytes finish_snapshot(VersionedSnapshot parts, const auto& state, const Totals& 
   if (state.revised) snapshot.version = snapshot_version_of_revised_rules;
   if (!parts.groups.empty()) snapshot.version = snapshot_version_of_groups;  // implies `revised`
   if (state.uses_tables) snapshot.version = snapshot_version_of_tables;
-  if (!parts.rounds.empty()) snapshot.version = snapshot_version_of_rounds;  // implies `uses_tables`
+  if (!parts.rounds.empty()) snapshot.version = snapshot_version_of_rounds;                // implies `uses_tables`
+  if (state.learned != first_epoch) snapshot.version = snapshot_version_of_learned_epoch;  // likewise
   return codec::encode(parts);
 }
 
 void for_each_part(auto& snapshot, auto visit) {
   visit(snapshot.shard);
   const std::uint16_t version = snapshot.shard.version;
-  if (version > snapshot_version_of_rounds) return;  // the loader refuses it
+  if (version > snapshot_version_max) return;  // the loader refuses it
   if (version >= snapshot_version_of_epochs) visit(snapshot.epochs);
   if (version >= snapshot_version_of_revised_rules) visit(snapshot.revised);
   if (version >= snapshot_version_of_groups) visit(snapshot.groups);
   if (version >= snapshot_version_of_tables) visit(snapshot.tables);
   if (version >= snapshot_version_of_rounds) visit(snapshot.rounds);
+  if (version >= snapshot_version_of_learned_epoch) visit(snapshot.learned);
 }
 
 }  // namespace

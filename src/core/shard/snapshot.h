@@ -22,6 +22,9 @@ inline constexpr std::uint16_t snapshot_version_of_groups = 5;
 inline constexpr std::uint16_t snapshot_version_of_tables = 6;
 // Followed by those four and RoundsPart: an account in it has rounds.
 inline constexpr std::uint16_t snapshot_version_of_rounds = 7;
+// Followed by those five and the epoch of EpochLearned: the shard has logged that record.
+inline constexpr std::uint16_t snapshot_version_of_learned_epoch = 8;
+inline constexpr std::uint16_t snapshot_version_max = snapshot_version_of_learned_epoch;
 
 struct AccountSnapshot {
   Uid uid;
@@ -150,6 +153,7 @@ struct VersionedSnapshot {
   GroupPart groups;
   TablePart tables;
   RoundsPart rounds;
+  Epoch learned = first_epoch;
   void encode(codec::Writer& writer) const;
   static VersionedSnapshot decode(codec::Reader& reader);
 };

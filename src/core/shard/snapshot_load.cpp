@@ -69,12 +69,13 @@ struct Shard::Loader {
   GroupPart& groups;
   TablePart& part;
   RoundsPart& rounds;
+  Epoch learned;
   Tables tables = state.tables;
   bool of_newest = false;
   std::vector<InstanceRecord> instances{};
 
   [[nodiscard]] Result<void> check() {
-    if (snapshot.version < snapshot_version || snapshot.version > snapshot_version_of_rounds)
+    if (snapshot.version < snapshot_version || snapshot.version > snapshot_version_max)
       return corrupt_snapshot("unsupported format version");
     of_newest = snapshot.version == snapshot_version_of_newest || epochs.of_newest;
     if (!of_newest && state.forgets)
@@ -232,6 +233,9 @@ struct Shard::Loader {
     const std::uint64_t newest = state.network->newest().epoch.value();
     if (epochs.fees.size() > newest || epochs.fees.size() < state.later_fees.size())
       return corrupt_snapshot("fees of an unknown epoch", ErrorCause::unknown_epoch);
+    if (learned.value() > newest)
+      return corrupt_snapshot("the shard has learned an unknown epoch", ErrorCause::unknown_epoch);
+    if (learned < state.learned) return corrupt_snapshot("the changes are of an earlier epoch than the existing state");
     for (const AccountInEpoch& it : epochs.accounts) {
       if (it.position.epoch.value() > newest)
         return corrupt_snapshot("an account is in an unknown epoch", ErrorCause::unknown_epoch);
@@ -353,6 +357,7 @@ struct Shard::Loader {
       state.find(snapshot.accounts[it.account].uid)->rounds = std::make_unique<Rounds>(std::move(it.rounds));
     state.accounts.recount_orders();
     state.later_fees = epochs.fees;
+    state.learned = learned;
     for (InstanceRecord& instance : instances) {
       const Uid uid = instance.terms().new_id;
       state.instances.insert_or_assign(uid, std::move(instance));
@@ -398,7 +403,7 @@ Result<void> Shard::load(ByteView bytes) {
   ZEF_TRY_ASSIGN(auto& snapshot, decode_snapshot(bytes));
   if (state_->changes.any) return corrupt_snapshot("cannot load a snapshot into a shard that has since changed");
   Loader loader{*state_,         snapshot.shard,  snapshot.epochs, snapshot.revised,
-                snapshot.groups, snapshot.tables, snapshot.rounds};
+                snapshot.groups, snapshot.tables, snapshot.rounds, snapshot.learned};
   ZEF_TRY(loader.check());
   loader.apply();
   loader.check_applied();

@@ -238,6 +238,7 @@ Hash Shard::digest() const {
   for (const auto& position : state.conflicts) codec::write(writer, position);
   for (const Balance fees : state.later_fees) codec::write(writer, fees);
   if (state.revised) codec::write(writer, state.revised);
+  if (state.learned != first_epoch) codec::write(writer, state.learned);
   for (const auto& entry : state.owner_entries) codec::write(writer, entry);
   if (state.tables) codec::write(writer, *state.tables);
   return crypto::sha256(writer.written());

@@ -101,6 +101,7 @@ struct Shard::State {
   bool forgets = false;                                   // old requests
   bool handed_off = false;                                // only Adopted may follow; not part of the digest
   bool revised = false;                                   // RulesRevised is in the log
+  Epoch learned = first_epoch;                            // H10: the newest one that the shard has logged
   std::vector<Balance> later_fees;                        // of totals.fees, those of the epochs from 1 on (E10)
   Totals totals;                                          // of this shard; effects_waiting is outboxes.waiting()
   Changes changes;
@@ -116,6 +117,12 @@ struct Shard::State {
   }
   // Whether that committee's keys may have leaked, because two later epochs have begun.
   [[nodiscard]] bool is_over(Epoch epoch) const { return network->newest().epoch.value() > epoch.value() + 1; }
+  // E3, H10: whether the account gets no further vote in its epoch.
+  [[nodiscard]] bool has_left(const AccountRecord& account) const {
+    return account.left || account.epoch < learned.value();
+  }
+  // H11: whether the account has an empty standing for this later epoch, without entering it.
+  [[nodiscard]] bool skips(const AccountRecord& account, Epoch later) const;
   [[nodiscard]] const AccountRecord* find(const Uid& uid) const { return accounts.find(uid); }
   [[nodiscard]] AccountRecord* find(const Uid& uid) { return accounts.find(uid); }
   AccountRecord& find_or_add(const Uid& uid);
@@ -131,7 +138,11 @@ struct Shard::State {
   // request.
   [[nodiscard]] RuleResult<AccountRecord*> check_order(const RequestOrder& order);
   // Whether a fast order for this request may get a new vote (E3, E5, E6, P5).
-  [[nodiscard]] static RuleResult<> check_fast_vote(const AccountRecord& account, const Request& request);
+  [[nodiscard]] RuleResult<> check_fast_vote(const AccountRecord& account, const Request& request) const;
+  // E3, E6, H10: fails with WrongEpoch unless the account has not left its epoch, and the request is of that epoch or
+  // within the late window. Another validator's window may differ, so a certificate of this epoch sets `is_certified`.
+  [[nodiscard]] RuleResult<> check_epoch(const AccountRecord& account, const Request& request,
+                                         bool is_certified = false) const;
   // R6 and L2 with this balance. The caller verifies the order's proof.
   [[nodiscard]] RuleResult<> check_content(const AccountRecord& account, const RequestOrder& order,
                                            Balance balance) const;
@@ -156,6 +167,7 @@ struct Shard::State {
   void apply_kept_start(const StartKept& record, AccountRecord& account);
   void apply_narrowing(const Narrowed& record, AccountRecord& account);
   void apply_leaving(AccountRecord& account);
+  void apply_learning(Epoch epoch);
   void apply_epoch_entry(AccountRecord& account, Epoch epoch, std::vector<RequestOrder> bound);
   void apply_execution(AccountRecord& account, const std::shared_ptr<const Proof>& proof,
                        std::span<const VerifiedProof::Item> items);
@@ -204,10 +216,6 @@ template <class Agreement>
 [[nodiscard]] inline const Decision& committed_decision(const Certificate& commit) {
   return std::get<Commit>(commit.value.kind).proposal.decision;
 }
-
-// E3, E6: fails with WrongEpoch unless the account has not left its epoch, and the request is of that epoch or within
-// the late window. Another validator's window may differ, so a certificate of this epoch sets `is_certified`.
-[[nodiscard]] RuleResult<> check_epoch(const AccountRecord& account, const Request& request, bool is_certified = false);
 
 // P3, condition 2: whether the attempt may get this validator's one Prepare vote of its round.
 [[nodiscard]] bool is_round_free(const AccountRecord& account, const Attempt& attempt);

@@ -15,7 +15,20 @@ inline constexpr std::size_t message_bytes_max = 1U << 20;  // no message of sev
 
 struct DeliverEffects {  // -> DeliveryResults, one for each batch, once durable
   codec::Bounded<shard::EffectBatch, 1, batches_per_message_max> batches;
-  static constexpr auto fields = codec::fields<&DeliverEffects::batches>;
+  // H10: no source shard has learned a later epoch. Omitted if it is the first, as it always is in store format 5.
+  protocol::Epoch learned = protocol::first_epoch;
+
+  void encode(codec::Writer& writer) const {
+    codec::write(writer, batches);
+    if (learned != protocol::first_epoch) codec::write(writer, learned);
+  }
+  static DeliverEffects decode(codec::Reader& reader) {
+    DeliverEffects message{codec::read<decltype(batches)>(reader)};
+    if (reader.error() || reader.rest().empty()) return message;
+    message.learned = codec::read<protocol::Epoch>(reader);
+    if (message.learned == protocol::first_epoch) reader.fail(codec::DecodeError::non_canonical);
+    return message;
+  }
 };
 
 struct EffectsAccepted {

@@ -156,7 +156,7 @@ constexpr Mutant mutant_table[] = {
      {"epochs", 1, "E2", "two epochs of one number"}},
     {"leaving_binds_not",
      "E3: votes in an epoch that the account has left",
-     {"epochs", 4, "check", "!account.left", 400}},
+     {"epochs", 4, "check", "!has_left(account)", 400}},
     {"pending_unsaid", "E3: who leaves does not say what it voted for", {"epochs", 34, "I3", "the same request"}},
     {"behind", "E4: an account enters without what was executed before", {"epochs", 2, "stuck", "cannot pay"}},
     {"bound_ignored",

@@ -58,11 +58,10 @@ void TestValidator::hold_effects(bool hold) {
 }
 
 Shard& TestValidator::shard_at(ShardId id) {
-  const auto found = shards_.find(id);
-  if (found != shards_.end()) return found->second;
-  Shard& added = shards_.emplace(id, Shard(id, rules_)).first->second;
-  added.apply_genesis(network_->genesis(), genesis_[id.value()]);
-  return added;
+  const auto [found, is_new] = shards_.try_emplace(id, id, rules_);
+  if (is_new) found->second.apply_genesis(network_->genesis(), genesis_[id.value()]);
+  static_cast<void>(found->second.learn(rules_.newest().epoch));  // H10
+  return found->second;
 }
 
 std::optional<AccountState> TestValidator::account(const Uid& uid) { return shard_of_account(uid).account(uid); }
@@ -130,7 +129,7 @@ void TestValidator::deliver_effects() {
         verified.push_back(network_->verified(*outgoing.proof));
         batch.effects.push_back(shard::sent(effect, outgoing.position));
       }
-      const auto effects = VerifiedEffects::derive(rules_, batch, verified);
+      const auto effects = VerifiedEffects::derive(rules_, batch, verified, shard_at(source).learned());
       ZEF_CHECK(effects);
       took(shard_at(destination).receive(*effects).records);
       static_cast<void>(shard_at(source).acknowledge(destination, up_to));
@@ -384,6 +383,13 @@ Answer TestValidator::on(const QueryBatch& query) {
 }
 
 Answer TestValidator::on(const QueryListing& query) {
+  if (query.listing == list_unswept) {
+    if (query.epoch > rules_.newest().epoch) return Refused{WrongEpoch{rules_.newest().epoch}};
+    constexpr std::size_t page_size = 100;
+    ListingPage page{shard_at(query.shard).unswept(query.epoch, query.after, page_size), {}};
+    if (page.accounts.size() == page_size) page.more_after = page.accounts.back();
+    return page;
+  }
   Answer listed = answer(query.listing == list_bound ? Query(QueryBound{query.shard, query.epoch, query.after})
                                                      : Query(QueryBehind{query.shard, query.epoch, query.after}))
                       .value();

@@ -36,8 +36,11 @@ EffectDelivery::EffectDelivery(Parts parts, Handlers handlers, Options options)
              {.build =
                   [this](const EffectsOut& out) {
                     const auto batch = build(out);
-                    return batch ? codec::encode(*batch) : Bytes{};
+                    if (!batch) return Bytes{};
+                    learned_ = std::max(learned_, parts_.shards.find(out.source)->shard.learned());
+                    return codec::encode(*batch);
                   },
+              .learned = [this] { return learned_; },
               .on_result = handlers_.on_result,
               .on_failed = [this](ShardId source, ShardId destination) { retry_later(source, destination); }},
              options.peers) {}

@@ -81,6 +81,7 @@ class EffectDelivery {
   std::vector<shard::ShardSet> in_flight_;  // by source: destinations with a batch in flight or awaiting a retry
   std::deque<EffectsOut> own_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  protocol::Epoch learned_ = protocol::first_epoch;  // the newest of any shard whose effects have left this worker
   Peers peers_;
 };
 

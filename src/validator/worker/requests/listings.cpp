@@ -28,24 +28,31 @@ Answer answer_of(const SweepListing& query, ListingPage page) {
   return Behind{.accounts = std::move(page.accounts), .more = page.more_after.has_value()};
 }
 
-bool may_list(const SweepListing& query, shard::RowSummary block) {
-  return (query.listing == list_bound || block.is_behind(query.epoch)) &&
-         (query.listing == list_behind || block.is_bound());
-}
+// Selects rows and blocks by their summaries.
+struct Selection {
+  Selection(const shard::Shard& shard, const SweepListing& query)
+      : lists_bound(query.listing == list_bound),
+        epoch(query.epoch),
+        idle_from(query.listing == list_unswept ? shard.idle_from(epoch) : epoch) {}
 
-bool is_listed(const SweepListing& query, ByteView value, bool is_working) {
-  const auto summary = shard::RowSummary::of(value);
-  const bool is_behind = summary.is_behind(query.epoch);
-  if (query.listing == list_bound) return summary.is_bound_in(query.epoch);
-  return is_behind && (query.listing == list_behind || is_working || summary.is_bound());
-}
+  [[nodiscard]] bool may_list(shard::RowSummary block) const {
+    if (lists_bound) return block.is_bound();
+    return block.is_behind(block.is_bound() ? epoch : idle_from);
+  }
+  [[nodiscard]] bool lists(shard::RowSummary row) const { return lists_bound ? row.is_bound_in(epoch) : may_list(row); }
+
+  bool lists_bound;
+  Epoch epoch;
+  Epoch idle_from;
+};
 
 // Whether the index shows that a cold row may belong in the listing.
 bool needs_tables(const shard::Shard& shard, const SweepListing& query) {
   if (!shard.has_cold_accounts() || mutant("empty_behind_page")) return false;
+  const Selection selection(shard, query);
   for (const shard::Table& table : tables::all_of(shard.tables()))
     for (const shard::Table::Block& block : table.blocks())
-      if (may_list(query, block.summary)) return true;
+      if (selection.may_list(block.summary)) return true;
   return false;
 }
 
@@ -54,9 +61,10 @@ std::optional<Answer> list_from_memory(const ShardTable& shards, const SweepList
   const ServedShard* owned = shards.find(query.shard);
   if (owned == nullptr) return Refused{Moved{query.shard}};
   if (needs_tables(owned->shard, query)) return std::nullopt;
-  ListingPage page{query.listing == list_bound ? owned->shard.bound_in(query.epoch, query.after, page_size(query))
-                                               : owned->shard.behind(query.epoch, query.after, page_size(query)),
-                   {}};
+  const auto list = query.listing == list_bound     ? &shard::Shard::bound_in
+                    : query.listing == list_unswept ? &shard::Shard::unswept
+                                                    : &shard::Shard::behind;
+  ListingPage page{(owned->shard.*list)(query.epoch, query.after, page_size(query)), {}};
   if (page.accounts.size() == page_size(query)) page.more_after = page.accounts.back();
   return answer_of(query, std::move(page));
 }
@@ -133,12 +141,13 @@ Task<Result<ListingPage>> Listings::scan(const shard::Shard& shard, const SweepL
   const shard::Tables cold = shard.tables();
   ZEF_CHECK(cold != nullptr);  // list_from_memory() handles shards without tables
   ZEF_COSTLY_CHECK(std::ranges::is_sorted(working, {}, &shard::Row::key));  // T7: the merge would skip rows
+  const Selection selection(shard, query);
   tables::Scan scan(
       reader_, query.shard, working, *cold,
       {.prefix = shard::key_prefix(shard::RowKind::account),
        .from = query.after ? shard::key_after(shard::row_key({shard::RowKind::account, &*query.after})) : "",
        .read_bytes = read_bytes,
-       .wants_block = [&](shard::RowSummary block) { return may_list(query, block); },
+       .wants_block = [&](shard::RowSummary block) { return selection.may_list(block); },
        .offers_blocks = true,
        .gets = gets});
   ListingPage page;
@@ -147,7 +156,7 @@ Task<Result<ListingPage>> Listings::scan(const shard::Shard& shard, const SweepL
     const bool is_working = working_seen < working.size() && working[working_seen].key == row.key;
     working_seen += is_working ? 1 : 0;
     bytes += row.key.size() + row.value.size();
-    if (is_listed(query, row.value, is_working))
+    if (selection.lists(shard::RowSummary::of(row.value)))
       if (auto uid = shard::uid_in(row.key)) page.accounts.push_back(std::move(*uid));
     // Rows have a few bytes of framing, so this stays within the GET.
     if (page.accounts.size() == page_size(query) || working_seen == listed_accounts_max || bytes >= read_bytes / 8 * 7)

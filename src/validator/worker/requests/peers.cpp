@@ -86,12 +86,14 @@ void Peers::flush(const std::string& address, Peer& peer) {
     }
     if (sent.empty()) break;
     Bytes body;
-    body.reserve(batches.size() + 8);
+    body.reserve(batches.size() + 16);
     {
       codec::Writer writer(body);  // BCS(PeerRequest(DeliverEffects)): the batches are encoded already
       writer.length(0);
       writer.length(sent.size());
       writer.raw(batches);
+      if (const protocol::Epoch learned = handlers_.learned(); learned != protocol::first_epoch)
+        codec::write(writer, learned);
     }
     ++peer.in_flight;
     peer.client->call(body, options_.answer_time_max,

@@ -26,6 +26,7 @@ class Peers {
   struct Handlers {
     // Encodes the EffectBatch just before it is sent. Empty if nothing is left to send.
     std::function<Bytes(const EffectsOut& effects)> build;
+    std::function<protocol::Epoch()> learned;       // DeliverEffects::learned, for all batches that were built
     std::function<void(DeliveryResult)> on_result;  // durable at the destination
     // The batch was not delivered, and should be retried after a delay.
     std::function<void(protocol::ShardId source, protocol::ShardId destination)> on_failed;

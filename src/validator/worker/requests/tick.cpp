@@ -178,6 +178,7 @@ Tick::Prepared Tick::prepare_query(FromClient& message) {
                         ? std::string(protocol::permanent_refusal_prefix) +
                               "this validator has lost votes and no longer votes: its operator must replace its key"
                         : "this worker is checking whether it was replaced"});
+  if (asks_for_vote(query) || (!row && !mutant("listing_before_epoch_logged"))) end_earlier_epochs(*owned);
   if (row && owned->shard.needs_read(*row)) {  // T1: a row that is not in memory may be in the tables
     if (parts_.is_full(owned->shard) && asks_for_vote(query)) return refuse(Overloaded{.retry_after_ms = 500});
     if (auto problem = pin_needed_row(message, *row, prepared, *owned)) return refuse(std::move(*problem));
@@ -186,6 +187,14 @@ Tick::Prepared Tick::prepare_query(FromClient& message) {
   prepare_with_row(prepared, message, *owned);
   if (prepared.cold) owned->shard.unpin_row();
   return prepared;
+}
+
+// H10. The record precedes the response to every vote, standing and listing, so none needs to wait for a timer, and a
+// shard that is taken over or moved needs no special care.
+void Tick::end_earlier_epochs(ServedShard& owned) {
+  const Epoch newest = parts_.network.newest().epoch;
+  if (owned.shard.learned() < newest && parts_.format.has_rounds())
+    log_records(owned.shard.id(), owned, owned.shard.learn(newest).records);
 }
 
 void Tick::prepare_round_message(Prepared& prepared, const RoundOrder& order, auto& message, const ServedShard& owned) {
@@ -262,7 +271,7 @@ void Tick::handle(Message& message, Prepared& prepared) {
     ++metrics_.peer_messages;
     DeliveryResults results;
     for (std::size_t i = 0; i < peer->effects.batches.size(); ++i)
-      results.results.push_back(apply_batch(peer->effects.batches[i], prepared.batches[i]));
+      results.results.push_back(apply_batch(peer->effects.batches[i], peer->effects.learned, prepared.batches[i]));
     parts_.releases.push(parts_.log.appended(), PeerAnswer{peer->caller, codec::encode(results)});
   } else if (auto* result = std::get_if<DeliveryResult>(&message)) {
     apply_result(*result);
@@ -295,10 +304,13 @@ void Tick::handle_client(FromClient& message, Prepared& prepared) {
 }
 
 void Tick::list_accounts(Caller caller, SweepListing query) {
-  // Before a sweep, wallets ask whether a shard has any account left. Afterwards, that needs no read.
-  query.is_bulk = !query.as_behind || query.after || query.epoch > parts_.network.newest().epoch;
-  if (query.listing != list_bound)
-    query.epoch = std::min(query.epoch, Epoch(parts_.network.newest().epoch.value() + 1));
+  const Epoch newest = parts_.network.newest().epoch;
+  if (query.listing == list_unswept && query.epoch > newest) return answer(caller, refused(WrongEpoch{newest}));
+  // Before a sweep, wallets ask whether a shard has any account left. Afterwards that needs no read, unless the sweep has
+  // left idle accounts behind (H12).
+  query.is_bulk = !query.as_behind || query.after || query.epoch > newest ||
+                  (query.listing == list_behind && same_seats_since(parts_.network, query.epoch) < query.epoch);
+  if (query.listing != list_bound) query.epoch = std::min(query.epoch, Epoch(newest.value() + 1));
   if (const auto page = parts_.listings.ask(caller, std::move(query))) answer(caller, *page);
 }
 

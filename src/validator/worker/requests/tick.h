@@ -153,6 +153,7 @@ class Tick {
   Prepared prepare_query(FromClient& message);
   void prepare_with_row(Prepared& prepared, FromClient& message, const ServedShard& owned);
   void handle_client(FromClient& message, Prepared& prepared);
+  void end_earlier_epochs(ServedShard& owned);
   void list_accounts(Caller caller, SweepListing query);
 
   // tick_rows.cpp
@@ -183,7 +184,8 @@ class Tick {
   // `count`: the account's requests or credits now.
   void read_history(HistoryRead read, std::uint64_t count);
   void finish_client(Caller caller, protocol::ShardId id, shard::ShardOutput outcome);
-  [[nodiscard]] DeliveryResult apply_batch(const shard::EffectBatch& effects, std::span<const std::size_t> indexes);
+  [[nodiscard]] DeliveryResult apply_batch(const shard::EffectBatch& effects, protocol::Epoch learned,
+                                           std::span<const std::size_t> indexes);
   [[nodiscard]] DeliveryResult not_mine(protocol::ShardId source, protocol::ShardId destination);
   // Returns nullopt for local effects that wait for cold rows.
   [[nodiscard]] std::optional<DeliveryResult> apply_effects(Effects effects);

@@ -16,7 +16,8 @@ void Tick::deliver() {
   parts_.delivery.queue(parts_.log.appended());  // the batches that waited for these acknowledgements
 }
 
-DeliveryResult Tick::apply_batch(const shard::EffectBatch& effects, std::span<const std::size_t> indexes) {
+DeliveryResult Tick::apply_batch(const shard::EffectBatch& effects, Epoch learned,
+                                 std::span<const std::size_t> indexes) {
   const auto rejected = [&](const Refusal& why) {
     if (std::holds_alternative<WrongEpoch>(why)) {  // the source retries, and the epoch is known by then
       parts_.epochs.refresh_soon();
@@ -35,7 +36,7 @@ DeliveryResult Tick::apply_batch(const shard::EffectBatch& effects, std::span<co
     proofs.push_back(std::move(*proof));
   }
   if (!parts_.shards.find(effects.destination)) return not_mine(effects.source, effects.destination);
-  auto verified = shard::VerifiedEffects::derive(parts_.network, effects, proofs);
+  auto verified = shard::VerifiedEffects::derive(parts_.network, effects, proofs, learned);
   if (!verified) return rejected(verified.error());
   auto result = apply_effects({std::move(*verified)});
   ZEF_CHECK(result);  // another worker gets a result for each batch, even one that waits for rows

@@ -289,20 +289,32 @@ TEST_F(Cooling, listings_include_cold_accounts) {
   EXPECT_TRUE(behind({}).empty()) << "the working row hides the cold one";
 }
 
-TEST_F(Cooling, accounts_are_active_while_they_work_or_have_an_open_vote) {
+TEST_F(Cooling, a_change_of_fees_lists_only_the_cold_accounts_that_have_a_vote) {
   start();
-  const auto list = [&](const Chain& owner, Listing listing) {
-    return std::get<ListingPage>(validator.ask(QueryListing{shard_of(owner.account()), listing, Epoch(1), {}}))
-        .accounts;
-  };
-  EXPECT_TRUE(list(bob, list_active).empty());
-  execute(bob.proof(skip()));
-  EXPECT_EQ(list(bob, list_active), std::vector{bob.account()});
   ASSERT_TRUE(std::holds_alternative<Voted>(validator.ask(order(5))));
   cool();
-  EXPECT_TRUE(list(bob, list_active).empty());
-  EXPECT_EQ(list(alice, list_active), std::vector{alice.account()});
-  EXPECT_TRUE(list(alice, list_bound).empty());
+  const auto list = [&](const Chain& owner, std::uint64_t epoch) {
+    return validator.ask(QueryListing{shard_of(owner.account()), list_unswept, Epoch(epoch), {}});
+  };
+  const auto announce = [&](const std::vector<std::size_t>& replaced) {
+    net.begin_epoch(replaced);
+    ShowEpochs shown;
+    shown.decisions.push_back(net.network().epochs->decisions().back());
+    for (const char* worker : {"w0", "w1"}) static_cast<void>(validator.ask_worker(worker, shown));
+  };
+  EXPECT_EQ(std::get<Refused>(list(bob, 1)).why, Refusal(WrongEpoch{first_epoch}));
+  announce({});
+  const std::size_t reads_before = reads.count;
+  EXPECT_TRUE(std::get<ListingPage>(list(bob, 1)).accounts.empty());
+  EXPECT_EQ(reads.count, reads_before);
+  EXPECT_EQ(std::get<ListingPage>(list(alice, 1)).accounts, std::vector{alice.account()});
+
+  validator.start_all();
+  const Request old = bob.peek(skip());
+  EXPECT_EQ(std::get<Refused>(validator.ask(SubmitOrder{net.order(old, bob.key())})).why,
+            Refusal(WrongEpoch{Epoch(1)}));
+  announce({3});
+  EXPECT_EQ(std::get<ListingPage>(list(bob, 2)).accounts, std::vector{bob.account()});
 }
 
 TEST_F(Cooling, a_listing_reads_a_bounded_part_of_a_padded_shard) {
