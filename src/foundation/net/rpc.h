@@ -61,6 +61,8 @@ class RpcClient {
   // Closes the connection; all calls fail, later, with this error: their responses are no longer worth waiting for.
   void abandon(Error why);
 
+  // Applies from the next connection on.
+  void set_address(Address address);
   [[nodiscard]] const Address& address() const;
   [[nodiscard]] bool connected() const;
   [[nodiscard]] std::size_t outstanding() const;

@@ -104,6 +104,11 @@ void RpcClient::abandon(Error why) {
   });
 }
 
+void RpcClient::set_address(Address address) {
+  impl_->name = to_string(address);
+  impl_->address = std::move(address);
+}
+
 const Address& RpcClient::address() const { return impl_->address; }
 bool RpcClient::connected() const { return impl_->state == Impl::State::connected; }
 std::size_t RpcClient::outstanding() const { return impl_->calls.size(); }

@@ -53,6 +53,7 @@ class ValidatorConnection {
   [[nodiscard]] std::uint64_t weight() const { return info_->weight; }
   [[nodiscard]] const ValidatorInfo& info() const { return *info_; }
   [[nodiscard]] const net::Address& address() const { return rpc_.address(); }
+  void set_address(net::Address address) { rpc_.set_address(std::move(address)); }
   [[nodiscard]] bool connected() const { return rpc_.connected(); }
   [[nodiscard]] const ConnectionCounters& counters() const { return counters_; }
 

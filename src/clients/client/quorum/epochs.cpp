@@ -89,6 +89,11 @@ void QuorumDriver::Impl::follow() {
   if (next == nullptr) return;
   const auto addresses = addresses_of(network.epochs->decisions().at(last.network.epoch.value()).what.next);
   last.following = std::make_unique<Impl>(executor, rng, transport, *next, addresses, options);
+  // H11: an idle account needs standings of an earlier epoch at any later time, when members may have moved.
+  for (Impl* earlier = &last; earlier != nullptr; earlier = earlier->previous)
+    for (const auto& validator : earlier->validators)
+      if (next->committee.is_member(validator->info().public_key))
+        validator->set_address(addresses.at(validator->index().value()));
   last.following->previous = &last;
   last.following->source = last.source;
   last.following->first_refresh = last.first_refresh;
