@@ -59,6 +59,19 @@ struct Delegate {
   const crypto::SigningKey* key = nullptr;
 };
 
+// Signs the proposals and timeouts with which a committee member ends an instance (E9).
+struct MemberSigner {
+  using Remote = std::function<Task<Result<BatchSignature>>(std::variant<Proposal, AskedTimeout>)>;
+  // NOLINTNEXTLINE(google-explicit-constructor): the key must outlive the signer
+  MemberSigner(const crypto::SigningKey& key_in) : public_key(key_in.public_key()), key(&key_in) {}
+  // For a key that another process holds.
+  MemberSigner(PublicKey public_key_in, Remote remote_in) : public_key(public_key_in), remote(std::move(remote_in)) {}
+
+  PublicKey public_key;
+  const crypto::SigningKey* key = nullptr;
+  Remote remote;
+};
+
 class InstanceDriver {
  public:
   explicit InstanceDriver(QuorumDriver& quorum);
@@ -91,7 +104,7 @@ class InstanceDriver {
   // one (`invalid` otherwise). The instance is aborted unless a quorum may have confirmed it
   // (docs/reference/epoch-rules.md, E9). While rounds advance, the call continues until the member has had a round of
   // its own. It fails with `unavailable` if a round is overdue by `time`.
-  [[nodiscard]] Task<Outcome<InstanceView>> end(Uid instance, const crypto::SigningKey& member, Duration time);
+  [[nodiscard]] Task<Outcome<InstanceView>> end(Uid instance, MemberSigner member, Duration time);
 
   // Executes the decision on all accounts whose locks are known, since their owners may be offline. Returns the number
   // of accounts on which a quorum has executed it within `time`.

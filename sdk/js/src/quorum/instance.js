@@ -21,14 +21,20 @@ async function shardOf(account) {
 }
 
 /**
- * By validator, the account's state if it is closed or in the newest epoch there; otherwise null. The state is read first,
- * because a listing also omits accounts that the validator lacks, and again afterwards, because the account may have
- * executed a decision in between. After a sweep, the listing is empty.
- * @param {import("../account/client.js").Client} client @param {string} account @returns {Promise<any[]>}
+ * By validator, the account's state if it is closed there, or in an epoch after `past` that has today's seats; otherwise
+ * null. Idle accounts skip later epochs (H11). The state is read first, because a listing also omits accounts that the
+ * validator lacks, and again afterwards, because the account may have executed a decision in between. After a sweep, the
+ * listing is empty.
+ * @param {import("../account/client.js").Client} client @param {string} account @param {bigint} past
+ * @returns {Promise<any[]>}
  */
-async function migratedStates(client, account) {
+async function migratedStates(client, account, past) {
   const { epoch } = client.network;
-  const query = { QueryBehind: { shard: await shardOf(account), epoch, after: null } };
+  const seatsIn = (/** @type {bigint} */ number) =>
+    client.network.at(number).validators.map((it) => `${it.public_key} ${it.weight}`).join();
+  let since = epoch;
+  while (since > past + 1n && seatsIn(since - 1n) === seatsIn(epoch)) --since;
+  const query = { QueryBehind: { shard: await shardOf(account), epoch: since, after: null } };
   const before = await client.states(account);
   const hasMigrated = async (/** @type {number} */ validator) => {
     if (!before[validator]?.owner) return before[validator]?.closed === true;
@@ -220,7 +226,7 @@ export class Instance {
     if (this.epoch >= client.network.epoch) return false;
     /** @type {{ account: string, sequence_number: bigint }[]} */
     const accounts = this.terms.accounts;
-    const migrated = await Promise.all(accounts.map((it) => migratedStates(client, it.account)));
+    const migrated = await Promise.all(accounts.map((it) => migratedStates(client, it.account, this.epoch)));
     const { quorum } = client.network;
     if (migrated.some((states) => client.weigh(states, Boolean) < quorum)) return false;
     for (const [place, { account, sequence_number }] of accounts.entries()) {

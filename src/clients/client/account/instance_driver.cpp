@@ -69,14 +69,6 @@ InstanceView InstanceDriver::Impl::empty_view(const Uid& instance, const Proof& 
   return view;
 }
 
-template <class T>
-BatchSignature InstanceDriver::Impl::sign(const crypto::SigningKey& key, const T& value) const {
-  const std::array<Hash, 1> leaves{signing_leaf(network.id, value)};
-  return crypto::sign_batch(key, leaves, batch_root_prefix(network.id)).front();
-}
-template BatchSignature InstanceDriver::Impl::sign(const crypto::SigningKey&, const Proposal&) const;
-template BatchSignature InstanceDriver::Impl::sign(const crypto::SigningKey&, const AskedTimeout&) const;
-
 std::shared_ptr<Asking> InstanceDriver::Impl::ask_all(const Query& query, MonotonicTime deadline) {
   auto asking = std::make_shared<Asking>(executor);
   asking->query = std::make_shared<const Bytes>(codec::encode(query));
@@ -317,9 +309,9 @@ Task<Outcome<InstanceView>> InstanceDriver::drive(Uid instance, std::vector<Dele
   co_return co_await impl_->as_of_today(
       instance, co_await its->drive(instance, std::move(delegates), std::move(locks), desired, time));
 }
-Task<Outcome<InstanceView>> InstanceDriver::end(Uid instance, const crypto::SigningKey& member, Duration time) {
+Task<Outcome<InstanceView>> InstanceDriver::end(Uid instance, MemberSigner member, Duration time) {
   ZEF_CO_TRY_ASSIGN(const auto& its, co_await impl_->of_instance(instance));
-  co_return co_await its->end(std::move(instance), member, time);
+  co_return co_await its->end(std::move(instance), std::move(member), time);
 }
 Task<std::size_t> InstanceDriver::execute_all(InstanceView decided, Duration time) {
   return impl_->execute_all(std::move(decided), time);

@@ -27,14 +27,16 @@ Task<void> add_if_migrated(QuorumDriver& quorum, ValidatorConnection& validator,
   sum += validator.weight();
 }
 
-// The weight of the members that report the account as closed, or as open in the newest epoch. It needs no member of
-// the previous committee. The reports are unverified, so only more than f of the weight proves a migration.
-Task<Weight> migrated_weight(QuorumDriver& quorum, Uid account) {
+// The weight of the members that report the account as closed, or as open in an epoch after `past` that has today's
+// seats. Idle accounts skip later ones (H11). It needs no member of an earlier committee. The reports are unverified, so
+// only more than f of the weight proves a migration.
+Task<Weight> migrated_weight(QuorumDriver& quorum, Uid account, Epoch past) {
   const Epoch epoch = quorum.network().epoch;
+  const Epoch since = std::max(same_seats_since(quorum.network(), epoch), Epoch(past.value() + 1));
   QuorumDriver& members = quorum.in(epoch);
   Weight sum = 0;
   co_await in_parallel(quorum.executor(), members.size(), members.size(), [&](std::size_t index) {
-    return add_if_migrated(members, members.validator(index), account, epoch, sum);
+    return add_if_migrated(members, members.validator(index), account, since, sum);
   });
   co_return quorum.network().epoch == epoch ? sum : Weight{0};
 }
@@ -90,7 +92,7 @@ Task<std::optional<InstanceView>> InstanceDriver::Impl::find_lapsed(Uid instance
   if (epoch >= quorum.network().epoch) co_return std::nullopt;
   InstanceView view = empty_view(instance, *start);
   for (const Participant& one : view.terms.accounts) {
-    const Weight migrated = co_await migrated_weight(quorum, one.account);
+    const Weight migrated = co_await migrated_weight(quorum, one.account, epoch);
     if (migrated < quorum.network().committee.quorum()) co_return std::nullopt;
   }
   for (std::size_t index = 0; index < view.terms.accounts.size(); ++index) {

@@ -40,7 +40,10 @@ struct Drive {
   Duration grace;  // how long to wait for further responses after a quorum
   Weight answered = 0;
   std::string missing;  // why there is no decision yet
-  bool ends = false;    // by a member, which proposes in every round, as E9 decides whose proposal counts
+  // A member that ends the instance. It proposes in every round, as E9 decides whose proposal counts.
+  std::optional<MemberSigner> member{};
+
+  [[nodiscard]] MemberSigner signer_of(const Delegate& delegate) const { return member ? *member : *delegate.key; }
 };
 
 struct InstanceDriver::Impl {
@@ -68,8 +71,6 @@ struct InstanceDriver::Impl {
   void absorb(InstanceView& view, ValidatorIndex index, const InstanceState& state);
   void absorb_locks(InstanceView& view, const std::vector<Certificate>& locks);
   [[nodiscard]] Certificate certificate_of(const Asking& asking) const;
-  template <class T>
-  [[nodiscard]] BatchSignature sign(const crypto::SigningKey& key, const T& value) const;
   [[nodiscard]] InstanceView empty_view(const Uid& instance, const Proof& start) const;
 
   // ---- instance_history.cpp
@@ -81,8 +82,9 @@ struct InstanceDriver::Impl {
 
   // ---- instance_rounds.cpp
   Task<Outcome<InstanceView>> drive(Uid instance, std::vector<Delegate> delegates, std::vector<Certificate> locks,
-                                    DesiredDecision desired, Duration time, bool ends = false);
-  Task<Outcome<InstanceView>> end(Uid instance, const crypto::SigningKey& member, Duration time);
+                                    DesiredDecision desired, Duration time, std::optional<MemberSigner> member = {});
+  Task<Outcome<InstanceView>> end(Uid instance, MemberSigner member, Duration time);
+  Task<Outcome<BatchSignature>> sign(MemberSigner signer, std::variant<Proposal, AskedTimeout> value);
   Task<void> refresh(std::shared_ptr<Drive> drive);
   // Takes one step towards a decision. Returns the delay before the next refresh().
   Task<Duration> step(std::shared_ptr<Drive> drive);

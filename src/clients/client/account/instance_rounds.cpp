@@ -67,7 +67,7 @@ Weight InstanceDriver::Impl::voted(const InstanceView& view, Round round, const 
 
 // L3.
 const Delegate* InstanceDriver::Impl::proposer_of(const Drive& drive, Round round) const {
-  if (round == Round(0) || drive.ends) return &drive.delegates.front();
+  if (round == Round(0) || drive.member) return &drive.delegates.front();
   const Uid& leader = drive.view.terms.accounts[leader_of(drive.view.terms, round)].account;
   const auto mine = std::ranges::find(drive.delegates, leader, &Delegate::account);
   return mine == drive.delegates.end() ? nullptr : &*mine;
@@ -109,7 +109,7 @@ bool InstanceDriver::Impl::only_waits(Drive& drive, Round round) const {
 
 Task<Outcome<InstanceView>> InstanceDriver::Impl::drive(Uid instance, std::vector<Delegate> delegates,
                                                         std::vector<Certificate> locks, DesiredDecision desired,
-                                                        Duration time, bool ends) {
+                                                        Duration time, std::optional<MemberSigner> member) {
   ZEF_CO_TRY_ASSIGN(auto& start, co_await start_proof(instance));
   auto drive = std::make_shared<Drive>(Drive{.view = empty_view(instance, start),
                                              .delegates = std::move(delegates),
@@ -117,7 +117,7 @@ Task<Outcome<InstanceView>> InstanceDriver::Impl::drive(Uid instance, std::vecto
                                              .deadline = executor.now() + time,
                                              .grace = quorum.options().straggler_time,
                                              .missing = "no quorum of validators responded",
-                                             .ends = ends});
+                                             .member = std::move(member)});
   absorb_locks(drive->view, locks);
   ZEF_CHECK(!drive->delegates.empty());
   for (const Delegate& delegate : drive->delegates) {
@@ -136,7 +136,7 @@ Task<Outcome<InstanceView>> InstanceDriver::Impl::drive(Uid instance, std::vecto
       co_await spread_decision(drive);
       co_return drive->view;
     }
-    if (ends) ending.extend(drive->deadline, drive->view.round(network), executor.now());
+    if (drive->member) ending.extend(drive->deadline, drive->view.round(network), executor.now());
     if (has_passed(drive->deadline))
       co_return failed(FailureKind::unavailable,
                        fmt::format("instance {} is not decided yet: {}", instance.text(), drive->missing));
@@ -145,10 +145,10 @@ Task<Outcome<InstanceView>> InstanceDriver::Impl::drive(Uid instance, std::vecto
 }
 
 // E9. Without a certified lock no participant can have acted, so the instance is in round 0 and can only abort.
-Task<Outcome<InstanceView>> InstanceDriver::Impl::end(Uid instance, const crypto::SigningKey& member, Duration time) {
+Task<Outcome<InstanceView>> InstanceDriver::Impl::end(Uid instance, MemberSigner member, Duration time) {
   auto view = co_await query(instance);
   if (!view || view->decided) co_return view;
-  if (std::ranges::count(ending_members(network, network.epoch), member.public_key()) == 0)
+  if (std::ranges::count(ending_members(network, network.epoch), member.public_key) == 0)
     co_return failed(FailureKind::invalid,
                      fmt::format("instance {} can be ended only after its epoch {}, with the key of a member of that "
                                  "committee or the newest one",
@@ -161,12 +161,13 @@ Task<Outcome<InstanceView>> InstanceDriver::Impl::end(Uid instance, const crypto
       std::vector<Certificate> locks;
       for (const auto& lock : view->locks)
         if (lock) locks.push_back(*lock);
-      const std::vector<Delegate> leader{{.account = view->terms.accounts[index].account, .key = &member}};
-      co_return co_await drive(instance, leader, std::move(locks), DesiredDecision::abort, time, true);
+      const std::vector<Delegate> leader{{.account = view->terms.accounts[index].account}};
+      co_return co_await drive(instance, leader, std::move(locks), DesiredDecision::abort, time, std::move(member));
     }
   const Proposal proposal{network.epoch, instance, Round(0), Aborted{}};
   const MonotonicTime deadline = executor.now() + time;
-  const EndInstance message{.proposal = proposal, .member = member.public_key(), .signature = sign(member, proposal)};
+  ZEF_CO_TRY_ASSIGN(const auto& signature, co_await sign(member, proposal));
+  const EndInstance message{.proposal = proposal, .member = member.public_key, .signature = signature};
   std::shared_ptr<Asking> asking;
   for (;; co_await sleep_for(executor, others_time)) {
     asking = ask_all(message, view->start, Value{PreCommit{network.epoch, proposal, {}}}, deadline);
@@ -186,6 +187,17 @@ Task<Outcome<InstanceView>> InstanceDriver::Impl::end(Uid instance, const crypto
   if (!co_await try_commit(drive)) co_return failed(FailureKind::unavailable, drive->missing);
   co_await spread_decision(drive);
   co_return drive->view;
+}
+
+Task<Outcome<BatchSignature>> InstanceDriver::Impl::sign(MemberSigner signer,
+                                                         std::variant<Proposal, AskedTimeout> value) {
+  if (signer.key != nullptr) {
+    const std::array leaves{std::visit([&](const auto& it) { return signing_leaf(network.id, it); }, value)};
+    co_return crypto::sign_batch(*signer.key, leaves, batch_root_prefix(network.id)).front();
+  }
+  auto signature = co_await signer.remote(std::move(value));
+  if (!signature) co_return failed(FailureKind::unavailable, "cannot sign: " + signature.error().message);
+  co_return std::move(*signature);
 }
 
 Task<void> InstanceDriver::Impl::refresh(std::shared_ptr<Drive> drive) {
@@ -280,8 +292,13 @@ Task<bool> InstanceDriver::Impl::propose(std::shared_ptr<Drive> drive, Round rou
   const InstanceView& view = drive->view;
   const bool confirms = std::holds_alternative<Confirmed>(decision);
   const Proposal proposal{network.epoch, view.instance, round, decision};
-  SubmitProposal message{
-      .proposal = proposal, .delegate = proposer.key->public_key(), .signature = sign(*proposer.key, proposal)};
+  const MemberSigner signer = drive->signer_of(proposer);
+  const auto signature = co_await sign(signer, proposal);
+  if (!signature) {
+    drive->missing = signature.error().message;
+    co_return false;
+  }
+  SubmitProposal message{.proposal = proposal, .delegate = signer.public_key, .signature = *signature};
   PreCommit value{network.epoch, proposal, {}};
   std::vector<const Request*> requests;
   for (std::size_t index = 0; index < view.locks.size(); ++index) {
@@ -309,11 +326,16 @@ Task<bool> InstanceDriver::Impl::propose(std::shared_ptr<Drive> drive, Round rou
 Task<Duration> InstanceDriver::Impl::end_round(std::shared_ptr<Drive> drive, Round round) {
   const InstanceView& view = drive->view;
   const Delegate& delegate = drive->delegates.front();
-  const AskedTimeout asked{network.epoch, view.instance, round};
+  const MemberSigner signer = drive->signer_of(delegate);
+  const auto signature = co_await sign(signer, AskedTimeout{network.epoch, view.instance, round});
+  if (!signature) {
+    drive->missing = signature.error().message;
+    co_return pause_max;
+  }
   auto asking = ask_all(AskTimeout{.instance = view.instance,
                                    .round = round,
-                                   .delegate = delegate.key->public_key(),
-                                   .signature = sign(*delegate.key, asked),
+                                   .delegate = signer.public_key,
+                                   .signature = *signature,
                                    .lock = *view.locks[*view.index_of(delegate.account)]},
                         view.start, Value{Timeout{network.epoch, view.instance, round}},
                         executor.now() + quorum.options().query_time_max);
