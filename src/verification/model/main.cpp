@@ -2,10 +2,11 @@
 // (docs/internals/fencing-model.md), of accounts whose committee changes (docs/internals/epochs-model.md), of the
 // anchor (docs/internals/anchor-model.md), and of an account's rounds (docs/internals/attempts-model.md).
 //
-//   zef_model [--model instances|fencing|epochs|anchor|attempts] [--rule NAME] [--rounds 3] [--slots 3] [--in-flight 3] [--json]
+//   zef_model [--model instances|fencing|epochs|anchor|attempts|skipping] [--rule NAME] [--rounds 3] [--slots 3] [--in-flight 3] [--json]
 //   zef_model --search NAME [bounds of this search of epochs] [--rule NAME] [--json]
 //   zef_model --anchor BOUNDS [--rule NAME] [--json]
 //   zef_model --attempts NAME [--json]
+//   zef_model --skipping NAME [--json]
 //
 // Tells what it finds, and as its last line one JSON object (with --json nothing else). Exit: 0 if the properties hold,
 // 1 if one fails, 2 for wrong flags. With a rule other than as_written only the models that know it are searched; --broken
@@ -19,6 +20,7 @@
 #include "model/epochs_searches.h"
 #include "model/fencing_model.h"
 #include "model/instance_model.h"
+#include "model/skipping/searches.h"
 
 namespace {
 
@@ -31,6 +33,8 @@ struct Flags {
   bool anchor = true;
   bool attempts = true;
   std::span<const attempts::Search> attempts_searches = attempts::passing_searches();
+  bool skipping = true;
+  std::span<const skipping::Search> skipping_searches = skipping::passing_searches();
   Rule rule = Rule::as_written;
   int rounds = 3;
   fencing::Rule fencing_rule = fencing::Rule::as_written;
@@ -50,20 +54,22 @@ std::string listed(const Names& names) {
 }
 
 int usage() {
-  std::fprintf(stderr,
-               "usage: zef_model [--model instances|fencing|epochs|anchor|attempts] [--rule NAME] [--rounds 1..%d] "
-               "[--slots 1..%d] "
-               "[--in-flight 1..%d] [--json]\n"
-               "       zef_model --search NAME [--committees 012,234|any] [--numbers 1..3] [--requests 1..3] "
-               "[--narrowing on|off] [--signed valid,credited,later,invalid,unfunded,lock,approved,invented (up to 4)] "
-               "[--old-bounds 01] [--unchanged 01] [--rounds N] [--steps N] [--rule NAME] [--json]\n"
-               "       zef_model --anchor BOUNDS (such as rollback,slots=2,moves) [--rule NAME] [--json]\n"
-               "       zef_model --attempts NAME (of a search in model/attempts/searches.cpp) [--json]\n"
-               "rules of instances:%s\nrules of fencing:%s\nrules of epochs:%s\nsearches of epochs:%s\n"
-               "rules of anchor:%s\n",
-               rounds_max, fencing::slots_max, fencing::slots_max, listed(all_rules()).c_str(),
-               listed(fencing::all_rules()).c_str(), listed(epochs::all_rules()).c_str(),
-               listed(epochs::all_subjects()).c_str(), listed(anchor::all_rules()).c_str());
+  std::fprintf(
+      stderr,
+      "usage: zef_model [--model instances|fencing|epochs|anchor|attempts|skipping] [--rule NAME] [--rounds 1..%d] "
+      "[--slots 1..%d] "
+      "[--in-flight 1..%d] [--json]\n"
+      "       zef_model --search NAME [--committees 012,234|any] [--numbers 1..3] [--requests 1..3] "
+      "[--narrowing on|off] [--signed valid,credited,later,invalid,unfunded,lock,approved,invented (up to 4)] "
+      "[--old-bounds 01] [--unchanged 01] [--rounds N] [--steps N] [--rule NAME] [--json]\n"
+      "       zef_model --anchor BOUNDS (such as rollback,slots=2,moves) [--rule NAME] [--json]\n"
+      "       zef_model --attempts NAME (of a search in model/attempts/searches.cpp) [--json]\n"
+      "       zef_model --skipping NAME (of a search in model/skipping/searches.cpp) [--json]\n"
+      "rules of instances:%s\nrules of fencing:%s\nrules of epochs:%s\nsearches of epochs:%s\n"
+      "rules of anchor:%s\n",
+      rounds_max, fencing::slots_max, fencing::slots_max, listed(all_rules()).c_str(),
+      listed(fencing::all_rules()).c_str(), listed(epochs::all_rules()).c_str(), listed(epochs::all_subjects()).c_str(),
+      listed(anchor::all_rules()).c_str());
   return 2;
 }
 
@@ -77,11 +83,12 @@ bool set_rule(Flags& flags, const std::string& name) {
   flags.epochs = flags.epochs && epochs_rule;
   flags.anchor = flags.anchor && anchor_rule;
   flags.attempts = flags.attempts && name == "as_written";
+  flags.skipping = flags.skipping && name == "as_written";
   flags.rule = rule.value_or(Rule::as_written);
   flags.fencing_rule = fencing_rule.value_or(fencing::Rule::as_written);
   flags.epochs_rule = epochs_rule.value_or(epochs::Rule::as_written);
   flags.anchor_rule = anchor_rule.value_or(anchor::Rule::as_written);
-  return flags.instances || flags.fencing || flags.epochs || flags.anchor || flags.attempts;
+  return flags.instances || flags.fencing || flags.epochs || flags.anchor || flags.attempts || flags.skipping;
 }
 
 bool set_number(int& number, const char* word, int max) {
@@ -93,16 +100,31 @@ bool set_search(Flags& flags, const std::string& name) {
   const auto subject = epochs::subject_named(name);
   if (!subject) return false;
   flags.search = epochs::search_of(*subject);
-  flags.instances = flags.fencing = flags.anchor = flags.attempts = false;
+  flags.instances = flags.fencing = flags.anchor = flags.attempts = flags.skipping = false;
   return flags.epochs;
 }
 
+// Empty if no list has a search of this name.
+template <class Search>
+std::span<const Search> search_named(const std::string& name, std::initializer_list<std::span<const Search>> lists) {
+  for (const auto searches : lists)
+    for (const Search& search : searches)
+      if (search.name == name) return {&search, 1};
+  return {};
+}
+
 bool set_attempts_search(Flags& flags, const std::string& name) {
-  flags.instances = flags.fencing = flags.epochs = flags.anchor = false;
-  for (const auto searches : {attempts::passing_searches(), attempts::long_searches(), attempts::failing_searches()})
-    for (const attempts::Search& search : searches)
-      if (search.name == name) flags.attempts_searches = {&search, 1};
-  return flags.attempts && flags.attempts_searches.size() == 1;
+  flags.instances = flags.fencing = flags.epochs = flags.anchor = flags.skipping = false;
+  flags.attempts_searches =
+      search_named(name, {attempts::passing_searches(), attempts::long_searches(), attempts::failing_searches()});
+  return flags.attempts && !flags.attempts_searches.empty();
+}
+
+bool set_skipping_search(Flags& flags, const std::string& name) {
+  flags.instances = flags.fencing = flags.epochs = flags.anchor = flags.attempts = false;
+  flags.skipping_searches =
+      search_named(name, {skipping::passing_searches(), skipping::long_searches(), skipping::failing_searches()});
+  return flags.skipping && !flags.skipping_searches.empty();
 }
 
 // --search stands before its bounds.
@@ -138,13 +160,15 @@ bool set(Flags& flags, const std::string& flag, const char* word) {
     flags.epochs = flags.epochs && value == "epochs";
     flags.anchor = flags.anchor && value == "anchor";
     flags.attempts = flags.attempts && value == "attempts";
-    return flags.instances || flags.fencing || flags.epochs || flags.anchor || flags.attempts;
+    flags.skipping = flags.skipping && value == "skipping";
+    return flags.instances || flags.fencing || flags.epochs || flags.anchor || flags.attempts || flags.skipping;
   }
   if (flag == "--rule" || flag == "--broken") return set_rule(flags, value);
   if (flag == "--attempts") return set_attempts_search(flags, value);
+  if (flag == "--skipping") return set_skipping_search(flags, value);
   if (flag == "--anchor") {
     flags.anchor_bounds = word;
-    flags.instances = flags.fencing = flags.epochs = flags.attempts = false;
+    flags.instances = flags.fencing = flags.epochs = flags.attempts = flags.skipping = false;
     return flags.anchor && anchor::parse_bounds(word);
   }
   if (flag == "--search") return set_search(flags, value);
@@ -232,21 +256,23 @@ std::string searched_anchor(const Flags& flags, bool& holds) {
   return "\"anchor\": {\"rule\": \"" + std::string(anchor::name_of(rule)) + "\", \"searches\": [" + found + "]}";
 }
 
-std::string searched_attempts(const Flags& flags, bool& holds) {
+// For the models whose searches have names.
+template <class Search>
+std::string searched_by_name(const Flags& flags, const char* model, std::span<const Search> searches, bool& holds) {
   std::string found;
-  for (const attempts::Search& search : flags.attempts_searches) {
-    const attempts::SearchResult result = attempts::run(search);
+  for (const Search& search : searches) {
+    const auto result = run(search);
     holds = holds && result.violated.empty();
     const std::string name(search.name);
     if (!flags.json_only) {
-      std::printf("attempts: %llu states, %s\n", static_cast<unsigned long long>(result.states), name.c_str());
+      std::printf("%s: %llu states, %s\n", model, static_cast<unsigned long long>(result.states), name.c_str());
       if (!result.violated.empty()) std::printf("violates '%s':\n%s", result.violated.c_str(), result.trace.c_str());
       std::fflush(stdout);
     }
     found += (found.empty() ? "{\"search\": \"" : ", {\"search\": \"") + name +
              "\", \"states\": " + std::to_string(result.states) + ", \"violated\": \"" + result.violated + "\"}";
   }
-  return "\"attempts\": {\"searches\": [" + found + "]}";
+  return "\"" + std::string(model) + "\": {\"searches\": [" + found + "]}";
 }
 
 }  // namespace
@@ -272,7 +298,10 @@ int main(int count, char** words) {
     found += (found.empty() ? "" : ", ") + *searched;
   }
   if (flags.anchor) found += (found.empty() ? "" : ", ") + searched_anchor(flags, holds);
-  if (flags.attempts) found += (found.empty() ? "" : ", ") + searched_attempts(flags, holds);
+  if (flags.attempts)
+    found += (found.empty() ? "" : ", ") + searched_by_name(flags, "attempts", flags.attempts_searches, holds);
+  if (flags.skipping)
+    found += (found.empty() ? "" : ", ") + searched_by_name(flags, "skipping", flags.skipping_searches, holds);
   std::printf("{%s}\n", found.c_str());
   return holds ? 0 : 1;
 }
