@@ -1,4 +1,4 @@
-// The changes that an operator drafts for the next epoch, as the flags of `zef epoch draft` give them. Pure, except for
+// The changes that an operator drafts for the next epoch, as the flags of `zef epoch propose` give them. Pure, except for
 // reading the files that the changes name.
 #pragma once
 

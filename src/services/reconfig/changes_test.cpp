@@ -75,6 +75,8 @@ TEST_F(Drafts, show_what_a_payment_will_cost) {
   EXPECT_THAT(differences(now, next), Contains("a payment costs its sender 1020 instead of 928 (+9.9 %)"));
   ASSERT_EQ(draft({.add = {"e=" + key.public_key().hex() + "@e:1"}, .reward = {"e=0"}}), "");
   EXPECT_THAT(differences(now, next), ElementsAre(HasSubstr("e joins"), HasSubstr("(+25.0 %)")));
+  next.seats.back().validator.weight = 9;
+  EXPECT_THAT(differences(now, next), Contains(HasSubstr("e joins with weight 9")));
   ASSERT_EQ(draft({.address = {name(0) + "=a:1"}, .fees_by = 0.01, .per_byte = 1}), "");
   EXPECT_THAT(differences(now, next), IsEmpty());
 }

@@ -55,6 +55,13 @@ void compare_seats(const protocol::Seat& now, const protocol::Seat& next, std::v
                                 before.reward_account.text()));
 }
 
+std::string arrival_of(const protocol::Seat& seat) {
+  const protocol::ValidatorInfo& added = seat.validator;
+  return fmt::format("{} joins with {}key {} and address {}; its fees go to account {}", added.name,
+                     added.weight == 1 ? "" : fmt::format("weight {}, ", added.weight), added.public_key.hex(),
+                     seat.address, added.reward_account.text());
+}
+
 // With fewer than four members, no choice of weights tolerates every member's failure.
 void warn_of_heavy_members(const protocol::NewEpoch& next, std::vector<std::string>& lines) {
   std::vector<protocol::ValidatorInfo> members;
@@ -78,9 +85,7 @@ std::vector<std::string> differences(const protocol::NewEpoch& now, const protoc
     if (i >= next.seats.size())
       lines.push_back(fmt::format("{} leaves the committee", now.seats[i].validator.name));
     else if (i >= now.seats.size())
-      lines.push_back(fmt::format("{} joins with key {} and address {}; its fees go to account {}",
-                                  next.seats[i].validator.name, next.seats[i].validator.public_key.hex(),
-                                  next.seats[i].address, next.seats[i].validator.reward_account.text()));
+      lines.push_back(arrival_of(next.seats[i]));
     else
       compare_seats(now.seats[i], next.seats[i], lines);
   }
