@@ -65,4 +65,28 @@ std::expected<Ballot, std::string> adopt(const Network& newest, Ballot ballot, c
   return ballot;
 }
 
+std::expected<Ballot, std::string> enter_consent(const Network& newest, Ballot ballot, Approve vote,
+                                                 const std::optional<Approval>& carried) {
+  ZEF_TRY(check(newest, ballot, vote.next));
+  if (vote.round < ballot.round || (vote.round == ballot.round && ballot.approved && *ballot.approved != vote.next))
+    return no(
+        "this validator has withdrawn from this proposal, or has voted on a later one: run 'zef epoch propose' again");
+  if (!ballot.lock || ballot.lock->what.next == vote.next) return approve(newest, ballot, std::move(vote), {});
+  if (carried && ballot.lock->what.round < carried->what.round)
+    return approve(newest, ballot, std::move(vote), carried);
+  ZEF_TRY(enter(ballot, vote.round));
+  return ballot;
+}
+
+std::expected<Ballot, std::string> leave_consent(Ballot ballot, const Approve& vote) {
+  if (ballot.number > vote.next.number) return ballot;
+  if (ballot.number < vote.next.number)  // the anchor's copy, after an interrupted vote
+    ballot = Ballot{.number = vote.next.number, .round = {}, .approved = {}, .lock = {}};
+  if (ballot.lock && ballot.lock->what.round == vote.round)
+    return no("this validator has already adopted the proposal, and that vote cannot be taken back");
+  if (ballot.round <= vote.round && !mutant("withdrawal_keeps_round"))
+    ZEF_TRY(enter(ballot, Round(vote.round.value() + 1)));
+  return ballot;
+}
+
 }  // namespace zef::protocol

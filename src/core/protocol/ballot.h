@@ -23,6 +23,16 @@ struct Ballot {
                                                          const std::optional<Approval>& carried);
 [[nodiscard]] std::expected<Ballot, std::string> adopt(const Network& newest, Ballot ballot, const Approval& approval);
 
+// E13. The ballot of a consent: with the approval, or only in its round if the lock forbids that vote. It can then still
+// adopt what the others approve. `carried` is used only to override a lock, because the validator would take it as its own.
+[[nodiscard]] std::expected<Ballot, std::string> enter_consent(const Network& newest, Ballot ballot, Approve vote,
+                                                               const std::optional<Approval>& carried);
+// Leaves the round of the consent, after which no Adopt for it is allowed.
+[[nodiscard]] std::expected<Ballot, std::string> leave_consent(Ballot ballot, const Approve& vote);
+[[nodiscard]] inline bool is_in_round(const Ballot& ballot, const Approve& vote) {
+  return ballot.number == vote.next.number && ballot.round == vote.round;
+}
+
 }  // namespace zef::protocol
 
 ZEF_CODEC_DECLARE(zef::protocol::Ballot);

@@ -3,6 +3,7 @@
 #include "protocol/effects.h"
 #include "protocol/genesis.h"
 #include "protocol/messages.h"
+#include "protocol/reports.h"
 
 ZEF_CODEC_DEFINE(zef::protocol::Request);
 ZEF_CODEC_DEFINE(zef::protocol::Value);
@@ -28,3 +29,5 @@ ZEF_CODEC_DEFINE(zef::protocol::Approval);
 ZEF_CODEC_DEFINE(zef::protocol::Adoption);
 ZEF_CODEC_DEFINE(zef::protocol::SignedStanding);
 ZEF_CODEC_DEFINE(zef::protocol::Ballot);
+ZEF_CODEC_DEFINE(zef::protocol::Consent);
+ZEF_CODEC_DEFINE(zef::protocol::ValidatorReport);

@@ -17,6 +17,11 @@ void ExternalKey::request_node(ByteView prefix, const crypto::Hash& left, const 
   request(node_message(prefix, left, right), std::move(then));
 }
 
+void ExternalKey::request_vote(ByteView prefix, const crypto::Hash& leaf, const VotePermission& /*permission*/,
+                               Signed then) const {
+  request(crypto::root_message(prefix, leaf), std::move(then));
+}
+
 void ExternalKey::request_probe(const protocol::NetworkId& network, const crypto::Hash& nonce, Signed then) const {
   request(probe_message(network, nonce), std::move(then));
 }
@@ -51,6 +56,15 @@ void request_batch(const crypto::Signer& key, ByteView prefix, const crypto::Mer
   ZEF_CHECK(tree.size() > 1);  // batch_tree has doubled a lone leaf
   // A path ends with the child of the root that the leaf is not under.
   external->request_node(prefix, tree.path(tree.size() - 1).back(), tree.path(0).back(), std::move(then));
+}
+
+Task<Result<crypto::BatchSignature>> sign_leaf(const crypto::Signer& key, protocol::NetworkId network,
+                                               crypto::Hash leaf) {
+  const crypto::MerkleTree tree = batch_tree(key, {leaf});
+  const Bytes prefix = protocol::batch_root_prefix(network);
+  ZEF_CO_TRY_ASSIGN(const auto& signature, co_await from_callback<Result<crypto::Signature>>(
+                                               [&](auto done) { request_batch(key, prefix, tree, std::move(done)); }));
+  co_return crypto::batch_of(tree, signature).front();
 }
 
 Bytes node_message(ByteView prefix, const crypto::Hash& left, const crypto::Hash& right) {

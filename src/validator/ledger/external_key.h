@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "base/task.h"
@@ -20,6 +21,13 @@ struct SigningPace {
   Duration free_period{};  // on average, for batches that only answer free queries
 };
 
+// An approver's signature that lets a signer sign one vote on an epoch (signer/gate.h).
+struct VotePermission {
+  crypto::PublicKey approver;
+  crypto::Signature signature;
+  static constexpr auto fields = codec::fields<&VotePermission::approver, &VotePermission::signature>;
+};
+
 class ExternalKey : public crypto::Signer {
  public:
   // Succeeds if the key can be expected to sign for this process. Cheap enough to call every second.
@@ -32,6 +40,11 @@ class ExternalKey : public crypto::Signer {
   // lone leaf, which is what a vote on an epoch is (E2).
   [[nodiscard]] virtual bool needs_nodes() const { return false; }
   virtual void request_node(ByteView prefix, const crypto::Hash& left, const crypto::Hash& right, Signed then) const;
+  // The permission for the vote with this leaf, if the key acts for an approver.
+  [[nodiscard]] virtual std::optional<VotePermission> permit(const crypto::Hash& /*leaf*/) const { return {}; }
+  // Signs a vote on an epoch. Only a signer needs the permission.
+  virtual void request_vote(ByteView prefix, const crypto::Hash& leaf, const VotePermission& permission,
+                            Signed then) const;
   // Signs probe_message().
   virtual void request_probe(const protocol::NetworkId& network, const crypto::Hash& nonce, Signed then) const;
 };
@@ -46,6 +59,10 @@ class ExternalKey : public crypto::Signer {
 [[nodiscard]] crypto::MerkleTree batch_tree(const crypto::Signer& key, std::vector<crypto::Hash> leaves);
 void request_batch(const crypto::Signer& key, ByteView prefix, const crypto::MerkleTree& tree,
                    crypto::Signer::Signed then);
+// Signs one leaf as a worker's batch. The leaf must be that of a typed value, because a key in this process would also
+// sign a vote on an epoch.
+[[nodiscard]] Task<Result<crypto::BatchSignature>> sign_leaf(const crypto::Signer& key, protocol::NetworkId network,
+                                                             crypto::Hash leaf);
 // What a batch signature signs for the root with these children.
 [[nodiscard]] Bytes node_message(ByteView prefix, const crypto::Hash& left, const crypto::Hash& right);
 

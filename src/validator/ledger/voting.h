@@ -7,10 +7,11 @@
 #include <optional>
 #include <utility>
 
+#include "base/executor.h"
 #include "base/result.h"
 #include "base/task.h"
 #include "crypto/signer.h"
-#include "protocol/epochs.h"
+#include "protocol/reports.h"
 #include "store/object_store.h"
 
 namespace zef::ledger {
@@ -26,5 +27,14 @@ using EpochVote = std::pair<protocol::ValidatorIndex, protocol::BatchSignature>;
 Task<Result<EpochVote>> approve_epoch(EpochVoter voter, protocol::Approve what,
                                       std::optional<protocol::Approval> carried);
 Task<Result<EpochVote>> adopt_epoch(EpochVoter voter, protocol::Approval approval);
+
+// E13. Approves `consent.what` if the lock allows that, and stores the consent. Returns it with that vote.
+Task<Result<protocol::Consent>> give_consent(EpochVoter voter, protocol::Consent consent,
+                                             std::optional<protocol::Approval> carried);
+// Adopts, and adds the vote to the stored consent. refused: also if no open consent covers this proposal and round.
+Task<Result<void>> adopt_consented(EpochVoter voter, protocol::Approval approval, WallTime now);
+// Idempotent. Returns the proposal, or nothing if the store has no consent for the epoch after `newest`. Errors: refused
+// (the validator has adopted it).
+Task<Result<std::optional<protocol::Approve>>> withdraw_consent(store::ObjectStore& store, protocol::Epoch newest);
 
 }  // namespace zef::ledger

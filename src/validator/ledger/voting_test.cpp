@@ -4,10 +4,12 @@
 
 #include "base/testing/manual_executor.h"
 #include "base/testing/seeded_rng.h"
+#include "base/unix_time.h"
 #include "ledger/ballot_store.h"
 #include "ledger/checksummed.h"
 #include "ledger/external_anchor.h"
 #include "ledger/objects.h"
+#include "ledger/reports.h"
 #include "protocol/testing/fixture.h"
 #include "store/memory_store.h"
 
@@ -114,6 +116,78 @@ TEST_F(EpochVoting, refuses_an_earlier_number_and_keeps_the_votes_on_the_later_o
 
   EXPECT_FALSE(approve(net.next_epoch({1}).what.next).has_value()) << "a second epoch 2 in round 0";
   EXPECT_TRUE(approve(second).has_value());
+}
+
+struct Consenting : EpochVoting {
+  const protocol::Approve what{protocol::Round(5), net.next_epoch({0}).what.next};
+  const WallTime expiry = from_unix_ms(1000), before = from_unix_ms(999);
+
+  EpochVoter voter() { return {*store, net.validator_key(3), net.network()}; }
+  Result<protocol::Consent> consent(const protocol::Approve& to) {
+    return executor.run_until(give_consent(voter(), {to, to_unix_ms(expiry), false, {}, {}}, std::nullopt));
+  }
+  Result<void> adopt(const protocol::Approve& approved, WallTime now) {
+    protocol::Approval approval{approved, {}};
+    for (std::uint16_t i = 0; i < 3; ++i)
+      approval.votes.emplace_back(protocol::ValidatorIndex(i), net.sign(approved, net.validator_key(i)));
+    return executor.run_until(adopt_consented(voter(), approval, now));
+  }
+  auto withdraw() { return executor.run_until(withdraw_consent(*store, protocol::first_epoch)); }
+  protocol::ValidatorReport report(WallTime now) {
+    return executor.run_until(read_report(*store, protocol::first_epoch, now)).value();
+  }
+};
+
+TEST_F(Consenting, covers_one_proposal_in_one_round_until_it_expires) {
+  ASSERT_TRUE(consent(what));
+  EXPECT_FALSE(adopt({protocol::Round(6), what.next}, before));
+  EXPECT_FALSE(adopt({what.round, net.next_epoch({1}).what.next}, before));
+  EXPECT_FALSE(adopt(what, expiry));
+  EXPECT_EQ(report(expiry), protocol::ValidatorReport{});
+  ASSERT_TRUE(adopt(what, before));
+  ASSERT_TRUE(consent(what));
+  EXPECT_TRUE(report(expiry).consent->adopted) << "others may still need the vote";
+}
+
+TEST_F(Consenting, a_withdrawal_survives_a_rollback_of_the_store) {
+  EXPECT_EQ(withdraw().value(), std::nullopt);
+  ASSERT_TRUE(consent(what));
+  const Bytes old_ballot = executor.run_until(get_object(*store, ballot_key())).value()->bytes;
+  for (int i = 0; i < 2; ++i) EXPECT_EQ(withdraw().value(), what);
+  EXPECT_FALSE(report(before).consent);
+  EXPECT_FALSE(consent(what));
+  ASSERT_TRUE(executor.run_until(store->del(ballot_key())));
+  ASSERT_TRUE(executor.run_until(store->put_if_absent(ballot_key(), store::content(old_ballot))));
+  EXPECT_FALSE(adopt(what, before));
+  EXPECT_FALSE(report(before).lock);
+}
+
+TEST_F(Consenting, an_adoption_cannot_be_withdrawn_but_a_later_consent_can) {
+  ASSERT_TRUE(consent(what));
+  ASSERT_TRUE(adopt(what, before));
+  EXPECT_EQ(withdraw().error().kind, ErrorKind::refused);
+  const protocol::Approve other{protocol::Round(6), net.next_epoch({1}).what.next};
+  EXPECT_FALSE(consent(other).value().approved) << "its lock forbids the vote";
+  EXPECT_EQ(withdraw().value(), other);
+  EXPECT_FALSE(adopt(other, before));
+}
+
+TEST_F(Consenting, a_round_has_one_proposal_and_an_earlier_round_none) {
+  ASSERT_TRUE(consent(what));
+  EXPECT_FALSE(consent({what.round, net.next_epoch({1}).what.next}));
+  EXPECT_FALSE(consent({protocol::Round(4), what.next}));
+  EXPECT_EQ(report(before).consent->what, what);
+}
+
+TEST_F(Consenting, damaged_objects_read_as_missing_and_are_replaced) {
+  for (const char* key : {consent_key, progress_key})
+    ASSERT_TRUE(executor.run_until(store->put_if_absent(key, store::content(Bytes(40, 1)))));
+  EXPECT_FALSE(adopt(what, before));
+  ASSERT_TRUE(consent(what));
+  const auto level = [](protocol::HealerProgress& progress) { progress.level = true; };
+  EXPECT_TRUE(executor.run_until(change_progress(*store, level)).value());
+  EXPECT_FALSE(executor.run_until(change_progress(*store, level)).value());
+  EXPECT_TRUE(report(before).consent && report(before).progress.level);
 }
 
 }  // namespace

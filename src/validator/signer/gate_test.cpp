@@ -9,6 +9,7 @@
 #include "crypto/verify.h"
 #include "ledger/fencing.h"
 #include "ledger/pool.h"
+#include "ledger/reports.h"
 #include "ledger/takeover.h"
 #include "ledger/voting.h"
 #include "net/asio_transport.h"
@@ -225,6 +226,36 @@ TEST_F(GateTest, signs_the_stored_vote_on_an_epoch_for_an_approver) {
     EXPECT_THAT(signature->error().message, HasSubstr("does not record this vote"));
   }
   EXPECT_EQ(gate.metrics().ballots, 1U);
+}
+
+TEST_F(GateTest, a_consent_lets_a_worker_adopt_that_proposal_and_round_only) {
+  restart(permit_approver);
+  const auto worker = connect("w0", begin("w0").id);
+  const ledger::EpochVoter as_worker{*store, *worker, net.network()};
+  const auto approval_of = [&](const Approve& what) {
+    Approval approval{what, {}};
+    for (std::uint16_t i = 1; i < 4; ++i)
+      approval.votes.emplace_back(ValidatorIndex(i), net.sign(what, net.validator_key(i)));
+    return approval;
+  };
+  const Approve what{Round(5), net.next_epoch({1}).what.next};
+  const Consent terms{what, UINT64_MAX, false, {}, {}};
+  ASSERT_TRUE(net::run_flow(loop, ledger::give_consent({*store, net.validator_key(0), net.network()}, terms, {})));
+  const auto unpermitted = net::run_flow(loop, ledger::adopt_consented(as_worker, approval_of(what), {}));
+  EXPECT_THAT(unpermitted.error().message, HasSubstr("--approver-key"));
+
+  const auto operator_signer = connect("controller");
+  ASSERT_TRUE(net::run_flow(loop, operator_signer->act_for(net.id(), approver)));
+  ASSERT_TRUE(net::run_flow(loop, ledger::give_consent({*store, *operator_signer, net.network()}, terms, {})));
+  ASSERT_TRUE(net::run_flow(loop, ledger::adopt_consented(as_worker, approval_of(what), {})));
+  ledger::StoredConsent stored = net::run_flow(loop, ledger::read_consent(*store)).value().value();
+  EXPECT_EQ(stored.consent.adopted, net.sign(Adopt{what.round, what.next}, net.validator_key(0)));
+
+  // A compromised worker can write the consent and the ballot, but not the permission.
+  stored.consent = {{Round(6), net.next_epoch({2}).what.next}, UINT64_MAX, false, {}, {}};
+  ASSERT_TRUE(net::run_flow(loop, ledger::write_consent(*store, stored)));
+  const auto forged = net::run_flow(loop, ledger::adopt_consented(as_worker, approval_of(stored.consent.what), {}));
+  EXPECT_THAT(forged.error().message, HasSubstr("the approver's signature is not valid"));
 }
 
 TEST_F(GateTest, gives_a_worker_no_vote_on_an_epoch) {

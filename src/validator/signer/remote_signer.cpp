@@ -52,6 +52,17 @@ void RemoteSigner::request_node(ByteView /*prefix*/, const crypto::Hash& left, c
   respond(ask_for_signature(SignNode{worker_(), left, right}), std::move(then));
 }
 
+std::optional<ledger::VotePermission> RemoteSigner::permit(const crypto::Hash& leaf) const {
+  if (approver_ == nullptr) return std::nullopt;
+  const SignBallot request = ballot_request(leaf);
+  return ledger::VotePermission{request.approver, request.permission};
+}
+
+void RemoteSigner::request_vote(ByteView /*prefix*/, const crypto::Hash& leaf, const ledger::VotePermission& permission,
+                                crypto::Signer::Signed then) const {
+  respond(ask_for_signature(SignBallot{leaf, permission.approver, permission.signature}), std::move(then));
+}
+
 void RemoteSigner::request_probe(const protocol::NetworkId& /*network*/, const crypto::Hash& nonce,
                                  crypto::Signer::Signed then) const {
   respond(ask_for_signature(Probe{nonce}), std::move(then));
