@@ -10,8 +10,8 @@
 namespace zef::shard {
 
 RuleResult<> Shard::State::check_epoch(const AccountRecord& account, const Request& request, bool is_certified) const {
-  if (account.epoch < learned.value() && !mutant("leaving_binds_not")) return refuse(WrongEpoch{learned});
   const Epoch here(account.epoch);
+  if (here < learned && has_left(account) && !mutant("leaving_binds_not")) return refuse(WrongEpoch{learned});
   const bool in_window = account.epoch_entry && request.sequence_number.value() <= account.epoch_entry->at.value() + 1;
   const bool is_late = request.epoch < here && (in_window || is_certified);
   if ((account.left && !mutant("leaving_binds_not")) ||
@@ -30,7 +30,7 @@ bool is_held(const Request& voted, const AccountRecord& account, const Commit* a
          !std::holds_alternative<Aborted>(aborted->proposal.decision);
 }
 
-// E9: whether only an abort lets the account leave. Its release is then logged, so that the abort is needed only once.
+// E9: whether only an abort lets the account leave.
 bool is_locked(const AccountRecord& account) {
   const Release* lock = account.highest_lock();
   return (account.pending && is_held(account.pending->request, account, nullptr)) ||
@@ -132,6 +132,12 @@ ShardOutput Shard::learn(Epoch epoch) {
   return {.answer = {}, .records = {EpochLearned{epoch}}};
 }
 
+// A locked account has given no standing. Its owner may still need votes for the Lock certificate, to decide the instance.
+bool Shard::State::has_left(const AccountRecord& account) const {
+  return account.left ||
+         (account.epoch < learned.value() && (!is_locked(account) || mutant("locked_account_has_left")));
+}
+
 Epoch Shard::learned() const { return state_->learned; }
 
 // The honest voters of a certificate keep their seats, and each holds its request as a vote, a lock or a bound. None of
@@ -168,7 +174,7 @@ ShardOutput Shard::leave(const Uid& uid, Epoch epoch, const Commit* aborted) {
   ZEF_CHECK(named->size() <= EpochEntry::orders_max);  // no client could decode a longer standing
   standing.pending.assign(named->begin(), named->end());
   if (mutant("approvals_not_kept") && has_approvals(standing)) standing.pending.clear();
-  if (account->epoch == epoch.value() && (!state_->has_left(*account) || is_locked(*account))) {
+  if (account->epoch == epoch.value() && !state_->has_left(*account)) {
     state_->apply_leaving(*account);
     outcome.records.emplace_back(Left{uid});
   }

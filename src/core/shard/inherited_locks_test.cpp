@@ -188,6 +188,18 @@ TEST_F(InheritedLocks, a_lock_on_a_lock_into_holds_the_account_until_the_abort) 
   EXPECT_EQ(pending_at(3), lock.attempt().request);
 }
 
+TEST_F(InheritedLocks, a_held_account_gets_votes_in_an_ended_epoch_until_its_release) {
+  const Release lock = lock_attempt(0).release();
+  release(0, lock);
+  net.begin_epoch();
+  for (const std::size_t at : {0, 1}) took(at, shards[at].learn(Epoch(1)));
+  EXPECT_TRUE(is_final_vote(release(0, lock), value_of(lock.request(), first_epoch)));
+  EXPECT_EQ(refusal_in<WrongEpoch>(release(1, lock)), WrongEpoch{Epoch(1)});
+  const Commit aborted{first_epoch, {first_epoch, instance, Round(0), Aborted{}}, {}};
+  EXPECT_EQ(took(0, shards[0].leave(alice.account(), first_epoch, &aborted)).records.size(), 1U);
+  EXPECT_EQ(refusal_in<WrongEpoch>(release(0, lock)), WrongEpoch{Epoch(1)});
+}
+
 TEST_F(InheritedLocks, the_largest_standings_fit_a_frame_with_a_lock) {
   constexpr std::size_t frame_bytes_max = 4U << 20;
   constexpr std::size_t quorum_max = 171;

@@ -16,6 +16,7 @@
 
 #include "shard/account_table.h"
 #include "shard/outbox.h"
+#include "shard/recent_stamps.h"
 #include "shard/shard.h"
 
 namespace zef::shard {
@@ -102,6 +103,8 @@ struct Shard::State {
   bool handed_off = false;                                // only Adopted may follow; not part of the digest
   bool revised = false;                                   // RulesRevised is in the log
   Epoch learned = first_epoch;                            // H10: the newest one that the shard has logged
+  std::optional<std::uint64_t> stamps_from;               // totals.executed at StampsBegun
+  RecentStamps recent;                                    // derived, and not part of the digest
   std::vector<Balance> later_fees;                        // of totals.fees, those of the epochs from 1 on (E10)
   Totals totals;                                          // of this shard; effects_waiting is outboxes.waiting()
   Changes changes;
@@ -118,9 +121,7 @@ struct Shard::State {
   // Whether that committee's keys may have leaked, because two later epochs have begun.
   [[nodiscard]] bool is_over(Epoch epoch) const { return network->newest().epoch.value() > epoch.value() + 1; }
   // E3, H10: whether the account gets no further vote in its epoch.
-  [[nodiscard]] bool has_left(const AccountRecord& account) const {
-    return account.left || account.epoch < learned.value();
-  }
+  [[nodiscard]] bool has_left(const AccountRecord& account) const;
   // H11: whether the account has an empty standing for this later epoch, without entering it.
   [[nodiscard]] bool skips(const AccountRecord& account, Epoch later) const;
   [[nodiscard]] const AccountRecord* find(const Uid& uid) const { return accounts.find(uid); }
@@ -164,6 +165,7 @@ struct Shard::State {
   // Logs and applies RulesRevised before the first record that needs those rules.
   void revise_rules(ShardOutput& outcome);
   void apply_revision();
+  void apply_stamping();
   void apply_kept_start(const StartKept& record, AccountRecord& account);
   void apply_narrowing(const Narrowed& record, AccountRecord& account);
   void apply_leaving(AccountRecord& account);
