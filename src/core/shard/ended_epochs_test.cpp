@@ -3,6 +3,7 @@
 
 #include "shard/testing/four_validators.h"
 #include "shard/testing/matchers.h"
+#include "shard/waiting_openings.h"
 
 namespace zef::shard::testing {
 namespace {
@@ -142,6 +143,19 @@ TEST_F(EndedEpochs, a_child_gets_no_vote_in_an_epoch_that_its_parent_has_skipped
   const Request first{
       .epoch = first_epoch, .account = child, .previous = home.account(child)->head, .operation = Skip{}};
   EXPECT_EQ(std::get<Refusal>(home.look_up(net.order(first, alice.key())).value()), Refusal(WrongEpoch{Epoch(2)}));
+}
+
+TEST_F(EndedEpochs, a_sweep_sees_an_opening_whose_effect_is_in_flight) {
+  const Uid child({0, 0});
+  execute(0, certified(request(open_account(child, alice.key().public_key()), 0), 0));
+  execute(1, certified(request(pay(net.uid(1), 5), 0), 0));
+  begin();
+  EXPECT_FALSE(parent_of_unswept_opening(shards[0], Epoch(1))) << "the child will be idle";
+  begin({3});
+  EXPECT_EQ(parent_of_unswept_opening(shards[0], Epoch(2)), alice.account());
+  EXPECT_FALSE(parent_of_unswept_opening(shards[1], Epoch(2)));
+  took(0, shards[0].acknowledge(shard_of(child), 1));
+  EXPECT_FALSE(parent_of_unswept_opening(shards[0], Epoch(2)));
 }
 
 TEST_F(EndedEpochs, effects_from_a_shard_in_an_unknown_epoch_wait) {
