@@ -33,6 +33,14 @@ bool lacks_next_epoch(const std::vector<BatchedAnswer>& answers, Epoch left) {
   });
 }
 
+// The members of that epoch's committee, except the validator with the key of `target`.
+std::vector<HistorySource*> peers_of(BatchLinks& links, Epoch epoch, const ValidatorConnection& target) {
+  std::vector<HistorySource*> peers;
+  for (BatchLink* member : links.members(epoch))
+    if (member->validator().info().public_key != target.info().public_key) peers.push_back(member);
+  return peers;
+}
+
 Task<bool> ask_member(QuorumDriver& quorum, BatchLink& member, const Batch& batch, Epoch left, Collection& collection) {
   auto& [found, finished, heard] = collection;
   const Committee& committee = quorum.network().in(left).committee;
@@ -87,7 +95,7 @@ Task<std::vector<std::size_t>> BatchMigration::migrate(ShardId shard, std::span<
   const DriverOptions& options = quorum_.options();
   co_await showing->wait_for_weight(network.committee.quorum(), quorum_.executor().now() + batch_time_max,
                                     options.straggler_time);
-  co_await wait_for_stragglers(*showing, members, page.finished);  // the next census finds what they miss
+  co_await wait_for_stragglers(*showing, members, page.finished);  // the next pass finds what they miss
   for (std::size_t i = 0, at = 0; i < page.moved.size(); ++i) {
     while (accounts[at] != account_in(page.batch.queries[i])) ++at;
     if (!page.refused[i]) moved[at] = page.moved[i];
@@ -129,7 +137,6 @@ Task<std::vector<BatchedQuery>> BatchMigration::collect_standings(ShardId shard,
   co_await asking->wait_for_weight(
       committee.quorum(), quorum_.executor().now() + batch_time_max, quorum_.options().standing_time,
       [&] { return std::ranges::all_of(found, [](const PlainStandings& it) { return it.agreed.has_value(); }); });
-  // E12: an outgoing member lists its open votes only once it has given their standings, which any client may request.
   co_await wait_for_stragglers(*asking, members, collection.finished);
   for (const BatchLink* member : members)
     if (!collection.heard.contains(member)) missed_.insert(&member->validator());
@@ -144,11 +151,11 @@ Task<std::vector<BatchedQuery>> BatchMigration::collect_standings(ShardId shard,
   co_return queries;
 }
 
-// The responses only guide the sweep, whose last census decides, so their signatures are not verified.
+// The responses only guide the sweep, whose last listing decides, so their signatures are not verified.
 Task<bool> BatchMigration::show(BatchLink& validator, Page& page) {
   HistoryUpload& upload = uploads_
                               .try_emplace(&validator, links_, validator.validator(), std::vector<HistorySource*>(),
-                                           peers_of(links_, page.left, validator.validator()))
+                                           peers_of(links_, page.left, validator.validator()), uploaded_)
                               .first->second;
   std::vector<std::size_t> positions(page.moved.size());
   std::iota(positions.begin(), positions.end(), 0);

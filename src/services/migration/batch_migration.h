@@ -1,7 +1,7 @@
 // Migrates ordinary accounts in batches: those for which a quorum of standings agrees and names no order. A validator
 // that lags is sent the missing history first. Every other account is left to QuorumDriver::migrate_to_newest().
 //
-// Thread rule: the executor's thread. Calls may overlap. The driver outlives it.
+// Thread rule: the executor's thread. Calls may overlap. The links outlive it.
 #pragma once
 
 #include "client/quorum/gathering.h"
@@ -11,7 +11,7 @@ namespace zef::migration {
 
 class BatchMigration {
  public:
-  explicit BatchMigration(QuorumDriver& quorum) : quorum_(quorum), links_(quorum) {}
+  explicit BatchMigration(BatchLinks& links) : quorum_(links.quorum()), links_(links) {}
 
   // `accounts` ascend and belong to the shard. Returns how many validators have moved each, or 0 if it needs more care.
   [[nodiscard]] Task<std::vector<std::size_t>> migrate(ShardId shard, std::span<const Uid> accounts);
@@ -28,7 +28,8 @@ class BatchMigration {
   Task<void> catch_up_shard(HistoryUpload& upload, std::vector<HistoryGoal>& goals, Result<void>& outcome);
 
   QuorumDriver& quorum_;
-  BatchLinks links_;
+  BatchLinks& links_;
+  UploadCounts uploaded_;
   std::map<const BatchLink*, HistoryUpload> uploads_;
   std::set<const ValidatorConnection*> missed_;
   std::set<const BatchLink*> late_;  // missed the last wait, so the next one is short

@@ -1,110 +1,292 @@
 #include "migration/sweeper.h"
 
 #include <algorithm>
-#include <iterator>
+#include <array>
+#include <bitset>
 
 #include "base/parallel.h"
-#include "migration/scope_sweep.h"
+#include "migration/batch_migration.h"
+#include "migration/member_listing.h"
+#include "migration/pace.h"
+#include "migration/unusual_accounts.h"
 
 namespace zef::migration {
 namespace {
 
-constexpr int passes_max = 4;              // the last one only reports
-constexpr std::size_t left_max = 100'000;  // a pass gives up after so many failures
-constexpr std::size_t lanes_max = 16;
-constexpr std::uint64_t active_first_from = 2048;         // accounts; a smaller network is swept within seconds
-constexpr std::uint64_t active_accounts_max = 2'000'000;  // about what a worker keeps in memory by default
+constexpr std::size_t passes_max = Uid::depth_max + 4;  // a member that lags may get one generation of accounts in each
+constexpr std::size_t listing_lanes = 16;               // shards of one member's listing at a time
+constexpr std::size_t unusual_max = 100'000;            // of one listing; further ones wait for the next pass
+constexpr Duration shard_wait = std::chrono::milliseconds(20);
+
+enum class Work { count, bounds, all };
+
+// One member's part in a pass.
+struct Lister : MemberListings::Member {
+  std::uint64_t listed = 0;
+  std::uint64_t migrated = 0;
+  std::vector<Uid> unusual{};  // listed, and not migrated in a batch
+  std::vector<Uid> bound{};
+  std::size_t fruitless = 0;  // accounts in a row
+
+  [[nodiscard]] ValidatorConnection& validator() const { return link->validator(); }
+};
+
+// The migrations of one shard's pages. They make other members' listings of that shard outdated.
+struct Migrations {
+  std::uint32_t running = 0;
+  std::uint32_t ended = 0;
+};
+
+struct SweepPass {
+  SweepPass(QuorumDriver& quorum, Work work_in, bool insists_in)
+      : listings(quorum, listing_lanes), work(work_in), insists(insists_in) {}
+
+  MemberListings listings;
+  Work work;
+  bool insists;  // accounts move even if they become stuck
+  std::vector<Lister> listers;
+  std::array<Migrations, shard_count> migrations{};
+  std::bitset<shard_count> done;
+  std::set<Uid> handled;        // one at a time
+  std::size_t fingerprint = 0;  // of the listed accounts
+};
 
 }  // namespace
 
-Sweeper::Sweeper(QuorumDriver& quorum, Options options)
-    : context_(std::make_unique<SweepContext>(quorum, std::move(options))) {}
-Sweeper::Sweeper(Sweeper&&) noexcept = default;
-Sweeper::~Sweeper() = default;
+struct Sweeper::Impl {
+  Impl(QuorumDriver& quorum_in, BatchLinks* own_links, ValidatorConnection* own_in, Options options_in)
+      : quorum(quorum_in),
+        own(own_in),
+        options(std::move(options_in)),
+        plain_links(quorum),
+        links(own_links != nullptr ? *own_links : plain_links),
+        pace(quorum.executor(), options.accounts_per_second),
+        batches(links),
+        unusual(quorum, options, report) {}
 
-Task<std::vector<std::optional<std::uint64_t>>> Sweeper::count() {
-  QuorumDriver& quorum = context_->quorum;
-  co_await quorum.learn_epochs();
-  co_return co_await count_accounts(quorum, quorum.network().epoch);
-}
-
-// An account of one scope may open one in another scope and an earlier epoch. So the last pass must have changed nothing.
-Task<SweepReport> Sweeper::run() {
-  SweepReport& report = context_->report;
-  co_await context_->quorum.learn_epochs();
-  std::uint64_t accounts = co_await context_->settle_effects();
-  if (accounts >= active_first_from && context_->quorum.network().epoch > first_epoch) {
-    co_await run_pass(std::min(accounts, active_accounts_max), &ScopeSweep::sweep_active);
-    const Committee& committee = context_->quorum.network().committee;
-    Weight unheard = 0;
-    for (const ValidatorInfo& it : committee.validators())
-      unheard += std::ranges::count(report.silent, it.name) > 0 ? it.weight : 0;
-    report.active_done = unheard <= committee.faulty_max();
-    context_->show_progress();
+  std::unique_ptr<SweepPass> begin_pass(Work work, bool insists = false);
+  Task<void> run_pass(SweepPass& pass);
+  Task<void> read_member(SweepPass& pass, Lister& lister);
+  Task<void> read_shard(SweepPass& pass, Lister& lister, ShardId shard);
+  Task<std::optional<ListingPage>> read_unswept(SweepPass& pass, Lister& lister, ShardId shard,
+                                                std::optional<Uid> after);
+  Task<void> migrate_page(SweepPass& pass, Lister& lister, ShardId shard, std::span<const Uid> accounts);
+  Task<void> handle_unusual(SweepPass& pass, Lister& lister, Uid account);
+  Task<void> handle_bound(SweepPass& pass, Lister& lister, Uid account);
+  void note_done(SweepPass& pass, ShardId shard);
+  void note_unheard();
+  // An owner can leave any number of stuck accounts, and they must not hide others from the validator's own sweep.
+  [[nodiscard]] bool is_full(const std::vector<Uid>& bound) const {
+    return own == nullptr && bound.size() >= unusual_max;
   }
-  for (int pass = 1; pass < passes_max; ++pass) {
-    const std::uint64_t before = context_->changes + report.finished;
-    const std::size_t scopes = co_await run_pass(accounts, &ScopeSweep::sweep, pass == 1);
-    report.share_done = 1;
-    if (scopes == 1 || context_->changes + report.finished == before) co_return report;
-    accounts = co_await context_->settle_effects();
+  void show_progress() const {
+    if (options.progress) options.progress(report);
   }
-  co_await report_remaining(accounts);
-  co_return report;
-}
 
-Task<SweepReport> Sweeper::settle_bounds() {
-  co_await run_pass(0, &ScopeSweep::finish_bound_accounts);
-  co_return context_->report;
-}
+  QuorumDriver& quorum;
+  ValidatorConnection* own;  // null: the sweep reads all listings
+  Options options;
+  BatchLinks plain_links;
+  BatchLinks& links;
+  Pace pace;
+  BatchMigration batches;
+  SweepReport report;
+  UnusualAccounts unusual;
+};
 
-// A silent validator is waited for once in a pass.
-Task<std::size_t> Sweeper::run_pass(std::uint64_t accounts, Step step, bool counts_progress) {
-  SweepReport& report = context_->report;
+// A member that was silent in an earlier pass is not waited for again.
+std::unique_ptr<SweepPass> Sweeper::Impl::begin_pass(Work work, bool insists) {
+  auto pass = std::make_unique<SweepPass>(quorum, work, insists);
+  report.epoch = pass->listings.epoch();
+  for (BatchLink* link : own != nullptr ? std::vector{&links.to(*own)} : links.members(report.epoch)) {
+    Lister& lister = pass->listers.emplace_back();
+    lister.link = link;
+    lister.is_silent = std::ranges::count(report.silent, link->validator().info().name) > 0;
+  }
   for (const auto list : {&SweepReport::left, &SweepReport::unfinished, &SweepReport::stuck}) (report.*list).clear();
   report.silent.clear();
   report.lagging.clear();
-  report.awaits_old_members = false;
-  const std::uint64_t in_memory = context_->options.accounts_in_memory;
-  const auto scopes = split_shards(accounts, accounts < in_memory ? in_memory : in_memory / lanes_max);
-  const std::size_t lanes =
-      std::clamp<std::uint64_t>(in_memory / (accounts / scopes.size() + 1), 1, std::min(lanes_max, scopes.size()));
-  std::vector<CensusScope> spread;  // so that the scopes in progress lie far apart
-  const std::size_t stride = (scopes.size() + lanes - 1) / lanes;
-  for (std::size_t first = 0; first < stride; ++first)
-    for (std::size_t i = first; i < scopes.size(); i += stride) spread.push_back(scopes[i]);
-  const double weight = counts_progress ? 1.0 / static_cast<double>(scopes.size()) : 0;
-  co_await in_parallel(context_->quorum.executor(), spread.size(), lanes,
-                       [&](std::size_t i) { return run_scope(spread[i], lanes, step, weight); });
-  co_return scopes.size();
+  report.awaited.clear();
+  return pass;
 }
 
-Task<void> Sweeper::run_scope(CensusScope scope, std::size_t lanes, Step step, double weight) {
-  SweepReport& all = context_->report;
-  if (all.left.size() >= left_max) co_return;
-  scope.skipped = all.silent;
-  ScopeSweep sweep(*context_, std::move(scope), lanes, weight);
-  co_await (sweep.*step)();
-  SweepReport& found = sweep.found();
-  for (const auto list : {&SweepReport::left, &SweepReport::unfinished, &SweepReport::stuck})
-    std::ranges::move(found.*list, std::back_inserter(all.*list));
-  for (const auto& [name, count] : found.lagging) all.lagging[name] += count;
-  for (std::string& name : found.silent)
-    if (std::ranges::count(all.silent, name) == 0) all.silent.push_back(std::move(name));
-  all.awaits_old_members |= found.awaits_old_members;
+Task<void> Sweeper::Impl::run_pass(SweepPass& pass) {
+  Executor& executor = quorum.executor();
+  const std::size_t count = pass.listers.size();
+  co_await in_parallel(executor, count, count, [&](std::size_t i) { return read_member(pass, pass.listers[i]); });
+  for (Lister& lister : pass.listers) {
+    if (lister.is_silent) report.silent.push_back(lister.validator().info().name);
+    if (lister.unusual.size() >= unusual_max || is_full(lister.bound)) ++report.lagging[lister.validator().info().name];
+    std::ranges::sort(lister.unusual);
+    co_await in_parallel(executor, lister.unusual.size(), options.at_once,
+                         [&](std::size_t i) { return handle_unusual(pass, lister, lister.unusual[i]); });
+  }
+  for (Lister& lister : pass.listers) {
+    std::ranges::sort(lister.bound);
+    co_await in_parallel(executor, lister.bound.size(), options.at_once,
+                         [&](std::size_t i) { return handle_bound(pass, lister, lister.bound[i]); });
+  }
 }
 
-// Keeps the findings of the last pass, which have better reasons.
-Task<void> Sweeper::report_remaining(std::uint64_t accounts) {
-  SweepReport last = context_->report;
-  co_await run_pass(accounts, &ScopeSweep::list_remaining);
-  std::set<Uid> reported;
-  for (const SweepReport::Left& it : last.left) reported.insert(it.account);
-  for (SweepReport::Left& it : context_->report.left)
-    if (!reported.contains(it.account)) last.left.push_back(std::move(it));
-  for (std::string& name : context_->report.silent)
-    if (std::ranges::count(last.silent, name) == 0) last.silent.push_back(std::move(name));
-  context_->report = std::move(last);
+Task<void> Sweeper::Impl::read_member(SweepPass& pass, Lister& lister) {
+  // An opening in flight could reach a shard after its listing. Without a change of seats, the new account is idle.
+  if (pass.work == Work::all && same_seats_since(quorum.network(), pass.listings.epoch()) != first_epoch)
+    co_await in_parallel(quorum.executor(), shard_count, listing_lanes,
+                         [&](std::size_t i) { return pass.listings.await_openings(lister, spread_shard(i)); });
+  const std::size_t seats = quorum.network().in(pass.listings.epoch()).committee.size();
+  const std::size_t first = std::size_t{shard_count} * lister.validator().index().value() / seats;
+  co_await in_parallel(quorum.executor(), shard_count, listing_lanes, [&](std::size_t i) {
+    return read_shard(pass, lister, spread_shard((first + i) % shard_count));
+  });
+  pass.listings.note_end(lister);
+}
+
+Task<void> Sweeper::Impl::read_shard(SweepPass& pass, Lister& lister, ShardId shard) {
+  std::optional<Uid> after;
+  for (bool more = pass.work != Work::bounds; more && !lister.is_silent && lister.unusual.size() < unusual_max;) {
+    auto page = co_await read_unswept(pass, lister, shard, after);
+    if (!page) co_return;
+    lister.listed += page->accounts.size();
+    for (const Uid& account : page->accounts) pass.fingerprint += std::hash<Uid>()(account);
+    if (pass.work == Work::all) co_await migrate_page(pass, lister, shard, page->accounts);
+    after = std::move(page->more_after);
+    more = after.has_value();
+  }
+  after.reset();
+  for (bool more = pass.work != Work::count; more && !is_full(lister.bound);) {
+    auto page = co_await pass.listings.read(lister, shard, list_bound, after);
+    if (!page) co_return;
+    std::ranges::move(page->accounts, std::back_inserter(lister.bound));
+    after = std::move(page->more_after);
+    more = after.has_value();
+  }
+  if (!lister.is_silent) note_done(pass, shard);
+}
+
+// An outdated page is read again, but only once, because a faulty member can cause migrations at will.
+Task<std::optional<ListingPage>> Sweeper::Impl::read_unswept(SweepPass& pass, Lister& lister, ShardId shard,
+                                                             std::optional<Uid> after) {
+  const Migrations& migrations = pass.migrations[shard.value()];
+  const std::uint32_t ended_before = migrations.ended;
+  auto page = co_await pass.listings.read(lister, shard, list_unswept, after);
+  if (!page || page->accounts.empty() || (migrations.running == 0 && migrations.ended == ended_before)) co_return page;
+  for (const std::uint32_t ended = migrations.ended; migrations.running > 0 && migrations.ended == ended;)
+    co_await sleep_for(quorum.executor(), shard_wait);
+  co_return co_await pass.listings.read(lister, shard, list_unswept, std::move(after));
+}
+
+Task<void> Sweeper::Impl::migrate_page(SweepPass& pass, Lister& lister, ShardId shard, std::span<const Uid> accounts) {
+  if (accounts.empty()) co_return;
+  Migrations& migrations = pass.migrations[shard.value()];
+  ++migrations.running;
+  while (!accounts.empty()) {
+    const auto batch = accounts.first(std::min(accounts.size(), pace.burst(batch_queries_max)));
+    accounts = accounts.subspan(batch.size());
+    co_await pace.turns(batch.size());
+    const std::vector<std::size_t> moved = co_await batches.migrate(shard, batch);
+    for (std::size_t i = 0; i < batch.size(); ++i)
+      if (moved[i] == 0) lister.unusual.push_back(batch[i]);
+    const auto count = batch.size() - static_cast<std::size_t>(std::ranges::count(moved, 0U));
+    report.moved += count;
+    lister.migrated += count;
+    pass.listings.note_migrated(lister, count);
+    show_progress();
+  }
+  --migrations.running;
+  ++migrations.ended;
+}
+
+Task<void> Sweeper::Impl::handle_unusual(SweepPass& pass, Lister& lister, Uid account) {
+  if (pass.handled.contains(account)) co_return;
+  if (lister.fruitless >= options.at_once) {
+    ++report.lagging[lister.validator().info().name];
+    co_return;
+  }
+  pass.handled.insert(account);
+  co_await pace.turn();
+  const auto result = co_await unusual.migrate(lister.validator(), std::move(account), pass.insists);
+  lister.fruitless = result == Handled::fruitless || result == Handled::lags ? lister.fruitless + 1 : 0;
+  if (result == Handled::lags) ++report.lagging[lister.validator().info().name];
+  lister.migrated += result == Handled::migrated ? 1 : 0;
+  show_progress();
+}
+
+// Only a faulty member lists bounds of accounts that the others do not know.
+Task<void> Sweeper::Impl::handle_bound(SweepPass& pass, Lister& lister, Uid account) {
+  if (lister.fruitless >= options.at_once || !pass.handled.insert(account).second) co_return;
+  co_await pace.turn();
+  if (co_await unusual.settle_bound(std::move(account)) == Handled::fruitless) ++lister.fruitless;
+  show_progress();
+}
+
+// A healer assumes that those of the other members advance like itself.
+void Sweeper::Impl::note_done(SweepPass& pass, ShardId shard) {
+  constexpr double assumed_max = 0.95;
+  pass.done.set(shard.value());
+  const double share = static_cast<double>(pass.done.count()) / shard_count;
+  const double assumed = own != nullptr ? std::min(share * static_cast<double>(quorum.voters()), assumed_max) : 0;
+  report.share_done = std::max({report.share_done, share, assumed});
+  show_progress();
+}
+
+void Sweeper::Impl::note_unheard() {
+  QuorumDriver& before = quorum.in(Epoch(report.epoch.value() - 1));
+  for (std::size_t seat = 0; seat < before.size(); ++seat) {
+    const ValidatorConnection& member = before.validator(seat);
+    if (batches.has_missed(member) && !quorum.network().committee.is_member(member.info().public_key))
+      report.unheard.insert(member.info().name);
+  }
+}
+
+Sweeper::Sweeper(QuorumDriver& quorum, Options options)
+    : impl_(std::make_unique<Impl>(quorum, nullptr, nullptr, std::move(options))) {}
+Sweeper::Sweeper(BatchLinks& links, ValidatorConnection& own, Options options)
+    : impl_(std::make_unique<Impl>(links.quorum(), &links, &own, std::move(options))) {}
+Sweeper::Sweeper(Sweeper&&) noexcept = default;
+Sweeper::~Sweeper() = default;
+
+// A migration or a finished request may open accounts in any shard, so the last pass must have changed nothing. An empty
+// listing is then complete: a member migrates a parent only after executing all that a quorum has acknowledged (E4).
+Task<SweepReport> Sweeper::run() {
+  SweepReport& report = impl_->report = {};
+  co_await impl_->quorum.learn_epochs();
+  std::optional<std::size_t> fingerprint;
+  for (std::size_t number = 1;; ++number) {
+    // The second pass insists, so that one careless owner cannot keep the previous committee running.
+    const std::unique_ptr<SweepPass> pass = impl_->begin_pass(Work::all, number > 1);
+    const std::uint64_t changes_before = report.finished + report.ended;
+    co_await impl_->run_pass(*pass);
+    report.share_done = 1;
+    report.is_settled = report.finished + report.ended == changes_before &&
+                        std::ranges::all_of(pass->listers, [](const Lister& it) { return it.migrated == 0; });
+    if (report.is_settled && ((report.left.empty() && report.lagging.empty()) || pass->insists)) break;
+    const bool repeats = pass->insists && std::exchange(fingerprint, pass->fingerprint) == pass->fingerprint;
+    if (!repeats && number < passes_max) continue;
+    for (const Lister& lister : pass->listers)
+      if (lister.migrated > 0) report.lagging[lister.validator().info().name] += lister.migrated;
+    break;
+  }
+  if (report.epoch != first_epoch) impl_->note_unheard();
+  impl_->show_progress();
+  co_return report;
+}
+
+Task<std::vector<std::optional<std::uint64_t>>> Sweeper::count() {
+  impl_->report = {};
+  co_await impl_->quorum.learn_epochs();
+  const std::unique_ptr<SweepPass> pass = impl_->begin_pass(Work::count);
+  std::vector<std::optional<std::uint64_t>> counts(impl_->quorum.size());
+  co_await impl_->run_pass(*pass);
+  for (const Lister& lister : pass->listers)
+    if (!lister.is_silent) counts[lister.validator().index().value()] = lister.listed;
+  co_return counts;
+}
+
+Task<SweepReport> Sweeper::settle_bounds() {
+  impl_->report = {};
+  const std::unique_ptr<SweepPass> pass = impl_->begin_pass(Work::bounds);
+  if (impl_->report.epoch != first_epoch) co_await impl_->run_pass(*pass);
+  co_return impl_->report;
 }
 
 }  // namespace zef::migration

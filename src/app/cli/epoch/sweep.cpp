@@ -52,27 +52,19 @@ bool may_end_instances(const protocol::Network& newest, const protocol::PublicKe
   return newest.committee.is_member(key) || before.committee.is_member(key);
 }
 
-bool is_done(const migration::SweepReport& report) {
-  return report.left.empty() && report.lagging.empty() && report.silent.empty() && report.unfinished.empty() &&
-         !report.awaits_old_members;
-}
+bool is_done(const migration::SweepReport& report) { return report.is_swept() && report.awaited.empty(); }
 
 migration::SweepReport run_sweep(wallet_app::WalletSession& session, migration::Sweeper::Options options) {
   constexpr std::uint64_t steps = 1'000'000;
-  std::optional<Progress> progress(std::in_place, session.loop, "migrating accounts", time_left_line);
+  Progress progress(session.loop, "migrating accounts", time_left_line);
   double share = 0;
-  options.progress = [&, told = false](const migration::SweepReport& report) mutable {
-    share = report.share_done;
-    if (!report.active_done || std::exchange(told, true)) return;
-    progress.emplace(session.loop, "migrating idle accounts", time_left_line);  // at another rate
-    print_err("the active accounts are done: {} migrated\n", grouped(report.moved));
-  };
+  options.progress = [&](const migration::SweepReport& report) { share = report.share_done; };
   migration::Sweeper sweeper(*session.quorum, std::move(options));
   std::optional<migration::SweepReport> report;
   TaskScope scope;
   scope.spawn(net::detail::keep_result(sweeper.run(), report));
   while (!report) {
-    progress->update(static_cast<std::uint64_t>(share * steps), steps);
+    progress.update(static_cast<std::uint64_t>(share * steps), steps);
     session.loop.turn(std::chrono::milliseconds(200));
   }
   return std::move(*report);
@@ -123,7 +115,7 @@ Result<ExitCode> sweep(const SweepFlags& flags) {
   migration::Sweeper::Options options;
   options.accounts_per_second = flags.rate;
   options.at_once = reconfig::sweep_at_once;
-  options.member = key ? &*key : nullptr;
+  if (key) options.member = *key;
   const migration::SweepReport report = run_sweep(*session, std::move(options));
   const std::uint64_t epoch = session->network.newest().epoch.value();
   if (flags.json) {
@@ -156,7 +148,7 @@ Result<ExitCode> sweep(const SweepFlags& flags) {
           visible(name));
     if (is_done(report))
       print_retired_keys(*session);
-    else if (report.awaits_old_members)
+    else if (!report.awaited.empty())
       print_out(
           "next: start the validators named above and sweep again; if those validators are lost, the accounts stay "
           "bound to their earlier requests\n");

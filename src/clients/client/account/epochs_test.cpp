@@ -3,7 +3,7 @@
 
 #include "client/quorum/old_bound.h"
 #include "client/testing/local_network.h"
-#include "migration/newcomer_catch_up.h"
+#include "migration/lag.h"
 #include "migration/sweeper.h"
 #include "protocol/testing/agreement.h"
 
@@ -280,7 +280,7 @@ struct ClientSweeps : ClientEpochs {
   }
   [[nodiscard]] migration::SweepReport sweep(const crypto::SigningKey* member = nullptr) {
     migration::Sweeper::Options options;
-    options.member = member;
+    if (member != nullptr) options.member = *member;
     migration::Sweeper sweeper(*driver, std::move(options));
     return net.run(sweeper.run());
   }
@@ -297,15 +297,87 @@ TEST_F(ClientSweeps, move_every_account_once) {
   pay(*alice);
 }
 
-TEST_F(ClientSweeps, go_through_a_large_network_in_parts_and_report_all_of_them) {
+TEST_F(ClientSweeps, leave_idle_accounts_which_then_skip_all_changes_of_fees_in_one_step) {
+  for (const std::uint64_t base : {2, 3, 4}) {
+    announce(net.change({}, FeeSchedule{.base = base}), 0);
+    const migration::SweepReport report = sweep();
+    EXPECT_TRUE(report.is_swept() && report.moved == 0);
+  }
+  std::set<Epoch> asked;
+  for (const auto& validator : net.validators)
+    validator->intercept([&](const Query& query) -> std::optional<Answer> {
+      if (const auto* ask = std::get_if<AskStanding>(&query)) asked.insert(ask->epoch);
+      return std::nullopt;
+    });
+  pay(*alice);
+  EXPECT_EQ(asked, std::set{Epoch(2)});
+}
+
+TEST_F(ClientSweeps, carry_an_open_vote_through_epochs_that_the_other_members_skip) {
+  const Request begun = protocol::testing::Chain(net.network, 0).next(protocol::testing::pay(net.network.uid(1), 10));
+  for (const std::size_t i : {0, 1})
+    ASSERT_TRUE(std::holds_alternative<Voted>(*net[i].answer(SubmitOrder{net.network.order(begun, net.key(0))})));
+  for (const std::uint64_t base : {2, 3, 4}) announce(net.change({}, FeeSchedule{.base = base}), 0);
+  const migration::SweepReport report = sweep();
+  EXPECT_TRUE(report.is_swept() && report.moved == 1 && report.finished == 1);
+  for (const std::size_t i : net.committee)
+    EXPECT_EQ(net[i].account(alice->uid())->head, hash_of(net.network.id(), begun));
+}
+
+TEST_F(ClientSweeps, of_one_listing_migrate_at_all_members_and_sign_elsewhere) {
   propose();
   ASSERT_TRUE(lock(*alice));
-  announce(net.change({}), 0);
+  announce(net.change({3}), 0);
+  net.run(driver->learn_epochs());
+  const crypto::SigningKey& key = net.network.validator_key(1);
+  const auto sign = [&](const std::variant<Proposal, AskedTimeout>& statement) {
+    const BatchSignature signature = std::visit([&](const auto& it) { return net.network.sign(it, key); }, statement);
+    return [](BatchSignature it) -> Task<Result<BatchSignature>> { co_return it; }(signature);
+  };
+  migration::BatchLinks links(*driver);
+  migration::Sweeper own(links, driver->validator(1), {.member = MemberSigner(key.public_key(), sign)});
+  const migration::SweepReport report = net.run(own.run());
+  EXPECT_TRUE(report.is_swept());
+  EXPECT_EQ(report.ended, 1U);
+  EXPECT_EQ(sweep().moved, 0U);
+}
+
+TEST_F(ClientSweeps, wait_for_openings_in_flight) {
+  for (const auto& validator : net.validators) validator->hold_effects(true);
+  protocol::testing::Chain parent(net.network, 5);
+  ASSERT_TRUE(net.run(driver->execute(net.network.proof(parent.open_child(net.network.account_key(5), Amount(100))))));
+  announce(net.change({3}), 0);
+  net.executor.after(std::chrono::seconds(8), [&] {
+    for (const auto& validator : net.validators) validator->hold_effects(false);
+  });
+  EXPECT_TRUE(sweep().is_swept());
+  net.executor.advance(std::chrono::seconds(10));
+  EXPECT_EQ(sweep().moved, 0U);
+}
+
+TEST_F(ClientSweeps, end_although_a_member_lists_invented_accounts_without_end) {
+  announce(net.change({2}), 0);
+  net[3].intercept([](const Query& query) -> std::optional<Answer> {
+    const auto* listing = std::get_if<QueryListing>(&query);
+    if (listing == nullptr || listing->listing != list_unswept || listing->shard != ShardId(0)) return std::nullopt;
+    std::uint64_t number = listing->after ? listing->after->parts().back() + 1 : 0;
+    while (shard_of(Uid({0, number})) != listing->shard) ++number;
+    return ListingPage{{Uid({0, number})}, Uid({0, number})};
+  });
+  const migration::SweepReport report = sweep();
+  EXPECT_EQ(report.moved, net.network.genesis().accounts.size());
+  EXPECT_TRUE(report.left.empty());
+  EXPECT_EQ(report.silent, std::vector{net.network.genesis().validators[3].name});
+}
+
+TEST_F(ClientSweeps, report_their_progress_and_all_that_remains) {
+  propose();
+  ASSERT_TRUE(lock(*alice));
+  announce(net.change({2}), 0);
   net.set_away(3, true);
   std::vector<double> shares;
   migration::Sweeper sweeper(*driver,
-                             {.progress = [&](const migration::SweepReport& it) { shares.push_back(it.share_done); },
-                              .accounts_in_memory = 1});
+                             {.progress = [&](const migration::SweepReport& it) { shares.push_back(it.share_done); }});
   const migration::SweepReport report = net.run(sweeper.run());
   EXPECT_EQ(report.moved, net.network.genesis().accounts.size() - 1);
   ASSERT_EQ(report.left.size(), 1U);
@@ -546,13 +618,13 @@ TEST_F(ClientSweeps, name_the_outgoing_member_that_can_free_an_account) {
   net.set_away(3, true);
   announce(net.change({3}), 0);
   const migration::SweepReport without = sweep();
-  EXPECT_TRUE(without.awaits_old_members);
+  EXPECT_EQ(without.awaited, std::set{ValidatorIndex(3)});
   ASSERT_EQ(without.stuck.size(), 1U);
   EXPECT_NE(without.stuck[0].why.find(net.network.genesis().validators[3].name), std::string::npos);
   net.set_away(3, false);
   net.executor.advance(std::chrono::seconds(10));  // the client reconnects
   const migration::SweepReport with = sweep();
-  EXPECT_TRUE(with.stuck.empty() && !with.awaits_old_members);
+  EXPECT_TRUE(with.stuck.empty() && with.awaited.empty());
 }
 
 // Votes 2 + 1. One honest validator keeps a pair, because a Byzantine one has stopped showing its standing, and voting.
@@ -678,14 +750,15 @@ TEST_F(ClientNewcomers, are_brought_level_before_they_have_a_seat) {
   ASSERT_TRUE(std::holds_alternative<KnownEpochs>(*newcomer.answer(first)));
   net[3].set_fault(Fault::bad_signature);
   const MonotonicTime began = net.executor.now();
-  const auto report = net.run(migration::catch_up_newcomer(*driver, connection, 2));
-  ASSERT_TRUE(report) << report.error().message;
-  EXPECT_TRUE(report->left.empty());
-  EXPECT_EQ(report->compared, 9U);
-  EXPECT_EQ(report->brought, 3U);
+  migration::BatchLinks links(*driver);
+  migration::Lag lag(links, connection, {.accounts_per_second = 0.5, .settle_time = {}});
+  const auto level = net.run(lag.become_level());
+  ASSERT_TRUE(level) << level.error().message;
+  EXPECT_EQ(lag.metrics().accounts, 3U);
   EXPECT_GE(net.executor.now() - began, std::chrono::seconds(4));
   EXPECT_EQ(newcomer.digests(), net[3].digests());
-  EXPECT_EQ(net.run(migration::catch_up_newcomer(*driver, connection, 0))->brought, 0U);
+  ASSERT_TRUE(net.run(lag.become_level()));
+  EXPECT_EQ(lag.metrics().accounts, 3U);
 }
 
 TEST_F(ClientNewcomers, that_were_deceived_before_they_knew_the_epochs_are_found_out) {
@@ -694,11 +767,12 @@ TEST_F(ClientNewcomers, that_were_deceived_before_they_knew_the_epochs_are_found
   RootCaches caches = protocol::testing::test_caches();
   ValidatorConnection connection(net.executor, *net.transport, net.network.network().newest(), caches,
                                  ValidatorIndex(2), net[net.committee[2]].address());
-  const auto report = net.run(migration::catch_up_newcomer(*driver, connection, 0));
-  ASSERT_TRUE(report) << report.error().message;
-  ASSERT_EQ(report->left.size(), 1U);
-  EXPECT_EQ(report->left[0].account, Uid::genesis(6));
-  EXPECT_NE(report->left[0].why.find("empty store"), std::string::npos);
+  migration::BatchLinks links(*driver);
+  migration::Lag lag(links, connection, {});
+  const auto level = net.run(lag.become_level());
+  ASSERT_FALSE(level);
+  EXPECT_EQ(level.error().kind, ErrorKind::refused);
+  EXPECT_TRUE(level.error().message.contains("account 6 ") && level.error().message.contains("empty store"));
 }
 
 // ---- swaps that were decided by a committee of which half has stopped since

@@ -203,7 +203,7 @@ TEST_F(RivalOrders, a_sweep_ends_the_instance_of_a_contended_lock) {
   TestAttempt locking(net.network, order.request, net.key(0), 1);
   locking.order.order.proof = order.proof;
   lock(locking, {0, 1});
-  const migration::SweepReport report = change_epoch({}, {.member = &net.network.validator_key(0)});
+  const migration::SweepReport report = change_epoch({}, {.member = net.network.validator_key(0)});
   EXPECT_EQ(report.ended, 1U);
   EXPECT_TRUE(report.left.empty() && report.stuck.empty() && report.unfinished.empty());
   EXPECT_EQ(pay(5).value().request.sequence_number, SequenceNumber(1));
@@ -353,7 +353,7 @@ TEST_F(RivalOrders, a_sweep_adds_no_vote_to_a_lock_that_has_lost_its_number) {
     if (ask == nullptr || ask->account != payer) return std::nullopt;
     return Refused{Overloaded{100}};
   });
-  EXPECT_EQ(change_epoch({}, {.member = &net.network.validator_key(0)}).ended, 1U);
+  EXPECT_EQ(change_epoch({}, {.member = net.network.validator_key(0)}).ended, 1U);
   net[3].intercept(nullptr);
   ASSERT_TRUE(pay(5));
   EXPECT_EQ(received(), 105);
@@ -364,7 +364,7 @@ TEST_F(RivalOrders, a_sweep_ends_the_instance_that_withholds_a_deciding_standing
   for (const std::size_t position : {1, 2}) vote(position, transfer(100));
   vote(3, transfer(200));
   EXPECT_TRUE(change_epoch({0}).stuck.at(0).why.contains("--key"));
-  migration::Sweeper sweeper(*driver, {.member = &net.network.validator_key(0)});
+  migration::Sweeper sweeper(*driver, {.member = net.network.validator_key(0)});
   EXPECT_TRUE(net.run(sweeper.run()).stuck.empty());
   EXPECT_EQ(received(), 100);
 }

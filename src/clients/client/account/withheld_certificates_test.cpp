@@ -84,7 +84,7 @@ TEST_F(WithheldCertificates, of_openings_are_stuck_and_fail_no_sweep) {
   for (const std::size_t account : {1, 2, 3, 4, 6})  // more than a sweep examines at once
     withhold(account, OpenAccount{Uid::genesis(account).child({}), net.key(account).public_key(), Amount(50)});
   const migration::SweepReport report = show_at_the_last_moment(1);
-  EXPECT_TRUE(report.lagging.empty() && report.left.empty() && report.unfinished.empty() && !report.awaits_old_members);
+  EXPECT_TRUE(report.lagging.empty() && report.left.empty() && report.unfinished.empty() && report.awaited.empty());
   EXPECT_EQ(std::ranges::count_if(report.stuck, [](const auto& it) { return it.account.depth() == 2; }), 5);
 }
 

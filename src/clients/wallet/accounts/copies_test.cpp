@@ -45,7 +45,7 @@ struct LostLocks : ::testing::TestWithParam<std::size_t> {
   }
   void sweep() {
     migration::Sweeper::Options options;
-    options.member = &net.network.validator_key(0);
+    options.member = net.network.validator_key(0);
     migration::Sweeper sweeper(*others, std::move(options));
     ASSERT_TRUE(net.run(sweeper.run()).left.empty());
     net.set_away(3, true);
