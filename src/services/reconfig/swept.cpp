@@ -28,10 +28,11 @@ Task<Result<void>> check_swept(client::QuorumDriver& quorum, std::function<void(
                    "too few validators reported whether all accounts are in the current epoch: retry");
   co_return fail(
       ErrorKind::refused,
-      fmt::format("{} accounts are not in epoch {} yet: run 'zef epoch sweep' first, because a swap or "
-                  "settlement left in an earlier epoch could never be decided. If the remaining accounts only "
-                  "wait for owners who never finish a payment, add --leave-behind",
-                  fmt::group_digits(most), newest.epoch.value()));
+      fmt::format(
+          "{} accounts are not in epoch {} yet: wait for the sweep, or run 'zef epoch sweep' first, because a swap or "
+          "settlement left in an earlier epoch could never be decided. If the remaining accounts only "
+          "wait for owners who never finish a payment, add --leave-behind",
+          fmt::group_digits(most), newest.epoch.value()));
 }
 
 std::string bound_accounts_hazard(const migration::SweepReport& report) {

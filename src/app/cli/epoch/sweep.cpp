@@ -38,8 +38,8 @@ Result<std::optional<crypto::SigningKey>> member_key(SweepFlags flags, const pro
   if (flags.key.key.empty()) return std::nullopt;
   if (!flags.key.is_file()) {
     print_err(
-        "warning: a sweep cannot use an HSM or KMS key, so undecided swaps and settlements stay in their epoch; to end "
-        "them, sweep with a member's key file\n");
+        "warning: this command cannot use an HSM or KMS key, so it leaves undecided swaps and settlements to the "
+        "validators' healers; to end them now, pass a member's key file\n");
     return std::nullopt;
   }
   ZEF_TRY_ASSIGN(const auto& secret, flags.key.read_secret());
@@ -198,15 +198,16 @@ Result<ExitCode> epoch_status(const EpochFlags& flags) {
             newest.epoch.value(), grouped(newest.fees.base), grouped(newest.fees.per_byte), table.text());
   if (most > 0)
     print_out(
-        "\nnext: run 'zef epoch sweep' to migrate the remaining accounts; keep replaced validators running until "
-        "then\n");
+        "\nnext: wait for the validators to migrate these accounts, or run 'zef epoch sweep'; keep replaced validators "
+        "running until their status shows that they may stop\n");
   return status;
 }
 
 }  // namespace
 
 void add_sweep_commands(Program& program, CLI::App& group) {
-  auto [sweep_app, swept] = add_command(program, group, "sweep", "Migrate all accounts to the current epoch", sweep);
+  auto [sweep_app, swept] =
+      add_command(program, group, "sweep", "Do the sweep of the current epoch for all members", sweep);
   add_rate_option(sweep_app, swept.rate);
   swept.key.add_to(sweep_app);
   swept.network.add_to(sweep_app);
@@ -214,7 +215,7 @@ void add_sweep_commands(Program& program, CLI::App& group) {
 
   auto [status_app, shown] =
       add_command(program, group, "status",
-                  "Show the current epoch, its committee and the accounts that have not migrated", epoch_status);
+                  "Show the current epoch, its committee and the accounts that await the sweep", epoch_status);
   shown.network.add_to(status_app);
   add_json_flag(status_app, shown.json);
 }

@@ -14,9 +14,7 @@ std::span<const Search> passing_searches() {
       {"attempts", {founders, founders, founders}, attempts},
       {"opening", {founders, founders, founders}, opening},
       {"fast-replaced-first", {founders, replaced, replaced}, fast},
-      {"fast-replaced-last", {founders, founders, replaced}, fast},
       {"attempts-replaced-first", {founders, replaced, replaced}, attempts},
-      {"attempts-replaced-last", {founders, founders, replaced}, attempts},
       {"rival-fast", {founders, founders}, fast, 2},
       {"rival-attempts", {founders, founders}, attempts, 2},
   };
@@ -26,6 +24,8 @@ std::span<const Search> passing_searches() {
 std::span<const Search> long_searches() {
   using enum Orders;
   static const std::vector<Search> searches = {
+      {"fast-replaced-last", {founders, founders, replaced}, fast},
+      {"attempts-replaced-last", {founders, founders, replaced}, attempts},
       {"opening-replaced-first", {founders, replaced, replaced}, opening},
       {"opening-replaced-last", {founders, founders, replaced}, opening},
       {"both", {founders, founders, founders}, both},
