@@ -206,6 +206,8 @@ void Chronicle::take(ShardId /*shard*/, const shard::Left& record) {
   left_.insert(record.account);
 }
 
+void Chronicle::take(ShardId shard, const shard::EpochLearned& record) { learned_[shard] = record.epoch; }
+
 void Chronicle::take(ShardId /*shard*/, const shard::AttemptPrepared& record) {
   const RequestKey next{record.account, SequenceNumber(next_of(record.account))};
   journal_.event("{} prepares {:02x}{:02x} in round {}, number {} of account {}", name_,
@@ -349,7 +351,8 @@ Chronicle::Rebuilt Chronicle::rebuild() const {
                              fmt::format("{}: shard {} does not replay: {}", name_, number, replayed.error().message));
       }
     add_to(rebuilt.totals, shard.totals());
-    const std::vector<Uid> behind = shard.behind(rules_.newest().epoch, std::nullopt, SIZE_MAX);
+    static_cast<void>(shard.learn(rules_.newest().epoch));  // as its worker would before any vote (H10)
+    const std::vector<Uid> behind = shard.unswept(rules_.newest().epoch, std::nullopt, SIZE_MAX);
     rebuilt.behind.insert(rebuilt.behind.end(), behind.begin(), behind.end());
     for (const Uid& uid : shard.accounts()) {
       rebuilt.accounts.emplace(uid, *shard.account_digest(uid));

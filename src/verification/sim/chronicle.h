@@ -75,6 +75,11 @@ class Chronicle {
   [[nodiscard]] std::uint64_t next_of(const protocol::Uid& account) const;
   // The account has left an epoch, or come into another one.
   [[nodiscard]] bool has_left(const protocol::Uid& account) const { return left_.contains(account); }
+  // H10: the newest epoch that the account's shard has logged.
+  [[nodiscard]] protocol::Epoch learned_by(const protocol::Uid& account) const {
+    const auto found = learned_.find(protocol::shard_of(account));
+    return found != learned_.end() ? found->second : protocol::first_epoch;
+  }
   // The committee of an earlier epoch may have certified that request, so it was taken over.
   [[nodiscard]] bool is_bound(const protocol::Uid& account, const protocol::Hash& request) const;
   [[nodiscard]] const shard::InstanceChanged* instance(const protocol::Uid& uid) const;
@@ -119,6 +124,7 @@ class Chronicle {
   void take(protocol::ShardId shard, const shard::EffectsAcknowledged& record);
   void take(protocol::ShardId shard, const shard::InstanceChanged& record);
   void take(protocol::ShardId shard, const shard::Left& record);
+  void take(protocol::ShardId shard, const shard::EpochLearned& record);
   void take(protocol::ShardId shard, const shard::Entered& record);
   void take(protocol::ShardId shard, const shard::Narrowed& record);
   void take(protocol::ShardId shard, const shard::AttemptPrepared& record);
@@ -152,7 +158,8 @@ class Chronicle {
   std::unordered_map<RequestKey, std::vector<protocol::Uid>, RequestKeyHash>
       received_;  // by the request: who was credited
   std::set<protocol::Uid> left_;
-  std::map<protocol::Uid, EpochEntry> entered_;  // the last entry of each account
+  std::map<protocol::ShardId, protocol::Epoch> learned_;  // H10
+  std::map<protocol::Uid, EpochEntry> entered_;           // the last entry of each account
   std::unordered_map<RequestKey, std::vector<protocol::Attempt>, RequestKeyHash> prepared_;
   std::unordered_map<RequestKey, std::vector<protocol::RoundVote>, RequestKeyHash> locks_;
   std::unordered_map<RequestKey, std::size_t, RequestKeyHash>

@@ -46,7 +46,7 @@ struct Thief {
     std::ranges::sort(certificate.votes, {}, [](const auto& vote) { return vote.first; });
     return certificate;
   }
-  // False: the account has not come into the newest epoch there, so its old committee is needed still.
+  // False: the account has not come into an epoch with the newest seats there, so its old committee is needed still.
   static Task<bool> has_moved(net::RpcClient& victim, Uid account, Epoch newest) {
     const auto reply = co_await victim.call(codec::encode(Query(QueryBehind{shard_of(account), newest, std::nullopt})),
                                             answer_time_max);
@@ -55,7 +55,8 @@ struct Thief {
     co_return behind != nullptr&& std::ranges::count(behind->accounts, account) == 0;
   }
   Task<void> rob(net::RpcClient& victim, Uid account, Uid thief) const {
-    if (co_await has_moved(victim, account, rules.newest().epoch)) co_await pay_from(victim, account, thief);
+    if (co_await has_moved(victim, account, same_seats_since(rules, rules.newest().epoch)))
+      co_await pay_from(victim, account, thief);
   }
   Task<void> pay_from(net::RpcClient& victim, Uid account, Uid thief) const {
     const Epoch newest = rules.newest().epoch;

@@ -3,7 +3,9 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <deque>
 
+#include "base/parallel.h"
 #include "ledger/voting.h"
 #include "migration/sweeper.h"
 #include "protocol/vacant_seats.h"
@@ -23,6 +25,20 @@ constexpr std::uint32_t open_rounds = 4;  // in which operators vote at random
 
 Task<void> keep_vote(Task<Result<ledger::EpochVote>> voting, std::optional<BatchSignature>& signature) {
   if (auto vote = co_await std::move(voting)) signature = std::move(vote->second);
+}
+
+Task<void> sweep_own_listing(client::QuorumDriver& quorum, const Validator& member, migration::SweepReport& all) {
+  migration::BatchLinks links(quorum);
+  migration::Sweeper sweeper(links, quorum.validator(member.seat().value()),
+                             {.member = member.key(), .instance_time_max = seconds(10)});
+  migration::SweepReport own = co_await sweeper.run();
+  all.moved += own.moved;
+  all.ended += own.ended;
+  all.finished += own.finished;
+  for (const auto list :
+       {&migration::SweepReport::left, &migration::SweepReport::unfinished, &migration::SweepReport::stuck})
+    std::ranges::move(own.*list, std::back_inserter(all.*list));
+  std::ranges::move(own.silent, std::back_inserter(all.silent));
 }
 
 }  // namespace
@@ -246,17 +262,31 @@ Task<void> Operators::announce() {
   }
 }
 
+// H12: each member sweeps its own listing, with its own key and connections, and all at once.
+Task<migration::SweepReport> Operators::sweep_as_healers(std::vector<std::size_t> members) {
+  std::deque<client::QuorumDriver> drivers;
+  migration::SweepReport all;
+  co_await in_parallel(process_, members.size(), members.size(), [&](std::size_t i) {
+    return sweep_own_listing(drivers.emplace_back(process_, rng_, *transport_, world_.committees.rules(),
+                                                  world_.addresses, ClientProcess::options()),
+                             *world_.validators[members[i]], all);
+  });
+  world_.journal.count("sweeps by healers");
+  co_return all;
+}
+
 // Must precede the next change, after which instances of an earlier epoch cannot be decided.
 Task<void> Operators::sweep() {
   const protocol::Network& newest = world_.committees.rules().newest();
   std::vector<std::size_t> honest = world_.committees.members(newest.epoch);
   std::erase_if(honest, [this](std::size_t validator) { return world_.genesis.byzantine[validator]; });
   const crypto::SigningKey& key = world_.validators[rng_.one_of(honest)]->key();
+  const bool by_healers = rng_.chance(500'000);
   state_ = "the sweep runs";
   for (;;) {
     const bool undisturbed = world_.liveness.is_calm();
-    migration::Sweeper sweeper(quorum_, {.member = &key, .instance_time_max = seconds(10)});
-    migration::SweepReport report = co_await sweeper.run();
+    migration::Sweeper command(quorum_, {.member = key, .instance_time_max = seconds(10)});
+    migration::SweepReport report = co_await (by_healers ? sweep_as_healers(honest) : command.run());
     world_.journal.count("accounts moved", report.moved);
     world_.journal.count("instances that operators ended", report.ended);
     unsigned __int128 silent = 0;

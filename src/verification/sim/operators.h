@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "client/quorum_driver.h"
+#include "migration/sweeper.h"
 #include "protocol/ballot.h"
 #include "sim/committees.h"
 #include "sim/rival_judge.h"
@@ -77,6 +78,7 @@ class Operators {
             protocol::BallotVotes& votes);
   Task<void> announce();
   Task<void> sweep();
+  Task<migration::SweepReport> sweep_as_healers(std::vector<std::size_t> members);
 
   World world_;
   SimRng rng_;

@@ -1,4 +1,4 @@
-// A transport for sweeps. A census asks every validator about each of the 1,024 shards, and most shards of a simulated
+// A transport for sweeps. A sweep asks every validator about each of the 1,024 shards, and most shards of a simulated
 // network have no account. This answers the queries about those shards itself, which saves many frames in a run with epochs.
 //
 // Thread rule: the simulation's thread.

@@ -289,6 +289,11 @@ void Witness::judge_again(const Voted& voted, ByteView body) {
   if (is(static_cast<std::variant<WrongEpoch, PreviousRequestPending>*>(nullptr)))
     for (const auto& [host, watched] : watched_)
       if (watched.validator == voted.validator && watched.chronicle->has_left(voted.account)) return;
+  // H10: its whole shard has left that epoch.
+  if (const auto* epoch = std::get_if<WrongEpoch>(&refused->why); epoch != nullptr && epoch->current > first_epoch)
+    for (const auto& [host, watched] : watched_)
+      if (watched.validator == voted.validator && watched.chronicle->learned_by(voted.account) >= epoch->current)
+        return;
   if (!is_superseded(voted, refused->why)) wrong("says: " + describe(refused->why));
 }
 
