@@ -9,6 +9,10 @@ tests:
       - {series: 'zef_serving{validator="idle",role="validator"}', values: '1x40'}
       - {series: 'zef_network_watched{validator="idle",role="validator"}', values: '1x40'}
       - {series: 'zef_fault{validator="idle",role="validator",name="w0",cause="retired"}', values: '1x40'}
+      - {series: 'zef_fault{validator="outgoing",role="validator",name="w0",cause="retired"}', values: '1x40'}
+      - {series: 'zef_outgoing{validator="outgoing",role="validator"}', values: '1x40'}
+      - {series: 'zef_healer_sweep_stalled{validator="idle",role="validator"}', values: '0x40'}
+      - {series: 'zef_healer_sweep_stalled{validator="blind",role="validator"}', values: '1x40'}
       - {series: 'zef_network_own_vote{validator="walled",role="validator"}', values: '0x40'}
       - {series: 'zef_ready{validator="walled",role="validator"}', values: '1x40'}
       - {series: 'zef_network_own_vote{validator="faulty",role="validator"}', values: '0x40'}
@@ -30,6 +34,13 @@ tests:
             exp_annotations:
               summary: 'idle runs a key that has lost its seat, and gives clients no vote'
               runbook: docs/operate/runbooks/key-retired.md
+      - eval_time: 2m
+        alertname: ZefSweepStalled
+        exp_alerts:
+          - exp_labels: {severity: page, validator: blind}
+            exp_annotations:
+              summary: 'The sweep of blind makes no progress, so some accounts may be unable to pay'
+              runbook: docs/operate/runbooks/sweep-stalled.md
       - eval_time: 1m
         alertname: ZefValidatorDown
         exp_alerts:

@@ -91,6 +91,7 @@ def dead_signer(stage, oracle):
 
 
 RETIRED = Truth(False, causes=("key_retired",), alerts=("ZefKeyRetired",))
+OUTGOING = Truth(False, warnings=("key_retired",))  # its successor votes
 
 
 def create_successor(stage):
@@ -111,7 +112,7 @@ def retired_key(stage, oracle):
     old, successor = stage.subject, create_successor(stage)
     stage.replace(old, successor)
     stage.others = [successor]
-    oracle.check_lasting("while the retired key runs", RETIRED)
+    oracle.check_lasting("while the outgoing key runs", OUTGOING)
     stage.retire(old)
     hand_over(stage, successor)
 
