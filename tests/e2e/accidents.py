@@ -1,12 +1,13 @@
 """Programs that share an account's key sign different fast orders for one number, and each reaches other validators: no request gets a
 quorum, and the account is stuck. The next epoch frees it where its validators can tell that none was certified (docs/operate/reconfiguration.md,
 E5). `zef wallet` and the JavaScript library take care that this cannot happen, so the test asks validators one by one."""
+import contextlib
 import json
 import os
-import socket
 import subprocess
 import unittest
 
+from payer_matrix.relay import Relays
 from support import Network, done, remove, run, temporary_folder
 
 library = os.path.join(os.environ["ZEF_SOURCE"], "sdk", "js", "src", "index.js")
@@ -44,8 +45,11 @@ class Accidents(unittest.TestCase):
     def setUp(self):
         self.folder = temporary_folder()
         self.addCleanup(remove, self.folder)
-        self.net = Network(self.folder, "--accounts", "8", "--workers", "1", "--gateway")
+        self.net = Network(self.folder, "--accounts", "8", "--workers", "1", "--gateway", "--no-healing")
         self.addCleanup(self.net.kill)
+        relays = Relays()
+        self.addCleanup(relays.close)
+        self.relay = relays.before(self.net.line["validators"][3]["address"])
         self.phrase = self.net.wallet("phrase").json["phrase"]
 
     def vote(self, account, votes):
@@ -62,33 +66,26 @@ class Accidents(unittest.TestCase):
 
     def next_epoch(self):
         proposal = os.path.join(self.folder, "next.json")
-        done("epoch", "draft", "--dir", self.net.dir, "--out", proposal, "--fees-by", "10")
+        changes = ("--fees-by", "10", "--address", f"validator-3={self.relay.address}")
+        done("epoch", "draft", "--dir", self.net.dir, "--out", proposal, *changes)
         done("epoch", "approve", proposal, "--dir", self.net.dir, "--yes")
         done("epoch", "adopt", proposal, "--dir", self.net.dir)
 
-    def pay(self, account, *where):
-        return run("wallet", "transfer", account, "7", "5", *(where or ("--dir", self.net.dir)))
+    def pay(self, account):
+        return run("wallet", "transfer", account, "7", "5", "--dir", self.net.dir)
 
-    def expect_stuck(self, account, why, *where, status=1):
-        told = self.pay(account, *where)
+    def expect_stuck(self, account, why, status=1):
+        told = self.pay(account)
         self.assertEqual(told.status, status, told)
         self.assertIn("copies of", told.err)
         self.assertIn(why, told.err)
 
-    def without(self, place):
-        """What a wallet is told that does not reach this validator."""
-        closed = socket.socket()
-        self.addCleanup(closed.close)
-        closed.bind(("127.0.0.1", 0))  # and does not listen
-        file = lambda name: os.path.join(self.net.dir, name)
-        with open(file("network.json")) as text:
-            network = json.load(text)
-        network["validators"][place]["address"] = f"127.0.0.1:{closed.getsockname()[1]}"
-        path = os.path.join(self.folder, "network.json")
-        with open(path, "w") as text:
-            json.dump(network, text)
-        return ["--wallet", file("wallet.sqlite"), "--genesis", file("genesis.json"), "--network", path,
-                "--passphrase-file", file("passphrase")]
+    @contextlib.contextmanager
+    def without_the_last_validator(self):
+        """Only after next_epoch(), which puts it behind the relay."""
+        self.relay.is_online = False
+        yield
+        self.relay.is_online = True
 
     def test_the_next_epoch_frees_what_it_can(self):
         self.vote("1", {10: [0], 20: [1], 30: [2]})
@@ -113,12 +110,14 @@ class Accidents(unittest.TestCase):
         shown = self.net.wallet("show", "2", "3").json["accounts"]
         self.assertEqual(["either of two" in account.get("frozen", "") for account in shown], [False, True])
         self.assertIn("FROZEN", done("wallet", "show", "3", "--dir", self.net.dir).out)
-        self.assertIn("may be frozen", done("wallet", "show", "3", *self.without(3)).out)
+        with self.without_the_last_validator():
+            self.assertIn("may be frozen", done("wallet", "show", "3", "--dir", self.net.dir).out)
 
     def test_a_validator_that_is_away_may_free_an_account_when_it_is_back(self):
         self.vote("1", {10: [0, 1], 20: [2]})
         self.next_epoch()
-        self.expect_stuck("1", "only validator-3 can show which of them may have been certified", *self.without(3), status=3)
+        with self.without_the_last_validator():
+            self.expect_stuck("1", "only validator-3 can show which of them may have been certified", status=3)
         paid = self.pay("1")
         self.assertEqual(paid.status, 0, paid)
         self.assertEqual(self.net.wallet("show", "1").json["accounts"][0]["next"], 2)

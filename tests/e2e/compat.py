@@ -50,7 +50,7 @@ class Stored(unittest.TestCase):
         return os.path.join(self.dir, name)
 
     def serve(self, *flags):
-        server = Server("net", "up", "--dir", self.dir, "--json", *flags)
+        server = Server("net", "up", "--dir", self.dir, "--json", "--no-healing", *flags)  # the tests count the sweep
         self.addCleanup(server.kill)
         self.assertIn("validators", server.ready())
         return server

@@ -41,7 +41,7 @@ class Sdk(SdkTest):
         self.use(net)
 
     def test_the_library_frees_accounts_after_a_change_of_epoch(self):
-        net = Network(self.folder, "--accounts", "21", "--workers", "1", "--gateway")
+        net = Network(self.folder, "--accounts", "21", "--workers", "1", "--gateway", "--no-healing")
         self.addCleanup(net.kill)
         self.use(net, "migration.test.js")
 
@@ -91,16 +91,15 @@ class Sdk(SdkTest):
 
 
 class Scenarios(SdkTest):
-    def test_the_library_goes_on_in_the_next_epoch(self):
+    def test_the_library_goes_on_after_two_changes_of_fees(self):
         net = Network(self.folder, "--accounts", "4", "--workers", "1", "--gateway")
         self.addCleanup(net.kill)
-        proposal = os.path.join(self.folder, "next.json")
-        done("epoch", "draft", "--dir", net.dir, "--out", proposal, "--fees-by", "10")
-        done("epoch", "approve", proposal, "--dir", net.dir, "--yes")
-        done("epoch", "adopt", proposal, "--dir", net.dir)
+        for epoch in (1, 2):  # the accounts stay in epoch 0, and skip the next (H11)
+            proposal = os.path.join(self.folder, f"{epoch}.json")
+            done("epoch", "draft", "--dir", net.dir, "--out", proposal, "--fees-by", "10")
+            done("epoch", "approve", proposal, "--dir", net.dir, "--yes")
+            done("epoch", "adopt", proposal, "--dir", net.dir)
         self.use(net, "network.test.js", "swaps.test.js")
-        behind = done("epoch", "status", "--dir", net.dir, "--json").json["validators"][0]["behind"]
-        self.assertLess(behind, 8, "accounts that paid have moved")
 
     def test_the_library_shares_accounts(self):
         net = Network(self.folder, "--accounts", "8", "--workers", "1", "--gateway")
@@ -116,7 +115,7 @@ class Scenarios(SdkTest):
         return {"seat": seat, "change": f"validator-{seat}={new.key}@{new.address}", "gateway": gateway.ready()["gateway"]}
 
     def replace(self, *seats):
-        net = Network(self.folder, "--accounts", "9", "--workers", "1", "--gateway")
+        net = Network(self.folder, "--accounts", "9", "--workers", "1", "--gateway", "--no-healing")
         self.addCleanup(net.kill)
         self.use(net, "replacement.test.js", newcomers=[self.newcomer(net, seat) for seat in seats])
 

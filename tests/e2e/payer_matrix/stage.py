@@ -24,7 +24,7 @@ from .relay import Relays
 OFFLINE, FORGETFUL, VACATED = 0, 1, 2
 NEWCOMERS = {"replaced": (2, 3), "retired": (2, 3), "resized": (4, 5)}  # their seats
 MIN_CREDIT = 70  # after a change of epoch; below the amount of every payment that is signed then
-FAST = ("--flush-delay-ms", 2)
+SERVER_FLAGS = ("--flush-delay-ms", 2, "--no-healing")  # healers would repair the states that the rows need
 
 
 class Stage(contextlib.ExitStack):
@@ -38,7 +38,7 @@ class Stage(contextlib.ExitStack):
     def start(self):
         self.directory = temporary_folder()
         self.callback(remove, self.directory)
-        flags = ("--workers", 1, "--accounts", self.accounts, "--balance", BALANCE, "--gateway", *FAST)
+        flags = ("--workers", 1, "--accounts", self.accounts, "--balance", BALANCE, "--gateway", *SERVER_FLAGS)
         self.net = Network(self.directory, *flags)
         self.callback(self.net.stop)
         self.relays = Relays()
@@ -76,7 +76,7 @@ class Stage(contextlib.ExitStack):
         done("store", "init", *place, "--validator", seat, "--workers", 1, "--network", self.file("network.json"))
         place += pin(f"file://{path}/store")
         server = Server(
-            "validator", *place, "--key", f"{path}/key", *secret, "--rest-after-s", 0, *FAST, err=f"{path}/log"
+            "validator", *place, "--key", f"{path}/key", *secret, "--rest-after-s", 0, *SERVER_FLAGS, err=f"{path}/log"
         )
         self.callback(server.kill)
         line = server.ready()
