@@ -66,7 +66,7 @@ struct Facts {
   }
   bool operator()(const AskPending& query) { return about("account", query.asking.account); }
   bool operator()(const OneOf<AskEpochs, ShowEpochs, QueryBehind, QueryBound, QueryOwned, QueryNetwork, QueryTotals,
-                              QueryBatch, QueryListing, QueryHistories> auto&) {
+                              QueryBatch, QueryListing, QueryHistories, QueryChanges, QueryAsPeer, QueryReport> auto&) {
     return false;
   }
 

@@ -25,6 +25,10 @@ Query unbatched(BatchedQuery query) {
   return std::visit([](auto& it) { return Query(std::move(it)); }, query);
 }
 
+Query plain(BulkQuery query) {
+  return std::visit([](auto& it) { return Query(std::move(it)); }, query);
+}
+
 BatchedAnswer batched(Answer answer) {
   return std::visit(
       Overload{[](OneOf<Refused, SignedAccountState, SignedStanding, SignedTestimony> auto& it) {

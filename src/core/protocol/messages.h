@@ -6,9 +6,11 @@
 // fields and of alternatives is part of the wire format.
 #pragma once
 
+#include "protocol/changes.h"
 #include "protocol/entering.h"
 #include "protocol/epochs.h"
 #include "protocol/refusal.h"
+#include "protocol/reports.h"
 #include "protocol/testimony.h"
 
 namespace zef::protocol {
@@ -257,7 +259,8 @@ struct QueryBatch {
 using Listing = Strong<struct ListingTag, std::uint8_t, 3>;
 inline constexpr Listing list_behind{0};  // the accounts of QueryBehind
 inline constexpr Listing list_bound{1};   // the accounts of QueryBound
-inline constexpr Listing list_active{2};  // the accounts of QueryBehind that are in memory or have an open vote
+// At most one account that has opened another, which list_unswept will contain once that effect has arrived.
+inline constexpr Listing list_opening{2};
 // The accounts of QueryBehind that a sweep must migrate (H12). Refused with WrongEpoch until the epoch is known.
 inline constexpr Listing list_unswept{3};
 // Lists accounts of a shard. The response is a ListingPage. Unlike Behind, a page may be empty before the end, so that
@@ -283,11 +286,22 @@ struct QueryHistories {
   static constexpr auto fields = codec::fields<&QueryHistories::shard, &QueryHistories::accounts>;
 };
 
+// The queries that wait for a worker's budget of store reads and bytes.
+using BulkQuery = std::variant<QueryBatch, QueryListing, QueryHistories, QueryChanges>;
+// Sends a bulk query at the expense of the budget that the validator keeps for another validator (H4). The response is
+// that of the query. With an invalid credential, or once that budget is spent, the query counts as any client's.
+struct QueryAsPeer {
+  BulkQuery query;
+  Credential credential;
+  static constexpr auto fields = codec::fields<&QueryAsPeer::query, &QueryAsPeer::credential>;
+};
+
 using Query = std::variant<SubmitOrder, SubmitProof, QueryAccount, QueryExecuted, QueryReceived, QueryNetwork,
                            QueryTotals, SubmitProposal, SubmitInstanceCertificate, AskTimeout, QueryInstance, ShowLocks,
                            AskEpochs, ShowEpochs, AskStanding, ShowStandings, QueryBehind, EndInstance, AskTestimony,
                            SubmitTestified, QueryBound, QueryOwned, AskPending, QueryTimeout, AwaitReceived, QueryBatch,
-                           QueryListing, QueryHistories, SubmitAttempt, SubmitRelease, ShowLockedStandings>;
+                           QueryListing, QueryHistories, SubmitAttempt, SubmitRelease, ShowLockedStandings,
+                           QueryChanges, QueryAsPeer, QueryReport>;
 
 // The queries that can change an instance, and accessors for their common fields.
 using InstanceMessage = std::variant<SubmitProposal, SubmitInstanceCertificate, AskTimeout, ShowLocks, EndInstance>;
@@ -450,12 +464,14 @@ struct Histories {
 using Answer =
     std::variant<Refused, Voted, SignedAccountState, ExecutedPage, ReceivedPage, NetworkInfo, Totals, InstanceState,
                  KnownEpochs, SignedStanding, Behind, SignedTestimony, OwnedPages, PendingOrder, LastTimeout,
-                 BatchAnswers, ListingPage, Histories, SignedRoundVote, StandingWithLock, PendingLock>;
+                 BatchAnswers, ListingPage, Histories, SignedRoundVote, StandingWithLock, PendingLock,
+                 ChangesPages, SignedReport>;
 
 // These functions convert between the batched and the plain variants. An Answer that no batch may contain becomes a
 // refusal.
 [[nodiscard]] Query unbatched(BatchedQuery query);
 [[nodiscard]] BatchedAnswer batched(Answer answer);
+[[nodiscard]] Query plain(BulkQuery query);
 
 }  // namespace zef::protocol
 

@@ -27,6 +27,7 @@ inline constexpr Epoch probe_epoch{std::numeric_limits<std::uint64_t>::max()};
   if (const auto* read = std::get_if<QueryAccount>(&query))
     return read->account == Uid::genesis(0) &&
            std::ranges::all_of(read->nonce.view().subspan(sizeof(std::uint64_t)), [](auto byte) { return byte == 0; });
+  if (const auto* report = std::get_if<QueryReport>(&query)) return !report->fresh;
   return std::holds_alternative<QueryTotals>(query) || std::holds_alternative<QueryNetwork>(query) ||
          std::holds_alternative<AskEpochs>(query);
 }

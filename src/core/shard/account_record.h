@@ -83,7 +83,7 @@ struct Rounds {
 using OwnerLinks = boost::intrusive::set_base_hook<boost::intrusive::link_mode<boost::intrusive::normal_link>,
                                                    boost::intrusive::optimize_size<true>>;
 
-// An account's record: 232 bytes, as there may be millions that do nothing.
+// An account's record: 240 bytes, as there may be millions that do nothing.
 //   no owner, not closed   credited before it was opened (C4)
 //   owner                  active
 //   closed                 tombstone: keeps next and head, has neither owner nor balance, and is never removed
@@ -98,6 +98,7 @@ struct AccountRecord : OwnerLinks {
   std::uint32_t epoch = 0;        // the account's epoch at this validator
   Uid uid;
   SequenceNumber next;
+  std::uint64_t stamp = 0;  // H1; 0 if it has executed nothing since StampsBegun
   Balance balance = 0;  // changed by AccountTable::set_balance() only
   Hash head;
   ReceivedSet received;

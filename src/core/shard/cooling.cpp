@@ -203,6 +203,7 @@ bool Shard::State::apply_cooling(const Cooled& record) {
     const std::size_t i = index++;
     return (record.removed[i / 8] & (1U << (i % 8))) != 0;
   };
+  recent.clear();
   accounts.remove_if([&](const AccountRecord& account) {
     const bool removed = is_next_removed();
     if (removed) cold.add(account);

@@ -196,6 +196,7 @@ void Shard::State::apply_execution(AccountRecord& account, const std::shared_ptr
                                    std::span<const VerifiedProof::Item> items) {
   ZEF_CHECK(!items.empty());  // C1: a proof without a new request makes no record, and must not clear the vote
   const auto conserved = conserved_sum();
+  const std::uint64_t executed_before = totals.executed;
   touch(account);
   const Value& value = proof->certificate.value;
   const Epoch certified = epoch_of(value);
@@ -212,6 +213,10 @@ void Shard::State::apply_execution(AccountRecord& account, const std::shared_ptr
                                      : &item == &items.back() ? account.position()
                                                               : earliest_position(before, *item.request);
     apply_request(account, proof, item, position);
+  }
+  if (stamps_from) {
+    account.stamp = totals.executed;
+    recent.add(account, executed_before);
   }
   accounts.change_orders(account, [&] {
     if (moved && !account.closed) account.epoch_entry = std::make_unique<EpochEntry>(EpochEntry{account.next, {}});

@@ -205,11 +205,17 @@ struct EpochLearned {
   static constexpr auto fields = codec::fields<&EpochLearned::epoch>;
 };
 
+// H1: from here on, each execution stamps its account. Earlier records replay without stamps, and keep their digests.
+struct StampsBegun {
+  static constexpr auto fields = codec::fields<>;
+};
+
 using Record =
     std::variant<Adopted, VoteMade, Executed, EffectsReceived, EffectsAcknowledged, FeeTotalsQueued, ConflictSeen,
                  InstanceShown, InstanceChanged, InstanceConflictSeen, HandedOff, NewestHandedOff, OldConflictSeen,
                  OrderVoted, Left, Entered, RulesRevised, Narrowed, StartKept, GroupVoted, Fetched, Cooled,
-                 OwnersIndexed, ListingsReceived, AttemptPrepared, LockTaken, LockInherited, EpochLearned>;
+                 OwnersIndexed, ListingsReceived, AttemptPrepared, LockTaken, LockInherited, EpochLearned,
+                 StampsBegun>;
 
 // Whether it is the last one of its epoch.
 [[nodiscard]] inline bool is_hand_over(const Record& record) {

@@ -147,6 +147,12 @@ struct Shard::Replay {
     return {};
   }
 
+  Result<void> operator()(const StampsBegun&) const {
+    if (state.stamps_from) return corrupt_log("stamping begins twice");
+    state.apply_stamping();
+    return {};
+  }
+
   Result<void> operator()(const Narrowed& record) const {
     AccountRecord* account = state.find(record.account);
     if (!state.revised || account == nullptr || record.bound.size() >= account->bound().size())

@@ -2,9 +2,10 @@
 //
 //   key     = 00 uid (an account) | 01 uid (an instance) | 02 owner, 255 - magnitude, uid (an owner entry)
 //   uid     = for each part: its length in bytes, then those bytes, big-endian
-//   value   = summary (ULEB128), then BCS of the account or instance; empty for an owner entry that was removed.
+//   value   = summary, then BCS of the account or instance; empty for an owner entry that was removed.
 //             An account with rounds (P2) ends with them.
-//   summary = 0, or for an open account: 4 * (epoch + 1) + 2 * (open vote) + (bound or inherited lock)
+//   summary = bits (ULEB128) | 01, stamp u64, bits; the second form is for an account with a stamp (H1)
+//   bits    = 0, or for an open account: 4 * (epoch + 1) + 2 * (open vote) + (bound or inherited lock)
 //
 // Keys compare bytewise in the order of UIDs, and owner entries in the order of protocol::listed_before().
 #pragma once
@@ -59,17 +60,38 @@ struct RowId {
 // What listings need to know about a row, or about all rows of a block.
 struct RowSummary {
   std::uint32_t bits = 0;
+  std::uint64_t stamp = 0;
 
-  [[nodiscard]] static RowSummary of(ByteView value) { return {codec::Reader(value).uleb()}; }
+  [[nodiscard]] static RowSummary of(ByteView value) {
+    codec::Reader reader(value);
+    return decode(reader);
+  }
   [[nodiscard]] bool is_behind(protocol::Epoch epoch) const { return bits != 0 && bits / 4 <= epoch.value(); }
   [[nodiscard]] bool is_bound() const { return bits % 4 != 0; }
   [[nodiscard]] bool is_bound_in(protocol::Epoch epoch) const {  // for a single row only
     return (bits & 1U) != 0 && bits / 4 - 1 == epoch.value();
   }
-  // Keeps the lowest epoch, and every bound.
+  // Keeps the lowest epoch, every bound, and the highest stamp.
   void add(RowSummary row) {
     if (row.bits != 0) bits = bits == 0 ? row.bits : std::min(bits, row.bits) | ((bits | row.bits) % 4);
+    stamp = std::max(stamp, row.stamp);
   }
+
+  void encode(codec::Writer& writer) const {
+    if (stamp != 0) {
+      writer.uleb(stamp_marker);
+      writer.fixed(stamp);
+    }
+    writer.uleb(bits);
+  }
+  static RowSummary decode(codec::Reader& reader) {
+    const std::uint32_t first = reader.uleb();
+    if (first != stamp_marker) return {first};
+    const auto stamp = reader.fixed<std::uint64_t>();
+    if (stamp == 0) reader.fail(codec::DecodeError::out_of_range);
+    return {reader.uleb(), stamp};
+  }
+  static constexpr std::uint32_t stamp_marker = 1;  // no row has these bits
 };
 
 // The state in an account's row, without `pending`. Errors: corrupt.

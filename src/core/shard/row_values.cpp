@@ -52,16 +52,18 @@ struct RowValue {
   RowSummary summary;
   Stored stored;
   void encode(codec::Writer& writer) const {
-    writer.uleb(summary.bits);
+    summary.encode(writer);
     codec::write(writer, stored);
   }
-  static RowValue decode(codec::Reader& reader) { return {{reader.uleb()}, codec::read<Stored>(reader)}; }
+  static RowValue decode(codec::Reader& reader) { return {RowSummary::decode(reader), codec::read<Stored>(reader)}; }
 };
 
 RowSummary summary_of(const AccountRecord& account) {
-  if (!account.owner) return {};
+  const std::uint64_t stamp = mutant("row_without_stamp") ? 0 : account.stamp;
+  if (!account.owner) return {0, stamp};
   return {4 * (account.epoch + 1) + (account.has_open_vote() ? 2U : 0U) +
-          (account.is_bound_in(Epoch(account.epoch)) ? 1U : 0U)};
+          (account.is_bound_in(Epoch(account.epoch)) ? 1U : 0U),
+          stamp};
 }
 
 bool is_possible(const Uid& uid, const AccountValue& value) {
@@ -104,12 +106,14 @@ std::optional<AccountRecord> decode_account(const Network& network, const Uid& u
   if (!decoded || !is_possible(uid, decoded->stored) || network.find(Epoch(decoded->stored.account.epoch)) == nullptr)
     return std::nullopt;
   const auto& [it, rounds] = decoded->stored;
+  if (it.next.value() == 0 && decoded->summary.stamp != 0) return std::nullopt;
   AccountRecord account;
   account.uid = uid;
   account.owner = it.owner;
   account.closed = it.closed;
   account.balance = it.balance;
   account.next = it.next;
+  account.stamp = decoded->summary.stamp;
   account.head = it.head;
   account.received = it.received;
   account.epoch = it.epoch;

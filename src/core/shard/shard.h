@@ -193,6 +193,14 @@ class Shard {
   // The same with a whole vote, for the request at this sequence number.
   void attach_signature(const Uid& account, SequenceNumber at, const Vote& vote);
 
+  // H1: from now on, each execution stamps its account. Makes a record the first time. Needs store format 6.
+  [[nodiscard]] ShardOutput begin_stamping();
+  // What counts as the stamp of a used account that has none.
+  [[nodiscard]] std::uint64_t stamp_floor() const;
+  // H2: up to `limit` working accounts with stamps above `since`. Adds the number of rows that it looked at to `examined`.
+  [[nodiscard]] ShardChanges working_changes(std::uint64_t since, const std::optional<Uid>& after, std::size_t limit,
+                                             std::size_t* examined = nullptr) const;
+
   // Tables (docs/internals/tables.md). All other methods see only working rows and the pinned row. If needs_read(),
   // the caller must therefore search tables() first, and pin the row unless they prove it absent (T1).
   [[nodiscard]] const Tables& tables() const;

@@ -63,6 +63,7 @@ void add_account(VersionedSnapshot& snapshot, const AccountRecord& account, std:
   const auto index = static_cast<std::uint32_t>(snapshot.shard.accounts.size());
   snapshot.shard.accounts.push_back(snapshot_of(account, executed_before));
   snapshot.tables.listed.push_back(account.listed);
+  snapshot.stamps.stamps.push_back(mutant("checkpoint_without_stamps") ? 0 : account.stamp);
   if (auto its = in_epoch(index, account)) snapshot.epochs.accounts.push_back(std::move(*its));
   RevisedAccount revised{.account = index, .named = {}, .start = {}};
   if (account.epoch_entry && account.epoch_entry->named)
@@ -103,6 +104,7 @@ Bytes finish_snapshot(VersionedSnapshot parts, const auto& state, const Totals& 
   parts.tables.revised = state.revised;
   parts.tables.cold = state.cold;
   parts.learned = state.learned;
+  parts.stamps.from = state.stamps_from.value_or(0);
   if (state.uses_tables && snapshot.whole) pack_counters(snapshot, parts.tables);
 
   if (state.forgets) snapshot.version = snapshot_version_of_newest;
@@ -112,6 +114,7 @@ Bytes finish_snapshot(VersionedSnapshot parts, const auto& state, const Totals& 
   if (state.uses_tables) snapshot.version = snapshot_version_of_tables;
   if (!parts.rounds.empty()) snapshot.version = snapshot_version_of_rounds;                // implies `uses_tables`
   if (state.learned != first_epoch) snapshot.version = snapshot_version_of_learned_epoch;  // likewise
+  if (state.stamps_from) snapshot.version = snapshot_version_of_stamps;                    // likewise
   return codec::encode(parts);
 }
 
@@ -125,6 +128,7 @@ void for_each_part(auto& snapshot, auto visit) {
   if (version >= snapshot_version_of_tables) visit(snapshot.tables);
   if (version >= snapshot_version_of_rounds) visit(snapshot.rounds);
   if (version >= snapshot_version_of_learned_epoch) visit(snapshot.learned);
+  if (version >= snapshot_version_of_stamps) visit(snapshot.stamps);
 }
 
 }  // namespace

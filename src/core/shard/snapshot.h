@@ -24,7 +24,9 @@ inline constexpr std::uint16_t snapshot_version_of_tables = 6;
 inline constexpr std::uint16_t snapshot_version_of_rounds = 7;
 // Followed by those five and the epoch of EpochLearned: the shard has logged that record.
 inline constexpr std::uint16_t snapshot_version_of_learned_epoch = 8;
-inline constexpr std::uint16_t snapshot_version_max = snapshot_version_of_learned_epoch;
+// Followed by those six and StampPart: the shard has logged StampsBegun.
+inline constexpr std::uint16_t snapshot_version_of_stamps = 9;
+inline constexpr std::uint16_t snapshot_version_max = snapshot_version_of_stamps;
 
 struct AccountSnapshot {
   Uid uid;
@@ -145,6 +147,12 @@ struct AccountRounds {
 };
 using RoundsPart = std::vector<AccountRounds>;  // ascending
 
+struct StampPart {
+  std::uint64_t from = 0;             // State::stamps_from
+  std::vector<std::uint64_t> stamps;  // for each of ShardSnapshot::accounts
+  static constexpr auto fields = codec::fields<&StampPart::from, &StampPart::stamps>;
+};
+
 // A snapshot of any version. Only the parts that `shard.version` has are encoded.
 struct VersionedSnapshot {
   ShardSnapshot shard;
@@ -154,6 +162,7 @@ struct VersionedSnapshot {
   TablePart tables;
   RoundsPart rounds;
   Epoch learned = first_epoch;
+  StampPart stamps;
   void encode(codec::Writer& writer) const;
   static VersionedSnapshot decode(codec::Reader& reader);
 };

@@ -70,6 +70,7 @@ struct Shard::Loader {
   TablePart& part;
   RoundsPart& rounds;
   Epoch learned;
+  StampPart& stamps;
   Tables tables = state.tables;
   bool of_newest = false;
   std::vector<InstanceRecord> instances{};
@@ -88,7 +89,7 @@ struct Shard::Loader {
     if (snapshot.whole && !fresh) return corrupt_snapshot("full snapshot applied to existing state");
     for (auto step : {&Loader::check_tables, &Loader::check_accounts, &Loader::check_instances, &Loader::check_outboxes,
                       &Loader::check_rest, &Loader::check_epochs, &Loader::check_revised, &Loader::check_groups,
-                      &Loader::check_rounds})
+                      &Loader::check_rounds, &Loader::check_stamps})
       ZEF_TRY((this->*step)());
     return {};
   }
@@ -295,6 +296,22 @@ struct Shard::Loader {
     return {};
   }
 
+  [[nodiscard]] std::optional<std::uint64_t> stamps_from() const {
+    return snapshot.version >= snapshot_version_of_stamps ? std::optional(stamps.from) : std::nullopt;
+  }
+
+  Result<void> check_stamps() {
+    if (state.stamps_from && state.stamps_from != stamps_from())
+      return corrupt_snapshot("the changes begin stamping at another count than the existing state");
+    if (!stamps_from()) stamps.stamps.resize(snapshot.accounts.size());
+    const auto is_possible = [this](const AccountSnapshot& account, std::uint64_t stamp) {
+      return stamp == 0 || (account.next.value() > 0 && stamp > stamps.from && stamp <= snapshot.totals.executed);
+    };
+    if (stamps.from > snapshot.totals.executed || !std::ranges::equal(snapshot.accounts, stamps.stamps, is_possible))
+      return corrupt_snapshot("stamps do not match the accounts");
+    return {};
+  }
+
   void apply_revised() {
     state.revised = part.revised;
     for (RevisedAccount& it : revised) {
@@ -323,6 +340,7 @@ struct Shard::Loader {
       for (AccountRecord& account : state.accounts) account.forget_old_requests();
     for (std::size_t i = 0; AccountSnapshot & it : snapshot.accounts) {
       AccountRecord& account = state.find_or_add(it.uid);
+      account.stamp = stamps.stamps[i];
       account.listed = part.listed[i++];
       state.accounts.set_balance(account, it.balance);
       state.accounts.set_owner(account, it.owner);
@@ -358,6 +376,8 @@ struct Shard::Loader {
     state.accounts.recount_orders();
     state.later_fees = epochs.fees;
     state.learned = learned;
+    state.stamps_from = stamps_from();
+    state.recent.clear();
     for (InstanceRecord& instance : instances) {
       const Uid uid = instance.terms().new_id;
       state.instances.insert_or_assign(uid, std::move(instance));
@@ -403,7 +423,7 @@ Result<void> Shard::load(ByteView bytes) {
   ZEF_TRY_ASSIGN(auto& snapshot, decode_snapshot(bytes));
   if (state_->changes.any) return corrupt_snapshot("cannot load a snapshot into a shard that has since changed");
   Loader loader{*state_,         snapshot.shard,  snapshot.epochs, snapshot.revised,
-                snapshot.groups, snapshot.tables, snapshot.rounds, snapshot.learned};
+                snapshot.groups, snapshot.tables, snapshot.rounds, snapshot.learned, snapshot.stamps};
   ZEF_TRY(loader.check());
   loader.apply();
   loader.check_applied();

@@ -121,6 +121,7 @@ void AccountRecord::check_invariants() const {
   ZEF_CHECK(owner || closed || next.value() == 0);    // C2: nothing is executed before the account is opened
   ZEF_CHECK(executed.size() <= next.value());         // at most one fingerprint for each executed request
   ZEF_CHECK(next.value() == 0 || !executed.empty());  // T6: the newest request is never forgotten
+  ZEF_CHECK(next.value() > 0 || stamp == 0);          // H1: only an execution stamps an account
   if (pending) {
     ZEF_CHECK(owner.has_value());  // R2: only an open account has a vote
     ZEF_CHECK(pending->request.account == uid);
@@ -205,6 +206,7 @@ Hash Shard::digest() const {
     }
     if (account.pending && account.pending->start) codec::write(writer, *account.pending->start);
     if (account.rounds) codec::write(writer, *account.rounds);
+    if (state.stamps_from) writer.fixed(account.stamp);
     codec::write(writer, account.executed);
     if (state.uses_tables) writer.fixed(account.listed);
   }
@@ -239,6 +241,7 @@ Hash Shard::digest() const {
   for (const Balance fees : state.later_fees) codec::write(writer, fees);
   if (state.revised) codec::write(writer, state.revised);
   if (state.learned != first_epoch) codec::write(writer, state.learned);
+  if (state.stamps_from) codec::write(writer, state.stamps_from);
   for (const auto& entry : state.owner_entries) codec::write(writer, entry);
   if (state.tables) codec::write(writer, *state.tables);
   return crypto::sha256(writer.written());

@@ -88,7 +88,7 @@ void Table::encode(codec::Writer& writer) const {
     writer.length(separator(i).size());
     writer.raw(as_bytes(separator(i)));
     writer.uleb(blocks_[i].length);
-    writer.uleb(blocks_[i].summary.bits);
+    blocks_[i].summary.encode(writer);
   }
 }
 
@@ -103,7 +103,7 @@ Table Table::decode(codec::Reader& reader) {
     const std::uint32_t length = reader.uleb();
     if (length == 0 || length > block_bytes_max || (i > 0 && separator <= table.separator(i - 1)))
       reader.fail(codec::DecodeError::out_of_range);
-    table.add_block(separator, length, {reader.uleb()});
+    table.add_block(separator, length, RowSummary::decode(reader));
   }
   table.separators_.shrink_to_fit();
   return table;

@@ -3,7 +3,7 @@
 //
 //   list  = sequence of one or two tables, the newest first
 //   table = name, copies u8, part size u32, Bloom filter (bytes), sequence of blocks
-//   block = separator (bytes), length and summary (both ULEB128)
+//   block = separator (bytes), length (ULEB128), summary (shard/row.h)
 #pragma once
 
 #include <memory>

@@ -1,4 +1,5 @@
-// Combines the responses of all workers to a query about the whole validator: QueryTotals or QueryOwned.
+// Combines the responses of all workers to a query about the whole validator: QueryTotals, QueryOwned or
+// QueryChanges.
 //
 // Pure; any thread.
 #pragma once

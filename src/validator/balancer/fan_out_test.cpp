@@ -23,6 +23,20 @@ TEST(FanOut, owned_pages_count_only_if_every_shard_was_searched_once) {
   EXPECT_EQ(combined_with_half(codec::encode(Answer(Refused{Unavailable{"starting"}}))), std::nullopt);
 }
 
+TEST(FanOut, changes_come_from_the_workers_that_respond) {
+  const QueryChanges query{{}, {ShardCursor()}};
+  const Bytes one = codec::encode(Answer(ChangesPages{{SignedChangesPage{{}, {.size = 1}}}}));
+  const Bytes busy = codec::encode(Answer(Refused{Overloaded{200}}));
+  const Result<Bytes> lost = fail(ErrorKind::unavailable, "lost");
+  for (const Query& asked : {Query(query), Query(QueryAsPeer{query, {{}, {.size = 1}}})}) {
+    const auto combined = [&](std::vector<Result<Bytes>> all) { return combine_responses(codec::encode(asked), all); };
+    EXPECT_EQ(std::get<ChangesPages>(*codec::decode<Answer>(combined({one, one}).value())).pages.size(), 2U);
+    EXPECT_EQ(combined({lost, one, busy}), one);
+    EXPECT_EQ(combined({lost, busy}), busy);
+    EXPECT_EQ(combined({lost}), std::nullopt);
+  }
+}
+
 TEST(FanOut, the_refusal_of_one_worker_reaches_the_client) {
   const Bytes malformed = codec::encode(Answer(Refused{Malformed{"unknown variant"}}));
   EXPECT_EQ(combined_with_half(malformed), malformed);

@@ -21,6 +21,22 @@ constexpr bool is_kind(std::size_t kind) {
   return ((kind == index_in<Kinds, Query>()) || ...);
 }
 
+template <class... Kinds>
+constexpr auto kinds_of(std::type_identity<std::variant<Kinds...>>) {
+  return std::array<std::uint32_t, sizeof...(Kinds)>{index_in<Kinds, Query>()...};
+}
+constexpr auto bulk_kinds = kinds_of(std::type_identity<BulkQuery>());
+
+// Leaves the reader at the fields of the query, or of the one inside a QueryAsPeer.
+std::uint32_t read_kind(codec::Reader& reader) {
+  const std::uint32_t index = reader.uleb();
+  if (!reader.error() && index >= std::variant_size_v<Query>) reader.fail(codec::DecodeError::unknown_variant);
+  if (!is_kind<QueryAsPeer>(index)) return index;
+  const std::uint32_t inner = reader.uleb();
+  if (!reader.error() && inner >= bulk_kinds.size()) reader.fail(codec::DecodeError::unknown_variant);
+  return reader.error() ? index : bulk_kinds.at(inner);
+}
+
 template <class Reason>
 bool is_refused_as(ByteView answer) {
   return answer.size() >= 2 && is_refusal(answer) && answer[1] == index_in<Reason, Refusal>();
@@ -30,11 +46,11 @@ bool is_refused_as(ByteView answer) {
 
 std::expected<Route, codec::DecodeError> route_of(ByteView query) {
   codec::Reader reader(query);
-  const std::uint32_t index = reader.uleb();
-  if (!reader.error() && index >= std::variant_size_v<Query>) reader.fail(codec::DecodeError::unknown_variant);
+  const std::uint32_t index = read_kind(reader);
   if (reader.error()) return std::unexpected(*reader.error());
-  if (is_kind<QueryTotals, QueryOwned>(index)) return ToAllWorkers{};
+  if (is_kind<QueryTotals, QueryOwned, QueryChanges>(index)) return ToAllWorkers{};
   if (is_kind<QueryNetwork, AskEpochs, ShowEpochs>(index)) return ToAnyWorker{};
+  if (is_kind<QueryReport>(index)) return ToShard{.shard = report_shard};
   if (is_kind<QueryBehind, QueryBound, QueryBatch, QueryListing, QueryHistories>(index)) {
     const auto shard = codec::read<ShardId>(reader);
     if (reader.error()) return std::unexpected(*reader.error());
@@ -51,21 +67,26 @@ std::expected<Route, codec::DecodeError> route_of(ByteView query) {
                  .begins = is_kind<SubmitOrder, SubmitAttempt>(index)};
 }
 
+std::size_t kind_of(ByteView query) {
+  codec::Reader reader(query);
+  return read_kind(reader);
+}
+
 Queueing queueing_of(std::size_t kind) {
   if (is_kind<QueryExecuted, QueryReceived, AskTestimony, QueryOwned, QueryHistories>(kind)) return Queueing::page;
   if (is_kind<AskEpochs, ShowEpochs, QueryInstance, QueryTimeout, QueryBehind, QueryBound, QueryTotals, QueryBatch,
-              QueryListing>(kind))
+              QueryListing, QueryChanges>(kind))
     return Queueing::listing;
   return Queueing::none;
 }
 
 bool is_long_poll(ByteView query) { return !query.empty() && is_kind<AwaitReceived>(kind_of(query)); }
 
-bool is_background(std::size_t kind) { return is_kind<QueryBatch, QueryHistories>(kind); }
+bool is_background(std::size_t kind) { return is_kind<QueryBatch, QueryHistories, QueryChanges, QueryReport>(kind); }
 
 bool echoes_stored_values(std::size_t kind) {
   return is_kind<SubmitProposal, SubmitInstanceCertificate, AskTimeout, ShowLocks, EndInstance, AskStanding,
-                 AskPending>(kind);
+                 AskPending, QueryReport>(kind);
 }
 
 bool is_overloaded(ByteView answer) { return is_refused_as<Overloaded>(answer); }

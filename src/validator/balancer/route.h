@@ -17,13 +17,13 @@ struct ToShard {
   bool is_batch = false;
 };
 struct ToAnyWorker {};   // QueryNetwork, and about epochs
-struct ToAllWorkers {};  // QueryOwned and QueryTotals: the responses are combined (balancer/fan_out.h)
+struct ToAllWorkers {};  // QueryOwned, QueryTotals and QueryChanges: the responses are combined (balancer/fan_out.h)
 using Route = std::variant<ToShard, ToAnyWorker, ToAllWorkers>;
 
 [[nodiscard]] std::expected<Route, codec::DecodeError> route_of(ByteView query);
 
-// The index in protocol::Query of a query that has a route.
-[[nodiscard]] inline std::size_t kind_of(ByteView query) { return query.front(); }
+// The index in protocol::Query of a query that has a route. For QueryAsPeer, that of the query inside.
+[[nodiscard]] std::size_t kind_of(ByteView query);
 
 // Short queries with costly responses wait in a PageQueue of their client.
 enum class Queueing : std::uint8_t {

@@ -17,7 +17,7 @@ using namespace protocol;
 constexpr std::size_t blocks_per_scan = 64;    // and one for each book
 constexpr std::size_t blocks_per_account = 8;  // likewise
 constexpr std::size_t newest_books_first = 4;
-constexpr std::size_t listed_accounts_max = 1U << 20;  // ten times those of the largest supported network
+
 constexpr std::size_t gets_in_flight = 16;
 constexpr std::uint64_t get_bytes_max = 1U << 20;    // or one block
 constexpr std::uint64_t held_bytes_max = 32U << 20;  // of the GETs in flight
@@ -181,27 +181,6 @@ std::vector<Proof> proofs_of(const NetworkId& network, std::span<const RequestRu
     if (bytes > bytes_max) break;
   }
   return all;
-}
-
-Task<Result<std::vector<RequestRun>>> list_histories(const Shelf& shelf) {
-  Plan plan;
-  for (const auto& index : shelf.books) {
-    const Index::Blocks blocks = index->blocks_of(shelf.shard, shelf.shard);
-    std::set<std::size_t>& wanted = plan.emplace_back();
-    for (std::size_t block = blocks.first; block < blocks.end; ++block) wanted.insert(wanted.end(), block);
-  }
-  std::map<Uid, SequenceNumber> ends;
-  ZEF_CO_TRY(co_await scan(shelf, std::move(plan), [&](BlockParser& parser, Certified& certified) {
-    if (ends.size() > listed_accounts_max) return;
-    SequenceNumber& end = ends[parser.account()];
-    end = std::max(end, numbers_of(certified).value_or(Numbers{}).end);
-  }));
-  if (ends.size() > listed_accounts_max)
-    co_return ledger::corrupt("the books have over a million accounts in one shard");
-  std::vector<RequestRun> all;
-  all.reserve(ends.size());
-  for (const auto& [account, end] : ends) all.push_back({account, end});
-  co_return all;
 }
 
 }  // namespace zef::books

@@ -41,7 +41,4 @@ Task<Result<void>> read_histories(const Shelf& shelf, std::span<RequestRun> hist
 [[nodiscard]] std::vector<protocol::Proof> proofs_of(const protocol::NetworkId& network,
                                                      std::span<const RequestRun> histories, std::size_t bytes_max);
 
-// Every account that has requests in the books, ascending, with its `end` and without the requests.
-Task<Result<std::vector<RequestRun>>> list_histories(const Shelf& shelf);
-
 }  // namespace zef::books

@@ -63,13 +63,12 @@ struct RandomBooks {
 TEST(HistoryScan, repeated_scans_return_every_request_in_order) {
   for (std::uint64_t seed = 1; seed <= 4; ++seed) {
     RandomBooks books(seed, 5 * seed);
-    std::vector<RequestRun> goals = books.executor.run_until(list_histories(books.shelf)).value();
+    std::vector<RequestRun> goals;
+    for (const auto& [key, end] : books.ends)
+      if (key.first == books.shelf.shard && end > 0) goals.push_back({key.second, SequenceNumber(end)});
     ASSERT_FALSE(goals.empty());
     std::map<Uid, std::uint64_t> next;
-    for (const RequestRun& goal : goals) {
-      ASSERT_EQ(goal.end.value(), books.ends.at({books.shelf.shard, goal.account}));
-      next[goal.account] = seed % 2 == 0 ? 0 : books.rng.below(goal.end.value());
-    }
+    for (const RequestRun& goal : goals) next[goal.account] = seed % 2 == 0 ? 0 : books.rng.below(goal.end.value());
     while (!goals.empty()) {
       std::vector<RequestRun> runs;
       for (const RequestRun& goal : goals) runs.push_back({goal.account, SequenceNumber(next[goal.account])});
@@ -105,7 +104,10 @@ TEST(HistoryScan, a_recent_request_needs_only_the_newest_books) {
 TEST(HistoryScan, names_a_damaged_book) {
   RandomBooks books(1, 3);
   std::ranges::fill(books.files[1], 0);
-  EXPECT_EQ(books.executor.run_until(list_histories(books.shelf)).error().message, "book 1");
+  std::vector<RequestRun> runs;
+  for (const auto& [key, end] : books.ends)
+    if (key.first == books.shelf.shard) runs.push_back({key.second, SequenceNumber(0)});
+  EXPECT_EQ(books.executor.run_until(read_histories(books.shelf, runs)).error().message, "book 1");
 }
 
 }  // namespace

@@ -39,9 +39,22 @@ void drop_before(Entries& entries, RecordNumber end) {
 
 }  // namespace
 
+Proof Journal::Execution::proof() const {
+  auto decoded = codec::decode<Proof>(encoded);
+  ZEF_CHECK(decoded);  // note() has encoded it
+  return std::move(*decoded);
+}
+
+std::size_t Journal::AccountHistory::bytes() const {
+  std::size_t sum = sizeof(Uid) + sizeof(AccountHistory) + received.size() * sizeof(Arrival);
+  for (const Execution& execution : executed) sum += sizeof(Execution) + execution.encoded.size();
+  return sum;
+}
+
 std::pair<const Uid, Journal::AccountHistory>& Journal::entry_of(const Uid& account, const shard::Shard& shard) {
   const auto [found, fresh] = accounts_.try_emplace(account);
   if (fresh) {
+    bytes_ += found->second.bytes();
     found->second.executed_from = shard.next(account);
     found->second.received_from = shard.received_count(account);
   }
@@ -56,9 +69,11 @@ void Journal::note(RecordNumber number, const shard::Record& record, SequenceNum
     if (history.executed.empty()) history.executed_from = executed_from;
     // What was executed before need not be kept again.
     const bool all_new = proof.earlier.empty() || proof.earlier.front().sequence_number >= executed_from;
-    history.executed.push_back(
-        {number, executed_from,
-         all_new ? executed->proof.pointer() : std::make_shared<const Proof>(proof_from(proof, executed_from))});
+
+    history.executed.push_back({number, executed_from,
+                                all_new ? codec::encode(proof)
+                                        : codec::encode(proof_from(proof, executed_from))});
+    bytes_ += sizeof(Execution) + history.executed.back().encoded.size();
   } else if (const auto* received = std::get_if<shard::EffectsReceived>(&record)) {
     std::vector<std::pair<const Uid, AccountHistory>*> first_ones;
     for (const Effect& effect : received->effects) {
@@ -67,6 +82,7 @@ void Journal::note(RecordNumber number, const shard::Record& record, SequenceNum
       auto& history = entry_of(entry->recipient, shard);
       if (history.second.received.empty()) first_ones.push_back(&history);
       history.second.received.push_back({number, std::move(entry->credit)});
+      bytes_ += sizeof(Arrival);
     }
     // The shard has counted them already.
     for (auto* history : first_ones)
@@ -87,7 +103,7 @@ std::vector<AccountSegment> Journal::segments(RecordNumber end) const {
     AccountSegment segment{
         .account = it->first, .executed_from = history.executed_from, .received_from = history.received_from};
     for (const Execution& execution : history.executed)
-      if (execution.number < end) add(segment.executed, certified_of(*execution.proof, execution.from));
+      if (execution.number < end) add(segment.executed, certified_of(execution.proof(), execution.from));
     const auto received = history.received.begin() + count_before(history.received, end);
     segment.received.reserve(static_cast<std::size_t>(received - history.received.begin()));
     for (auto arrival = history.received.begin(); arrival != received; ++arrival)
@@ -100,14 +116,19 @@ std::vector<AccountSegment> Journal::segments(RecordNumber end) const {
 }
 
 void Journal::forget(RecordNumber end) {
+  bytes_ = 0;
   for (auto it = accounts_.begin(); it != accounts_.end();) {
     AccountHistory& history = it->second;
     history.received_from += static_cast<std::uint64_t>(count_before(history.received, end));
-    if (const auto gone = count_before(history.executed, end); gone > 0)
-      history.executed_from = end_of(*history.executed[static_cast<std::size_t>(gone) - 1].proof);
+    // An entry that is about to be erased is not worth decoding a proof.
+    if (const auto gone = static_cast<std::size_t>(count_before(history.executed, end)); gone < history.executed.size())
+      history.executed_from = history.executed[gone].from;
+    else if (gone > 0 && (count_before(history.received, end) < std::ssize(history.received) || !history.evidence.empty()))
+      history.executed_from = end_of(history.executed.back().proof());
     drop_before(history.executed, end);
     drop_before(history.received, end);
     drop_before(history.evidence, end);
+    bytes_ += history.empty() ? 0 : history.bytes();
     it = history.empty() ? accounts_.erase(it) : std::next(it);
   }
 }
@@ -122,8 +143,7 @@ std::vector<Proof> Journal::executed(const Uid& account, SequenceNumber from, st
   if (next != all.begin()) --next;
   for (std::size_t bytes = 0; next != all.end() && next->number < end && result.size() < limit && bytes < bytes_max;
        ++next) {
-    bytes += bytes_of(*next->proof);
-    result.push_back(*next->proof);
+    bytes += bytes_of(result.emplace_back(next->proof()));
   }
   return result;
 }

@@ -1,12 +1,11 @@
 // A shard's account history that is in no book yet. A worker keeps it in memory until the next checkpoint, which
-// therefore need not read the WAL.
+// therefore need not read the WAL. Proofs are kept encoded, which takes a fraction of the memory.
 //
 // Records are added before they are durable. Readers pass a record number, below which all records must be durable.
 //
 // Thread rule: one thread.
 #pragma once
 
-#include <memory>
 #include <unordered_map>
 
 #include "books/account_segment.h"
@@ -38,12 +37,14 @@ class Journal {
   [[nodiscard]] Received received(const protocol::Uid& account, std::uint64_t from, std::size_t limit,
                                   ledger::RecordNumber end) const;
   [[nodiscard]] bool empty() const { return accounts_.empty(); }
+  [[nodiscard]] std::size_t bytes() const { return bytes_; }  // an estimate of its memory
 
  private:
   struct Execution {
     ledger::RecordNumber number = 0;
     protocol::SequenceNumber from;
-    std::shared_ptr<const protocol::Proof> proof;
+    Bytes encoded;
+    [[nodiscard]] protocol::Proof proof() const;
   };
   struct Arrival {
     ledger::RecordNumber number = 0;
@@ -60,11 +61,13 @@ class Journal {
     std::vector<Arrival> received;
     std::vector<Evidence> evidence;
     [[nodiscard]] bool empty() const { return executed.empty() && received.empty() && evidence.empty(); }
+    [[nodiscard]] std::size_t bytes() const;
   };
   // The account's entry, which is added if it is new.
   std::pair<const protocol::Uid, AccountHistory>& entry_of(const protocol::Uid& account, const shard::Shard& shard);
 
   std::unordered_map<protocol::Uid, AccountHistory> accounts_;
+  std::size_t bytes_ = 0;
 };
 
 }  // namespace zef::books

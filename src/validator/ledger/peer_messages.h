@@ -4,6 +4,7 @@
 
 #include "base/result.h"
 #include "ledger/ids.h"
+#include "protocol/epochs.h"
 #include "shard/records.h"
 
 namespace zef::ledger::peer {
@@ -217,8 +218,27 @@ struct WorkerHealth {
                                                &WorkerHealth::leader_silent_ms, &WorkerHealth::faults>;
 };
 
+// ---- calls of the healer
+
+// What a healer may have signed with its validator's key: no vote, and nothing that an account's owner signs.
+using HealerStatement = std::variant<protocol::Introduction, protocol::Proposal, protocol::AskedTimeout>;
+struct SignForHealer {  // -> HealerSignature
+  HealerStatement statement;
+  static constexpr auto fields = codec::fields<&SignForHealer::statement>;
+};
+struct HealerSignature {
+  std::variant<protocol::BatchSignature, std::string> outcome;  // the signature, or why there is none
+  static constexpr auto fields = codec::fields<&HealerSignature::outcome>;
+};
+
+// Casts the Adopt vote that the operator has consented to, and adds it to the validator's report (E13).
+struct AdoptEpoch {  // -> CommandAnswer
+  protocol::Approval approval;
+  static constexpr auto fields = codec::fields<&AdoptEpoch::approval>;
+};
+
 using PeerRequest = std::variant<DeliverEffects, Give, Take, HandedOver, AskReport, Retire, LookAtMap, Reserved,
-                                 AskHealth, Scrub, Fence>;
+                                 AskHealth, Scrub, Fence, SignForHealer, AdoptEpoch>;
 
 // Decodes the response to a call.
 template <class Answer>

@@ -36,7 +36,7 @@ void Scan::advance(Cursor& cursor) const {
 bool Scan::needs_read(Cursor& cursor) const {
   if (cursor.row || cursor.table == nullptr) return false;
   const auto& blocks = cursor.table->blocks();
-  if (range_.wants_block && &cursor == &cursors_.back())
+  if (range_.wants_block && (range_.wants_newest_first || &cursor == &cursors_.back()))
     while (cursor.next < blocks.size() && !range_.wants_block(blocks[cursor.next].summary)) ++cursor.next;
   return cursor.next < blocks.size() &&
          cursor.table->separator(cursor.next).substr(0, range_.prefix.size()) <= range_.prefix;
@@ -48,7 +48,8 @@ Task<Result<void>> Scan::read(Cursor& cursor) {
     ZEF_CO_TRY_ASSIGN(auto& block, co_await reader_.block(shard_, *cursor.table, cursor.next));
     cursor.blocks.push_back(std::move(block));
   } else {
-    const std::size_t end = cursor.table->run_end(cursor.next, range_.read_bytes);
+    std::size_t end = cursor.table->run_end(cursor.next, range_.read_bytes);
+    while (range_.wants_newest_first && !range_.wants_block(cursor.table->blocks()[end - 1].summary)) --end;
     ZEF_CO_TRY_SET(cursor.blocks, co_await reader_.blocks(shard_, *cursor.table, cursor.next, end, range_.gets));
     for (std::size_t i = 0; range_.offers_blocks && i < cursor.blocks.size(); ++i)
       reader_.offer({shard_, cursor.table->name()}, cursor.next + i, *cursor.blocks[i]);

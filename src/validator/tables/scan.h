@@ -14,6 +14,8 @@ struct ScanRange {
   std::size_t read_bytes = 512U << 10;  // per GET; 0: single blocks, through the cache
   // Lets the scan skip blocks of the last table, which hide no older row. It may still visit rows that are not wanted.
   std::function<bool(shard::RowSummary)> wants_block{};
+  // No row is wanted if a newer version is not, so blocks of all tables are skipped, and a GET ends at a wanted block.
+  bool wants_newest_first = false;
   bool offers_blocks = false;   // to the cache, as the rows are about to be requested
   std::size_t* gets = nullptr;  // if set, counts the GETs of `read_bytes`
 };

@@ -34,6 +34,13 @@ void HealthWatch::request_node(ByteView prefix, const crypto::Hash& left, const 
   external_->request_node(prefix, left, right, timed(std::move(then)));
 }
 
+// A signer that refuses one permission still signs everything else, so the outcome is no test of the key.
+void HealthWatch::request_vote(ByteView prefix, const crypto::Hash& leaf, const ledger::VotePermission& permission,
+                               Signed then) const {
+  if (external_ == nullptr) return ExternalKey::request_vote(prefix, leaf, permission, std::move(then));
+  external_->request_vote(prefix, leaf, permission, std::move(then));
+}
+
 void HealthWatch::start() {
   if (external_ != nullptr) scope_.spawn(ping());
 }

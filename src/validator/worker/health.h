@@ -44,6 +44,8 @@ class HealthWatch final : public ledger::ExternalKey {
   void request(ByteView message, Signed then) const override;
   [[nodiscard]] bool needs_nodes() const override { return external_ != nullptr && external_->needs_nodes(); }
   void request_node(ByteView prefix, const crypto::Hash& left, const crypto::Hash& right, Signed then) const override;
+  void request_vote(ByteView prefix, const crypto::Hash& leaf, const ledger::VotePermission& permission,
+                    Signed then) const override;
   [[nodiscard]] Task<Result<void>> check() const override { return ledger::check_key(parts_.key); }
   [[nodiscard]] ledger::SigningPace pace() const override { return ledger::pace_of(parts_.key); }
   // Counts from this worker's construction, because successive workers may share a key.

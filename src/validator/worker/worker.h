@@ -189,6 +189,8 @@ class Worker {
   void on_command(Caller caller, PeerRequest request);
   template <class T>
   Task<> answer_when_done(Caller caller, Task<T> task);
+  Task<HealerSignature> sign_for_healer(HealerStatement statement);
+  Task<CommandAnswer> adopt_epoch(protocol::Approval approval);
   Task<> give_asked(std::vector<protocol::ShardId> ids, ledger::WorkerId to);
 
   // worker.cpp
@@ -229,6 +231,7 @@ class Worker {
   FormatWatch format_{world_.executor, world_.store};
   HealthWatch health_;  // signatures go through it
   EpochKeeper epochs_;
+  ReportKeeper report_keeper_{{world_.executor, world_.store, network_, health_, epochs_, lost_votes_}};
   tables::TableReader tables_{world_.executor, world_.store, options_.tables.cache_bytes,
                               [this](const tables::TableId& table) {
                                 if (scrubber_) scrubber_->suspect(table);

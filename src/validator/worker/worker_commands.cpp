@@ -1,6 +1,7 @@
 // The commands and reports of the internal port, for controllers, operators and the moves of other workers.
 #include "base/log.h"
 #include "base/overload.h"
+#include "ledger/external_key.h"
 #include "worker/state/lost_votes_record.h"
 #include "worker/worker.h"
 
@@ -53,6 +54,14 @@ void Worker::on_command(Caller caller, PeerRequest request) {
                  scrub_soon();
                  answer(CommandAnswer{});
                },
+               [&](SignForHealer& sign) {
+                 if (!serving_) return answer(HealerSignature{not_serving});
+                 scope_.spawn(answer_when_done(caller, sign_for_healer(std::move(sign.statement))));
+               },
+               [&](AdoptEpoch& adopt) {
+                 if (!serving_) return answer(CommandAnswer{not_serving});
+                 scope_.spawn(answer_when_done(caller, adopt_epoch(std::move(adopt.approval))));
+               },
                [&](Take& take) {
                  if (!serving_) return answer(TakeAnswer{not_serving});
                  scope_.spawn(answer_when_done(caller, moves_->prepare(std::move(take))));
@@ -76,6 +85,18 @@ template <class T>
 Task<> Worker::answer_when_done(Caller caller, Task<T> task) {
   const T answer = co_await std::move(task);
   if (!stopped_) requests_.respond_to_peer(caller, codec::encode(answer));
+}
+
+Task<HealerSignature> Worker::sign_for_healer(HealerStatement statement) {
+  const Hash leaf = std::visit([this](const auto& it) { return signing_leaf(network_.id, it); }, statement);
+  auto signature = co_await ledger::sign_leaf(health_, network_.id, leaf);
+  if (!signature) co_return HealerSignature{signature.error().message};
+  co_return HealerSignature{std::move(*signature)};
+}
+
+Task<CommandAnswer> Worker::adopt_epoch(Approval approval) {
+  const auto adopted = co_await report_keeper_.adopt(std::move(approval));
+  co_return CommandAnswer{adopted ? "" : adopted.error().message};
 }
 
 Task<> Worker::give_asked(std::vector<ShardId> ids, ledger::WorkerId to) {

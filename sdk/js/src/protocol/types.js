@@ -163,6 +163,34 @@ const AskStanding = struct({ account: Uid, epoch: u64, aborted: option(Certifica
 const ShowStandings = struct({ account: Uid, standings: list(SignedStanding, 1, 256) });
 const AskTestimony = struct({ account: Uid, sequence_number: SequenceNumber });
 const BatchedQuery = variant({ SubmitProof, SubmitTestified, QueryAccount, AskStanding, ShowStandings, AskTestimony });
+const QueryBatch = struct({ shard: u16, queries: list(BatchedQuery, 1, 256) });
+const QueryListing = struct({ shard: u16, listing: u8, epoch: u64, after: option(Uid) });
+const QueryHistories = struct({ shard: u16, accounts: list(struct({ account: Uid, from: SequenceNumber }), 1, 256) });
+
+// What validators exchange with each other.
+const QueryChanges = struct({ nonce, cursors: list(struct({ shard: u16, since: u64, after: option(Uid) }), 1, 1024) });
+const ShardChanges = struct({
+  shard: u16,
+  count: u64,
+  accounts: list(struct({ account: Uid, next: SequenceNumber })),
+  more_after: option(Uid),
+});
+const ChangesPage = struct({ query: Hash, shards: list(ShardChanges, 0, 1024) });
+const Introduction = struct({ sender: PublicKey, recipient: PublicKey, time_ms: u64 });
+const Approve = Adopt;
+const Consent = struct({
+  what: Approve,
+  expires_ms: u64,
+  leaves_behind: bool,
+  approved: option(BatchSignature),
+  adopted: option(BatchSignature),
+});
+const Report = struct({
+  epoch: u64,
+  progress: struct({ level: bool, swept: u64, awaited: list(u16, 0, 256) }),
+  consent: option(Consent),
+  lock: option(struct({ what: Approve, votes })),
+});
 
 export const Query = variant({
   SubmitOrder: struct({ order: RequestOrder }),
@@ -204,12 +232,18 @@ export const Query = variant({
   AskPending: struct({ asking: Asking, member: u8, signature: fixed(64) }),
   QueryTimeout: struct({ instance: Uid }),
   AwaitReceived: struct({ account: Uid, from: u64 }),
-  QueryBatch: struct({ shard: u16, queries: list(BatchedQuery, 1, 256) }),
-  QueryListing: struct({ shard: u16, listing: u8, epoch: u64, after: option(Uid) }),
-  QueryHistories: struct({ shard: u16, accounts: list(struct({ account: Uid, from: SequenceNumber }), 1, 256) }),
+  QueryBatch,
+  QueryListing,
+  QueryHistories,
   SubmitAttempt: struct({ order: RoundOrder, carried: option(RoundCertificate) }),
   SubmitRelease: struct({ release: Release }),
   ShowLockedStandings: struct({ account: Uid, standings: list(ShownStanding, 1, 256), highest: option(Release) }),
+  QueryChanges,
+  QueryAsPeer: struct({
+    query: variant({ QueryBatch, QueryListing, QueryHistories, QueryChanges }),
+    credential: struct({ introduction: Introduction, signature: BatchSignature }),
+  }),
+  QueryReport: struct({ fresh: bool }),
 });
 
 const why = struct({ why: text });
@@ -281,6 +315,8 @@ export const Answer = variant({
   SignedRoundVote: struct({ vote: RoundVote, validator: u16, signature: BatchSignature }),
   StandingWithLock: struct({ signed_standing: SignedStanding, lock: Release }),
   PendingLock: struct({ lock: Release }),
+  ChangesPages: struct({ pages: list(struct({ page: ChangesPage, signature: BatchSignature }), 0, 1024) }),
+  SignedReport: struct({ report: Report, signature: BatchSignature, prompted_ms: u64 }),
 });
 
 export const Genesis = struct({

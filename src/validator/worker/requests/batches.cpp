@@ -70,9 +70,9 @@ void Batches::ask(Caller caller, QueryBatch batch, std::size_t bytes) {
 
 Task<> Batches::feed(std::uint64_t number, QueryBatch batch, std::size_t bytes) {
   Caller caller = open_.at(number).caller;
-  if (has_proofs(batch) && !co_await wait_for_effects())
+  if (has_proofs(batch) && !co_await wait_for_memory())
     co_return finish(open_.find(number), encoded_refusal(too_many_batches));
-  if (!co_await prefetch_rows(net::flow_of_request(caller.request_id), batch))
+  if (!co_await prefetch_rows(caller, batch))
     co_return finish(open_.find(number), encoded_refusal(Overloaded{BulkBudget::retry_after_ms}));
   caller.asked = MonotonicTime::max();  // yielding is no reason to log a slow response
   const std::size_t count = batch.queries.size();
@@ -86,10 +86,10 @@ Task<> Batches::feed(std::uint64_t number, QueryBatch batch, std::size_t bytes) 
   }
 }
 
-Task<bool> Batches::wait_for_effects() {
+Task<bool> Batches::wait_for_memory() {
   Executor& executor = parts_.reader.executor();
   const MonotonicTime give_up = executor.now() + effects_wait_max;
-  while (parts_.shards.totals().effects_waiting > effects_waiting_max) {
+  while (parts_.shards.totals().effects_waiting > effects_waiting_max || !parts_.admits_proofs()) {
     if (executor.now() >= give_up) co_return false;
     co_await sleep_for(executor, std::chrono::milliseconds(50));
   }
@@ -97,7 +97,7 @@ Task<bool> Batches::wait_for_effects() {
 }
 
 // False if the budget has no funds for that.
-Task<bool> Batches::prefetch_rows(net::FlowId flow, const QueryBatch& batch) {
+Task<bool> Batches::prefetch_rows(Caller caller, const QueryBatch& batch) {
   const ServedShard* owned = parts_.shards.find(batch.shard);
   if (owned == nullptr) co_return true;
   std::vector<std::string> keys;
@@ -107,9 +107,10 @@ Task<bool> Batches::prefetch_rows(net::FlowId flow, const QueryBatch& batch) {
   if (keys.empty()) co_return true;
   std::ranges::sort(keys);
   const shard::Tables tables = owned->shard.tables();
-  if (!co_await parts_.budget.enter(flow)) co_return false;
-  parts_.budget.spend_reads(co_await parts_.reader.prefetch(batch.shard, *tables, keys));
-  parts_.budget.leave();
+  BulkBudget& budget = parts_.budget.of(caller);
+  if (!co_await budget.enter(net::flow_of_request(caller.request_id))) co_return false;
+  budget.spend_reads(co_await parts_.reader.prefetch(batch.shard, *tables, keys));
+  budget.leave();
   co_return true;
 }
 

@@ -26,6 +26,7 @@ class Batches {
     // Queues a query for the next tick. `follows`: the previous one was about the same account.
     std::function<void(Caller, protocol::Query, bool follows)> add;
     std::function<void(Caller, ByteView)> respond;
+    std::function<bool()> admits_proofs;  // false while checkpoints have to free memory first
   };
   explicit Batches(Parts parts);
 
@@ -44,8 +45,8 @@ class Batches {
   };
   using OpenBatches = std::map<std::uint64_t, Open>;  // by number
   Task<> feed(std::uint64_t number, protocol::QueryBatch batch, std::size_t bytes);
-  Task<bool> wait_for_effects();
-  Task<bool> prefetch_rows(net::FlowId flow, const protocol::QueryBatch& batch);
+  Task<bool> wait_for_memory();
+  Task<bool> prefetch_rows(Caller caller, const protocol::QueryBatch& batch);
   void finish(OpenBatches::iterator batch, const Bytes& answer);
 
   Parts parts_;

@@ -31,10 +31,15 @@ BulkBudget::BulkBudget(Executor& executor, BulkOptions options, std::size_t read
   running_.set_slots(std::min(options.running_max, reads_max));
 }
 
+void BulkBudget::set_rates(double reads_per_second, double bytes_per_second) {
+  ZEF_CHECK(reads_per_second > 0 && bytes_per_second > 0);
+  reads_.set_rate(reads_per_second);
+  bytes_.set_rate(bytes_per_second);
+}
+
 Task<bool> BulkBudget::enter(net::FlowId flow) {
   if (!waiting_.admits(flow, options_.waiting_max)) co_return false;
   const MonotonicTime give_up = executor_.now() + options_.wait_max;
-  const auto funded_at = [this] { return std::max(reads_.funded_at(), bytes_.funded_at()); };
   waiting_.take(flow);
   ++queued_;
   co_await wait_for_turn(running_, flow);
@@ -43,7 +48,7 @@ Task<bool> BulkBudget::enter(net::FlowId flow) {
     co_await sleep_for(executor_, std::min(funded_at(), give_up) - executor_.now());
   --queued_;
   waiting_.release(flow);
-  if (funded_at() <= executor_.now()) co_return true;
+  if (is_funded()) co_return true;
   leave();
   co_return false;
 }

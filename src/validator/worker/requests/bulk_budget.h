@@ -11,6 +11,7 @@
 #include "base/executor.h"
 #include "base/task.h"
 #include "net/fair_queue.h"
+#include "worker/state/release.h"
 
 namespace zef::worker {
 
@@ -39,6 +40,11 @@ class BulkBudget {
   void spend_bytes(std::size_t count) { bytes_.spend(count, executor_.now()); }
   // Whether a large response may leave without waiting, and without overtaking a query that does wait.
   [[nodiscard]] bool has_spare_bytes() const { return queued_ == 0 && bytes_.funded_at() <= executor_.now(); }
+  [[nodiscard]] bool is_funded() const { return funded_at() <= executor_.now(); }
+  // Changes the rates, and the bursts in proportion. The share that is spent stays.
+  void set_rates(double reads_per_second, double bytes_per_second);
+  // The budget that the caller has of its own, or else this one.
+  [[nodiscard]] BulkBudget& of(const Caller& caller) { return caller.budget != nullptr ? *caller.budget : *this; }
 
  private:
   // A token bucket, kept as the time at which it is full again.
@@ -46,6 +52,7 @@ class BulkBudget {
    public:
     Allowance(double per_second, double burst, MonotonicTime now);
     void spend(std::size_t count, MonotonicTime now);
+    void set_rate(double per_second) { per_second_ = per_second; }
     [[nodiscard]] MonotonicTime funded_at() const { return full_at_ - burst_time_; }
 
    private:
@@ -53,6 +60,8 @@ class BulkBudget {
     Duration burst_time_;
     MonotonicTime full_at_;
   };
+
+  [[nodiscard]] MonotonicTime funded_at() const { return std::max(reads_.funded_at(), bytes_.funded_at()); }
 
   Executor& executor_;
   BulkOptions options_;

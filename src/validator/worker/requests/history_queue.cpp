@@ -70,13 +70,14 @@ Task<> HistoryQueue::serve(WaitingQuery request, std::uint64_t number) {
 
 Task<> HistoryQueue::serve_bulk(HistoryRead read) {
   const Caller caller = read.caller;
-  if (!co_await parts_.budget.enter(net::flow_of_request(caller.request_id)))
+  BulkBudget& budget = parts_.budget.of(caller);
+  if (!co_await budget.enter(net::flow_of_request(caller.request_id)))
     co_return (void) parts_.answer(caller, Refused{Overloaded{BulkBudget::retry_after_ms}});
   std::size_t gets = 0;
   const Answer answer = co_await read_page({std::move(read), parts_.executor.now()}, ++last_number_, true, gets);
-  parts_.budget.spend_reads(gets);
-  parts_.budget.spend_bytes(parts_.answer(caller, answer));
-  parts_.budget.leave();
+  budget.spend_reads(gets);
+  budget.spend_bytes(parts_.answer(caller, answer));
+  budget.leave();
 }
 
 Task<Answer> HistoryQueue::read_page(WaitingQuery request, std::uint64_t number, bool is_funded, std::size_t& gets) {

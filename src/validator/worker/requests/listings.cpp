@@ -7,6 +7,7 @@
 #include "net/flow_tag.h"
 #include "protocol/owned_pages.h"
 #include "shard/owner_search.h"
+#include "shard/waiting_openings.h"
 #include "worker/requests/cold_reads.h"
 #include "worker/state/slices.h"
 
@@ -60,6 +61,12 @@ bool needs_tables(const shard::Shard& shard, const SweepListing& query) {
 std::optional<Answer> list_from_memory(const ShardTable& shards, const SweepListing& query) {
   const ServedShard* owned = shards.find(query.shard);
   if (owned == nullptr) return Refused{Moved{query.shard}};
+  if (query.listing == list_opening) {
+    ListingPage page;
+    if (auto parent = shard::parent_of_unswept_opening(owned->shard, query.epoch))
+      page.accounts.push_back(std::move(*parent));
+    return page;
+  }
   if (needs_tables(owned->shard, query)) return std::nullopt;
   const auto list = query.listing == list_bound     ? &shard::Shard::bound_in
                     : query.listing == list_unswept ? &shard::Shard::unswept
@@ -85,9 +92,9 @@ Listings::Listings(tables::TableReader& reader, const ShardTable& shards, BulkBu
 // ---- for sweeps
 
 std::optional<Answer> Listings::ask(Caller caller, SweepListing query) {
-  if (!query.is_bulk || budget_.has_spare_bytes()) {
+  if (!query.is_bulk || budget_.of(caller).has_spare_bytes()) {
     if (auto known = list_from_memory(shards_, query)) {
-      if (query.is_bulk) budget_.spend_bytes(codec::encode(*known).size());
+      if (query.is_bulk) budget_.of(caller).spend_bytes(codec::encode(*known).size());
       return known;
     }
   }
@@ -111,15 +118,15 @@ Task<> Listings::list_in_turn(Caller caller, SweepListing query) {
 }
 
 Task<> Listings::list_within_budget(Caller caller, SweepListing query) {
-  const bool has_entered = co_await budget_.enter(net::flow_of_request(caller.request_id));
+  const bool has_entered = co_await budget_.of(caller).enter(net::flow_of_request(caller.request_id));
   co_await next_iteration(reader_.executor());  // not inside the tick
   if (!has_entered) co_return respond_(caller, Refused{Overloaded{BulkBudget::retry_after_ms}});
   std::size_t gets = 0;
   const Answer page = co_await list_page(std::move(query), &gets);
-  budget_.spend_reads(gets);
-  budget_.spend_bytes(codec::encode(page).size());
+  budget_.of(caller).spend_reads(gets);
+  budget_.of(caller).spend_bytes(codec::encode(page).size());
   respond_(caller, page);
-  budget_.leave();
+  budget_.of(caller).leave();
 }
 
 Task<Answer> Listings::list_page(SweepListing query, std::size_t* gets) {

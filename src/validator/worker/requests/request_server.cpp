@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/log.h"
+#include "base/mutant.h"
 #include "base/overload.h"
 #include "ledger/balancer_calls.h"
 #include "ledger/blocked_refusal.h"
@@ -41,14 +42,20 @@ void RequestServer::on_client_call(Caller caller, ByteView body) {
   if (ledger::is_totals_call(body)) return sum_totals(caller, body);
   const Stage before = parts_.stages.enter(Stage::decode);
   auto query = codec::decode<Query>(body);
+  if (auto* from_peer = query ? std::get_if<QueryAsPeer>(&*query) : nullptr) {
+    caller.budget = peer_budgets_.find(from_peer->credential);
+    query = plain(std::move(from_peer->query));
+  }
   if (auto* shown = query ? std::get_if<ShowEpochs>(&*query) : nullptr) {
-    scope_.spawn(learn_epochs(caller, std::move(*shown)));
+    scope_.spawn(respond_later(caller, parts_.epochs.take(std::move(*shown))));
   } else if (auto* owned = query ? std::get_if<QueryOwned>(&*query) : nullptr) {
     caller.asked = parts_.executor.now();
     if (!parts_.shards.blocked().empty())
       refuse(refusal_for_blocked(parts_.shards.blocked()));
     else if (const auto refused = listings_.ask(caller, std::move(*owned)))
       respond(caller, codec::encode(*refused));
+  } else if (auto* changes = query ? std::get_if<QueryChanges>(&*query) : nullptr) {
+    changes_.ask(caller, std::move(*changes));
   } else if (auto* batch = query ? std::get_if<QueryBatch>(&*query) : nullptr) {
     batches_.ask(caller, std::move(*batch), body.size());
   } else if (auto* histories = query ? std::get_if<QueryHistories>(&*query) : nullptr) {
@@ -73,8 +80,8 @@ void RequestServer::sum_totals(Caller caller, ByteView call) {
   release();
 }
 
-Task<> RequestServer::learn_epochs(Caller caller, ShowEpochs shown) {
-  const Answer answer = co_await parts_.epochs.take(std::move(shown));
+Task<> RequestServer::respond_later(Caller caller, Task<Answer> task) {
+  const Answer answer = co_await std::move(task);
   if (!parts_.stopped) respond(caller, codec::encode(answer));
 }
 
@@ -162,6 +169,13 @@ void RequestServer::respond_when_durable(Caller caller, const Answer& answer) {
   release();
 }
 
+void RequestServer::sign_and_respond(Caller caller, ConfirmedAnswer answer) {
+  if (const auto* page = std::get_if<ChangesPage>(&answer); page != nullptr && mutant("changes_before_wal"))
+    return respond(caller, codec::encode(Answer(ChangesPages{{SignedChangesPage{*page, {}}}})));
+  tick_->add(caller, std::move(answer));
+  schedule_tick();
+}
+
 // Logs a response, its latency and the newest durable slot. Refusals name no account, so the balancer logs them.
 void RequestServer::log_response(const ClientAnswer& answer) {
   constexpr std::string_view slow = "slow answer";
@@ -214,6 +228,9 @@ void RequestServer::open(ValidatorIndex validator, ledger::Wal& log, ledger::Wat
   const auto compare = [this](std::shared_ptr<const Proof> proof) {
     equivocation_.compare(std::move(proof), log_->appended());
   };
+  const auto report = [this](Caller caller, QueryReport query, std::uint64_t shard_epoch) {
+    scope_.spawn(respond_later(caller, parts_.reports.respond(query, shard_epoch)));
+  };
   tick_ = std::make_unique<Tick>(Tick::Parts{.executor = parts_.executor,
                                              .network = parts_.network,
                                              .validator = validator,
@@ -233,6 +250,7 @@ void RequestServer::open(ValidatorIndex validator, ledger::Wal& log, ledger::Wat
                                              .is_full = handlers_.is_full,
                                              .on_rows_read = [this] { pacer_.add_effects(1); },
                                              .on_forgotten = compare,
+                                             .on_report = report,
                                              .on_signed_late = [this] { release(); },
                                              .signing_period = options_.signing_period,
                                              .key_in_process = options_.key_in_process});
@@ -274,10 +292,6 @@ HistoryQueue::Parts RequestServer::history_parts() {
     return body.size();
   };
   const auto unsent_bytes = [this](net::ConnectionId connection) { return clients_.unsent_bytes(connection); };
-  const auto sign = [this](Caller caller, ConfirmedAnswer confirmed) {
-    tick_->add(caller, std::move(confirmed));
-    schedule_tick();
-  };
   return {.executor = parts_.executor,
           .books = parts_.books,
           .network = parts_.network.id,
@@ -285,7 +299,7 @@ HistoryQueue::Parts RequestServer::history_parts() {
           .budget = bulk_,
           .answer = answer,
           .unsent_bytes = unsent_bytes,
-          .sign = sign,
+          .sign = std::bind_front(&RequestServer::sign_and_respond, this),
           .durable = [this] { return watermark_->releasable(); }};
 }
 
@@ -301,7 +315,8 @@ Batches::Parts RequestServer::batch_parts() {
           .respond =
               [this](Caller caller, ByteView body) {
                 if (!parts_.stopped) respond(caller, body);
-              }};
+              },
+          .admits_proofs = handlers_.admits_proofs};
 }
 
 }  // namespace zef::worker

@@ -17,10 +17,13 @@
 #include "ledger/watermark_writer.h"
 #include "net/rpc.h"
 #include "worker/requests/batches.h"
+#include "worker/requests/change_listings.h"
 #include "worker/requests/equivocation_checker.h"
 #include "worker/requests/history_queue.h"
 #include "worker/requests/pacer.h"
+#include "worker/requests/peer_budgets.h"
 #include "worker/requests/tick.h"
+#include "worker/state/report_keeper.h"
 
 namespace zef::worker {
 
@@ -43,6 +46,7 @@ class RequestServer {
     LostVotes& lost_votes;
     const FormatWatch& format;
     EpochKeeper& epochs;
+    ReportKeeper& reports;
     const bool&
         serving;  // false until the worker has started, and while the worker drains: queries and effects are refused
     const bool& stopped;  // the worker is fenced, and must send nothing more
@@ -52,6 +56,7 @@ class RequestServer {
     std::function<void(Caller, PeerRequest)> on_command;
     std::function<void()> on_confirmed;                // the WAL has confirmed a slot
     std::function<bool(const shard::Shard&)> is_full;  // see Tick::Parts
+    std::function<bool()> admits_proofs;               // see Batches::Parts
   };
   // WorkerOptions describes these.
   struct Options {
@@ -102,7 +107,7 @@ class RequestServer {
 
   void on_client_call(Caller caller, ByteView body);
   void sum_totals(Caller caller, ByteView call);
-  Task<> learn_epochs(Caller caller, protocol::ShowEpochs shown);
+  Task<> respond_later(Caller caller, Task<protocol::Answer> task);
   void on_peer_call(Caller caller, ByteView body);
   void on_delivery_result(DeliveryResult result);
   void run_tick();
@@ -110,6 +115,7 @@ class RequestServer {
   void log_response(const ClientAnswer& answer);
   void respond(Caller caller, ByteView body);
   void respond_when_durable(Caller caller, const protocol::Answer& answer);
+  void sign_and_respond(Caller caller, ConfirmedAnswer answer);
 
   Parts parts_;
   Handlers handlers_;
@@ -122,6 +128,12 @@ class RequestServer {
   EffectDelivery delivery_;
   EquivocationChecker equivocation_{equivocation_parts()};
   BulkBudget bulk_{parts_.executor, options_.history.bulk, options_.cold_reads_max};
+  PeerBudgets peer_budgets_{{parts_.executor, parts_.tables.store(), parts_.network, parts_.key,
+                             parts_.caches.validators, parts_.shards},
+                            options_.cold_reads_max};
+  ChangeListings changes_{{parts_.tables, parts_.shards, bulk_, std::bind_front(&RequestServer::sign_and_respond, this),
+                           std::bind_front(&RequestServer::respond_when_durable, this)},
+                          options_.history.page_bytes};
   HistoryQueue history_{history_parts(), options_.history};
   ColdReads cold_{parts_.tables, options_.cold_reads_max};
   Listings listings_{parts_.tables, parts_.shards, bulk_, std::bind_front(&RequestServer::respond_when_durable, this),

@@ -118,6 +118,7 @@ void Signing::sign_next() {
       if (const auto* testimony = std::get_if<Testimony>(&item.what)) leaves_.add_leaf(*testimony);
       if (const auto* round = std::get_if<RoundVote>(&item.what)) leaves_.add_leaf(*round);
       if (const auto* locked = std::get_if<shard::StandingToSign>(&item.what)) leaves_.add_leaf(locked->to_sign());
+      if (const auto* page = std::get_if<ChangesPage>(&item.what)) leaves_.add_leaf(*page);
       if (vote != nullptr && !vote->leaf) leaves_.add_leaf(vote->value);
     }
   }
@@ -194,6 +195,8 @@ ClientAnswer Signing::answer(Item& item, crypto::BatchSignature signature) {
   if (auto* locked = std::get_if<shard::StandingToSign>(&item.what))
     return encode(
         StandingWithLock{{std::move(locked->standing), parts_.validator, std::move(signature)}, *locked->lock});
+  if (auto* page = std::get_if<ChangesPage>(&item.what))
+    return encode(ChangesPages{{SignedChangesPage{std::move(*page), std::move(signature)}}});
   auto& vote = std::get<shard::VoteToSign>(item.what);
   // Votes of instances are signed afresh each time: what is signed is the same.
   const Request* request = request_in(vote.value);

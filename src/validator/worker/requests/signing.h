@@ -59,7 +59,8 @@ class Signing {
 
   // A response of the current tick that needs a signature.
   using What = std::variant<shard::VoteToSign, protocol::AccountState, protocol::Standing, protocol::Testimony,
-                            protocol::RoundVote, shard::StandingToSign>;
+                            protocol::RoundVote, shard::StandingToSign, protocol::ChangesPage>;
+  // `shard` matters only for a vote, whose signature the shard keeps.
   void add(Caller caller, protocol::ShardId shard, What what) { current_.push_back({caller, shard, std::move(what)}); }
   // Puts the tick's responses into the release queue, signed now or later. `after`: as in ReleaseQueue::push(). With
   // `hold`, signing waits for sign_held() or for a tick that is not held.

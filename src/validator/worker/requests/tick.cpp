@@ -39,7 +39,7 @@ std::optional<shard::RowId> row_asked(const Query& query) {
                  return instance(q.instance);
                },
                [](const OneOf<QueryBehind, QueryBound, QueryNetwork, QueryTotals, AskEpochs, ShowEpochs, QueryOwned,
-                              QueryBatch, QueryListing, QueryHistories> auto&) { return Row(); }},
+                              QueryBatch, QueryListing, QueryHistories, QueryChanges, QueryAsPeer, QueryReport> auto&) { return Row(); }},
       query);
 }
 
@@ -47,6 +47,7 @@ std::optional<ShardId> shard_listed(const Query& query) {
   if (const auto* behind = std::get_if<QueryBehind>(&query)) return behind->shard;
   if (const auto* bound = std::get_if<QueryBound>(&query)) return bound->shard;
   if (const auto* listing = std::get_if<QueryListing>(&query)) return listing->shard;
+  if (std::holds_alternative<QueryReport>(query)) return report_shard;
   return std::nullopt;
 }
 
@@ -58,7 +59,7 @@ bool asks_for_vote(const Query& query) {
                [](const OneOf<SubmitProof, SubmitTestified, QueryAccount, QueryExecuted, QueryReceived, AwaitReceived,
                               QueryNetwork, QueryTotals, QueryInstance, ShowLocks, AskEpochs, ShowEpochs, ShowStandings,
                               ShowLockedStandings, QueryBehind, QueryBound, AskTestimony, QueryOwned, AskPending,
-                              QueryTimeout, QueryBatch, QueryListing, QueryHistories> auto&) { return false; }},
+                              QueryTimeout, QueryBatch, QueryListing, QueryHistories, QueryChanges, QueryAsPeer, QueryReport> auto&) { return false; }},
       query);
 }
 
@@ -216,7 +217,7 @@ void Tick::prepare_with_row(Prepared& prepared, FromClient& message, const Serve
                       [](OneOf<QueryAccount, QueryExecuted, QueryReceived, AwaitReceived, QueryNetwork, QueryTotals,
                                QueryInstance, AskEpochs, ShowEpochs, AskStanding, ShowStandings, ShowLockedStandings,
                                QueryBehind, QueryBound, AskTestimony, QueryOwned, AskPending, QueryTimeout, QueryBatch,
-                               QueryListing, QueryHistories> auto&) {}},
+                               QueryListing, QueryHistories, QueryChanges, QueryAsPeer, QueryReport> auto&) {}},
              query);
 }
 
@@ -280,7 +281,7 @@ void Tick::handle(Message& message, Prepared& prepared) {
   } else if (auto* effects = std::get_if<Effects>(&message)) {
     resume_effects(std::move(*effects));
   } else if (auto* read = std::get_if<FromHistory>(&message)) {
-    std::visit([&](const auto& what) { signing_.add(read->caller, shard_of(what.account), what); }, read->confirmed);
+    std::visit([&](auto& what) { signing_.add(read->caller, {}, std::move(what)); }, read->confirmed);
   } else {
     parts_.shards.for_each([&](ShardId id, ServedShard& owned) {
       if (!owned.shard.fee_totals_changed()) return;
@@ -305,7 +306,8 @@ void Tick::handle_client(FromClient& message, Prepared& prepared) {
 
 void Tick::list_accounts(Caller caller, SweepListing query) {
   const Epoch newest = parts_.network.newest().epoch;
-  if (query.listing == list_unswept && query.epoch > newest) return answer(caller, refused(WrongEpoch{newest}));
+  if ((query.listing == list_unswept || query.listing == list_opening) && query.epoch > newest)
+    return answer(caller, refused(WrongEpoch{newest}));
   // Before a sweep, wallets ask whether a shard has any account left. Afterwards that needs no read, unless the sweep has
   // left idle accounts behind (H12).
   query.is_bulk = !query.as_behind || query.after || query.epoch > newest ||
@@ -389,7 +391,8 @@ void Tick::handle_query(FromClient& message, Prepared& prepared) {
           [&](QueryNetwork&) { answer(caller, NetworkInfo{parts_.network.id, parts_.validator, protocol_version}); },
           [&](QueryTotals&) { answer(caller, parts_.shards.totals()); },
           [&](AskEpochs& query) { answer(caller, parts_.epochs.known(query.from)); },
-          [](OneOf<ShowEpochs, QueryOwned, QueryBatch, QueryHistories> auto&) {
+          [&](QueryReport& query) { parts_.on_report(caller, query, served(id).epoch); },
+          [](OneOf<ShowEpochs, QueryOwned, QueryBatch, QueryHistories, QueryChanges, QueryAsPeer> auto&) {
             ZEF_CHECK(false);
           }},  // see RequestServer::on_client_call
       message.query);
@@ -423,6 +426,7 @@ void Tick::handle_proof(const FromClient& message, const Prepared& prepared) {
   const auto* testified = std::get_if<SubmitTestified>(&message.query);
   const Reliance reliance = reliance_on(parts_.network, parts_.caches, parts_.key.public_key(), *proof,
                                         testified != nullptr ? &testified->testimonies : nullptr);
+  if (parts_.format.has_rounds()) log_records(prepared.shard, owned, owned.shard.begin_stamping().records);
   shard::ShardOutput outcome = owned.shard.execute(*proof, reliance);
   if (outcome.unconfirmed) {             // C1: retired keys may have forged the proof, so the history must confirm it
     ZEF_CHECK(outcome.records.empty());  // this branch logs none

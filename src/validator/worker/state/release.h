@@ -21,12 +21,15 @@ namespace zef::worker {
 
 using namespace ledger::peer;
 
+class BulkBudget;
+
 // Identifies a call from a client, through a balancer, or from another worker.
 struct Caller {
   net::ConnectionId connection{};
   std::uint64_t request_id = 0;
   MonotonicTime asked{};   // clients only: when its tick started gathering
   std::uint64_t part = 0;  // not 0: identifies one query of a QueryBatch (worker/requests/batches.h)
+  BulkBudget* budget = nullptr;  // of the healer that sent a bulk query; null for any other client
 };
 
 struct ClientAnswer {
@@ -55,8 +58,8 @@ struct HistoryRead {
   };
   std::shared_ptr<const Acknowledgement> acknowledges = {};
 };
-// A response that the history has confirmed, still to be signed.
-using ConfirmedAnswer = std::variant<protocol::Testimony, protocol::AccountState>;
+// A response that was read between ticks, still to be signed.
+using ConfirmedAnswer = std::variant<protocol::Testimony, protocol::AccountState, protocol::ChangesPage>;
 // The effects below index `end` in the source's outbox for the destination. The batch is built only when it is sent
 // (worker/requests/delivery.h): one long proof may have effects for all shards, and must not be queued once for each.
 struct EffectsOut {

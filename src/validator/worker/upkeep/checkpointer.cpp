@@ -112,6 +112,7 @@ Task<> Checkpointer::run() {
     // The age of a group that arrives later counts from its arrival.
     for (std::size_t group = 0; group < ledger::group_count; ++group)
       if (!owns_any_of(group)) saved_at_[group] = parts_.executor.now();
+    if (std::exchange(is_hurried_, false)) co_await save_largest_journals();
     if (!due()) continue;
     last_ = parts_.executor.now();
     last_bytes_ = parts_.log.metrics().bytes;
@@ -125,6 +126,31 @@ Task<> Checkpointer::run() {
     else
       co_await save_and_count(group);
   }
+}
+
+std::array<std::size_t, ledger::group_count> Checkpointer::journal_bytes() const {
+  std::array<std::size_t, ledger::group_count> bytes{};
+  parts_.shards.for_each(
+      [&](protocol::ShardId id, const ServedShard& owned) { bytes[ledger::group_of(id)] += owned.journal.bytes(); });
+  return bytes;
+}
+
+bool Checkpointer::admits_batch() {
+  const std::size_t bytes = std::ranges::fold_left(journal_bytes(), std::size_t{0}, std::plus());
+  is_hurried_ |= bytes > options_.journal_bytes_max / 2;
+  return bytes <= options_.journal_bytes_max || options_.every == Duration::zero();
+}
+
+// Two at a time, because a save mostly waits for the store.
+Task<> Checkpointer::save_largest_journals() {
+  auto bytes = journal_bytes();
+  std::vector<std::size_t> groups;
+  for (auto largest = std::ranges::max_element(bytes); groups.size() < 2 && *largest > options_.journal_bytes_max / 64;
+       largest = std::ranges::max_element(bytes)) {
+    groups.push_back(static_cast<std::size_t>(largest - bytes.begin()));
+    *largest = 0;
+  }
+  co_await save_some(std::move(groups));
 }
 
 Task<> Checkpointer::save_and_count(std::size_t group) {

@@ -32,6 +32,7 @@ class Checkpointer {
     std::uint64_t log_slots = 0;                // likewise in slots, which a takeover reads; zero: no limit
     // WAL growth after which even an unchanged group is saved. Zero: never skip a save.
     std::uint64_t skipped_slots_max = 128;
+    std::size_t journal_bytes_max = 48U << 20;  // of all journals, beyond which a catch-up waits
   };
   // All must outlive this. `note_confirmed` releases the output of the durable records, or returns false if the
   // worker has stopped.
@@ -84,6 +85,10 @@ class Checkpointer {
   // Saves these groups concurrently, unless checkpoints are disabled. Failures are only logged.
   Task<> save_some(std::vector<std::size_t> groups);
 
+  // Whether a batch of proofs may add to the journals. A catch-up is faster than any payments, so from half the limit on
+  // this also has the largest journals saved ahead of the schedule.
+  [[nodiscard]] bool admits_batch();
+
   [[nodiscard]] const Metrics& metrics() const { return metrics_; }
   // The age of the oldest checkpoint of any group; zero before start().
   [[nodiscard]] Duration oldest_save() const;
@@ -118,6 +123,8 @@ class Checkpointer {
   Task<> save_and_count(std::size_t group);
   [[nodiscard]] bool owns_any_of(std::size_t group) const;
   [[nodiscard]] bool due() const;
+  [[nodiscard]] std::array<std::size_t, ledger::group_count> journal_bytes() const;
+  Task<> save_largest_journals();
   [[nodiscard]] bool is_changed(std::size_t group) const;
   void drop_sparse_objects(std::size_t group);
   [[nodiscard]] bool may_skip(std::size_t group) const;
@@ -147,6 +154,7 @@ class Checkpointer {
   Event save_ended_;
   std::uint32_t next_number_ = 0;
   std::size_t next_group_ = 0;
+  bool is_hurried_ = false;
   MonotonicTime last_;
   std::uint64_t last_bytes_ = 0;
   ledger::Slot last_slots_ = 0;
