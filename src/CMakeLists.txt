@@ -124,16 +124,17 @@ zef_module(shop OPTIMIZE none USES base files codec crypto protocol net rest htt
 zef_module(audit COLD "/(auditor|head_chain|heads|legacy_state|mirror|public_reader|readers|rounds|source|source_report|verdict|workspace)\\.cpp$"
   USES base files codec crypto protocol sqlite store ledger books client TEST_USES net shard)
 
-# Sweeps and joins: moves all accounts into a new epoch, and gives a new validator their history from peers and buckets.
-zef_module(migration OPTIMIZE size COLD "/(bucket_history|follower)\\.cpp$"
+# The healer: keeps a validator level with its peers, from their history and buckets, and moves accounts into a new epoch.
+zef_module(migration OPTIMIZE size COLD "/(bucket_history|healer_status|published_history)\\.cpp$"
   USES base files codec crypto protocol net store ledger books client audit TEST_USES shard)
 
 # Resource usage of a validator's processes: their registry in the store, price sheets, bills, and fees that cover them.
 zef_module(costs OPTIMIZE none USES base files codec crypto protocol store ledger LIBRARIES nlohmann_json::nlohmann_json)
 zef_data_files(costs NAME_WE "${CMAKE_CURRENT_SOURCE_DIR}/services/costs/data/*")
 
-# Reconfiguration: the proposal for the next epoch with its votes, and whether its validators are ready.
-zef_module(reconfig OPTIMIZE none USES base files codec crypto protocol net client migration costs LIBRARIES nlohmann_json::nlohmann_json)
+# Reconfiguration: proposals for the next epoch with their votes, whether their validators are ready, and their adoption.
+zef_module(reconfig OPTIMIZE none USES base files codec crypto protocol net store ledger client migration costs
+  LIBRARIES nlohmann_json::nlohmann_json TEST_USES shard)
 
 # Service logs in the object store: spooling, shipping, reading.
 zef_module(logs OPTIMIZE none USES base files codec crypto store ledger LIBRARIES zstd::libzstd_shared)
@@ -163,7 +164,7 @@ zef_version(daemon)
 
 # Probes of a running validator, for `zef status`, `zef doctor` and the controller's pages.
 zef_module(inspection OPTIMIZE none USES base files codec net http store protocol ledger books signer worker controller
-  client costs logs health metrics config terminal daemon)
+  balancer client costs logs migration reconfig health metrics config terminal daemon)
 
 # Networks on this machine: their directories, genesis files and processes.
 zef_module(localnet OPTIMIZE none USES base files codec crypto protocol net store ledger upgrade worker controller client wallet

@@ -15,7 +15,7 @@ class Books(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cls.folder = temporary_folder()
-        cls.network = Network(cls.folder, "--public", "--accounts", "8")
+        cls.network = Network(cls.folder, "--public", "--accounts", "8", "--no-healing")
         cls.dir = cls.network.dir
 
     @classmethod

@@ -100,6 +100,8 @@ class Run:
 
 
 class Committee(Case):
+    server_flags = ()
+
     def found_committee(self, *flags_of_alpha):
         names = ("alpha", *OTHERS)
         for name in names:
@@ -115,7 +117,7 @@ class Committee(Case):
         done("wallet", "transfer", 50, 100, 10**6, "--wallet", "wallet.sqlite", *NETWORK, *SECRET)  # alpha's fees
 
     def start(self, name):
-        self.servers[name] = self.serve("validator", "--config", f"{name}/zef.toml")
+        self.servers[name] = self.serve("validator", "--config", f"{name}/zef.toml", *self.server_flags)
 
     def publish(self, name, directory):
         done("store", "publish", self.url(directory), "--config", f"{name}/zef.toml")
@@ -302,6 +304,8 @@ class Changes(Committee):
 
 class Unswept(Committee):
     """The store is lost before the sweep of epoch 1, while account 3 is locked into a swap of epoch 0."""
+
+    server_flags = ("--no-healing",)
 
     def setUp(self):
         super().setUp()

@@ -124,6 +124,17 @@ Task<> SingleValidator::enter() {
   visit ? route_to(on_demand_.worker()) : go_quiet();
 }
 
+Task<Result<Bytes>> SingleValidator::call_worker(ledger::peer::PeerRequest request) {
+  if (on_demand_.state() != ActivationState::stopped && !backing_off()) watch_store();
+  const auto visit = co_await on_demand_.enter();
+  if (!visit || on_demand_.worker() == nullptr) {
+    go_quiet();
+    co_return fail(ErrorKind::unavailable, public_cause());
+  }
+  net::RpcClient link(parts_.process.loop, *transport_, on_demand_.worker()->internal_address());
+  co_return co_await link.call(codec::encode(request), options_.balancer.hold_time_max);
+}
+
 void SingleValidator::route_to(const worker::Worker* worker) {
   const auto id = worker != nullptr ? std::optional(worker->id()) : std::nullopt;
   if (std::exchange(routed_to_, id) == id) return;
@@ -200,6 +211,7 @@ Task<> SingleValidator::keep_records() {
     LogShipping shipping(parts_.logs, process.loop, process.rng, process.store->store(), /*short_lived=*/true);
     shipping.start();
     while (active_worker_ != nullptr) co_await changed_.wait();
+    if (before_rest_) co_await before_rest_();
     co_await shipping.finish();
     co_await role.end();
     recorded_ = role.recorded();

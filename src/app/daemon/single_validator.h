@@ -63,6 +63,13 @@ class SingleValidator {
   static constexpr std::chrono::seconds stop_time_max{8};  // platforms allow 10 s
   [[nodiscard]] Task<Result<void>> stop();
 
+  // For the healer. Queries to the balancer and calls of the worker both wake the validator.
+  [[nodiscard]] net::Transport& inner_transport() const { return *transport_; }
+  [[nodiscard]] const net::Address& inner_address() const { return options_.gateway.balancers.front(); }
+  [[nodiscard]] Task<Result<Bytes>> call_worker(ledger::peer::PeerRequest request);
+  // The task runs after each activation, before the store is left alone. Empty: none.
+  void before_rest(std::function<Task<>()> task) { before_rest_ = std::move(task); }
+
   [[nodiscard]] Metrics metrics() const;
   [[nodiscard]] Activity activity() const;
   [[nodiscard]] std::vector<ledger::peer::WorkerFault> faults() const;
@@ -121,6 +128,7 @@ class SingleValidator {
   Activity earlier_activity_;                      // likewise
   costs::Usage recorded_;                          // by the registry entries of earlier wakes
   std::uint64_t recorded_wakes_ = 0;
+  std::function<Task<>()> before_rest_;
   bool recording_ = false;
   bool costs_wanted_ = false;
   std::optional<costs::CostMeter> meter_;  // while awake

@@ -132,7 +132,7 @@ std::string KeyFlags::unspendable_fees(const protocol::Genesis& genesis, const c
   return fmt::format(
       "the genesis gives account {} to the signing key, and no wallet can use a key in an HSM or KMS, so fees that go "
       "there cannot be spent: unless the account has had a new owner since, name another reward account with 'zef "
-      "epoch draft --reward'",
+      "epoch propose --reward'",
       owned - genesis.accounts.begin());
 }
 

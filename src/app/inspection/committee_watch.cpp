@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "base/log.h"
+#include "client/connection/endpoints.h"
+#include "net/http_address.h"
 #include "store/errors.h"
 
 namespace zef::inspection {
@@ -23,7 +25,23 @@ constexpr Duration hosted_lasts_after_reads = minutes(15);
 
 bool fails(const health::PeerSeen& peer) { return !peer.error.empty(); }
 
+// A validator that the survey has spared may be asleep.
+migration::Reach reach_after(const client::CommitteeStatus& survey) {
+  return std::ranges::any_of(survey.validators, &client::ValidatorStatus::spared) ? migration::Reach::unhosted
+                                                                                  : migration::Reach::all;
+}
+
 }  // namespace
+
+void CommitteeWatch::watch_always(const ControllerParts& parts) {
+  scope_.spawn(probe_always());
+  if (!parts.flags.off) scope_.spawn(heal_while_leading(parts));
+}
+
+void CommitteeWatch::watch_for(daemon::SingleValidator& validator, HealerHost& healer, const protocol::PublicKey& key) {
+  scope_.spawn(probe_while_used(validator, healer));
+  scope_.spawn(heal_at_start(validator, healer, key));
+}
 
 std::vector<ledger::peer::WorkerFault> CommitteeWatch::faults() const {
   if (view_.seen.retired.empty()) return {};
@@ -48,16 +66,59 @@ Task<> CommitteeWatch::probe(client::SurveyEconomy economy, bool may_use_store) 
 }
 
 Task<> CommitteeWatch::probe_always() {
-  for (;;) {
+  for (std::uint64_t executed = 0;;) {
     co_await probe(frugal, /*may_use_store=*/true);
+    wanted_ = std::max(wanted_, std::optional(reach_after(*view_.network)));
+    // Payments go to all validators, so the hosted ones are awake.
+    if (const auto seat = network_.own_seat(); seat && *seat < view_.network->validators.size())
+      if (const auto& own = view_.network->validators[*seat].totals; own && std::exchange(executed, own->executed) != own->executed)
+        wanted_ = migration::Reach::all;
+    surveyed_.set();
     const bool own_fails = std::ranges::any_of(view_.seen.peers, [](const auto& it) { return it.own && fails(it); });
     co_await sleep_for(executor_,
                        view_.seen.quorum && !own_fails ? probe_period : short_period);  // as at a network's start
   }
 }
 
+Task<> CommitteeWatch::heal_while_leading(ControllerParts parts) {
+  for (;; co_await surveyed_.wait_for(short_period)) {
+    surveyed_.reset();
+    if (!parts.status.leads) {
+      leading_.reset();
+      inner_.reset();
+    } else if (!leading_) {
+      inner_.emplace(parts.loop, parts.rng, store_, parts.internal, parts.fleet);
+      leading_.emplace(HealerHost::Parts{parts.loop, parts.rng, store_, network_, parts.flags, inner_->access()});
+    }
+    if (leading_ && !leading_->is_running()) wanted_ = migration::Reach::all;
+    if (leading_ && wanted_) co_await leading_->probe_soon(*std::exchange(wanted_, std::nullopt));
+    show_healer(leading_ ? leading_->status() : nullptr, executor_.wall_now(), view_);
+  }
+}
+
+Task<> CommitteeWatch::save_healer() {
+  scope_.clear();
+  if (!leading_) co_return;
+  leading_->stop();
+  co_await leading_->save();
+}
+
+// If a platform starts this process at a query, a probe at each start would have the validators start each other in turn.
+Task<> CommitteeWatch::heal_at_start(daemon::SingleValidator& validator, HealerHost& healer, protocol::PublicKey key) {
+  const auto is_hosted = [&] {
+    return std::ranges::any_of(client::current_seats(network_.network(), network_.file()).seats,
+                               [&](const protocol::Seat& seat) {
+                                 return seat.validator.public_key == key && net::is_http(client::address_of(seat));
+                               });
+  };
+  if (healer.is_off() || is_hosted()) co_return;
+  co_await follow_store(follow_period);
+  if (!is_hosted()) co_await healer.probe_soon(migration::Reach::all);
+  validator.go_quiet();
+}
+
 // Once the clients have left, it probes only the validators that failed, until they recover.
-Task<> CommitteeWatch::probe_while_used(daemon::SingleValidator& validator) {
+Task<> CommitteeWatch::probe_while_used(daemon::SingleValidator& validator, HealerHost& healer) {
   const Duration idle_time = validator.idle_time();
   const Duration probing_time =
       idle_time > Duration::zero() ? std::min(idle_time / 2, probing_time_max) : probing_time_max;
@@ -85,6 +146,7 @@ Task<> CommitteeWatch::probe_while_used(daemon::SingleValidator& validator) {
     const bool served = std::exchange(looked_at, known) != known;
     if (served && std::ranges::any_of(view_.seen.peers, fails)) followed_.reset();
     co_await probe(economy, /*may_use_store=*/served || validator.worker() != nullptr);
+    if (busy) co_await healer.probe_soon(reach_after(*view_.network));
     validator.go_quiet();
     settled = !busy && std::ranges::none_of(view_.seen.peers, fails);
     next_probe = settled ? executor_.now() : executor_.now() + probe_period;

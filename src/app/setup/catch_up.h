@@ -1,38 +1,47 @@
-// Opens what a catch-up needs: its target, and the buckets that others publish. Thread rule: the main thread; blocking.
+// A healer's passes inside a command, for a validator that the command reaches as any client does (migration/lag.h).
+//
+// Thread rule: the main thread; blocking.
 #pragma once
 
-#include "migration/follower.h"
-#include "migration/newcomer_catch_up.h"
+#include "migration/lag.h"
+#include "migration/seat_link.h"
 #include "setup/peers.h"
 
 namespace zef::setup {
 
-struct FollowRequest : NetworkFlags {
-  std::vector<std::string> from;
-  std::string to;
-  bool watch = false;
-  std::uint64_t every = 60;  // seconds
-};
+using ProgressLine = std::function<void(std::uint64_t done, std::uint64_t total)>;
+// Shows the percentage and the time left on stderr, for as long as the result exists.
+[[nodiscard]] ProgressLine progress_line(const Clock& clock, std::string what);
 
-using OnFollowPass = std::function<void(const migration::Follower::Metrics& total, bool failed)>;
-// Without a bucket, it reads from the committee. With `watch`, continues until Ctrl-C. Otherwise it reads every source
-// once and then the committee, and succeeds only if the validator is level with the committee.
-[[nodiscard]] Result<void> follow_books(FollowRequest request, const OnFollowPass& on_pass);
-
-// Buckets that a catch-up reads before it asks the committee. One that cannot be read causes only a warning.
-class PreferredBuckets {
+class CatchUp {
  public:
-  PreferredBuckets(wallet::Session& session, const std::vector<std::string>& urls);
-  [[nodiscard]] migration::CatchUpOptions options(double accounts_per_second) const;
+  struct Options {
+    std::vector<std::string> from{};  // buckets to read before the committee's own history
+    double accounts_per_second = 0;   // 0: no limit
+    std::string title = "catching up";
+  };
+  // The session outlives it. A seat whose key is all zeros stands for a validator whose key is unknown.
+  CatchUp(wallet::Session& session, protocol::ValidatorIndex index, const protocol::Seat& seat, Options options);
+
+  // Returns the validator's totals once it is level. A later call continues from the cursors of this one.
+  // Errors: those of Lag::become_level().
+  [[nodiscard]] Task<Result<protocol::Totals>> run();
+  [[nodiscard]] const migration::LagMetrics& metrics() const { return lag_.metrics(); }
+  [[nodiscard]] std::uint64_t books_read() const { return published_.books_opened(); }
+  // The first bucket that could not be opened. It has been reported as a warning.
+  [[nodiscard]] const std::optional<Error>& bucket_error() const { return bucket_error_; }
 
  private:
-  std::vector<std::unique_ptr<store::ObjectStore>> stores_;
-  std::deque<migration::BucketHistory> buckets_;
-  std::vector<migration::HistorySource*> sources_;
-  std::map<const migration::HistorySource*, std::string> urls_;
-};
+  migration::PublishedHistory::Options published_options(std::vector<std::string> urls);
+  Task<> show_progress(std::uint64_t first);
 
-// Shows the percentage and the time left on stderr, for as long as the result exists.
-[[nodiscard]] migration::CatchUpProgress progress_line(const Clock& clock, std::string what);
+  wallet::Session& session_;
+  std::string title_;
+  std::optional<Error> bucket_error_;
+  migration::SeatLink target_;
+  migration::BatchLinks links_{*session_.quorum};
+  migration::PublishedHistory published_;
+  migration::Lag lag_;
+};
 
 }  // namespace zef::setup

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "client/account_driver.h"
+#include "client/connection/endpoints.h"
 #include "daemon/store_access.h"
 #include "daemon/store_setup.h"
 #include "files/files.h"
@@ -11,7 +12,6 @@
 #include "protocol/address.h"
 #include "protocol/vacant_seats.h"
 #include "reconfig/descriptor.h"
-#include "reconfig/newcomer.h"
 #include "reconfig/proposal.h"
 #include "reconfig/swept.h"
 #include "setup/catch_up.h"
@@ -144,6 +144,8 @@ class Recovery {
     return next;
   }
 
+  [[nodiscard]] protocol::Seat own_seat() const { return with_new_key().seats.at(record_.seat.value()); }
+
   Result<void> obtain_seat() {
     (void)peers_.learn_epochs();  // a quorum may need the new validator
     if (record_.seat.value() >= peers_.network.newest().committee.size())
@@ -158,6 +160,7 @@ class Recovery {
                                 "contact the other operators",
                                 epoch().value(), seat().name));
       const protocol::Epoch current = epoch();
+      ZEF_TRY(print_propose_command());
       if (!record_.caught_up) ZEF_TRY(catch_up());
       ZEF_TRY(propose(current));
       while (epoch() == current) {
@@ -172,7 +175,10 @@ class Recovery {
 
   std::string why_not_serving() {
     if (peers_.why_not_ready(with_new_key(), record_.seat).empty()) return "";
-    (void)peers_.run(reconfig::show_epochs(*peers_.quorum, *peers_.transport, with_new_key(), record_.seat));
+    const protocol::Seat own = own_seat();  // which announcements do not reach
+    migration::SeatLink link(peers_.loop, *peers_.transport, peers_.network, record_.seat, own.validator,
+                             client::address_of(own));
+    (void)peers_.run(peers_.quorum->teach(link.connection()));
     return peers_.why_not_ready(with_new_key(), record_.seat);
   }
 
@@ -203,22 +209,41 @@ class Recovery {
     return {};
   }
 
+  // The consents give the new key its budget for the catch-up (H4), and the adoption waits for that (H9).
+  Result<void> print_propose_command() {
+    protocol::Uid reward;
+    if (has_proposal()) {
+      ZEF_TRY(check_proposed_reward());
+      ZEF_TRY_ASSIGN(const auto& proposal, reconfig::read_proposal(proposal_path(), peers_.network.newest()));
+      reward = proposal.next.seats.at(record_.seat.value()).validator.reward_account;
+    } else {
+      ZEF_TRY_SET(reward, choose_reward_account(directory_, peers_, record_, reward_));
+    }
+    reward_account_ = reward;
+    output_.progress("confirm the new key with the other operators through another channel:");
+    output_.progress(fmt::format("  {} signs with the new key {}", seat().name, record_.new_key.public_key.hex()));
+    output_.progress("one of them then runs this, and the others run 'zef epoch approve' with the ID that it prints:");
+    output_.progress(fmt::format("  zef epoch propose --replace {0}={1}@{2} --reward {0}={3}", seat().name,
+                                 record_.new_key.public_key.hex(), record_.address, reward.text()));
+    return {};
+  }
+
+  // The new validator's own healer does the same, and each skips what the other has done.
   Result<void> catch_up() {
     output_.progress("catching up with the other validators");
+    CatchUp catch_up(peers_, record_.seat, own_seat(), {});
     for (int attempt = 1;; ++attempt) {
-      const auto report = peers_.run(reconfig::catch_up(*peers_.quorum, *peers_.transport, with_new_key(), record_.seat,
-                                                        {}, progress_line(peers_.loop, "catching up")));
-      if (report && report->left.empty()) {
+      auto totals = peers_.run(catch_up.run());
+      if (totals) {
         record_.caught_up = true;
         ZEF_TRY(record_.save(directory_));
-        output_.progress(fmt::format("caught up on {} accounts", terminal::grouped(report->compared)));
+        output_.progress(fmt::format("caught up on {} accounts", terminal::grouped(totals->accounts)));
         return {};
       }
+      if (totals.error().kind != ErrorKind::unavailable) return std::unexpected(std::move(totals.error()));
       if (attempt == attempts_max)
         return fail(ErrorKind::unavailable,
-                    fmt::format("the catch-up is incomplete, so repeat this command: {}",
-                                report ? "account " + report->left[0].account.text() + ": " + report->left[0].why
-                                       : report.error().message));
+                    "the catch-up is incomplete, so repeat this command: " + totals.error().message);
       peers_.pause(poll_period);
       ZEF_TRY(serve());
     }
@@ -256,7 +281,7 @@ class Recovery {
     const auto key = swept ? std::optional<crypto::SigningKey>() : open_member_key();
     std::string reported;
     for (Duration delay = poll_period;; delay = std::min<Duration>(2 * delay, sweep_pause_max)) {
-      migration::Sweeper sweeper(*peers_.quorum, {.at_once = reconfig::sweep_at_once, .member = key ? &*key : nullptr});
+      migration::Sweeper sweeper(*peers_.quorum, {.at_once = reconfig::sweep_at_once, .member = key});
       const migration::SweepReport report = peers_.run(swept ? sweeper.settle_bounds() : sweeper.run());
       if (swept || is_swept()) {
         if (const std::string text = reconfig::bound_accounts_hazard(report); !text.empty()) output_.warning(text);
@@ -309,19 +334,14 @@ class Recovery {
       reconfig::EpochProposal proposal{};
       proposal.network = peers_.network.id;
       proposal.next = with_new_key();
-      ZEF_TRY_SET(proposal.next.seats.at(record_.seat.value()).validator.reward_account,
-                  choose_reward_account(directory_, peers_, record_, reward_));
+      proposal.next.seats.at(record_.seat.value()).validator.reward_account = reward_account_;
       protocol::reassign_vacant_shares(proposal.next);
       if (const auto good = protocol::check_next(peers_.network.newest(), proposal.next); !good)
         return fail(ErrorKind::invalid_input, good.error());
       ZEF_TRY(reconfig::write_proposal(file, proposal));
     }
-    ZEF_TRY(check_proposed_reward());
-    output_.progress(
-        fmt::format("send {} to the other operators, and confirm the key through another channel:", file.string()));
-    output_.progress(fmt::format("  {} signs with the new key {}", seat().name, record_.new_key.public_key.hex()));
-    output_.progress(fmt::format(
-        "waiting for a quorum to run 'zef epoch approve', then 'zef epoch adopt', for epoch {}", epoch().value() + 1));
+    output_.progress(fmt::format("the same proposal is in {}, for operators who vote with files", file.string()));
+    output_.progress(fmt::format("waiting for a quorum to vote for epoch {}", epoch().value() + 1));
     return {};
   }
 
@@ -347,7 +367,7 @@ class Recovery {
         line(static_cast<std::uint64_t>(so_far.share_done * steps), steps);
       };
       migration::Sweeper sweeper(
-          *peers_.quorum, {.at_once = reconfig::sweep_at_once, .member = key ? &*key : nullptr, .progress = show});
+          *peers_.quorum, {.at_once = reconfig::sweep_at_once, .member = key, .progress = show});
       const migration::SweepReport report = peers_.run(sweeper.run());
       const std::string remainder = remainder_of(report, seat().name);
       if (remainder.empty()) {
@@ -416,6 +436,7 @@ class Recovery {
   PeerSession& peers_;
   const RecoveryOutput& output_;
   std::string reward_;  // RecoveryRequest::reward
+  protocol::Uid reward_account_;  // as in the printed command
   std::vector<RecoveryRecord> records_;
   RecoveryRecord& record_;  // the last of them
   std::filesystem::path path_;

@@ -231,6 +231,8 @@ class QuorumDriver {
   // Does the same with this timeout, and returns whether a quorum of the newest committee responded. A timeout of
   // `query_time_max` or more is extended to cover a cold start.
   [[nodiscard]] Task<bool> learn_epochs(Duration timeout);
+  // Switches to the newest epoch that the network has learnt from another source. Sends no query.
+  void follow_epochs();
   // Sets a callback that runs whenever the driver learns of a new epoch.
   void on_epochs(std::function<void()> callback);
   // Returns a driver that stays with this epoch's committee, for example to reach the instances that it decides. For an

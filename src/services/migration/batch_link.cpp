@@ -4,7 +4,9 @@
 
 #include <deque>
 
+#include "base/mutant.h"
 #include "client/quorum/quorum_impl.h"
+#include "migration/own_worker.h"
 
 namespace zef::migration {
 namespace {
@@ -12,18 +14,22 @@ namespace {
 constexpr std::size_t batch_bytes_max = 1U << 20;
 constexpr std::size_t query_bytes_max = 7U << 19;  // more than any valid proof, and less than a frame
 
-// The encoding of Query(QueryBatch) with these of its queries.
-Bytes encode_part(const Batch& batch, std::span<const std::size_t> positions) {
-  std::size_t size = 8;
+// The encoding of Query(QueryBatch) with these of its queries, inside a QueryAsPeer if there is a credential.
+Bytes encode_part(const Batch& batch, std::span<const std::size_t> positions,
+                  const std::optional<Credential>& credential) {
+  std::size_t size = 256;
   for (const std::size_t position : positions) size += batch.encoded[position].size();
   Bytes bytes;
   bytes.reserve(size);
   {
     codec::Writer writer(bytes);
-    writer.length(Query(std::in_place_type<QueryBatch>).index());
+    if (credential) writer.length(Query(std::in_place_type<QueryAsPeer>).index());
+    writer.length(credential ? BulkQuery(std::in_place_type<QueryBatch>).index()
+                             : Query(std::in_place_type<QueryBatch>).index());
     codec::write(writer, batch.shard);
     writer.length(positions.size());
     for (const std::size_t position : positions) writer.raw(batch.encoded[position]);
+    if (credential) codec::write(writer, *credential);
   }
   return bytes;
 }
@@ -33,6 +39,16 @@ std::optional<Duration> retry_delay(const BatchedAnswer& answer) {
   const auto* refused = std::get_if<Refused>(&answer);
   if (refused == nullptr || !holds_any<Overloaded, Moved>(refused->why)) return std::nullopt;
   return asked_delay(refused->why);
+}
+
+// Whether the page is sorted, within its shard, and advances. Otherwise a validator could send one page endlessly.
+bool continues(const ShardChanges& changes, const ShardCursor& cursor) {
+  const Uid* last = cursor.after ? &*cursor.after : nullptr;
+  for (const ChangedAccount& entry : changes.accounts) {
+    if (shard_of(entry.account) != cursor.shard || (last != nullptr && entry.account <= *last)) return false;
+    last = &entry.account;
+  }
+  return !changes.more_after || (cursor.after < changes.more_after && (last == nullptr || *last <= *changes.more_after));
 }
 
 }  // namespace
@@ -90,8 +106,8 @@ Task<Result<std::vector<BatchedAnswer>>> BatchLink::ask(const Batch& batch) {
 }
 
 Task<Result<BatchLink::Answers>> BatchLink::ask_part(const Batch& batch, std::vector<std::size_t> positions) {
-  auto answer = co_await validator_.ask_encoded(std::make_shared<const Bytes>(encode_part(batch, positions)),
-                                                quorum_.options().operation_time_max);
+  auto query = std::make_shared<const Bytes>(encode_part(batch, positions, co_await credential()));
+  auto answer = co_await validator_.ask_encoded(std::move(query), quorum_.options().operation_time_max);
   if (auto* all = answer ? std::get_if<BatchAnswers>(&*answer) : nullptr;
       all && all->answers.size() == positions.size())
     co_return std::move(static_cast<Answers&>(all->answers));
@@ -100,20 +116,65 @@ Task<Result<BatchLink::Answers>> BatchLink::ask_part(const Batch& batch, std::ve
   co_return failure(answer);
 }
 
-Task<Result<std::vector<Proof>>> BatchLink::read(ShardId shard, std::vector<HistoryCursor> accounts) {
-  QueryHistories query{shard, {}};
-  query.accounts.assign(accounts.begin(), accounts.end());
+Task<std::optional<Credential>> BatchLink::credential() {
+  if (credentials_ == nullptr) co_return std::nullopt;
+  co_return co_await credentials_->get(validator_.info().public_key);
+}
+
+Task<Result<Answer>> BatchLink::ask_bulk(BulkQuery query, Duration timeout) {
+  auto own = co_await credential();
+  const Query sent = own ? Query(QueryAsPeer{std::move(query), std::move(*own)}) : plain(std::move(query));
   Executor& executor = quorum_.executor();
   const MonotonicTime give_up = executor.now() + quorum_.options().operation_time_max;
   for (;;) {
-    auto answer = co_await validator_.ask(query, quorum_.options().answer_time_max);
-    if (auto* page = answer ? std::get_if<Histories>(&*answer) : nullptr) co_return std::move(page->proofs);
+    auto answer = co_await validator_.ask(sent, timeout);
     const auto* refused = answer ? std::get_if<Refused>(&*answer) : nullptr;
     if (refused == nullptr || !std::holds_alternative<Overloaded>(refused->why) || executor.now() >= give_up)
-      co_return failure(answer);
-    // The validator's budget for bulk queries paces the catch-up.
+      co_return answer;
     co_await sleep_for(executor, std::max(asked_delay(refused->why), quorum_.options().retry_delay_min));
   }
+}
+
+Task<Result<std::vector<Proof>>> BatchLink::read(ShardId shard, std::vector<HistoryCursor> accounts) {
+  QueryHistories query{shard, {}};
+  query.accounts.assign(accounts.begin(), accounts.end());
+  auto answer = co_await ask_bulk(std::move(query), quorum_.options().answer_time_max);
+  if (auto* page = answer ? std::get_if<Histories>(&*answer) : nullptr) co_return std::move(page->proofs);
+  co_return failure(answer);
+}
+
+Task<Result<std::vector<ShardChanges>>> BatchLink::read_changes(std::vector<ShardCursor> cursors) {
+  QueryChanges query;
+  quorum_.rng().fill(query.nonce.bytes);
+  query.cursors.assign(cursors.begin(), cursors.end());
+  const Hash asked = hash_of(query);
+  auto answer = co_await ask_bulk(std::move(query), quorum_.options().operation_time_max);
+  const auto reject = [this](ErrorKind kind, std::string_view why) {
+    return fail(kind, fmt::format("{}: {}", validator_.info().name, why));
+  };
+  if (const auto* refused = answer ? std::get_if<Refused>(&*answer) : nullptr;
+      refused != nullptr && std::holds_alternative<Malformed>(refused->why))
+    co_return reject(ErrorKind::refused, "it does not list its changes, as releases before 0.6.0 do not");
+  auto* all = answer ? std::get_if<ChangesPages>(&*answer) : nullptr;
+  if (all == nullptr) co_return failure(answer);
+
+  std::vector<const ShardCursor*> unanswered(shard_count);
+  for (const ShardCursor& cursor : cursors) unanswered[cursor.shard.value()] = &cursor;
+  const bool has_key = validator_.info().public_key != PublicKey{};
+  std::vector<ShardChanges> found;
+  for (auto& [page, signature] : all->pages) {
+    if (page.query != asked || (has_key && !has_signed(page, signature) && !mutant("changes_of_another_key")))
+      co_return reject(ErrorKind::corrupt, "its changes are not signed with its key for this query");
+    for (ShardChanges& changes : page.shards) {
+      // Two workers may both list a shard that moves.
+      const ShardCursor* cursor = std::exchange(unanswered[changes.shard.value()], nullptr);
+      if (cursor == nullptr) continue;
+      if (!continues(changes, *cursor)) co_return reject(ErrorKind::corrupt, "its changes are out of order");
+      found.push_back(std::move(changes));
+    }
+  }
+  if (found.empty()) co_return reject(ErrorKind::unavailable, "no worker lists the changes of some shards");
+  co_return found;
 }
 
 std::vector<BatchLink*> BatchLinks::members(Epoch epoch) {

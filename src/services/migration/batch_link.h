@@ -11,6 +11,8 @@ namespace zef::migration {
 
 using namespace client;
 
+class Credentials;
+
 // Where a catch-up reads proofs. It need not be honest.
 class HistorySource {
  public:
@@ -37,13 +39,22 @@ struct Batch {
 
 class BatchLink final : public HistorySource {
  public:
-  BatchLink(QuorumDriver& quorum, ValidatorConnection& validator) : quorum_(quorum), validator_(validator) {}
+  // `credentials`: those of a healer, or null.
+  BatchLink(QuorumDriver& quorum, ValidatorConnection& validator, Credentials* credentials = nullptr)
+      : quorum_(quorum), validator_(validator), credentials_(credentials) {}
 
   [[nodiscard]] ValidatorConnection& validator() const { return validator_; }
   // One response for each query. Waits out an overload for as long as the validator makes progress. The batch must
   // outlive the task. Errors: unavailable.
   [[nodiscard]] Task<Result<std::vector<BatchedAnswer>>> ask(const Batch& batch);
   [[nodiscard]] Task<Result<std::vector<Proof>>> read(ShardId shard, std::vector<HistoryCursor> accounts) override;
+  // One page of changes for each of some of the cursors, at least one. Their signatures, shards and order are verified.
+  // Nothing verifies the pages of a validator whose key is unknown, which zeros stand for.
+  // Errors: unavailable; refused (the validator's release lacks the query); corrupt (the response is invalid).
+  [[nodiscard]] Task<Result<std::vector<ShardChanges>>> read_changes(std::vector<ShardCursor> cursors);
+  // Sends the query with the credential, if there is one. Waits out a spent budget for up to `operation_time_max`.
+  // `timeout` applies to each attempt.
+  [[nodiscard]] Task<Result<Answer>> ask_bulk(BulkQuery query, Duration timeout);
 
   // Whether this validator has signed the value.
   template <class T>
@@ -54,10 +65,12 @@ class BatchLink final : public HistorySource {
  private:
   using Answers = std::vector<BatchedAnswer>;
   Task<Result<Answers>> ask_part(const Batch& batch, std::vector<std::size_t> positions);
+  Task<std::optional<Credential>> credential();
   [[nodiscard]] std::unexpected<Error> failure(const Result<Answer>& answer) const;
 
   QuorumDriver& quorum_;
   ValidatorConnection& validator_;
+  Credentials* credentials_;
   crypto::RootCache roots_{256};
   MonotonicTime progressed_{};
 };
@@ -65,17 +78,19 @@ class BatchLink final : public HistorySource {
 // One link for each connection.
 class BatchLinks {
  public:
-  explicit BatchLinks(QuorumDriver& quorum) : quorum_(quorum) {}
+  explicit BatchLinks(QuorumDriver& quorum, Credentials* credentials = nullptr)
+      : quorum_(quorum), credentials_(credentials) {}
 
   [[nodiscard]] QuorumDriver& quorum() const { return quorum_; }
   [[nodiscard]] BatchLink& to(ValidatorConnection& validator) {
-    return links_.try_emplace(&validator, quorum_, validator).first->second;
+    return links_.try_emplace(&validator, quorum_, validator, credentials_).first->second;
   }
   // The validators with weight, by index.
   [[nodiscard]] std::vector<BatchLink*> members(Epoch epoch);
 
  private:
   QuorumDriver& quorum_;
+  Credentials* credentials_;
   std::map<const ValidatorConnection*, BatchLink> links_;
 };
 

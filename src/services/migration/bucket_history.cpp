@@ -25,10 +25,11 @@ Task<> keep_and_signal(Task<T> task, T& result, Event& done) {
 
 }  // namespace
 
-BucketHistory::BucketHistory(Executor& executor, const Network& network, store::ObjectStore& certified)
+BucketHistory::BucketHistory(Executor& executor, const Network& network, store::ObjectStore& certified, std::uint64_t& books_opened)
     : executor_(executor),
       network_(network),
       reader_(executor, certified, "certified"),
+      books_opened_(books_opened),
       indexes_(
           index_bytes_max, [](const books::Index& index) { return index.memory(); },
           [this](BookKey key) { return read_index(key); }) {}
@@ -44,18 +45,12 @@ Task<Result<void>> BucketHistory::refresh() {
   co_return Result<void>{};
 }
 
-void BucketHistory::skip_books(ShardId shard) {
-  if (book_sets_[shard.value()] == nullptr) return;
-  skip_no_books(shard);
-  for (const books::PublicBook& book : book_sets_[shard.value()]->books) skipped_[shard.value()].insert(book.hash);
-}
-
 Task<BucketHistory::Indexes::Shared> BucketHistory::read_index(BookKey key) {
   const books::Catalog& listed = catalogs_.at(key.group);
   const books::Catalog origin{
       .network = listed.network, .validator = listed.validator, .group = listed.group, .book_sets = {}};
   ZEF_CO_TRY_ASSIGN(const auto& blocks, co_await BookBlocks::open(reader_, origin, key.book));
-  opened_.insert(key.book.hash);
+  books_opened_ += opened_.insert(key.book.hash).second ? 1 : 0;
   co_return std::make_shared<const books::Index>(blocks.index());
 }
 
@@ -66,11 +61,9 @@ Task<Result<Bytes>> BucketHistory::read_blocks(Hash book, store::Range range) {
 }
 
 Task<Result<books::Shelf>> BucketHistory::open(ShardId shard) {
-  const auto is_skipped = [&](const Hash& book) { return skipped_[shard.value()].contains(book); };
   std::vector<BookKey> keys;
   if (const books::BookSet* book_set = book_sets_[shard.value()])
-    for (const books::PublicBook& book : book_set->books)
-      if (!is_skipped(book.hash)) keys.push_back({ledger::group_of(shard), book});
+    for (const books::PublicBook& book : book_set->books) keys.push_back({ledger::group_of(shard), book});
   std::vector<std::shared_ptr<const books::Index>> indexes;
   std::vector<Hash> hashes;
   std::size_t bytes = 0;
@@ -80,8 +73,6 @@ Task<Result<books::Shelf>> BucketHistory::open(ShardId shard) {
                       co_await ledger::gather<std::shared_ptr<const books::Index>>(
                           executor_, count, count, [&](std::size_t i) { return indexes_.get(keys[first + i]); }));
     for (auto& index : some) {
-      const std::vector<Hash>& inputs = index->title().merged;
-      if (!inputs.empty() && std::ranges::all_of(inputs, is_skipped)) continue;
       bytes += index->memory();
       hashes.push_back(index->hash());
       indexes.push_back(std::move(index));
@@ -116,11 +107,6 @@ Task<Result<std::vector<Proof>>> BucketHistory::read_without_deadline(ShardId sh
   for (HistoryCursor& cursor : accounts) runs.push_back({std::move(cursor.account), cursor.from});
   ZEF_CO_TRY(co_await books::read_histories(shelf, runs));
   co_return books::proofs_of(network_.id, runs, histories_bytes_max);
-}
-
-Task<Result<std::vector<books::RequestRun>>> BucketHistory::list(ShardId shard) {
-  ZEF_CO_TRY_ASSIGN(const books::Shelf& shelf, co_await open(shard));
-  co_return co_await books::list_histories(shelf);
 }
 
 }  // namespace zef::migration

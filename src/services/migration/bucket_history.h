@@ -17,19 +17,14 @@ using namespace audit;
 
 class BucketHistory final : public HistorySource {
  public:
-  BucketHistory(Executor& executor, const protocol::Network& network, store::ObjectStore& certified);
+  // Counts each book that it opens in `books_opened`, which outlives it.
+  BucketHistory(Executor& executor, const protocol::Network& network, store::ObjectStore& certified,
+                std::uint64_t& books_opened);
 
   // Reads the newest head and its catalogs. Errors: the bucket cannot be read, or is of another network.
   Task<Result<void>> refresh();
   Task<Result<std::vector<protocol::Proof>>> read(protocol::ShardId shard,
                                                   std::vector<protocol::HistoryCursor> accounts) override;
-  // The accounts with requests in the shard's books.
-  Task<Result<std::vector<books::RequestRun>>> list(protocol::ShardId shard);
-
-  // Later calls skip the shard's present books, and those that compaction makes of them.
-  void skip_books(protocol::ShardId shard);
-  void skip_no_books(protocol::ShardId shard) { skipped_[shard.value()].clear(); }
-  [[nodiscard]] std::uint64_t books_opened() const { return opened_.size(); }
 
  private:
   struct BookKey {
@@ -49,8 +44,8 @@ class BucketHistory final : public HistorySource {
   PublicReader reader_;
   std::vector<books::Catalog> catalogs_;                                  // by group
   std::vector<const books::BookSet*> book_sets_{protocol::shard_count};   // null: the shard is unpublished
-  std::vector<std::set<protocol::Hash>> skipped_{protocol::shard_count};  // books
   std::set<protocol::Hash> opened_;
+  std::uint64_t& books_opened_;
   Indexes indexes_;
 };
 

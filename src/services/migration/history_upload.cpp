@@ -36,8 +36,8 @@ struct HistoryUpload::Page {
 
 HistoryUpload::HistoryUpload(BatchLinks& links, ValidatorConnection& target,
                              const std::vector<HistorySource*>& preferred, const std::vector<HistorySource*>& others,
-                             OnAvoided on_avoided)
-    : links_(links), target_(links.to(target)), on_avoided_(std::move(on_avoided)) {
+                             UploadCounts& counts, OnAvoided on_avoided)
+    : links_(links), target_(links.to(target)), counts_(counts), on_avoided_(std::move(on_avoided)) {
   for (HistorySource* source : preferred) sources_.push_back({source, true});
   for (HistorySource* source : others) sources_.push_back({source, false});
 }
@@ -74,11 +74,11 @@ Task<Result<void>> HistoryUpload::upload(ShardId shard, std::span<HistoryGoal> g
     for (std::size_t i = 0; i < before.size(); ++i) {
       HistoryGoal* goal = page->goals[i];
       const bool was_supplied = std::ranges::binary_search(page->owners, goal);
+      counts_.requests += goal->known->state.next.value() - before[i].value();
       if (has_advanced(i))
         goal->advanced = true;
       else if (page->failed || page->owners.empty() || was_supplied)
         tried[number][static_cast<std::size_t>(goal - goals.data())] = true;
-      if (page->failed && !was_supplied) goal->unanswered.push_back(page->source->history);
     }
   }
   co_return Result<void>{};
@@ -136,7 +136,7 @@ Task<void> HistoryUpload::read(ShardId shard, Page& page) {
 Task<Result<void>> HistoryUpload::submit(ShardId shard, Page& page) {
   std::vector<BatchedQuery> queries;
   for (Proof& proof : page.proofs) queries.emplace_back(SubmitProof{std::move(proof)});
-  proofs_ += queries.size();
+  counts_.proofs += queries.size();
   for (int submissions = 1;; ++submissions) {
     const Epoch trusted_from = trusted_from_;
     co_await add_testimonies(links_, shard, trusted_from, queries);
@@ -205,13 +205,6 @@ Task<std::optional<std::uint64_t>> HistoryUpload::wait_for_openings() {
     co_await sleep_for(executor, std::chrono::milliseconds(50));
   }
   co_return least;
-}
-
-std::vector<HistorySource*> peers_of(BatchLinks& links, Epoch epoch, const ValidatorConnection& target) {
-  std::vector<HistorySource*> peers;
-  for (BatchLink* member : links.members(epoch))
-    if (member->validator().info().public_key != target.info().public_key) peers.push_back(member);
-  return peers;
 }
 
 }  // namespace zef::migration

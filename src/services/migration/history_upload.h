@@ -3,7 +3,7 @@
 //
 // A source that fails, lies or is slow is avoided for a while, and the others take over its accounts.
 //
-// Thread rule: the executor's thread. Calls may overlap. The links and the sources outlive it.
+// Thread rule: the executor's thread. Calls may overlap. The links, the sources and the counts outlive it.
 #pragma once
 
 #include "migration/batch_link.h"
@@ -18,17 +18,22 @@ struct HistoryGoal {
   std::optional<SignedAccountState> known{};
   std::optional<Refusal> refusal{};  // of the last proof that did not advance it
   bool advanced = false;
-  std::vector<const HistorySource*> unanswered{};  // sources that failed, and so may have more
 
   [[nodiscard]] bool is_open() const { return known && (known->state.owner || known->state.closed); }
   [[nodiscard]] bool is_reached() const { return is_open() && known->state.next >= end; }
+};
+
+// What any number of uploads have done so far.
+struct UploadCounts {
+  std::uint64_t proofs = 0;    // submitted
+  std::uint64_t requests = 0;  // by which accounts have advanced
 };
 
 class HistoryUpload {
  public:
   // Others are asked only for what the `preferred` sources do not supply.
   HistoryUpload(BatchLinks& links, ValidatorConnection& target, const std::vector<HistorySource*>& preferred,
-                const std::vector<HistorySource*>& others, OnAvoided on_avoided = {});
+                const std::vector<HistorySource*>& others, UploadCounts& counts, OnAvoided on_avoided = {});
 
   // Goals ascend by account and belong to the shard. Each call fails only if the validator does not respond.
   // Sets `known`.
@@ -39,7 +44,6 @@ class HistoryUpload {
   // backlog, or nothing if it does not respond. A busy member always has some effects in flight.
   [[nodiscard]] Task<std::optional<std::uint64_t>> wait_for_openings();
 
-  [[nodiscard]] std::uint64_t proofs() const { return proofs_; }  // submitted so far
   // The last failure of any source.
   [[nodiscard]] const std::optional<Error>& source_error() const { return source_error_; }
 
@@ -61,15 +65,12 @@ class HistoryUpload {
 
   BatchLinks& links_;
   BatchLink& target_;
+  UploadCounts& counts_;
   OnAvoided on_avoided_;  // for preferred sources
   std::vector<Source> sources_;
   Epoch trusted_from_ = first_epoch;  // older certificates need testimony (E11)
   std::uint64_t turns_ = 0;
-  std::uint64_t proofs_ = 0;
   std::optional<Error> source_error_;
 };
-
-// The members of that epoch's committee, except the validator with the key of `target`.
-[[nodiscard]] std::vector<HistorySource*> peers_of(BatchLinks& links, Epoch epoch, const ValidatorConnection& target);
 
 }  // namespace zef::migration

@@ -4,7 +4,8 @@
 #include <gmock/gmock.h>
 
 #include "client/testing/local_network.h"
-#include "migration/newcomer_catch_up.h"
+#include "migration/lag.h"
+#include "migration/seat_link.h"
 #include "migration/sweeper.h"
 
 namespace zef::migration {
@@ -37,24 +38,37 @@ struct UsedAccounts : ::testing::Test {
     net.run(driver->learn_epochs());
   }
   [[nodiscard]] TestValidator& newcomer() { return *net.validators.back(); }
-  [[nodiscard]] CatchUpReport catch_up(std::size_t seat, std::vector<HistorySource*> sources = {}) {
-    return try_catch_up(seat, std::move(sources)).value();
+  LagMetrics catch_up(std::size_t seat) {
+    const auto done = try_catch_up(seat);
+    EXPECT_TRUE(done) << done.error().message;
+    return done.value_or(LagMetrics{});
   }
-  [[nodiscard]] Outcome<CatchUpReport> try_catch_up(std::size_t seat, std::vector<HistorySource*> sources = {}) {
-    RootCaches caches = protocol::testing::test_caches();
-    ValidatorConnection connection(net.executor, *net.transport, net.network.network().newest(), caches,
-                                   ValidatorIndex(static_cast<std::uint16_t>(seat)), newcomer().address());
-    return net.run(catch_up_newcomer(*driver, connection, {.sources = std::move(sources)}));
+  [[nodiscard]] Result<LagMetrics> try_catch_up(std::size_t seat) {
+    const Network& newest = net.network.network().newest();
+    SeatLink link(net.executor, *net.transport, newest, ValidatorIndex(static_cast<std::uint16_t>(seat)),
+                  newest.committee.validators()[seat], newcomer().address());
+    BatchLinks links(*driver);
+    Lag lag(links, link.connection(), {.settle_time = {}});
+    ZEF_TRY(net.run(lag.become_level()));
+    return lag.metrics();
   }
-  void expect_level(const CatchUpReport& report) {
-    EXPECT_TRUE(report.left.empty());
-    EXPECT_EQ(report.compared, 8 + used);
-    EXPECT_EQ(report.brought, 1 + used);
+  void expect_level(const LagMetrics& done) {
+    EXPECT_EQ(done.accounts, 1 + used);
+    EXPECT_EQ(done.skipped, 0U);
     EXPECT_EQ(newcomer().digests(), net[2].digests());
     EXPECT_EQ(driver->counters().proofs_uploaded, 0U) << "no account needs to be handled singly";
   }
-  [[nodiscard]] SweepReport sweep(std::uint64_t accounts_in_memory = 1000) {
-    Sweeper sweeper(*driver, {.accounts_in_memory = accounts_in_memory});
+  // The validator lists the changes of another one, under its own signature.
+  void list_as(std::size_t liar, TestValidator& model) {
+    net[liar].intercept([this, liar, &model](const Query& query) -> std::optional<Answer> {
+      if (!std::holds_alternative<QueryChanges>(query)) return std::nullopt;
+      auto all = std::get<ChangesPages>(*model.answer(query));
+      all.pages[0].signature = net.network.sign(all.pages[0].page, net.network.validator_key(liar));
+      return all;
+    });
+  }
+  [[nodiscard]] SweepReport sweep() {
+    Sweeper sweeper(*driver, {});
     const SweepReport report = net.run(sweeper.run());
     EXPECT_TRUE(report.left.empty() && report.lagging.empty() && report.silent.empty());
     return report;
@@ -64,7 +78,7 @@ struct UsedAccounts : ::testing::Test {
 TEST_F(UsedAccounts, a_catch_up_brings_every_generation_and_a_second_one_sends_nothing) {
   (void)net.change({3});
   expect_level(catch_up(3));
-  EXPECT_EQ(catch_up(3).proofs, 0U);
+  EXPECT_EQ(catch_up(3).uploads.proofs, 0U);
 }
 
 TEST_F(UsedAccounts, a_peer_that_forges_proofs_only_slows_a_catch_up) {
@@ -91,15 +105,10 @@ TEST_F(UsedAccounts, one_honest_member_of_the_first_quorum_is_enough_to_set_the_
   execute(chains.front().next(Skip{}));
   net.executor.advance(std::chrono::minutes(2));  // until the driver has given up on validator 1
   net.set_away(1, false);
-  net[0].intercept([&](const Query& query) -> std::optional<Answer> {
-    if (!std::holds_alternative<QueryAccount>(query)) return std::nullopt;
-    auto stale = std::get<SignedAccountState>(*net[1].answer(query));
-    return SignedAccountState{stale.state, ValidatorIndex(0),
-                              net.network.sign(stale.state, net.network.validator_key(0))};
-  });
+  list_as(0, net[1]);
   net[3].set_delays([] { return std::chrono::milliseconds(100); });
   (void)net.change({3});
-  EXPECT_TRUE(catch_up(3).left.empty());
+  catch_up(3);
   EXPECT_EQ(newcomer().digests(), net[2].digests());
 }
 
@@ -114,21 +123,21 @@ TEST_F(UsedAccounts, a_catch_up_fails_while_openings_are_stuck_at_the_newcomer) 
   newcomer().hold_effects(true);
   EXPECT_EQ(try_catch_up(3).error().kind, FailureKind::unavailable);
   newcomer().hold_effects(false);
-  EXPECT_TRUE(catch_up(3).left.empty());
+  catch_up(3);
   EXPECT_EQ(newcomer().digests(), net[2].digests());
 }
 
 TEST_F(UsedAccounts, a_catch_up_fails_while_openings_are_stuck_at_a_member) {
   announce(net.change({3}));
   newcomer().hold_effects(true);
-  EXPECT_THAT(try_catch_up(3).error().message, ::testing::HasSubstr("has not finished opening"));
+  EXPECT_THAT(try_catch_up(3).error().message, ::testing::HasSubstr("has not opened the account"));
 }
 
 TEST_F(UsedAccounts, a_catch_up_outlasts_a_stall_of_the_newcomer) {
   (void)net.change({3});
   const MonotonicTime recovers = net.executor.now() + std::chrono::seconds(20);
   newcomer().intercept([&](const Query& query) -> std::optional<Answer> {
-    if (!std::holds_alternative<QueryListing>(query) || net.executor.now() >= recovers) return std::nullopt;
+    if (!std::holds_alternative<QueryChanges>(query) || net.executor.now() >= recovers) return std::nullopt;
     return Refused{Unavailable{}};
   });
   expect_level(catch_up(3));
@@ -138,11 +147,8 @@ TEST_F(UsedAccounts, a_member_gets_the_history_of_accounts_that_open_late) {
   announce(net.change({3}));
   newcomer().hold_effects(true);
   bool is_held = true;
-  net[0].intercept([&](const Query& query) -> std::optional<Answer> {
-    if (std::holds_alternative<QueryListing>(query) && std::exchange(is_held, false)) newcomer().hold_effects(false);
-    return std::nullopt;
-  });
-  EXPECT_TRUE(catch_up(3).left.empty());
+  net.executor.after(std::chrono::seconds(15), [&] { newcomer().hold_effects(is_held = false); });
+  catch_up(3);
   EXPECT_FALSE(is_held);
   EXPECT_EQ(newcomer().digests(), net[2].digests());
 }
@@ -151,26 +157,20 @@ TEST_F(UsedAccounts, a_repeated_catch_up_does_not_succeed_while_late_accounts_la
   announce(net.change({3}));
   newcomer().hold_effects(true);
   ASSERT_FALSE(try_catch_up(3));  // the first generation is level from now on
-  net[0].intercept([&](const Query& query) -> std::optional<Answer> {
-    if (std::holds_alternative<QueryListing>(query)) newcomer().hold_effects(false);
-    return std::nullopt;
-  });
-  EXPECT_THAT(try_catch_up(3).error().message, ::testing::HasSubstr("has not finished opening"));
-  EXPECT_TRUE(catch_up(3).left.empty());
+  newcomer().hold_effects(false);
+  newcomer().hold_effects(true);  // only the second generation has opened
+  EXPECT_THAT(try_catch_up(3).error().message, ::testing::HasSubstr("has not opened the account"));
+  newcomer().hold_effects(false);
+  catch_up(3);
   EXPECT_EQ(newcomer().digests(), net[2].digests());
 }
 
 TEST_F(UsedAccounts, a_liar_and_a_silent_member_cannot_hide_stuck_openings) {
   announce(net.change({3}));
   newcomer().hold_effects(true);
-  net[0].intercept([&](const Query& query) {
-    return std::holds_alternative<QueryListing>(query) ? newcomer().answer(query) : std::nullopt;
-  });
-  net[1].intercept([](const Query& query) -> std::optional<Answer> {
-    if (!std::holds_alternative<QueryListing>(query)) return std::nullopt;
-    return Refused{Unavailable{}};
-  });
-  EXPECT_THAT(try_catch_up(3).error().message, ::testing::HasSubstr("has not finished opening"));
+  list_as(0, newcomer());
+  net[1].refuse<QueryChanges>(Unavailable{});
+  EXPECT_THAT(try_catch_up(3).error().message, ::testing::HasSubstr("has not opened the account"));
 }
 
 TEST_F(UsedAccounts, a_claim_is_not_dismissed_while_the_members_that_could_prove_it_fail) {
@@ -197,7 +197,7 @@ TEST_F(UsedAccounts, a_claim_is_not_dismissed_while_the_members_that_could_prove
       return std::holds_alternative<QueryHistories>(query) ? net[1].answer(query) : std::nullopt;
     });
   (void)net.change({3});
-  EXPECT_THAT(try_catch_up(3).error().message, ::testing::HasSubstr("too few validators supply the history"));
+  EXPECT_THAT(try_catch_up(3).error().message, ::testing::HasSubstr("too few validators have supplied"));
 }
 
 TEST_F(UsedAccounts, a_source_with_useless_proofs_is_not_asked_once_for_each_account) {
@@ -217,10 +217,10 @@ TEST_F(UsedAccounts, a_source_with_useless_proofs_is_not_asked_once_for_each_acc
   for (HistoryGoal& goal : goals)
     goal.known = std::get<SignedAccountState>(*net[3].answer(QueryAccount{goal.account, {}}));
   BatchLinks links(*driver);
-  HistoryUpload upload(links, driver->validator(3), {}, {&forger});
+  UploadCounts counts;
+  HistoryUpload upload(links, driver->validator(3), {}, {&forger}, counts);
   ASSERT_TRUE(net.run(upload.upload(ShardId(0), goals)));
   EXPECT_EQ(forger.reads, 2U);
-  EXPECT_EQ(goals.back().unanswered.size(), 1U);
 }
 
 TEST_F(UsedAccounts, a_sweep_names_an_outgoing_member_that_it_has_not_heard) {
@@ -232,11 +232,11 @@ TEST_F(UsedAccounts, a_sweep_names_an_outgoing_member_that_it_has_not_heard) {
   EXPECT_TRUE(sweep().unheard.empty());
 }
 
-TEST_F(UsedAccounts, a_sweep_names_a_member_that_fails_only_its_last_census) {
+TEST_F(UsedAccounts, a_sweep_names_a_member_that_fails_only_to_list_its_bounds) {
   announce(net.change({}));
   net[3].intercept([](const Query& query) -> std::optional<Answer> {
     const auto* listing = std::get_if<QueryListing>(&query);
-    if (listing == nullptr || listing->epoch != Epoch(2)) return std::nullopt;
+    if (listing == nullptr || listing->listing != list_bound) return std::nullopt;
     return Refused{Unavailable{}};
   });
   Sweeper sweeper(*driver, {});
@@ -252,7 +252,15 @@ TEST_F(UsedAccounts, the_committee_supplies_what_a_preferred_source_lacks) {
     }
   } stale;
   (void)net.change({3});
-  expect_level(catch_up(3, {&stale}));
+  const Network& newest = net.network.network().newest();
+  SeatLink link(net.executor, *net.transport, newest, ValidatorIndex(3), newest.committee.validators()[3],
+                newcomer().address());
+  BatchLinks links(*driver);
+  LagState state(driver->network(), link.connection().info().public_key);
+  PassContext context{links, link.connection(), state, Pace(net.executor, 0), {}, {}};
+  PeerState peer;
+  ASSERT_TRUE(net.run(Pass(context, links.to(driver->validator(0)), peer, {&stale}, {}).run()));
+  expect_level(context.metrics);
   EXPECT_GT(stale.reads, used / 2);
 }
 
@@ -266,7 +274,7 @@ TEST_F(UsedAccounts, a_catch_up_waits_while_the_budgets_for_bulk_queries_are_spe
   (void)net.change({3});
   for (const auto& validator : net.validators)
     validator->intercept([this, funded = std::map<std::size_t, MonotonicTime>()](const Query& query) mutable {
-      const bool is_bulk = std::holds_alternative<QueryHistories>(query) || std::holds_alternative<QueryListing>(query);
+      const bool is_bulk = std::holds_alternative<QueryHistories>(query) || std::holds_alternative<QueryChanges>(query);
       const MonotonicTime now = net.executor.now();
       const bool waits =
           is_bulk && now < funded.try_emplace(query.index(), now + std::chrono::seconds(8)).first->second;
@@ -288,7 +296,7 @@ TEST_F(UsedAccounts, a_sweep_sends_a_newcomer_what_happened_after_its_catch_up) 
   expect_level(catch_up(3));
   grow(20);
   announce(decision);
-  EXPECT_EQ(sweep(/*accounts_in_memory=*/32).moved, 8 + used + 20);
+  EXPECT_EQ(sweep().moved, 8 + used + 20);
   EXPECT_EQ(newcomer().digests(), net[2].digests());
   EXPECT_EQ(driver->counters().proofs_uploaded, 0U);
 }

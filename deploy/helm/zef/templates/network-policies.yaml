@@ -38,6 +38,7 @@ spec:
   ingress:
     - from:
         - podSelector: {{ fromYaml $of.balancer | toJson }}
+        - podSelector: {{ fromYaml $of.controller | toJson }}
       ports: [{protocol: TCP, port: client}]
     - from:
         - podSelector: {{ fromYaml $of.worker | toJson }}

@@ -1,6 +1,7 @@
 #include <fmt/core.h>
 #include <unistd.h>
 
+#include "base/concurrent.h"
 #include "cli/admin/fee_check.h"
 #include "cli/commands.h"
 #include "controller/controller.h"
@@ -36,6 +37,7 @@ struct ControllerFlags : ProcessFlags {
   Duration report_every = std::chrono::seconds(1);
   std::filesystem::path genesis;
   std::filesystem::path network;
+  HealingFlags healing;
   CostMeterFlags prices;
 };
 
@@ -98,7 +100,8 @@ Task<Result<ExitCode>> serve_controller(ControllerProcess& process, controller::
   controller.start();
   process.stop.serving();
   ControllerView watch(
-      {process.loop, process.store->store(), *process.internal, fleet, controller.status(), process.network.get()});
+      {process.loop, process.store->store(), *process.internal, fleet, controller.status(), process.network.get(),
+       process.rng, flags.healing});
   const StatusView& view = watch.view();
   process.pages->watch_committee([&watch] { return watch.faults(); });
   costs::CostMeter meter(process.loop, process.store->store(),
@@ -109,6 +112,7 @@ Task<Result<ExitCode>> serve_controller(ControllerProcess& process, controller::
   const auto describe = [&controller, &view, &meter, &process](metrics::Exposition& page) {
     metrics::describe(page, controller.status());
     describe_committee(page, view, process.network != nullptr);
+    describe_healer(page, view);
     if (meter.rates()) metrics::describe(page, *meter.rates());
   };
   process.pages->serving(
@@ -123,6 +127,8 @@ Task<Result<ExitCode>> serve_controller(ControllerProcess& process, controller::
   shipping.start();
   co_await process.stop.asked().wait();
   process.pages->draining();
+  TaskScope stopping;
+  co_await spawn_and_wait(process.loop, stopping, watch.stop(), std::chrono::seconds(2));
   co_await controller.stop();
   co_await role.end();
   process.pages.reset();  // they show what ends here
@@ -196,10 +202,11 @@ void add_controller_commands(Program& program) {
            "Length in milliseconds of the window whose peak load decides whether a worker is removed");
   add_time(app, "--down-every-ms", policy.down_every, "Minimum time in milliseconds between removals of workers");
   app.add_option("--genesis", flags.genesis,
-                 "Genesis file of the network. With --network, the controller probes all validators and exports the "
-                 "zef_network metrics");
+                 "Genesis file of the network. With --network, the controller probes all validators, keeps its own "
+                 "level with them, and exports the zef_network metrics");
   app.add_option("--network", flags.network,
                  "Path of network.json, which lists the validators' addresses. Needs --genesis");
+  flags.healing.add_to(app);
   flags.prices.add_to(app);
   flags.add_to(app);
 }

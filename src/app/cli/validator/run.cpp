@@ -43,6 +43,7 @@ struct SingleFlags : ProcessFlags {
   bool raise_format = false;
   std::size_t connections_max = balancer::Options().server.connections_max;
   std::uint64_t hold_ms = 15'000;
+  inspection::HealingFlags healing;
   WebFlags web;
   WorkerTuning tuning;
   std::filesystem::path drill_clock;
@@ -112,28 +113,38 @@ Result<SingleValidator::Options> single_options(const SingleFlags& flags, Server
   return options;
 }
 
-// A file that only monitoring needs must not keep the validator from voting. Null: the committee is not probed.
+// A file that only monitoring and healing need must not keep the validator from voting. Null: the committee is not probed.
 std::unique_ptr<inspection::NetworkAccess> open_network(net::Loop& loop, const protocol::Genesis& genesis,
                                                         const std::filesystem::path& file) {
   if (file.empty()) return nullptr;
   auto network = inspection::NetworkAccess::open(loop, genesis, file);
-  if (!network) log::warning("cli", "the loss of a quorum will go unnoticed: --network: {}", network.error().message);
+  if (!network) log::warning("cli", "this validator will not catch up, nor notice the loss of a quorum: --network: {}", network.error().message);
   return std::move(network).value_or(nullptr);
 }
 
 Task<Result<void>> serve_single(ServerProcess& process, SingleValidator& validator, const HttpFlags::Listener& http,
-                                inspection::NetworkAccess* network, inspection::StatusView& view) {
+                                inspection::NetworkAccess* network, inspection::StatusView& view,
+                                const SingleFlags& flags, protocol::PublicKey key) {
   ZEF_CO_TRY_ASSIGN(const auto& real, validator.listen());
   ZEF_CO_TRY(co_await validator.start());
   process.stop.serving();
+  std::optional<inspection::HealerHost> healer;
   std::optional<inspection::CommitteeWatch> watch;
   if (network != nullptr) {
-    watch.emplace(process.loop, process.store->store(), *network, view).watch_for(validator);
+    healer.emplace(inspection::HealerHost::Parts{
+        process.loop, process.rng, process.store->store(), *network, flags.healing,
+        {validator.inner_transport(), validator.inner_address(),
+         std::bind_front(&SingleValidator::call_worker, &validator), [&validator] { return validator.worker() == nullptr; }},
+        [&validator] { validator.go_quiet(); }});
+    validator.before_rest([&healer] { return healer->save(); });
+    watch.emplace(process.loop, process.store->store(), *network, view).watch_for(validator, *healer, key);
     process.pages->watch_committee([&watch] { return watch->faults(); });
   }
-  process.pages->serving([&validator, &view, network](metrics::Exposition& page) {
+  process.pages->serving([&validator, &view, &healer, &process, network](metrics::Exposition& page) {
     describe_single(page, validator.metrics());
     describe_committee(page, view, network != nullptr);
+    show_healer(healer ? healer->status() : nullptr, process.loop.wall_now(), view);
+    describe_healer(page, view);
     if (const worker::Worker* worker = validator.worker()) metrics::describe(page, worker->metrics(), worker->stages());
     if (const auto rates = validator.cost_rates()) metrics::describe(page, *rates);
     metrics::describe(page, validator.balancer().metrics());
@@ -153,7 +164,10 @@ Task<Result<void>> serve_single(ServerProcess& process, SingleValidator& validat
   process.pages->draining();
   process.pages->watch_committee({});
   watch.reset();
-  co_return co_await validator.stop();
+  if (healer) healer->stop();
+  const Result<void> stopped = co_await validator.stop();
+  validator.before_rest({});
+  co_return stopped;
 }
 
 Result<void> run_single(const SingleFlags& flags, const Startup& startup) {
@@ -201,7 +215,7 @@ Result<void> run_single(const SingleFlags& flags, const Startup& startup) {
   self = &validator;
   const auto network = open_network(process.loop, genesis, flags.network);
   inspection::StatusView view;
-  return run_flow(process.loop, serve_single(process, validator, http, network.get(), view));
+  return run_flow(process.loop, serve_single(process, validator, http, network.get(), view, flags, key->public_key()));
 }
 
 }  // namespace
@@ -211,8 +225,8 @@ void add_validator_command(Program& program) {
                                  "Run a whole validator in one process, which rests while it is idle", run_single);
   app.add_option("--genesis", flags.genesis, "Genesis file of the network. Required");
   app.add_option("--network", flags.network,
-                 "Path of network.json. With it, the process probes all validators while it has clients, and exports "
-                 "the zef_network metrics");
+                 "Path of network.json. With it, the process probes all validators while it has clients, stays level "
+                 "with them, and exports the zef_network metrics");
   flags.key.add_to(app);
   app.add_option("--tls", flags.tls, "With --signer: directory with the validator's ca.pem, w0.pem and w0.key");
   app.add_option(
@@ -234,6 +248,7 @@ void add_validator_command(Program& program) {
              "Maximum number of client connections, counted separately for HTTP and the binary protocol");
   add_ranged(app, "--hold-ms", flags.hold_ms, 1'000, 600'000,
              "Time in milliseconds for which a query waits for a wake");
+  flags.healing.add_to(app);
   flags.web.add_to(app);
   flags.prices.add_to(app);
   flags.tuning.add_to(app);

@@ -150,4 +150,18 @@ Task<> Survey::learn_epochs(CommitteeStatus seen, Duration time_max) {
                        [&](std::size_t i) { return ask_epochs(responding[i], time_max); });
 }
 
+Task<> Survey::read_report(std::size_t index, const ValidatorStatus& status, Duration time_max) {
+  if (status.spared) co_return;
+  reports_[index].reset();
+  if (!status.totals) co_return;
+  if (auto got = co_await ask_report(*validators_[index], network_, /*fresh=*/false, time_max))
+    reports_[index] = std::move(got->report);
+}
+
+Task<Reports> Survey::read_reports(CommitteeStatus seen, Duration time_max) {
+  co_await in_parallel(executor_, validators_.size(), validators_.size(),
+                       [&](std::size_t i) { return read_report(i, seen.validators.at(i), time_max); });
+  co_return reports_;
+}
+
 }  // namespace zef::client

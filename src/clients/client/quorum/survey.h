@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "client/connection/validator_connection.h"
+#include "client/quorum/reports.h"
 
 namespace zef::client {
 
@@ -54,6 +54,8 @@ class Survey {
   [[nodiscard]] Task<CommitteeStatus> probe(Duration time_max, SurveyEconomy economy = {});
   // Adds to the network the certified epochs that the validators which responded know beyond it.
   [[nodiscard]] Task<> learn_epochs(CommitteeStatus seen, Duration time_max);
+  // Queries the validators that responded. One that was spared keeps its last report.
+  [[nodiscard]] Task<Reports> read_reports(CommitteeStatus seen, Duration time_max);
 
  private:
   struct Memory {
@@ -67,6 +69,7 @@ class Survey {
   Task<> ask_hosted_again(Duration time_max, SurveyEconomy economy, std::vector<ValidatorStatus>& statuses);
   Task<> ask_totals(std::size_t index, Duration time_max, ValidatorStatus& status);
   Task<> ask_epochs(std::size_t index, Duration time_max);
+  Task<> read_report(std::size_t index, const ValidatorStatus& status, Duration time_max);
   Task<> probe_vote(std::size_t index, Duration time_max, ValidatorStatus& status);
   Task<> probe_key(std::size_t index, Duration time_max, ValidatorStatus& status);
 
@@ -75,6 +78,7 @@ class Survey {
   RootCaches caches_;
   std::vector<std::unique_ptr<ValidatorConnection>> validators_;
   std::vector<Memory> memories_;
+  Reports reports_ = Reports(memories_.size());
 };
 
 }  // namespace zef::client

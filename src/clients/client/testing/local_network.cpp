@@ -1,7 +1,9 @@
 #include "client/testing/local_network.h"
 
+#include "crypto/batch_signer.h"
 #include "protocol/owned_pages.h"
 #include "shard/owner_search.h"
+#include "shard/waiting_openings.h"
 
 namespace zef::client::testing {
 
@@ -250,6 +252,7 @@ Answer TestValidator::execute(const Proof& proof, const Testimonies* testimonies
   batch.run();
   const auto verified = batch.take_proof(index);
   if (!verified) return Refused{verified.error()};
+  static_cast<void>(shard_of_account(proof.account).begin_stamping());
   const auto outcome =
       shard_of_account(proof.account)
           .execute(*verified, reliance_on(rules_, caches_, key().public_key(), *verified, testimonies));
@@ -383,6 +386,10 @@ Answer TestValidator::on(const QueryBatch& query) {
 }
 
 Answer TestValidator::on(const QueryListing& query) {
+  if (query.listing == list_opening) {
+    const auto parent = shard::parent_of_unswept_opening(shard_at(query.shard), query.epoch);
+    return parent ? ListingPage{{*parent}, {}} : ListingPage{};
+  }
   if (query.listing == list_unswept) {
     if (query.epoch > rules_.newest().epoch) return Refused{WrongEpoch{rules_.newest().epoch}};
     constexpr std::size_t page_size = 100;
@@ -405,6 +412,25 @@ Answer TestValidator::on(const QueryHistories& query) {
     if (const auto one = answer(QueryExecuted{account, from, 256}); one && std::holds_alternative<ExecutedPage>(*one))
       std::ranges::copy(std::get<ExecutedPage>(*one).proofs, std::back_inserter(all.proofs));
   return all;
+}
+
+Answer TestValidator::on(const QueryChanges& query) {
+  constexpr std::size_t accounts_max = 64;  // of one shard, so that tests have several pages
+  if (fault_ == Fault::busy) return Refused{Overloaded{10}};
+  ChangesPage page{hash_of(query), {}};
+  for (const auto& [id, since, after] : query.cursors) {
+    const auto found = shards_.find(id);
+    page.shards.push_back(found == shards_.end() ? ShardChanges{id, 0, {}, {}}
+                                                 : found->second.working_changes(since, after, accounts_max));
+  }
+  const Hash leaf = signing_leaf(rules_.id, page);
+  BatchSignature signature = crypto::sign_batch(key(), {&leaf, 1}, batch_root_prefix(rules_.id)).front();
+  spoil(signature);
+  return ChangesPages{{SignedChangesPage{std::move(page), std::move(signature)}}};
+}
+
+Answer TestValidator::on(const QueryAsPeer& query) {
+  return answer(plain(query.query)).value_or(Refused{Unavailable{"silent"}});
 }
 
 Answer TestValidator::on(const AskPending& query) {

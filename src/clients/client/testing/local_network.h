@@ -125,6 +125,9 @@ class TestValidator {
   Answer on(const QueryBatch& query);
   Answer on(const QueryListing& query);
   Answer on(const QueryHistories& query);
+  Answer on(const QueryChanges& query);
+  Answer on(const QueryAsPeer& query);
+  static Answer on(const QueryReport&) { return Refused{NotFound{}}; }
   Answer on(const QueryOwned& query);
   Answer on(const AskPending& query);
   Answer on(const SubmitProposal& message) { return on_instance(message); }
