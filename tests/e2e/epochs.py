@@ -133,7 +133,7 @@ class Epochs(unittest.TestCase):
         self.assertIn("wait for validator-3", run("epoch", "ready", proposal, "--dir", self.net.dir).out)
         absent = run("validator", "catch-up", proposal, "--dir", self.net.dir)
         self.assertEqual(absent.status, 3, absent)
-        self.assertIn("validator-3 does not list its accounts", absent.err)
+        self.assertIn("validator-3 does not respond", absent.err)
         newcomer.open()
         self.assertEqual(self.awaited(proposal), {})
 

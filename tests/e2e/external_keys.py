@@ -13,6 +13,7 @@ import unittest
 import urllib.error
 import urllib.request
 
+from docs_shell import free_port
 from support import Server, done, pin, remove, run, temporary_folder, wait_until
 
 
@@ -124,6 +125,28 @@ class Hsm(Validator):
         self.assertIn("the network is in epoch 1", done("epoch", "adopt", *vote, *approver).out)
         self.assertIn("cannot use an HSM", done("epoch", "sweep", *self.files, *self.key).err)
         self.pay()
+
+    def start_single(self, *key):
+        port = free_port([])
+        self.publish(f"127.0.0.1:{port}")
+        self.start("validator", "--listen", f"127.0.0.1:{port}", *self.files, *key)
+
+    def change_fees(self, *key):
+        self.assertIn("(+9.9 %)", done("epoch", "propose", "--fees-by", 10, "--yes", *self.files, *self.store, *key,
+                                       env=self.environment).out)
+        wait_until(lambda: done("epoch", "status", *self.files, "--json").json["epoch"] == 1, "the epoch begins")
+        self.pay()
+
+    def test_a_validator_that_opens_the_hsm_adopts_what_its_operator_proposed(self):
+        self.start_single(*self.key)
+        self.change_fees(*self.key)
+
+    def test_a_worker_adopts_through_the_signer_with_the_permission_in_the_consent(self):
+        done("keys", "create", self.path("approver.key"), *self.secret)
+        signer = self.start("signer", *self.genesis, *self.tls, *self.key, "--approver", self.path("approver.key"))
+        through_signer = (*self.tls, "--signer", signer.line["client"])
+        self.start_single(*through_signer)
+        self.change_fees(*through_signer, "--approver-key", self.path("approver.key"), *self.secret)
 
 
 class Kms(Validator):

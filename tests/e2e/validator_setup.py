@@ -194,7 +194,7 @@ class Setup(Case):
         self.refused(2, "the same name", *create, "beta/descriptor.json")
         self.assertFalse(Path("genesis.json").exists() or Path("network.json").exists())
         done(*create, "--fee-base", 100)
-        self.refused(4, "no seat", "validator", "join", "beta", "--genesis", "genesis.json")
+        self.refused(3, "no seat", "validator", "join", "beta", "--genesis", "genesis.json")
         done("validator", "init", "alpha", "--reward-key", "beta/validator.key")
         self.refused(4, "reward key", "validator", "join", "alpha", "--genesis", "genesis.json")
 

@@ -7,11 +7,14 @@
 #include "client/network_file.h"
 #include "daemon/process.h"
 #include "daemon/store_access.h"
+#include "ledger/ballot_store.h"
 #include "ledger/epochs.h"
 #include "ledger/formats.h"
+#include "ledger/reports.h"
 #include "ledger/voting.h"
 #include "localnet/network_directory.h"
 #include "localnet/store_pin.h"
+#include "reconfig/open_proposals.h"
 #include "signer/remote_signer.h"
 #include "worker/state/lost_votes_record.h"
 
@@ -47,23 +50,31 @@ Result<daemon::KeyFlags::Secret> read_voter_secret(const Voter& voter) {
   return voter.key.passphrase.read("Passphrase for the approver's key: ");
 }
 
-// `cast` takes a ledger::EpochVoter and returns the task that votes.
-template <class Cast>
-Result<void> vote(const protocol::Network& network, const Voter& voter, const Cast& cast,
-                  reconfig::EpochProposal::Votes& votes) {
-  const protocol::Network& newest = network.newest();
+Result<void> check_safeguards(const Voter& voter) {
   ZEF_TRY(daemon::check_rollback_protection(voter.anchor, voter.store, voter.accepts_rollback_risk));
-  ZEF_TRY(voter.guard.require_pin());
+  return voter.guard.require_pin();
+}
+
+// With its anchor, which holds the second ballot (A9).
+Result<void> open_voter_store(daemon::StoreAccess& access, const Voter& voter) {
+  ZEF_TRY(access.open(voter.store));
+  ZEF_TRY(access.run(voter.guard.check_pin(*access.server)));
+  ZEF_TRY(access.run(ledger::check_format(access.loop, access.store())));
+  ZEF_TRY(daemon::attach_anchor(access.loop, access.rng, *access.server, voter.anchor));
+  return access.run(daemon::admit_anchored(access.loop, *access.server, /*waits=*/false));
+}
+
+using CastAs = std::function<Result<void>(daemon::StoreAccess&, ledger::EpochVoter)>;
+
+Result<void> vote(const protocol::Network& network, const Voter& voter, const CastAs& cast) {
+  const protocol::Network& newest = network.newest();
+  ZEF_TRY(check_safeguards(voter));
   ZEF_TRY_ASSIGN(auto& secret, read_voter_secret(voter));
   daemon::StoreAccess access;
   VotingKey voting;
   ZEF_TRY(voting.open(access.loop, newest.id, voter, std::move(secret)));
   const auto& key = voting.key;
-  ZEF_TRY(access.open(voter.store));
-  ZEF_TRY(access.run(voter.guard.check_pin(*access.server)));
-  ZEF_TRY(access.run(ledger::check_format(access.loop, access.store())));
-  ZEF_TRY(daemon::attach_anchor(access.loop, access.rng, *access.server, voter.anchor));
-  ZEF_TRY(access.run(daemon::admit_anchored(access.loop, *access.server, /*waits=*/false)));
+  ZEF_TRY(open_voter_store(access, voter));
   if (voter.may_have_left && !newest.committee.is_member(key->public_key())) return {};
   ZEF_TRY_ASSIGN(const bool lost,
                  access.run(worker::has_lost_votes(access.loop, access.store(),
@@ -77,18 +88,24 @@ Result<void> vote(const protocol::Network& network, const Voter& voter, const Ca
     terminal::print_err("warning: {}\n", why);  // the rest of a local network votes without it
     return {};
   }
-  ZEF_TRY_ASSIGN(auto& made, access.run(cast(ledger::EpochVoter{access.store(), *key, newest})));
-  reconfig::add_vote(votes, made.first, std::move(made.second));
+  return cast(access, ledger::EpochVoter{access.store(), *key, newest});
+}
+
+Result<void> add_made_vote(Result<ledger::EpochVote> made, reconfig::EpochProposal::Votes& votes) {
+  ZEF_TRY(made);
+  reconfig::add_vote(votes, made->first, std::move(made->second));
   return {};
 }
 
 // What a validator's store knows of epochs.
-Result<void> learn_from(const Voter& voter, const protocol::Network& network) {
+Result<void> learn_from(const Voter& voter, Ballots& ballots) {
   daemon::StoreAccess access;
   ZEF_TRY(access.open(voter.store));
   if (const std::string missing = access.server->missing_directory(); !missing.empty() && voter.guard.id.empty())
     return fail(ErrorKind::refused, missing);
-  ZEF_TRY(access.run(ledger::load_epochs(access.store(), network)));
+  ZEF_TRY(access.run(ledger::load_epochs(access.store(), ballots.network)));
+  if (const auto ballot = access.run(ledger::read_ballot(access.store())))  // a vote repairs a damaged one
+    ballots.latest_ballot = std::max(ballots.latest_ballot, std::pair(ballot->number, ballot->round));
   return {};
 }
 
@@ -122,18 +139,17 @@ Result<std::vector<Voter>> voters_of(const VoterFlags& flags) {
 
 }  // namespace
 
-Result<Ballots> Ballots::open(const VoterFlags& given) {
+Result<Ballots> Ballots::open(const VoterFlags& given, Keys keys) {
   VoterFlags flags = given;
   if (!flags.dir.empty()) {
     ZEF_TRY_ASSIGN(const auto& directory, localnet::NetworkDirectory::view(flags.dir));
     flags.genesis = directory.genesis_path();
     flags.network = directory.network_path();
   }
-  if (flags.genesis.empty() ||
-      (flags.dir.empty() && (flags.store.empty() || (flags.key.key.empty() && flags.signer.address.empty()))))
-    return terminal::invalid_usage(
-        "specify the voting validator with --genesis, --store and either --key or --signer, or a local network with "
-        "--dir");
+  const bool lacks_key = keys == Keys::needed && flags.key.key.empty() && flags.signer.address.empty();
+  if (flags.genesis.empty() || (flags.dir.empty() && (flags.store.empty() || lacks_key)))
+    return terminal::invalid_usage("specify the voting validator with --genesis{}, or a local network with --dir",
+                                   keys == Keys::needed ? ", --store and either --key or --signer" : " and --store");
   ZEF_TRY_ASSIGN(const auto& genesis, client::read_known_genesis(flags.genesis));
   Ballots ballots{.network = protocol::Network(genesis), .addresses = {}, .voters = {}};
   ballots.addresses.resize(ballots.network.committee.size());
@@ -143,7 +159,7 @@ Result<Ballots> Ballots::open(const VoterFlags& given) {
     ZEF_TRY(client::read_epochs_file(client::epochs_path(flags.network), ballots.network));
   }
   ZEF_TRY_SET(ballots.voters, voters_of(flags));
-  for (const Voter& voter : ballots.voters) ZEF_TRY(learn_from(voter, ballots.network));
+  for (const Voter& voter : ballots.voters) ZEF_TRY(learn_from(voter, ballots));
   return ballots;
 }
 
@@ -151,8 +167,10 @@ protocol::NewEpoch Ballots::now() const { return protocol::same_again(network.ne
 
 Result<void> Ballots::approve(reconfig::EpochProposal& proposal) const {
   const protocol::Approve what{proposal.round, proposal.next};
-  const auto cast = [&](ledger::EpochVoter by) { return ledger::approve_epoch(by, what, proposal.carried); };
-  for (const Voter& voter : voters) ZEF_TRY(vote(network, voter, cast, proposal.approved));
+  const auto cast = [&](daemon::StoreAccess& access, ledger::EpochVoter by) {
+    return add_made_vote(access.run(ledger::approve_epoch(by, what, proposal.carried)), proposal.approved);
+  };
+  for (const Voter& voter : voters) ZEF_TRY(vote(network, voter, cast));
   return {};
 }
 
@@ -163,9 +181,56 @@ Result<void> Ballots::adopt(reconfig::EpochProposal& proposal) const {
     return fail(ErrorKind::refused,
                 fmt::format("a quorum must approve the proposal first: it has not been approved by {}",
                             reconfig::missing_from(proposal.approved, newest.committee)));
-  const auto cast = [&](ledger::EpochVoter by) { return ledger::adopt_epoch(by, *approval); };
-  for (const Voter& voter : voters) ZEF_TRY(vote(network, voter, cast, proposal.adopted));
+  const auto cast = [&](daemon::StoreAccess& access, ledger::EpochVoter by) {
+    return add_made_vote(access.run(ledger::adopt_epoch(by, *approval)), proposal.adopted);
+  };
+  for (const Voter& voter : voters) ZEF_TRY(vote(network, voter, cast));
   return {};
+}
+
+Result<Ballots::Consents> Ballots::consent(const protocol::Consent& terms,
+                                           const std::optional<protocol::Approval>& carried) const {
+  Consents given;
+  const auto cast = [&](daemon::StoreAccess& access, ledger::EpochVoter by) -> Result<void> {
+    ZEF_TRY_ASSIGN(auto& stored, access.run(ledger::give_consent(by, terms, carried)));
+    given.emplace(by.newest.committee.index_of(by.key.public_key()).value(), std::move(stored));
+    return {};
+  };
+  for (const Voter& voter : voters) ZEF_TRY(vote(network, voter, cast));
+  return given;
+}
+
+Result<void> Ballots::adopt_consented(const protocol::Approval& approval) const {
+  const auto cast = [&](daemon::StoreAccess& access, ledger::EpochVoter by) -> Result<void> {
+    const WallTime now = access.loop.wall_now();
+    ZEF_TRY_ASSIGN(const auto& report, access.run(ledger::read_report(by.store, by.newest.epoch, now)));
+    if (reconfig::awaits_sweep(report))
+      return fail(ErrorKind::refused,
+                  fmt::format("this validator has not swept epoch {} yet, and adopts once it has: see 'zef status'",
+                              report.epoch.value()));
+    return access.run(ledger::adopt_consented(by, approval, now));
+  };
+  for (const Voter& voter : voters) ZEF_TRY(vote(network, voter, cast));
+  return {};
+}
+
+Result<std::optional<protocol::Approve>> Ballots::withdraw() const {
+  std::optional<protocol::Approve> withdrawn;
+  Result<void> outcome;  // one validator of a local network that has adopted does not stop the others
+  for (const Voter& voter : voters) {
+    daemon::StoreAccess access;
+    ZEF_TRY(check_safeguards(voter));
+    ZEF_TRY(open_voter_store(access, voter));
+    auto one = access.run(ledger::withdraw_consent(access.store(), network.newest().epoch));
+    if (!one) outcome = std::unexpected(std::move(one.error()));
+    if (one && *one) withdrawn = std::move(*one);
+  }
+  ZEF_TRY(outcome);
+  return withdrawn;
+}
+
+protocol::Round Ballots::round() const {
+  return latest_ballot.first > network.newest().epoch ? latest_ballot.second : protocol::Round();
 }
 
 }  // namespace zef::setup

@@ -2,8 +2,11 @@
 // docs/reference/epoch-rules.md).
 #pragma once
 
+#include <map>
+
 #include "daemon/store_guard.h"
 #include "daemon/validator_key.h"
+#include "protocol/reports.h"
 #include "reconfig/proposal.h"
 #include "setup/peers.h"
 
@@ -39,16 +42,30 @@ struct Voter {
 
 // Who votes, and the newest epoch that their stores know.
 struct Ballots {
-  [[nodiscard]] static Result<Ballots> open(const VoterFlags& flags);
+  enum class Keys { needed, unused };
+  [[nodiscard]] static Result<Ballots> open(const VoterFlags& flags, Keys keys = Keys::needed);
   // Adds the vote of each to the proposal: for approving it, or for adopting what a quorum approved.
   [[nodiscard]] Result<void> approve(reconfig::EpochProposal& proposal) const;
   [[nodiscard]] Result<void> adopt(reconfig::EpochProposal& proposal) const;
+
+  // E13. These store their votes in the consent of each, instead of a file.
+  using Consents = std::map<protocol::ValidatorIndex, protocol::Consent>;
+  [[nodiscard]] Result<Consents> consent(const protocol::Consent& terms,
+                                         const std::optional<protocol::Approval>& carried) const;
+  // Errors: also refused (a validator has not swept, and does not leave accounts behind).
+  [[nodiscard]] Result<void> adopt_consented(const protocol::Approval& approval) const;
+  // Returns the proposal, or nothing if none of them has a consent. It needs no keys.
+  [[nodiscard]] Result<std::optional<protocol::Approve>> withdraw() const;
+  // The highest round of their ballots for the next epoch.
+  [[nodiscard]] protocol::Round round() const;
+
   // The newest epoch as a proposal would be that changes nothing.
   [[nodiscard]] protocol::NewEpoch now() const;
 
   protocol::Network network;
   std::vector<std::string> addresses;  // "" where not known
   std::vector<Voter> voters;
+  std::pair<protocol::Epoch, protocol::Round> latest_ballot{};
 };
 
 }  // namespace zef::setup

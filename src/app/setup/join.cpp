@@ -1,6 +1,6 @@
 #include "setup/join.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "client/epochs_file.h"
 #include "client/genesis_file.h"
@@ -11,7 +11,7 @@
 #include "files/files.h"
 #include "ledger/reserved_store.h"
 #include "reconfig/descriptor.h"
-#include "reconfig/proposal.h"
+#include "reconfig/open_proposals.h"
 
 namespace zef::setup {
 
@@ -23,6 +23,7 @@ namespace {
 struct JoinedSeat {
   protocol::ValidatorIndex index;
   protocol::Seat seat;
+  std::string proposal{};
 };
 
 Result<JoinedSeat> founding_seat(const protocol::Genesis& genesis, const client::NetworkFile& addresses,
@@ -37,16 +38,58 @@ Result<JoinedSeat> founding_seat(const protocol::Genesis& genesis, const client:
                           own.name, validator.reward_account.text()));
 }
 
-Result<JoinedSeat> later_seat(const JoinRequest& request, const wallet_app::WalletSession& session,
+std::optional<JoinedSeat> seat_in(const protocol::NewEpoch& next, const protocol::PublicKey& key) {
+  for (std::size_t i = 0; i < next.seats.size(); ++i)
+    if (next.seats[i].validator.public_key == key && next.seats[i].validator.weight > 0)
+      return JoinedSeat{protocol::ValidatorIndex(static_cast<std::uint16_t>(i)), next.seats[i]};
+  return std::nullopt;
+}
+
+// Any member can propose, and the store is bound to its index permanently. So the operator resolves every doubt.
+Result<JoinedSeat> reported_seat(const JoinRequest& request, wallet_app::WalletSession& session,
+                                 const reconfig::ValidatorDescriptor& own) {
+  const auto reports = session.run("querying the proposals", client::ask_reports(*session.quorum, /*fresh=*/false));
+  std::vector<reconfig::OpenProposal> open = reconfig::open_proposals(session.network.newest(), reports);
+  if (const auto id = reconfig::proposal_id_in(request.proposal)) {
+    ZEF_TRY_ASSIGN(auto& chosen, reconfig::find_proposal(open, *id));
+    open = {std::move(chosen)};
+  }
+  std::vector<JoinedSeat> seats;
+  std::vector<std::string> choices;
+  for (const reconfig::OpenProposal& proposal : open) {
+    auto seat = seat_in(proposal.votes.next, own.public_key);
+    if (!seat) continue;
+    seat->proposal = proposal.id.hex();
+    choices.push_back(fmt::format("{} (validator {})", seat->proposal, seat->index.value()));
+    seats.push_back(std::move(*seat));
+  }
+  if (seats.empty())
+    return fail(ErrorKind::refused,
+                fmt::format("{} has no seat for the key of {}, and neither has {}: ask for a genesis made from its "
+                            "descriptor, or ask a member to run 'zef epoch propose'",
+                            request.genesis.string(), own.name,
+                            request.proposal.empty() ? "any open proposal" : "that proposal"));
+  if (seats.size() > 1)
+    return invalid_usage("several proposals name the key of {}: choose one with --proposal ID, from {}", own.name,
+                         fmt::join(choices, ", "));
+  return std::move(seats.front());
+}
+
+Result<JoinedSeat> later_seat(const JoinRequest& request, wallet_app::WalletSession& session,
                               const reconfig::ValidatorDescriptor& own) {
-  ZEF_TRY(check_epoch_is_current(session));
+  const auto is_current = check_epoch_is_current(session);
+  if (!is_current && request.proposal.empty())  // a founder whose genesis was made from another descriptor
+    return with_context(fmt::format("{} has no seat for the key of {}, so it needs a proposal of a running network",
+                                    request.genesis.string(), own.name),
+                        is_current.error());
+  ZEF_TRY(is_current);
   const protocol::Network& newest = session.network.newest();
   if (const auto index = newest.committee.index_of(own.public_key))  // the proposal has been adopted meanwhile
     return JoinedSeat{*index, {newest.committee.validators()[index->value()], own.address}};
+  if (request.proposal.empty() || reconfig::proposal_id_in(request.proposal))
+    return reported_seat(request, session, own);
   ZEF_TRY_ASSIGN(const auto& proposal, reconfig::read_proposal(request.proposal, newest));
-  for (std::size_t i = 0; i < proposal.next.seats.size(); ++i)
-    if (proposal.next.seats[i].validator.public_key == own.public_key)
-      return JoinedSeat{protocol::ValidatorIndex(static_cast<std::uint16_t>(i)), proposal.next.seats[i]};
+  if (auto seat = seat_in(proposal.next, own.public_key)) return std::move(*seat);
   return fail(ErrorKind::refused, fmt::format("{} has no seat for the key of {}: ask for a proposal made from its "
                                               "descriptor",
                                               request.proposal.string(), own.name));
@@ -130,11 +173,6 @@ Result<JoinResult> join_network(const ValidatorDirectory& directory, const JoinR
     ZEF_TRY(check_installed_genesis(installed, network.id));
 
   const auto founder = network.committee.index_of(own.public_key);
-  if (!founder && request.proposal.empty())
-    return fail(ErrorKind::refused,
-                fmt::format("{} has no seat for the key of {}: ask for a genesis made from its descriptor, or pass "
-                            "--proposal to join a running network",
-                            request.genesis.string(), own.name));
   ZEF_TRY(check_reservation(setup, directory, own));
   ZEF_TRY(check_rollback_protection(directory.setting("anchor"), setup.store.url, directory.accepts_rollback_risk()));
   ZEF_TRY_ASSIGN(const auto& session, founder ? Result<std::unique_ptr<wallet_app::WalletSession>>()
@@ -155,7 +193,7 @@ Result<JoinResult> join_network(const ValidatorDirectory& directory, const JoinR
   if (const auto installed = client::read_network_file(network_path, network); !installed || *installed != addresses)
     ZEF_TRY(client::write_network_file(network_path, addresses));
   if (session) ZEF_TRY(client::write_epochs_file(client::epochs_path(network_path), session->network));
-  return JoinResult{setup.identity, genesis.network_name, joined.seat.validator, setup.newcomer};
+  return JoinResult{setup.identity, genesis.network_name, joined.seat.validator, setup.newcomer, joined.proposal};
 }
 
 }  // namespace zef::setup

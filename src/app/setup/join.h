@@ -12,8 +12,9 @@ namespace zef::setup {
 
 struct JoinRequest {
   std::filesystem::path genesis;
-  std::filesystem::path network;   // empty: beside the genesis
-  std::filesystem::path proposal;  // empty: the validator is in the genesis
+  std::filesystem::path network;  // empty: beside the genesis
+  // A file or an ID. Empty: the validator is in the genesis, or else the members report a proposal with its key.
+  std::filesystem::path proposal;
 };
 
 struct JoinResult {
@@ -21,6 +22,7 @@ struct JoinResult {
   std::string network_name;
   protocol::ValidatorInfo validator;
   bool newcomer = false;
+  std::string proposal{};  // the ID of the open proposal that has its seat, if the members reported one
 };
 
 // Idempotent. Errors: refused (no seat, another network, a lost or restored store), not_found, unavailable.

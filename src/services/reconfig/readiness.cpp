@@ -28,7 +28,8 @@ Task<std::expected<T, std::string>> ask(Executor& executor, net::RpcClient& vali
 }
 
 Task<std::string> find_error(Executor& executor, net::Transport& transport, const protocol::Network& newest,
-                             protocol::ValidatorIndex seat_index, protocol::Seat seat, std::uint64_t& executed) {
+                             protocol::ValidatorIndex seat_index, SeatReadiness& found) {
+  const protocol::Seat& seat = found.seat;
   const auto address = net::parse_public_address(seat.address);
   if (!address) co_return "cannot be reached: " + address.error().message;
   net::RpcClient validator(executor, transport, *address);
@@ -46,7 +47,12 @@ Task<std::string> find_error(Executor& executor, net::Transport& transport, cons
   if (!protocol::verify_signed(newest, roots, seat.validator.public_key, state->state, state->signature))
     co_return "signs with a different key than the one in the proposal";
   if (const auto totals = co_await ask<protocol::Totals>(executor, validator, protocol::QueryTotals{}))
-    executed = totals->executed;
+    found.executed = totals->executed;
+  if (found.is_new) {
+    const auto got = co_await ask<protocol::SignedReport>(executor, validator, protocol::QueryReport{});
+    found.level = got && got->report.progress.level &&
+                  protocol::verify_signed(newest, roots, seat.validator.public_key, got->report, got->signature);
+  }
   if (newest.epoch == protocol::first_epoch) co_return "";
   const auto known = co_await ask<protocol::KnownEpochs>(executor, validator, protocol::AskEpochs{newest.epoch});
   if (!known) co_return known.error();
@@ -60,7 +66,7 @@ Task<std::string> find_error(Executor& executor, net::Transport& transport, cons
 
 Task<void> probe_seat(Executor& executor, net::Transport& transport, const protocol::Network& newest,
                       protocol::ValidatorIndex seat_index, SeatReadiness& seat) {
-  seat.error = co_await find_error(executor, transport, newest, seat_index, seat.seat, seat.executed);
+  seat.error = co_await find_error(executor, transport, newest, seat_index, seat);
 }
 
 }  // namespace
@@ -71,7 +77,9 @@ Task<std::vector<SeatReadiness>> ask_if_ready(Executor& executor, net::Transport
   std::vector<protocol::ValidatorIndex> seats;
   for (std::size_t i = 0; i < next.seats.size(); ++i) {
     if (next.seats[i].validator.weight == 0) continue;
-    all.push_back({.seat = next.seats[i], .error = {}, .executed = 0});
+    all.push_back({.seat = next.seats[i],
+                   .error = {},
+                   .is_new = !newest.committee.is_member(next.seats[i].validator.public_key)});
     seats.emplace_back(static_cast<std::uint16_t>(i));
   }
   co_await in_parallel(executor, all.size(), all.size(),

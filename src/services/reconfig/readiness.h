@@ -16,6 +16,8 @@ struct SeatReadiness {
   protocol::Seat seat;
   std::string error;           // empty: it is ready
   std::uint64_t executed = 0;  // operations, as reported
+  bool is_new = false;         // its key has no vote in the newest epoch
+  bool level = false;          // of a new key: its healer has caught up
 };
 
 // Of all seats with weight, in their order; some seconds at most. `newest`: the epoch before the proposed one.

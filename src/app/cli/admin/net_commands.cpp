@@ -29,6 +29,7 @@ struct UpFlags {
   std::optional<std::uint64_t> garbage_grace_s;
   std::optional<std::uint64_t> traffic;  // payments per second
   bool live = false;
+  bool no_healing = false;
   FeeCheckFlags fees;
   bool json = false;
 };
@@ -141,6 +142,7 @@ Result<ExitCode> up(const UpFlags& flags) {
   if (!flags.fees.provider.empty()) options.controller_flags = {"--provider", flags.fees.provider};
   if (flags.fees.unit_dollars > 0)
     options.controller_flags.push_back(fmt::format("--unit-price={}", flags.fees.unit_dollars));
+  if (flags.no_healing) options.controller_flags.emplace_back("--no-healing");
   options.own_faucet = flags.live && options.faucet.empty();
   Running running;
   running.traffic_per_second = flags.traffic.value_or(flags.live ? live_traffic_per_second : 0);
@@ -257,6 +259,7 @@ void add_net_commands(Program& program) {
   app.add_flag("--gateway,!--no-gateway", options.gateway,
                "Run a gateway (web wallet and HTTP API) for each validator. Applies to this run only. Default: on");
   app.add_option("--faucet", options.faucet, "URL of a faucet for the web wallet to offer (see 'zef faucet')");
+  app.add_flag("--no-healing", flags.no_healing, "For tests: do not catch up, sweep or adopt epochs")->group("");
   app.add_flag("--live", flags.live,
                "Run a faucet and background traffic, each funded with a quarter of the last account's initial "
                "balance. Applies to this run only");

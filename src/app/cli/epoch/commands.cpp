@@ -1,19 +1,16 @@
+// `zef epoch`, and its commands that pass votes in a file.
 #include <fmt/core.h>
-#include <unistd.h>
 
 #include <algorithm>
 
-#include "cli/admin/fee_check.h"
 #include "cli/commands.h"
+#include "cli/epoch/consent.h"
 #include "cli/epoch/flags.h"
-#include "client/connection/endpoints.h"
 #include "client/connection/transport.h"
 #include "client/epochs_file.h"
-#include "client/network_file.h"
-#include "daemon/anchor_setup.h"
+#include "client/quorum/verdict.h"
 #include "migration/sweeper.h"
 #include "net/flow.h"
-#include "protocol/vacant_seats.h"
 #include "reconfig/changes.h"
 #include "reconfig/readiness.h"
 #include "reconfig/review.h"
@@ -36,36 +33,6 @@ struct DraftFlags {
   reconfig::EpochChanges changes;
 };
 
-void print_lines(const std::vector<std::string>& lines) {
-  for (const std::string& line : lines) print_out("  {}\n", visible(line));
-}
-
-void print_hazards(const std::vector<std::string>& lines) {
-  for (const std::string& line : lines)
-    if (!line.empty()) print_err("warning: {}\n", visible(line));
-}
-
-Result<void> check_rewards(wallet_app::WalletSession& session, const reconfig::EpochChanges& changes,
-                           const protocol::NewEpoch& now, const protocol::NewEpoch& next,
-                           const std::vector<reconfig::ValidatorDescriptor>& descriptors) {
-  for (std::size_t index = 0; index < next.seats.size(); ++index) {
-    if (!reconfig::reward_needs_review(now, next, index)) continue;
-    protocol::Seat seat = next.seats[index];
-    const bool is_named = changes.names_reward_of(seat.validator.name) ||
-                          (index < now.seats.size() && changes.names_reward_of(now.seats[index].validator.name));
-    if (index < now.seats.size()) seat.validator.name = now.seats[index].validator.name;  // by which --reward knows it
-    const protocol::Uid& account = seat.validator.reward_account;
-    const auto state = session.run("querying account " + account.text(), session.quorum->query_account(account));
-    if (!state)
-      return with_context("cannot check the reward account " + account.text(), client::as_error(state.error()));
-    const auto described =
-        std::ranges::find(descriptors, seat.validator.public_key, &reconfig::ValidatorDescriptor::public_key);
-    ZEF_TRY(reconfig::check_reward(session.network.newest(), seat, state->closed ? std::nullopt : state->owner,
-                                   described == descriptors.end() ? nullptr : &*described, is_named));
-  }
-  return {};
-}
-
 Result<void> check_swept(wallet_app::WalletSession& session, bool leave_behind) {
   const auto warn = [](const std::string& line) { print_hazards({line}); };
   const auto swept = session.run("counting accounts in earlier epochs", reconfig::check_swept(*session.quorum, warn));
@@ -85,50 +52,20 @@ Result<void> draft(const DraftFlags& flags) {
   ZEF_TRY_ASSIGN(const auto& session, flags.network.open_newest());
   const protocol::Network& newest = session->network.newest();
   ZEF_TRY(check_swept(*session, flags.leave_behind));
-  ZEF_TRY_ASSIGN(const auto& file, client::read_network_file(flags.network.files().network, session->network));
-  const protocol::NewEpoch now = client::current_seats(newest, file);
-  reconfig::EpochProposal proposal{
-      .network = newest.id, .round = {}, .next = now, .approved = {}, .adopted = {}, .carried = std::nullopt};
-  protocol::restore_vacant_shares(newest, proposal.next);
-  ZEF_TRY_ASSIGN(const auto& descriptors,
-                 reconfig::apply(flags.changes, session->genesis, public_key_from, proposal.next));
-  if (const auto good = protocol::check_next(newest, proposal.next); !good)
-    return fail(ErrorKind::invalid_input, good.error());
-  const auto lines = reconfig::differences(now, proposal.next);
-  if (lines.empty() && flags.changes.fees_by != 0)
-    return invalid_usage("the proposal changes nothing: --fees-by {} changes no fee by a whole unit",
-                         flags.changes.fees_by);
-  if (lines.empty())
-    return invalid_usage("the proposal changes nothing: specify a change, such as --replace or --fees-by (see --help)");
-  ZEF_TRY(reconfig::check_admissible(newest, proposal.next));
-  ZEF_TRY(check_rewards(*session, flags.changes, now, proposal.next, descriptors));
+  ZEF_TRY_ASSIGN(const auto& drafted, draft_next(*session, flags.network, flags.changes));
+  const reconfig::EpochProposal proposal{
+      .network = newest.id, .round = {}, .next = drafted.next, .approved = {}, .adopted = {}, .carried = std::nullopt};
   settle_bounds(*session);
   print_hazards(reconfig::hazards_of(proposal.next));
   ZEF_TRY(reconfig::write_proposal(flags.out, proposal));
-  print_out("proposal for epoch {}, written to {}:\n", proposal.next.number.value(), flags.out.string());
-  print_lines(lines);
+  print_out("proposal for epoch {}, written to {}:\n{}", proposal.next.number.value(), flags.out.string(),
+            indented_lines(drafted.changes));
   print_out("next: the operators of {} run 'zef epoch approve {}'\n",
             reconfig::missing_from(proposal.approved, newest.committee), flags.out.string());
   return {};
 }
 
 // ---- approve, adopt, announce
-
-struct VoteFlags {
-  VoterFlags voter;
-  std::filesystem::path file;
-  std::vector<std::filesystem::path> others;
-  std::optional<std::uint64_t> round;
-  bool yes = false;
-  bool force = false;
-};
-
-Result<void> copy_epochs(const protocol::Network& from, const protocol::Network& to) {
-  for (const protocol::Adoption& decision : from.epochs->decisions())
-    if (const auto learnt = protocol::learn(to, decision); !learnt)
-      return fail(ErrorKind::invalid_input, describe(learnt.error()));
-  return {};
-}
 
 // If the proposal does not follow the newest epoch that `known` has, the validators are asked for the missing ones.
 Result<reconfig::EpochProposal> read_next_proposal(const std::filesystem::path& file, const NetworkFlags& flags,
@@ -151,27 +88,18 @@ Result<reconfig::EpochProposal> gather(const VoteFlags& flags, const protocol::N
   return std::move(proposal);
 }
 
-Result<void> agree(const VoteFlags& flags) {
-  if (flags.yes) return {};
-  if (::isatty(STDIN_FILENO) == 0)
-    return invalid_usage("cannot ask for confirmation because stdin is not a terminal: add --yes to approve");
-  if (wallet_app::confirm("Approve this proposal?", "approve")) return {};
-  return fail(ErrorKind::refused, "not approved; nothing was signed");
-}
-
 Result<void> approve(const VoteFlags& flags) {
+  if (const auto id = reconfig::proposal_id_in(flags.file)) return approve_by_id(flags, *id);
+  if (flags.leave_behind) return invalid_usage("--leave-behind needs a proposal's ID; for a file, pass it to 'draft'");
   ZEF_TRY_ASSIGN(const auto& ballots, Ballots::open(flags.voter));
   ZEF_TRY_ASSIGN(auto& proposal, gather(flags, ballots.network));
   const protocol::Network& newest = ballots.network.newest();
   if (flags.round) proposal.enter(protocol::Round(*flags.round), newest);
   // What a quorum has approved in an earlier round may be decided already, and nothing else can replace it.
   if (!proposal.carried) ZEF_TRY(reconfig::check_admissible(newest, proposal.next));
-  print_out("epoch {} of network {}:\n", proposal.next.number.value(), newest.id.hex());
-  const auto lines = reconfig::differences(ballots.now(), proposal.next);
-  print_lines(lines);
-  if (lines.empty()) print_err("warning: the proposal changes nothing, yet every account would have to migrate\n");
-  print_hazards(reconfig::hazards_of(proposal.next));
-  ZEF_TRY(agree(flags));
+  print_out("epoch {} of network {}:\n{}", proposal.next.number.value(), newest.id.hex(),
+            review_of(ballots.now(), proposal.next));
+  ZEF_TRY(agree(flags.yes));
   ZEF_TRY(ballots.approve(proposal));
   ZEF_TRY(reconfig::write_proposal(flags.file, proposal));
   if (proposal.approval(newest))
@@ -209,9 +137,7 @@ Result<void> announce_to_all(wallet_app::WalletSession& to, const NetworkFlags& 
         fmt::format("no quorum of validators has acknowledged epoch {}: start them, and run 'zef epoch announce'",
                     newest.epoch.value()));
   print_out("the network is in epoch {}\n", newest.epoch.value());
-  print_out(
-      "next: run 'zef epoch sweep' to migrate all accounts; keep replaced validators running until the sweep is "
-      "complete\n");
+  print_out("keep replaced validators running until 'zef status' shows that they may stop\n");
   return {};
 }
 
@@ -234,6 +160,7 @@ Result<void> check_ready(const protocol::Network& newest, const protocol::NewEpo
 }
 
 Result<void> adopt_proposal(const VoteFlags& flags) {
+  if (const auto id = reconfig::proposal_id_in(flags.file)) return adopt_by_id(flags, *id);
   ZEF_TRY_ASSIGN(const auto& ballots, Ballots::open(flags.voter));
   ZEF_TRY_ASSIGN(auto& proposal, gather(flags, ballots.network));
   const protocol::Network& newest = ballots.network.newest();
@@ -273,77 +200,49 @@ Result<void> announce(const EpochFlags& flags) {
 
 void add_draft(Program& program, CLI::App& group) {
   auto [app, flags] = add_command(
-      program, group, "draft", "Write a proposal for the next epoch, with changes to the committee or the fees", draft);
-  reconfig::EpochChanges& changes = flags.changes;
+      program, group, "draft", "Write a proposal to a file, which then carries the operators' votes", draft);
   app.add_option("--out", flags.out, "Proposal file to create. Operators add their votes to this file")->required();
   app.add_flag("--leave-behind", flags.leave_behind,
                "Draft even though some accounts remain in earlier epochs. Swaps and settlements that lock those "
                "accounts can then never be decided");
-  app.add_option("--replace", changes.replace,
-                 "Give a validator's seat a new key and optionally a new address, as NAME=KEY[@HOST:PORT]. The key is "
-                 "64 hexadecimal digits or a key file. NAME=FILE or FILE takes the name, key and address from a "
-                 "descriptor of 'zef validator init'");
-  app.add_option("--add", changes.add,
-                 "Add a validator, as NAME=KEY@HOST:PORT or as the descriptor file of 'zef validator init'. Needs "
-                 "--reward for the same name, unless the descriptor's reward key owns a genesis account");
-  app.add_option("--remove", changes.remove, "Remove the validator with this name from the committee");
-  app.add_option("--address", changes.address, "Change a validator's public address, as NAME=HOST:PORT or NAME=URL");
-  app.add_option("--reward", changes.reward,
-                 "Set the genesis account that receives a validator's fees, as NAME=ACCOUNT. Required for a new key if "
-                 "a signing key owns the seat's account, or the descriptor's reward key does not");
-  app.add_option("--rename", changes.rename, "Rename a validator, as NAME=NEW_NAME");
-  add_ranged(
-      app, "--fees-by", changes.fees_by, -99.0, 10'000.0,
-      "Change all fees by this percentage. The base fee makes up for rounding, so that a payment's fee changes by "
-      "this percentage to the nearest unit. A --fee flag overrides the result for its fee. 0: no change");
-  add_fee_options(app, changes, changes.min_credit);
+  add_change_options(app, flags.changes);
   flags.network.add_to(app);
 }
 
 void add_vote_options(CLI::App& app, VoteFlags& flags) {
-  app.add_option("file", flags.file, "Proposal file, to which the vote is added")->required();
+  app.add_option("proposal", flags.file, "ID of an open proposal, or a proposal file, to which the vote is added")
+      ->required();
   app.add_option("--with", flags.others, "Other copies of the proposal whose votes are merged into the file");
-  VoterFlags& voter = flags.voter;
-  app.add_option("--dir", voter.dir, "Directory of a local network. All of its validators vote");
-  app.add_option("--genesis", voter.genesis, "Genesis file of the network");
-  app.add_option(
-      "--network", voter.network,
-      "Path of network.json, which lists the validators' addresses. If given, a decided epoch is announced to them");
-  app.add_option("--store", voter.store, "URL of the object store of the validator that votes");
-  voter.guard.add_pin_to(app);
-  daemon::add_anchor_option(app, voter.anchor);
-  daemon::add_rollback_risk_flag(app, voter.accept_rollback_risk);
-  voter.key.add_to(app);
-  app.add_option("--signer", voter.signer.address,
-                 "Address of the 'zef signer' that signs the vote, as HOST:PORT. An alternative to --key");
-  app.add_option("--approver-key", voter.signer.approver_key,
-                 "With --signer: encrypted key file of the operator, which 'zef signer --approver' must list");
-  app.add_option("--tls", voter.signer.tls,
-                 "With --signer: directory with the validator's ca.pem, NAME.pem and NAME.key");
-  app.add_option("--tls-name", voter.signer.tls_name, "With --signer: NAME of the certificate in the --tls directory");
+  add_voter_options(app, flags.voter);
 }
 
 }  // namespace
 
 void add_epoch_commands(Program& program) {
   CLI::App& group = add_group(program.app, "epoch", "Reconfigure the network: change its committee or its fees");
+  add_propose_command(program, group);
+
+  auto [approve_app, approving] = add_command(
+      program, group, "approve",
+      "Show the changes in a proposal and approve it. Given an ID, the validator later adopts it by itself", approve);
+  add_vote_options(approve_app, approving);
+  approve_app.add_option(
+      "--round", approving.round,
+      "With a file: vote again in this later round, after a competing proposal has split the votes. All "
+      "operators must use the same round number");
+  approve_app.add_flag("--yes", approving.yes, "Approve without asking for confirmation");
+  add_leave_behind_flag(approve_app, approving.leave_behind);
+  add_withdraw_command(program, group);
   add_draft(program, group);
 
-  auto [approve_app, approving] =
-      add_command(program, group, "approve", "Show the changes in a proposal and vote to approve it", approve);
-  add_vote_options(approve_app, approving);
-  approve_app.add_option("--round", approving.round,
-                         "Vote again in this later round, after a competing proposal has split the votes. All "
-                         "operators must use the same round number");
-  approve_app.add_flag("--yes", approving.yes, "Approve without asking for confirmation");
   auto [adopt_app, adopting] = add_command(
       program, group, "adopt",
       "Vote to adopt a proposal that a quorum has approved. A quorum of these votes makes it final", adopt_proposal);
   add_vote_options(adopt_app, adopting);
   adopt_app.add_flag(
       "--force", adopting.force,
-      "Vote without checking that a quorum of the new committee is ready, for a machine that cannot reach "
-      "the validators. Run 'zef epoch ready' elsewhere first");
+      "Vote without checking that the new committee is ready, for a machine that cannot reach its validators. "
+      "Required with an ID. Run 'zef epoch ready' elsewhere first");
 
   auto [announce_app, announced] =
       add_command(program, group, "announce", "Send a decided epoch to all validators", announce);

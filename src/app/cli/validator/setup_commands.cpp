@@ -113,11 +113,13 @@ Result<void> run_join(const JoinFlags& flags) {
                 {"name", joined.validator.name},
                 {"validator", joined.identity.validator.value()},
                 {"reward_account", joined.validator.reward_account.text()},
-                {"newcomer", joined.newcomer}});
+                {"newcomer", joined.newcomer},
+                {"proposal", joined.proposal.empty() ? codec::Json() : codec::Json(joined.proposal)}});
   else
-    print_out("{} is validator {} of network {} ({})\nits fees go to account {}\n{}\n", joined.validator.name,
+    print_out("{} is validator {} of network {} ({}){}\nits fees go to account {}\n{}\n", joined.validator.name,
               joined.identity.validator.value(), joined.identity.network.hex(), joined.network_name,
-              joined.validator.reward_account.text(), how_to_start(directory));
+              joined.proposal.empty() ? "" : ", by proposal " + joined.proposal, joined.validator.reward_account.text(),
+              how_to_start(directory));
   return {};
 }
 
@@ -206,8 +208,8 @@ void add_validator_join(Program& program, CLI::App& group) {
   app.add_option("--network", flags.network,
                  "Path of network.json, which lists the validators' addresses. Default: the file beside --genesis");
   app.add_option("--proposal", flags.proposal,
-                 "Proposal of the epoch in which this validator joins a running network "
-                 "(docs/operate/reconfiguration.md)");
+                 "ID or file of the proposal by which this validator joins a running network "
+                 "(docs/operate/reconfiguration.md). Default: the open proposal that names its key");
   add_json_flag(app, flags.json);
 }
 
