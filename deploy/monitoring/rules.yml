@@ -39,7 +39,7 @@ groups:
           summary: '{{ $labels.validator }} has stopped voting because its object store lost votes'
           runbook: docs/operate/runbooks/lost-votes.md
       - alert: ZefKeyRetired
-        expr: max by (validator) (zef_fault{cause="retired"}) > 0
+        expr: max by (validator) (zef_fault{cause="retired"}) > 0 unless on (validator) zef_outgoing == 1
         for: 1m
         labels: {severity: page}
         annotations:
@@ -209,6 +209,19 @@ groups:
         annotations:
           summary: '{{ $labels.peer }} is {{ $value }} requests behind the other validators'
           runbook: docs/operate/runbooks/validator-lags.md
+      - alert: ZefValidatorLags
+        expr: max by (validator) (zef_healer_overdue) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: '{{ $labels.validator }} has not caught up two minutes after a quorum responded'
+          runbook: docs/operate/runbooks/validator-lags.md
+      - alert: ZefSweepStalled
+        expr: max by (validator) (zef_healer_sweep_stalled) > 0
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: 'The sweep of {{ $labels.validator }} makes no progress, so some accounts may be unable to pay'
+          runbook: docs/operate/runbooks/sweep-stalled.md
       - alert: ZefValidatorSilent
         expr: max by (peer) (zef_network_peer_votes or zef_network_peer_answers) < 1
         for: 1m

@@ -122,7 +122,8 @@ class Running(unittest.TestCase):
         if "ZEF_OWN_MOUNTS" in os.environ:
             subprocess.run(["mount", "-t", "tmpfs", "-o", "size=64m", "zef-e2e", cls.disk], check=True)
             cls.addClassCleanup(subprocess.run, ["umount", "--lazy", cls.disk], check=False)
-        cls.network = Network(cls.folder, "--accounts", 4, "--workers", 1, "--store", f"file://{cls.folder}/stores")
+        flags = ("--accounts", 4, "--workers", 1, "--store", f"file://{cls.folder}/stores", "--no-healing")
+        cls.network = Network(cls.folder, *flags)
         cls.addClassCleanup(cls.network.stop)
         cls.dir = cls.network.dir
         # As it is shipped, but quick: what is told after minutes is told at once, and a lag of three counts.

@@ -156,12 +156,18 @@ async function operates(page) {
     status.workers.push({ name: "w1", state: "silent", shards: 24 });
     status.workers[0].shards = 1000;
     Object.assign(status.network.validators[1], { answers: false, trouble: "<i>away</i>" });
+    const votes = { approved: ["validator-1"], adopted: [], locks: [], quorum: false };
+    status.proposals = [{ id: "5c".repeat(16), epoch: 1, changes: ["<b>bold</b> leaves the committee"], ...votes }];
+    status.healing = { summary: ["catching up: 1 of 9 requests, about 2 min 0 s left"] };
     const costs = { dollars_an_hour: 1.1864, dollars_per_million: 593_200, fees_an_hour: 232_000 };
     await route.fulfill({ response, json: { status, costs } });
   });
   for (const words of [
     "No worker serves 24 of 1024 shards",
     "<i>away</i>",
+    "<b>bold</b> leaves the committee",
+    `zef epoch approve ${"5c".repeat(16)}`,
+    "about 2 min 0 s left",
     "$1.19",
     "232,000 units",
     "Too little traffic",

@@ -52,6 +52,20 @@ tests:
       - {eval_time: 9m, alertname: ZefCertificateExpires}
       - {eval_time: 9m, alertname: ZefStoreCredentialsExpire}
 
+  - name: a healer that is overdue is reported at once
+    interval: 15s
+    input_series:
+      - {series: 'zef_healer_overdue{validator="a"}', values: '0x4 1x4'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: ZefValidatorLags}
+      - eval_time: 2m
+        alertname: ZefValidatorLags
+        exp_alerts:
+          - exp_labels: {severity: ticket, validator: a}
+            exp_annotations:
+              summary: 'a has not caught up two minutes after a quorum responded'
+              runbook: docs/operate/runbooks/validator-lags.md
+
   - name: a worker that loses its store pages only once no other worker is ready
     interval: 15s
     input_series:

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { alarms, ChangeTracker, describeChange, economics } from "../../web/operator/status.js";
+import { alarms, ChangeTracker, describeChange, economics, votesOn } from "../../web/operator/status.js";
 
 /** Workers as "id" or "id:state", named by their id's first letter; `owners` has one id per shard. */
 function report(workers, owners) {
@@ -70,4 +70,10 @@ test("the controller's unit price takes precedence over an assumed one", () => {
   });
   assert.equal(economics({ ...costs, income_an_hour: 3 }, 0.5).revenue, 3);
   assert.equal(economics(costs, null).margin, null);
+});
+
+test("a proposal names its voters, and only the locks that are no adoption", () => {
+  const proposal = { approved: ["a", "b", "c"], adopted: ["a"], locks: ["a", "d"], quorum: true };
+  assert.deepEqual(votesOn(proposal), ["Approved by a, b, c, which is a quorum.", "Adopted by a.", "Locked by d."]);
+  assert.deepEqual(votesOn({ approved: [], adopted: [], locks: [], quorum: false }), []);
 });

@@ -7,6 +7,7 @@ import { make, note, sentence, table } from "../dom.js";
 import { mebibytes, milliseconds, number, percent, rate } from "../format.js";
 import { cards, hint, stack } from "../layout.js";
 import { CostCard } from "./costs.js";
+import { epochCards } from "./epoch.js";
 import { ShardMap } from "./shard_map.js";
 import { alarms, responds, serves, shardCount, total, workersOf } from "./status.js";
 
@@ -24,6 +25,7 @@ const stateNames = { serves: "Serving", silent: "No response", drains: "Draining
 export class Dashboard {
   #alarms = stack();
   #stats = make("div", { class: "stats" });
+  #epoch = cards();
   #workers = make("div", { class: "reflows" });
   #peers = make("div", { class: "reflows" });
   #map = new ShardMap();
@@ -41,6 +43,7 @@ export class Dashboard {
     this.parts = [
       this.#alarms,
       this.#stats,
+      this.#epoch,
       cards(card("Load and workers", this.load.element), card("CPU and workers", this.cpu.element)),
       make("div", { class: "split even" }, this.#map.mapCard, this.#map.eventsCard),
       make("div", { class: "split" }, tables, this.#costs.element),
@@ -73,6 +76,7 @@ export class Dashboard {
       stat("CPU", percent(cpu, cores), `${number(cpu, 2)} of ${number(cores, 1)} cores`),
       stat("Shards served", number(served), `of ${number(shardCount)}`),
     ]);
+    redraw(this.#epoch, [status.epoch, status.healing?.summary, status.proposals], () => epochCards(status));
     redraw(this.#workers, workers, () => [this.#workersTable(workers)]);
     /** @type {{ name: string, weight: bigint }[]} */
     const seats = this.network.validators;

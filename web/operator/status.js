@@ -8,7 +8,10 @@ import { counted, isNumber } from "../format.js";
  *   cores?: number, queries_per_second?: number, memory_bytes?: number, store_trouble?: string }} Worker
  * @typedef {{ name: string, answers: boolean | null, trouble?: string, ms?: number, executed?: number, behind?: number,
  *   conflicts?: number }} Peer
- * @typedef {{ workers?: Worker[], network?: { quorum: boolean | null, validators: Peer[] }, store_is_open?: boolean,
+ * @typedef {{ id: string, epoch: number, changes: string[], approved: string[], adopted: string[], locks: string[],
+ *   quorum: boolean }} Proposal
+ * @typedef {{ epoch?: number, proposals?: Proposal[], healing?: { summary: string[] } | null,
+ *   workers?: Worker[], network?: { quorum: boolean | null, validators: Peer[] }, store_is_open?: boolean,
  *   findings?: { result: string, cause: string, message: string, fix: string }[] }} Status
  * @typedef {{ workers: string[], owners: (number | null)[], moving: number[], wanted: number, because: string }} Placement
  * @typedef {{ dollars_an_hour: number, dollars_per_million: number | null, fees_an_hour: number,
@@ -45,6 +48,16 @@ export function alarms({ workers, network, store_is_open, findings = [] }) {
   for (const { name, conflicts = 0 } of network?.validators ?? [])
     if (conflicts > 0) found.push(`${name} has evidence of equivocation by at least a third of the committee.`);
   return found;
+}
+
+/** Who has voted on a proposal, as sentences. @param {Proposal} proposal */
+export function votesOn({ approved, adopted, locks, quorum }) {
+  const lockedOnly = locks.filter((it) => !adopted.includes(it));
+  return [
+    approved.length > 0 ? `Approved by ${approved.join(", ")}${quorum ? ", which is a quorum" : ""}.` : "",
+    adopted.length > 0 ? `Adopted by ${adopted.join(", ")}.` : "",
+    lockedOnly.length > 0 ? `Locked by ${lockedOnly.join(", ")}.` : "",
+  ].filter((it) => it !== "");
 }
 
 /** The id of each shard's owner, or null. @param {Report} report */

@@ -4,6 +4,7 @@
 
 #include <map>
 
+#include "inspection/healer_lines.h"
 #include "metrics/roles.h"
 #include "terminal/command.h"
 #include "terminal/html.h"
@@ -120,6 +121,8 @@ std::vector<std::string> notes_on(const StatusView& view) {
   else
     notes.push_back(fmt::format("controller: {}", seen.lease.holder.empty() ? "no leader" : seen.lease.holder));
   if (view.store_format) notes.push_back(fmt::format("store format: {}", *view.store_format));
+  if (view.network) notes.push_back(fmt::format("epoch: {}", view.epoch.value()));
+  if (view.healer) std::ranges::move(lines_of(*view.healer), std::back_inserter(notes));
   return notes;
 }
 
@@ -185,7 +188,11 @@ codec::Json json_of(const StatusView& view) {
                          {"metrics", metrics == process.facts.end() ? std::string() : metrics->second}});
   }
   object["processes"] = std::move(processes);
+  object.update(healer_json(view.healer));
   if (!view.network) return object;
+  object["epoch"] = view.epoch.value();
+  object["proposals"] = codec::Json::array();
+  for (const ProposalStatus& proposal : view.proposals) object["proposals"].push_back(json_of(proposal));
   codec::Json validators = codec::Json::array();
   for (const client::ValidatorStatus& one : view.network->validators) {
     codec::Json entry = {
@@ -211,6 +218,10 @@ std::string text_of(const StatusView& view) {
   std::string text = view.seen.single ? "" : workers_table(view).text() + "\n";
   for (const std::string& note : notes_on(view)) text += visible(note) + "\n";
   if (view.network) text += "\n" + table_of(*view.network).text();
+  for (const ProposalStatus& proposal : view.proposals) {
+    text += fmt::format("\n{}:\n", title_of(proposal));
+    for (const std::string& line : lines_of(proposal)) text += fmt::format("  {}\n", visible(line));
+  }
   for (const health::Finding& problem : problems_of(view))
     text +=
         fmt::format("\n{}: {}\n  {}.\n", name_of(problem.severity), visible(problem.message), fix_for(problem.cause));
@@ -226,8 +237,14 @@ std::string page_of(const StatusView& view, unsigned refresh_seconds) {
     body += fmt::format("<p class=\"bad\"><strong>{}</strong><br>{}.</p>\n", escaped(problem.message),
                         escaped(fix_for(problem.cause)));
   if (!view.seen.single) body += "<h2>Workers</h2>\n" + html_table(workers_table(view));
-  for (const std::string& note : notes_on(view)) body += fmt::format("<p>{}</p>\n", escaped(note));
+  for (const std::string& note : notes_on(view)) body += fmt::format("<p>{}</p>\n", escaped(visible(note)));
   if (view.network) body += "<h2>Validators, as clients see them</h2>\n" + html_table(table_of(*view.network));
+  if (!view.proposals.empty()) body += "<h2>Open proposals</h2>\n";
+  for (const ProposalStatus& proposal : view.proposals) {
+    body += fmt::format("<h3>{}</h3>\n<ul>\n", title_of(proposal));
+    for (const std::string& line : lines_of(proposal)) body += fmt::format("<li>{}</li>\n", escaped(visible(line)));
+    body += "</ul>\n";
+  }
   return html_page(view.title, body, refresh_seconds);
 }
 

@@ -10,7 +10,9 @@
 #include "controller/fleet.h"
 #include "costs/process_registry.h"
 #include "health/diagnosis.h"
+#include "inspection/proposal_status.h"
 #include "metrics/exposition.h"
+#include "migration/healer_status.h"
 
 namespace zef::inspection {
 
@@ -21,6 +23,9 @@ struct StatusView {
   std::vector<costs::ProcessInfo> processes{};       // that seem alive, by the registry in the store
   std::optional<client::CommitteeStatus> network{};  // empty if the committee is unknown
   std::optional<std::uint32_t> store_format{};
+  protocol::Epoch epoch{};  // that of `network`
+  std::vector<ProposalStatus> proposals{};
+  std::optional<migration::HealerStatus> healer{};
 };
 
 [[nodiscard]] codec::Json json_of(const StatusView& view);

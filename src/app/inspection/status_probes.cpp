@@ -16,9 +16,12 @@
 #include "daemon/server_pages.h"
 #include "daemon/single_note.h"
 #include "health/redactor.h"
+#include "inspection/previous_committee.h"
 #include "ledger/pool.h"
+#include "ledger/reports.h"
 #include "ledger/seat.h"
 #include "ledger/shard_map.h"
+#include "migration/retirement.h"
 #include "net/http_address.h"
 #include "protocol/epochs.h"
 #include "terminal/command.h"
@@ -118,8 +121,13 @@ Task<> NetworkAccess::probe(Duration time_max, client::SurveyEconomy economy, St
       statuses = co_await survey_->probe(time_max, economy);
     }
   }
+  if (lists_proposals_) {
+    reports_ = co_await survey_->read_reports(statuses, time_max);
+    set_proposals(view);
+  }
   view.seen.retired = own_key_ ? ledger::retirement_of(network_, *own_key_) : "";
   view.network = std::move(statuses);
+  view.epoch = *surveyed_;
   view.seen.quorum = view.network->quorum;
   view.seen.peers.clear();
   const bool awaits_seat = !own_seat() && view.seen.retired.empty();
@@ -133,12 +141,37 @@ Task<> NetworkAccess::probe(Duration time_max, client::SurveyEconomy economy, St
                                .resting = economy.resting == view.seen.peers.size(),
                                .vacant = one.vacant,
                                .awaited = awaits_seat && store_seat_ == view.seen.peers.size()});
+  view.seen.is_outgoing = false;
+  if (const auto last = own_key_ ? migration::last_epoch_of(network_, *own_key_) : std::nullopt) {
+    const std::size_t seat = network_.in(*last).committee.index_of(*own_key_)->value();
+    const auto& members = view.network->validators;
+    view.seen.is_outgoing = seat < members.size() && (members[seat].vacant || members[seat].votes());
+  }
   const protocol::Committee& committee = network_.newest().committee;
   unsigned __int128 seen_voting = 0;
   for (std::size_t i = 0; i < std::min<std::size_t>(view.seen.peers.size(), committee.size()); ++i)
     if (view.network->validators[i].votes() && !view.seen.peers[i].resting)
       seen_voting += committee.validators()[i].weight;
   view.seen.quorum_needs_rester = economy.resting && view.seen.quorum && seen_voting < committee.quorum();
+}
+
+Task<> NetworkAccess::probe_previous_committee(Duration time_max, StatusView& view) {
+  view.seen.missed_members.clear();
+  if (!own_seat() || !view.network || (view.healer && view.healer->sweep.swept >= epoch())) co_return;
+  view.seen.missed_members =
+      co_await find_missed_members(loop_, *transport_, network_, file_, *view.network, *own_seat(), time_max);
+}
+
+void NetworkAccess::set_proposals(StatusView& view) const {
+  view.proposals = proposals_in(reports_, network_.newest(), client::current_seats(network_, file_));
+}
+
+Task<> NetworkAccess::add_own_votes(store::ObjectStore& store, StatusView& view) {
+  const auto seat = own_seat();
+  if (!seat || *seat >= reports_.size() || (reports_[*seat] && !view.seen.peers.at(*seat).resting)) co_return;
+  // The doctor and the workers report a damaged ballot.
+  if (auto own = co_await ledger::read_report(store, epoch(), loop_.wall_now())) reports_[*seat] = std::move(*own);
+  set_proposals(view);
 }
 
 std::vector<FleetMember> by_name(std::vector<FleetMember> members) {

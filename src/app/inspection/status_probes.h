@@ -32,14 +32,24 @@ class NetworkAccess {
   // Learns the newest committee, and the store's seat in it. Errors: refused (another network's store), those of the store.
   Task<Result<void>> follow(store::ObjectStore& store);
   [[nodiscard]] protocol::Epoch epoch() const { return network_.newest().epoch; }
+  [[nodiscard]] const protocol::Network& network() const { return network_; }
+  [[nodiscard]] const client::NetworkFile& file() const { return file_; }
+  [[nodiscard]] const std::optional<protocol::PublicKey>& own_key() const { return own_key_; }
   [[nodiscard]] std::optional<std::size_t> own_seat() const;
   // Whether the published address of the store's seat is open. It sends no query, so it wakes no validator.
   Task<bool> reaches_own_address(Duration time_max, std::string store_mark);
   // Surveys the committee, for view.network and view.seen.
   Task<> probe(Duration time_max, client::SurveyEconomy economy, StatusView& view);
+  // After probe(), and once the view has its healer: sets view.seen.missed_members.
+  Task<> probe_previous_committee(Duration time_max, StatusView& view);
+  // From now on, probe() also sets view.proposals.
+  void list_proposals() { lists_proposals_ = true; }
+  // After probe(): adds the store's own votes to view.proposals, if its validator rests or does not respond.
+  Task<> add_own_votes(store::ObjectStore& store, StatusView& view);
 
  private:
   NetworkAccess(net::Loop& loop, const protocol::Genesis& genesis);
+  void set_proposals(StatusView& view) const;
   bool survey_newest_committee();  // whether it is another than before
 
   net::Loop& loop_;
@@ -52,6 +62,8 @@ class NetworkAccess {
   std::unique_ptr<net::Transport> transport_;
   std::vector<net::Address> addresses_;
   std::optional<client::Survey> survey_;
+  bool lists_proposals_ = false;
+  client::Reports reports_;
 };
 
 [[nodiscard]] std::vector<controller::FleetMember> by_name(std::vector<controller::FleetMember> members);

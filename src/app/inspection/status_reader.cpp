@@ -107,6 +107,7 @@ StatusReader::StatusReader(FleetAccess& access, NetworkAccess* network, const In
       accepts_rollback_risk_(flags.accept_rollback_risk),
       known_conflicts_(flags.known_conflicts) {
   if (access.internal) workers_.emplace(access.loop, *access.internal);
+  if (network_ != nullptr) network_->list_proposals();
 }
 
 // The owners of the shards decide the mode, because fencing orders them and no clock does. A process that owns nothing
@@ -186,6 +187,7 @@ Task<> StatusReader::read_peers(Depth depth, StatusView& view) {
     economy.awaits_starts &= open;
   }
   co_await network_->probe(time_max, economy, view);
+  co_await network_->add_own_votes(store_, view);
 }
 
 Task<Result<void>> StatusReader::read_workers(Depth depth, StatusView& view) {
@@ -296,12 +298,19 @@ Task<Result<StatusView>> StatusReader::read(Depth depth) {
     co_return invalid_usage(
         "the workers of this validator cannot be reached without their certificates: specify --tls");
   ZEF_CO_TRY(co_await read_lost_votes(view));
+  ZEF_CO_TRY_ASSIGN(const auto& healer, co_await migration::read_healer_status(store_));
+  show_healer(healer ? &*healer : nullptr, access_.loop.wall_now(), view);
+  if (network_ != nullptr)
+    co_await network_->probe_previous_committee(depth == Depth::quick ? quick_survey_time_max : survey_time_max, view);
   co_return view;
 }
 
 ControllerView::ControllerView(const Parts& parts) : parts_(parts), workers_(parts.loop, parts.internal) {
   scope_.spawn(watch_workers());
-  if (parts_.network != nullptr) committee_.emplace(parts.loop, parts.store, *parts.network, view_).watch_always();
+  if (parts_.network != nullptr) parts_.network->list_proposals();
+  if (parts_.network != nullptr)
+    committee_.emplace(parts.loop, parts.store, *parts.network, view_)
+        .watch_always({parts.loop, parts.rng, parts.internal, parts.fleet, parts.status, parts.healing});
 }
 
 Task<> ControllerView::watch_workers() {

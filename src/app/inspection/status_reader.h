@@ -70,7 +70,8 @@ class StatusReader {
   std::optional<std::vector<std::string>> destructive_rules_;  // likewise
 };
 
-// What a controller shows at / and /status.json, and the survey behind its zef_network metrics. It causes no store write.
+// What a controller shows at / and /status.json, and the survey behind its zef_network metrics. Only its healer
+// writes to the store.
 class ControllerView {
  public:
   struct Parts {
@@ -80,11 +81,17 @@ class ControllerView {
     const controller::Fleet& fleet;
     const controller::ControllerStatus& status;
     NetworkAccess* network;  // may be null
+    Rng& rng;
+    const HealingFlags& healing;
   };
   explicit ControllerView(const Parts& parts);
   [[nodiscard]] const StatusView& view() const { return view_; }
   [[nodiscard]] std::vector<ledger::peer::WorkerFault> faults() const {
     return committee_ ? committee_->faults() : std::vector<ledger::peer::WorkerFault>();
+  }
+  // Call before the controller stops.
+  Task<> stop() {
+    if (committee_) co_await committee_->save_healer();
   }
 
  private:

@@ -178,11 +178,12 @@ Finding silence_of_own_seat(const PeerSeen& seat) {
                    fmt::format("clients get no vote from this validator at {}: {}", seat.address, seat.error));
   return failure(
       Cause::own_address_silent,
-      fmt::format("this validator's key has no seat yet: finish 'zef validator recover' or 'zef epoch adopt'. "
-                  "{}",
-                  seat.error.empty()
-                      ? fmt::format("The old key still votes for {} at {}", seat.name, seat.address)
-                      : fmt::format("Clients get no vote from {} at {}: {}", seat.name, seat.address, seat.error)));
+      fmt::format(
+          "this validator's key has no seat yet: finish 'zef validator recover', or have its proposal approved. "
+          "{}",
+          seat.error.empty()
+              ? fmt::format("The old key still votes for {} at {}", seat.name, seat.address)
+              : fmt::format("Clients get no vote from {} at {}: {}", seat.name, seat.address, seat.error)));
 }
 
 void diagnose_peers(const Observation& seen, Purpose purpose, Findings& found) {
@@ -198,7 +199,7 @@ void diagnose_peers(const Observation& seen, Purpose purpose, Findings& found) {
           warning(Cause::peer_down, fmt::format("{} at {} does not vote: {}", peer.name, peer.address, peer.error)));
     const bool gives_own_vote = peer.own && peer.error.empty();
     if (ours && !gives_own_vote && expected && !explained) found.push_back(silence_of_own_seat(peer));
-    if (peer.own && peer.behind > behind_max)
+    if (peer.own && peer.behind > behind_max && !seen.lag)
       found.push_back(
           warning(Cause::validator_lags, fmt::format("this validator is {} requests behind the others", peer.behind)));
     // Another validator's count proves nothing, so it must not be able to fail this one.
@@ -221,7 +222,31 @@ void diagnose_peers(const Observation& seen, Purpose purpose, Findings& found) {
         fmt::format("no quorum of validators responds: payments cannot become final without {}", listed(down))));
 }
 
+void diagnose_sweep(const Observation& seen, Findings& found) {
+  if (!seen.missed_members.empty())
+    found.push_back(failure(
+        Cause::sweep_stalled,
+        fmt::format("accounts that have not migrated cannot pay, because the previous committee has no quorum without "
+                    "the old validators {}",
+                    listed(seen.missed_members))));
+  else if (seen.sweep && seen.sweep->is_stalled())
+    found.push_back(failure(Cause::sweep_stalled,
+                            fmt::format("the sweep has made no progress for {} s{}", in<seconds>(seen.sweep->idle_for),
+                                        seen.sweep->obstacle.empty() ? "" : ": " + seen.sweep->obstacle)));
+}
+
+Finding diagnose_lag(const LagSeen& lag) {
+  return failure_if(lag.is_overdue(), Cause::validator_lags,
+                    fmt::format("this validator has been catching up for {} s{}", in<seconds>(lag.behind_for),
+                                lag.obstacle.empty() ? "" : ": " + lag.obstacle));
+}
+
 }  // namespace
+
+bool LagSeen::is_overdue() const {
+  constexpr Duration lag_time_max = minutes(2);
+  return is_member && behind_for > lag_time_max && first_pass_idle_for.value_or(Duration::max()) > lag_time_max;
+}
 
 bool stops_payments(std::string_view cause) {
   return !is_one_of(cause, {"publication", "damage", "object_refused", "retired"});
@@ -277,6 +302,8 @@ Findings diagnose(const Observation& seen, Purpose purpose) {
   }
   if (!seen.retired.empty() && std::ranges::count(found, Cause::key_retired, &Finding::cause) == 0)
     found.push_back(failure(Cause::key_retired, seen.retired));
+  for (Finding& finding : found)
+    if (finding.cause == Cause::key_retired && seen.is_outgoing) finding.severity = Severity::warning;
   if (!seen.lost_votes)
     found.push_back(passed(Check::votes, "the store records no lost votes"));
   else if (std::ranges::count(found, Cause::lost_votes, &Finding::cause) == 0)
@@ -286,6 +313,8 @@ Findings diagnose(const Observation& seen, Purpose purpose) {
     found.push_back(skipped(Check::peers, "needs --genesis and --network"));
   else
     diagnose_peers(seen, purpose, found);
+  diagnose_sweep(seen, found);
+  if (seen.lag) found.push_back(diagnose_lag(*seen.lag));
   if (!seen.leak.empty()) found.push_back(failure(Cause::store_open, seen.leak));
   if (!seen.rollback_risk.empty()) found.push_back(failure(Cause::rollback_unprotected, seen.rollback_risk));
   for (const std::string& rule : seen.destructive_rules) found.push_back(failure(Cause::bucket_rule, rule));

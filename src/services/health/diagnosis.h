@@ -67,6 +67,24 @@ struct PeerSeen {
   bool awaited = false;  // this validator's key is to replace the seat's key, as in a recovery; excludes `own`
 };
 
+// What the healer reports while its validator is not level (H6).
+struct LagSeen {
+  bool is_member = false;
+  Duration behind_for{};                          // since a quorum responded
+  std::optional<Duration> first_pass_idle_for{};  // since a pass from zero last advanced
+  std::string obstacle{};
+
+  [[nodiscard]] bool is_overdue() const;
+};
+
+// What the healer reports while a member has not swept (H13).
+struct SweepSeen {
+  Duration idle_for{};  // since the sweep began, or last made progress
+  std::string obstacle{};
+
+  [[nodiscard]] bool is_stalled() const { return idle_for > std::chrono::minutes(2); }
+};
+
 struct Observation {
   std::vector<WorkerSeen> workers{};
   std::size_t shards = 0;   // of the validator
@@ -82,6 +100,11 @@ struct Observation {
   LeaseSeen lease{};
   std::optional<SingleSeen> single{};  // if set, it replaces the workers and the lease
   std::vector<PeerSeen> peers{};       // empty: the committee is unknown
+  std::optional<LagSeen> lag{};
+  std::optional<SweepSeen> sweep{};
+  std::vector<std::string>
+      missed_members{};      // silent members of the previous committee, without which accounts cannot pay
+  bool is_outgoing = false;  // the key has lost its seat, which is vacant or has a member that votes (H13)
   bool quorum = false;
   bool quorum_needs_rester = false;  // there is a quorum only if a peer that was not asked votes
 

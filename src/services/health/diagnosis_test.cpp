@@ -51,6 +51,18 @@ class Diagnosis : public ::testing::Test {
                    .quorum = true};
 };
 
+TEST_F(Diagnosis, a_member_fails_after_two_minutes_of_lag_unless_its_first_pass_advances) {
+  seen.lag = {.is_member = true, .behind_for = 100s};
+  EXPECT_THAT(status(), ElementsAre("warning validator_lags"));
+  seen.lag->behind_for = 130s;
+  EXPECT_THAT(status(), ElementsAre("failure validator_lags"));
+  EXPECT_THAT(doctor(), ElementsAre("failure validator_lags"));
+  seen.lag->first_pass_idle_for = 10s;
+  EXPECT_THAT(status(), ElementsAre("warning validator_lags"));
+  seen.lag = {.is_member = false, .behind_for = 1h};
+  EXPECT_THAT(status(), ElementsAre("warning validator_lags"));
+}
+
 TEST_F(Diagnosis, finds_nothing_in_a_healthy_validator) {
   EXPECT_THAT(doctor(), IsEmpty());
   EXPECT_EQ(root_failure(diagnose(seen, Purpose::doctor)), nullptr);
@@ -180,6 +192,24 @@ TEST_F(Diagnosis, names_a_retired_key_once_whoever_knows_of_it) {
   EXPECT_THAT(status(), ElementsAre("failure key_retired"));
   all_workers_have({"retired", "it lost its seat"});
   EXPECT_THAT(doctor(), ElementsAre("failure key_retired"));
+}
+
+TEST_F(Diagnosis, only_warns_an_outgoing_validator_whose_seat_is_served) {
+  seen.retired = "it lost its seat";
+  seen.is_outgoing = true;
+  EXPECT_THAT(status(), ElementsAre("warning key_retired"));
+  all_workers_have({"retired", "it lost its seat"});
+  EXPECT_THAT(doctor(), ElementsAre("warning key_retired"));
+}
+
+TEST_F(Diagnosis, fails_if_the_sweep_stalls_or_lacks_the_previous_committee) {
+  seen.sweep = {.idle_for = 119s};
+  EXPECT_THAT(status(), ElementsAre());
+  seen.missed_members = {"gamma", "delta"};
+  EXPECT_THAT(status(), ElementsAre("failure sweep_stalled"));
+  seen.missed_members.clear();
+  seen.sweep->idle_for = 121s;
+  EXPECT_THAT(doctor(), ElementsAre("failure sweep_stalled"));
 }
 
 TEST_F(Diagnosis, fails_until_its_key_has_a_seat) {

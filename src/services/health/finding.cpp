@@ -59,9 +59,10 @@ CauseInfo info_of(Cause cause) {
       return {"credentials_expire", credentials,
               "Restore the service that renews them (docs/operate/runbooks/store-credentials-expire.md)"};
     case Cause::key_retired:
-      return {"key_retired", votes,
-              "Run the seat's new key, if it has one, and stop this one after the sweep "
-              "(docs/operate/runbooks/key-retired.md)"};
+      return {
+          "key_retired", votes,
+          "Run the seat's new key, if it has one, and keep this one running until its status shows that it may stop "
+          "(docs/operate/runbooks/key-retired.md)"};
     case Cause::lost_votes:
       return {"lost_votes", votes,
               "Replace the validator's key; a restart does not help (docs/operate/runbooks/lost-votes.md)"};
@@ -118,8 +119,12 @@ CauseInfo info_of(Cause cause) {
               "Check this machine's network, then contact the other operators (docs/operate/runbooks/no-quorum.md)"};
     case Cause::peer_down:
       return {"peer_down", peers, "Contact that validator's operator (docs/operate/runbooks/validator-silent.md)"};
+    case Cause::sweep_stalled:
+      return {"sweep_stalled", peers,
+              "Start the outgoing validators, and keep them running (docs/operate/runbooks/sweep-stalled.md)"};
     case Cause::validator_lags:
-      return {"validator_lags", peers, "Catch the validator up (docs/operate/runbooks/validator-lags.md)"};
+      return {"validator_lags", peers,
+              "If it does not catch up by itself, remove the obstacle (docs/operate/runbooks/validator-lags.md)"};
     case Cause::publication_failed:
       return {"publication_failed", publication,
               "Check the public buckets and their credentials (docs/operate/runbooks/publication-fails.md)"};

@@ -67,6 +67,7 @@ enum class Cause {
   own_address_silent,
   no_quorum,
   peer_down,
+  sweep_stalled,
   validator_lags,
   publication_failed,
   timeout,
