@@ -5,7 +5,7 @@
 #include <numeric>
 
 #include "base/concurrent.h"
-#include "migration/newcomer_catch_up.h"
+#include "migration/lag.h"
 #include "migration/sweeper.h"
 #include "protocol/effects.h"
 #include "sim/chronicle.h"
@@ -273,7 +273,9 @@ class HandoverWorld {
       seated.committee = next.committee;
       client::ValidatorConnection newcomer(command.executor, *command.transport, seated, caches, validators_[i]->seat(),
                                            validators_[i]->address());
-      (void)command.run(migration::catch_up_newcomer(command.quorum, newcomer, 0));
+      migration::BatchLinks links(command.quorum);
+      migration::Lag lag(links, newcomer, {});
+      (void)command.run(lag.become_level());
     }
   }
   [[nodiscard]] Genesis with_newcomers() const {

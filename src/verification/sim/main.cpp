@@ -148,9 +148,9 @@ int main(int argc, char** argv) {
       ->capture_default_str();
   app.add_option("--scenario", flags.run.world.scenario,
                  "calm, beyond_f, epochs, copies, single, collectors, pool, fleet, groups, rounds, flood, "
-                 "storage, cooling, handover, contention; by default everything")
+                 "storage, cooling, handover, contention, healing; by default everything")
       ->check(CLI::IsMember({"calm", "beyond_f", "epochs", "copies", "single", "collectors", "pool", "fleet", "groups",
-                             "rounds", "flood", "storage", "cooling", "handover", "contention"}));
+                             "rounds", "flood", "storage", "cooling", "handover", "contention", "healing"}));
   app.add_option("--jobs", flags.run.jobs, "Seeds at a time; 0: as many as there are cores")->capture_default_str();
   app.add_option("--minutes", flags.minutes, "Soak: seed after seed for that long");
   app.add_flag("--trace", flags.run.world.traced, "Print what happened");

@@ -18,6 +18,7 @@
 #include "sim/generated_client.h"
 #include "sim/genesis.h"
 #include "sim/handover_world.h"
+#include "sim/healing_world.h"
 #include "sim/judge.h"
 #include "sim/long_history.h"
 #include "sim/nemesis.h"
@@ -498,6 +499,7 @@ WorldResult run_world(const WorldOptions& options) {
   if (options.scenario == "storage") return run_storage_world(options);
   if (options.scenario == "flood") return run_flood_world(options);
   if (options.scenario == "handover") return run_handover_world(options);
+  if (options.scenario == "healing") return run_healing_world(options);
   World world(options);
   world.run();
   return world.result();

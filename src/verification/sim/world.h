@@ -27,7 +27,8 @@ struct WorldOptions {
   // "groups": a small network with shared
   // accounts, whose committee changes (shared_accounts.h); "rounds": a small network whose sweeps meet the spoiler
   // (spoiler.h); "flood": see flood_world.h; "storage": see storage_world.h; "cooling": everything, the committee
-  // changes, and accounts cool all the time; "contention": like "groups", and always with copies and the relayer; "handover": see handover_world.h.
+  // changes, and accounts cool all the time; "contention": like "groups", and always with copies and the relayer; "handover": see handover_world.h;
+  // "healing": see healing_world.h.
   std::string scenario;
   bool traced = false;
   std::string about;   // of the trace: only lines with this

@@ -1,0 +1,17 @@
+// The scenario "healing": wallets pay while some validator is out of their reach, and never return. Each validator has
+// a real healer (migration/healer.h). Workers and healers crash, shards move and cool, and the object `healing` gets lost.
+// One validator may invent, omit, repeat or drip the entries of its changes.
+//
+// Its oracles: a validator that is level as of T has executed every request that was acknowledged before T (H6); the
+// honest validators converge without a client (I3); and afterwards their healers write nothing and list little (H4, H5).
+//
+// Thread rule: the simulation's thread.
+#pragma once
+
+#include "sim/world.h"
+
+namespace zef::sim {
+
+[[nodiscard]] WorldResult run_healing_world(const WorldOptions& options);
+
+}  // namespace zef::sim
