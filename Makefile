@@ -91,11 +91,10 @@ update: setup-test ## replace the release FROM=dfdb293 by this one, process by p
 rehearsal_environment = ZEF="$(CURDIR)/build/release/zef" PYTHONPATH=tests/e2e \
 	ZEF_USED_ACCOUNTS="$(CURDIR)/build/release/tests/rehearsal/zef_used_accounts"
 
-join: setup-test ## time two catch-ups and a sweep among ACCOUNTS=1000000 used accounts; MIXED=0 members run the release FROM
+join: setup-test ## time two joins and a sweep among ACCOUNTS=1000000 used accounts
 	@scripts/build release zef zef_used_accounts
 	@rm -rf build/join
-	@$(rehearsal_environment) python3 -B tests/rehearsal/join.py build/join --accounts "$(ACCOUNTS)" \
-		$(if $(MIXED),--mixed "$(MIXED)" --earlier "$$(scripts/earlier $(FROM))")
+	@$(rehearsal_environment) python3 -B tests/rehearsal/join.py build/join --accounts "$(ACCOUNTS)"
 
 rehearsal: setup-test ## MINUTES=60 of payments, faults and operators' tasks, with ACCOUNTS=1000000 and the schedule SEED=1
 	@scripts/build release zef zef_used_accounts
@@ -113,12 +112,13 @@ sim: setup-test ## test the simulation, then simulate SEEDS=100 networks with fa
 	@scripts/cached build/mutants/zef_sim --seeds $$(($(SEEDS) / 5 + 1)) --first $(FIRST) --scenario single
 	@scripts/cached build/mutants/zef_sim --seeds $(SEEDS) --first $(FIRST) --scenario storage
 	@scripts/cached build/mutants/zef_sim --seeds $$((2 * $(SEEDS))) --first $(FIRST) --scenario handover
+	@scripts/cached build/mutants/zef_sim --seeds $(SEEDS) --first $(FIRST) --scenario healing
 	@scripts/cached build/mutants/zef_sim --seeds $$(($(SEEDS) / 5 + 1)) --first $(FIRST) --scenario cooling
 	@scripts/cached build/mutants/zef_sim --seeds $(SEEDS) --first $(FIRST)
 
 soak: setup-build ## the same for MINUTES=60, with new seeds, in ten scenarios
 	@scripts/build mutants zef_simulate
-	@status=0; for scenario in '' epochs copies contention groups rounds flood storage cooling handover; do \
+	@status=0; for scenario in '' epochs copies contention groups rounds flood storage cooling handover healing; do \
 	  build/mutants/zef_sim --minutes $$((($(MINUTES) + 9) / 10)) --first $$(date +%s) $${scenario:+--scenario $$scenario} || status=1; \
 	done; exit $$status
 

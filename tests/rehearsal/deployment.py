@@ -21,16 +21,16 @@ class Deployment:
         self.members = [RemoteOrganisation(machine, settings, *it, settings.earlier) for it in FOUNDERS.items()]
         self.applicant = RemoteOrganisation(machine, settings, "epsilon", "single", zef)
         everyone = [*self.members, self.applicant]
-        links = [link for it in everyone for link in (it.frames, it.http)]
+        self.successor = RemoteOrganisation(machine, settings, "zeta", "single", zef)
+        links = [link for it in (*everyone, self.successor) for link in (it.frames, it.http)]
         self.links = Service(machine, "links", ["node", HERE / "links.mjs", json.dumps(links)])
         self.clients = Clients(machine, settings, everyone)
         self.observers = Observers(machine)
-        self.proposals = 0
 
     def start(self):
         self.links.start()
         in_parallel(lambda it: it.init("--accept-rollback-risk"), self.members)  # the upgrade adds their anchors
-        self.applicant.init("--anchor", self.applicant.anchor.url)
+        in_parallel(lambda it: it.init("--anchor", it.anchor.url), (self.applicant, self.successor))
         descriptors = [f"{it.name}/descriptor.json" for it in self.members]
         accounts = [*self.clients.create_keys(), f"--account=epsilon/validator.key:{BALANCE}"]
         create = ("genesis", "create", *descriptors, *accounts, "--out", "genesis.json")

@@ -20,11 +20,12 @@ import os
 import time
 
 # The steps that the report singles out.
-CRASH, FEES, ADMISSION, RECOVERY = (
+CRASH, FEES, ADMISSION, RECOVERY, REPLACEMENT = (
     "kill a worker",
     "change the fees",
     "admit, and lower the fees",
     "restore and recover",
+    "replace a validator",
 )
 
 

@@ -1,6 +1,5 @@
 """Measures two joins and a sweep among used accounts, in the rehearsal's conditions (make join)."""
 import argparse
-import concurrent.futures
 import json
 import os
 import pathlib
@@ -31,20 +30,10 @@ def peak_mib(process):
     return int(peak[1]) >> 10 if peak else 0
 
 
-def sample_peak_mib(process):
-    """Until it exits. Its ru_maxrss would include the memory of this process, from before the exec."""
-    peak = 0
-    while current := peak_mib(process):
-        peak = current
-        time.sleep(0.2)
-    return peak
-
-
 class Joins:
     def __init__(self, machine, settings):
         self.machine, self.settings = machine, settings
-        programs = [settings.earlier] * settings.mixed + [zef] * (len(NAMES) - settings.mixed)
-        self.members = [RemoteOrganisation(machine, settings, name, "single", it) for name, it in zip(NAMES, programs)]
+        self.members = [RemoteOrganisation(machine, settings, it, "single", zef) for it in NAMES]
         self.newcomers = [RemoteOrganisation(machine, settings, it, "single", zef) for it in ("epsilon", "zeta")]
         self.publisher, self.payments = self.members[-1], []
         inner, outer = self.publisher.public.server_address[1], machine.free_port()
@@ -78,19 +67,13 @@ class Joins:
         in_parallel(RemoteOrganisation.await_health, self.members)
         self.payers.start()
 
-    def measure(self, what, validators, *words):
+    def measure(self, what, validators, is_done):
+        """Until `is_done` holds for the status of the first validator."""
         services = [it.services[0] for it in validators]
         before, first, began = list(map(cpu_seconds, services)), len(self.payments), time.monotonic()
-        with open(self.machine.dir / "logs/commands.log", "a") as log:
-            process = self.machine.spawn(["nice", zef, *words], self.publisher.variables, stderr=log)
-            with concurrent.futures.ThreadPoolExecutor(1) as pool:
-                sampling = pool.submit(sample_peak_mib, process)
-                output = process.stdout.read()
-            _, status, usage = os.wait4(process.pid, 0)
-        process.returncode = os.waitstatus_to_exitcode(status)
-        assert process.returncode == 0, f"{what} ended with status {process.returncode}: {output[-2000:]}"
-        print(f"{what}: {time.monotonic() - began:.0f} s;", output.splitlines()[0])
-        print(f"  command: {usage.ru_utime + usage.ru_stime:.1f} s of CPU time, {sampling.result()} MiB")
+        while not is_done(validators[0].run("status", "--once", "--json").json):
+            time.sleep(2)
+        print(f"{what}: {time.monotonic() - began:.0f} s")
         for validator, service, earlier in zip(validators, services, before):
             used = cpu_seconds(service) - earlier
             print(f"  {validator.name}: {used:.1f} s of CPU time, {peak_mib(service.process)} MiB so far")
@@ -102,26 +85,25 @@ class Joins:
         failed = sum(not it["paid"] for it in payments)
         print(f"  {len(payments):,} payments, {failed} failed: p50 {cuts[49]:.2f} s, p99 {cuts[98]:.2f} s", flush=True)
 
-    def join(self, what, newcomer, *flags):
-        proposal = f"{newcomer.name}.json"
+    def join(self, what, newcomer, approvers):
+        """A consent gives the newcomer its own budget at the approver."""
         replace = ("--replace", f"alpha={newcomer.name}/descriptor.json", "--reward", "alpha=0")
-        self.publisher.done("epoch", "draft", "--out", proposal, *replace)
+        proposal = self.publisher.done("epoch", "propose", *replace, "--yes", "--json").json["id"]
+        for voter in approvers:
+            voter.done("epoch", "approve", proposal, "--yes")
         self.start(newcomer, "--proposal", proposal, "--network", f"{self.publisher.name}/network.json")
-        self.measure(what, [newcomer, *self.members], "validator", "catch-up", proposal, *flags)
-        return proposal
+        self.measure(what, [newcomer, *self.members], lambda it: (it.get("healing") or {}).get("level_ms"))
 
     def run(self):
         self.set_up()
         wait_for(lambda: len(self.payments) > 10 * self.settings.rate, "payments are made")
         print("before:")
         self.report_payments(self.settings.rate)
-        self.join("catch-up from a bucket", self.newcomers[0], "--from", self.public_url)
+        self.newcomers[0].configure(f'history-from = ["{self.public_url}"]')
+        self.join("catch-up from a bucket", self.newcomers[0], [])
         self.newcomers[0].kill()
-        proposal = self.join("catch-up from peers", self.newcomers[1])
-        for words in (("approve", proposal, "--yes"), ("adopt", proposal)):
-            for voter in self.members[1:]:
-                voter.done("epoch", *words)
-        self.measure("sweep", [self.newcomers[1], *self.members], "epoch", "sweep")
+        self.join("catch-up from peers", self.newcomers[1], self.members[:-1])
+        self.measure("adoption and sweep", [*self.members, self.newcomers[1]], lambda it: it.get("may_stop"))
         assert all(it["paid"] for it in self.payments), "a payment failed: see logs/payers.log"
 
 
@@ -131,8 +113,6 @@ def main():
     parser.add_argument("--accounts", type=int, default=1_000_000)
     parser.add_argument("--payments", type=int, default=9, help="in the history of each account")
     parser.add_argument("--rate", type=int, default=100, help="payments per second meanwhile")
-    parser.add_argument("--earlier", help="the program of an earlier release")
-    parser.add_argument("--mixed", type=int, default=0, choices=range(5), help="members that run --earlier")
     parser.set_defaults(seed=1, minutes=12)  # for RemoteOrganisation: publish every minute
     settings = parser.parse_args()
     settings.directory.mkdir(parents=True)

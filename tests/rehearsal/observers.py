@@ -33,6 +33,10 @@ class Observers:
         self.verdict = None
         self.auditor.launch()
 
+    def forget(self, organisation):
+        """For a validator that is about to stop for good."""
+        self.prometheuses[organisation.name].kill()
+
     def record_audit(self, report):
         self.history.add("audit", report=report)
         self.verdict = report["verdict"]

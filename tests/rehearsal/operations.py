@@ -1,4 +1,5 @@
 """The operators' tasks, with the commands of the manual. Each takes the deployment, an organisation and a generator."""
+import json
 import time
 
 import faults
@@ -33,41 +34,95 @@ def draft(deployment, organisation, *changes):
     return proposal
 
 
+def quorum_of(deployment, rng, without=()):
+    voters = [it for it in deployment.members if it not in without]
+    return rng.sample(voters, 2 * len(deployment.members) // 3 + 1)
+
+
 def decide(deployment, proposal, rng, absent=None):
-    voters = rng.sample([it for it in deployment.members if it is not absent], 2 * len(deployment.members) // 3 + 1)
+    """By a file, so that the caller determines when the epoch begins."""
+    voters = quorum_of(deployment, rng, [absent])
     for words in (("approve", proposal, "--yes"), ("adopt", proposal)):
         for voter in voters:
             voter.done("epoch", *words, *voter.voting_flags)
 
 
+def propose(organisation, *changes):
+    return organisation.done("epoch", "propose", *changes, "--yes", "--json", *organisation.voting_flags).json
+
+
+def approve(deployment, proposer, proposal, rng, absent=None):
+    """Has just enough other operators consent, and returns once the epoch has begun."""
+    others = [it for it in quorum_of(deployment, rng, [absent]) if it is not proposer]
+    for voter in others[: 2 * len(deployment.members) // 3]:
+        voter.done("epoch", "approve", proposal["id"], "--yes", *voter.voting_flags)
+    await_status(deployment, proposer, "the epoch begins", lambda it: it.get("epoch") == proposal["epoch"])
+
+
+def await_status(deployment, organisation, what, holds):
+    def look():
+        return holds(organisation.run("status", "--once", "--json").json) or time.sleep(2)
+
+    wait_for(look, f"{organisation.name}: {what}", deployment.machine.command_seconds_max)
+
+
+def await_sweep(deployment):
+    for member in deployment.members:
+        await_status(deployment, member, "it has swept", lambda it: it.get("swept") == it.get("epoch", -1))
+
+
+def seat_of(newcomer):
+    """KEY@ADDRESS, which its operator tells the proposer."""
+    descriptor = json.loads(newcomer.config.with_name("descriptor.json").read_text())
+    return f"{descriptor['public_key']}@{descriptor['address']}"
+
+
+def start_newcomer(newcomer, member, *settings):
+    for line in ("table-copies = 2", *settings):
+        newcomer.configure(line)
+    newcomer.join("--network", f"{member.name}/network.json")
+    newcomer.start()
+
+
 def change_fees(deployment, organisation, rng):
-    """docs/operate/reconfiguration.md. A worker crashes during the sweep, which may then have to be repeated."""
-    decide(deployment, draft(deployment, organisation, f"--fees-by={rng.choice([-20, -10, 10, 25])}"), rng)
+    """docs/operate/reconfiguration.md. A worker crashes while the validators decide and sweep."""
 
     def crash():
-        time.sleep(rng.uniform(5, 20))
+        time.sleep(rng.uniform(0, 20))
         faults.kill(deployment, rng.choice([it for it in deployment.members if it.having("worker")]), rng, 10, "worker")
 
+    proposal = propose(organisation, f"--fees-by={rng.choice([-20, -10, 10, 25])}")
     crashing = deployment.machine.thread(crash)
-    swept = organisation.run("epoch", "sweep").status == 0
+    approve(deployment, organisation, proposal, rng)
     crashing.join()
-    if not swept:
-        organisation.done("epoch", "sweep")
+    await_sweep(deployment)
 
 
 def admit(deployment, organisation, rng):
-    """docs/operate/reconfiguration.md. Lower fees make up for the fifth share."""
+    """docs/operate/reconfiguration.md, with history from a bucket. Lower fees make up for the fifth share."""
     newcomer = deployment.applicant
-    proposal = draft(deployment, organisation, "--add", f"{newcomer.name}/descriptor.json", "--fees-by=-20")
-    newcomer.configure("table-copies = 2")
-    newcomer.join("--proposal", proposal, "--network", f"{organisation.name}/network.json")
-    newcomer.start()
-    newcomer.done("validator", "catch-up", proposal, "--from", organisation.public.web_url)
-    organisation.done("epoch", "ready", proposal)
-    decide(deployment, proposal, rng)
+    proposal = propose(organisation, "--add", f"{newcomer.name}/descriptor.json", "--fees-by=-20")
+    start_newcomer(newcomer, organisation, f'history-from = ["{organisation.public.web_url}"]')
+    approve(deployment, organisation, proposal, rng)
     deployment.members.append(newcomer)
     deployment.observers.watch(deployment.members)
-    organisation.done("epoch", "sweep")
+    await_sweep(deployment)
+
+
+def replace(deployment, outgoing, rng):
+    """docs/operate/reconfiguration.md, with history from the peers. No file passes between the operators."""
+    successor, seat = deployment.successor, outgoing.name
+    proposer = rng.choice([it for it in deployment.members if it is not outgoing])
+    changes = (f"--replace={seat}={seat_of(successor)}", f"--rename={seat}={successor.name}", f"--reward={seat}=0")
+    proposal = propose(proposer, *changes)
+    start_newcomer(successor, proposer)
+    approve(deployment, proposer, proposal, rng)
+    deployment.members[deployment.members.index(outgoing)] = successor
+    deployment.observers.forget(outgoing)
+    deployment.observers.watch(deployment.members)
+    await_status(deployment, outgoing, "it may stop", lambda it: it.get("may_stop"))
+    outgoing.stop()
+    successor.await_health()
 
 
 def restore_and_recover(deployment, organisation, rng):
@@ -77,7 +132,7 @@ def restore_and_recover(deployment, organisation, rng):
     organisation.kill()
     organisation.store.restore(backup)
     assert_refused(organisation)
-    recover(deployment, organisation, rng)
+    recover(deployment, organisation, rng, vote=consent_to_recovery)
     deployment.observers.watch(deployment.members)
 
 
@@ -92,7 +147,22 @@ def assert_refused(organisation):
         signer.stop()
 
 
-def recover(deployment, organisation, rng):
+def vote_on_recovery_file(deployment, organisation, proposal, rng):
+    (deployment.machine.dir / "recovery.json").write_bytes(proposal.read_bytes())
+    decide(deployment, "recovery.json", rng, absent=organisation)
+
+
+def consent_to_recovery(deployment, organisation, proposal, rng):
+    """Another operator runs the command that the recovery prints, whose values its file has too."""
+    name = organisation.name
+    seat = next(it for it in json.loads(proposal.read_text())["next"]["seats"] if it["validator"]["name"] == name)
+    key, account = seat["validator"]["public_key"], seat["validator"]["reward_account"]
+    proposer = rng.choice([it for it in deployment.members if it is not organisation])
+    proposed = propose(proposer, f"--replace={name}={key}@{seat['address']}", f"--reward={name}={account}")
+    approve(deployment, proposer, proposed, rng, absent=organisation)
+
+
+def recover(deployment, organisation, rng, vote=vote_on_recovery_file):
     """docs/operate/runbooks/lost-store.md, for a stopped validator."""
     organisation.create_buckets()
     places = (
@@ -104,8 +174,7 @@ def recover(deployment, organisation, rng):
     proposal = organisation.config.with_name("recovery-1") / "proposal.json"
     limit = deployment.machine.command_seconds_max
     wait_for(lambda: proposal.exists() or not recovery.is_alive(), "the recovery has a proposal", limit)
-    (deployment.machine.dir / "recovery.json").write_bytes(proposal.read_bytes())
-    decide(deployment, "recovery.json", rng, absent=organisation)
+    vote(deployment, organisation, proposal, rng)
     recovery.join()
     organisation.publish()
     organisation.start()

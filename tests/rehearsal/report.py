@@ -1,7 +1,7 @@
 """Measurements from a history, as text."""
 import collections
 
-from history import ADMISSION, CRASH, FEES, RECOVERY
+from history import ADMISSION, CRASH, FEES, RECOVERY, REPLACEMENT
 from verdict import ALERT_SECONDS, alert_delay, grouped, outages
 
 
@@ -37,7 +37,7 @@ def lines(history):
             quantiles = ", ".join(f"p{it} {quantile(seconds, it / 100):.2f} s" for it in (50, 90, 99))
             yield f"{client}, until {outcome}: {quantiles}"
     for step in history["step"]:
-        if step["name"] in (FEES, ADMISSION, RECOVERY):
+        if step["name"] in (FEES, ADMISSION, RECOVERY, REPLACEMENT):
             yield f"{step['name']}: {step['at'] - step['began']:.0f} s"
     yield "failovers: " + ", ".join(f"{it:.1f} s" for it in sorted(failovers(history)))
     delays = [alert_delay(history, it) for it in outages(history) if it.ended - it.began >= ALERT_SECONDS]

@@ -8,7 +8,7 @@ import time
 import faults
 import operations
 from deployment import FOUNDERS
-from history import ADMISSION, CRASH, FEES, RECOVERY
+from history import ADMISSION, CRASH, FEES, RECOVERY, REPLACEMENT
 
 LONG = 110  # seconds: enough for every alert
 PAUSE = 10  # at least, between two steps
@@ -56,11 +56,13 @@ def plan(seed, minutes):
     for step in itertools.chain(*(rng.sample(FAULTS, len(FAULTS)) for _ in range(1 + minutes // 30))):
         if sum(it.seconds for it in steps) + step.seconds <= FAULT_SHARE * seconds:
             steps.append(step)
-    steps.append(Step(FEES, operations.change_fees, seconds / 7))
+    steps.append(Step(FEES, operations.change_fees, seconds / 30))
     steps.append(Step(ADMISSION, operations.admit, seconds / 7))
     steps.append(Step(RECOVERY, operations.restore_and_recover, seconds / 6, tuple(FOUNDERS)))
     upgrades = [Step("upgrade", operations.upgrade, seconds / 50, (it,)) for it in FOUNDERS]
-    return rng.sample(upgrades, len(upgrades)) + rng.sample(steps, len(steps))
+    # Last, because the JavaScript clients keep the old gateway, and so tolerate no further fault.
+    replacement = Step(REPLACEMENT, operations.replace, seconds / 9, ("gamma", "delta"))
+    return [*rng.sample(upgrades, len(upgrades)), *rng.sample(steps, len(steps)), replacement]
 
 
 def perform(deployment):
@@ -77,7 +79,8 @@ def perform(deployment):
         began = time.time()
         try:
             step.action(deployment, organisation, rng)
-            organisation.await_health()
+            if organisation in deployment.members:
+                organisation.await_health()
         finally:
             affected = {"validator": organisation.name, "members": [it.name for it in deployment.members]}
             history.add("step", name=step.name, began=began, alert=step.alert, **affected)

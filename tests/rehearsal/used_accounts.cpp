@@ -17,7 +17,6 @@
 #include "daemon/validator_key.h"
 #include "ledger/parallel.h"
 #include "migration/batch_link.h"
-#include "migration/census.h"
 #include "net/flow.h"
 #include "net/system_rng.h"
 
@@ -139,7 +138,11 @@ class UsedAccounts {
     ZEF_CO_TRY(co_await ledger::run_until_error(loop_, shard_count, 32, [&](std::size_t i) {
       return submit(seat, by_shard[migration::spread_shard(i).value()]);
     }));
-    co_await migration::wait_for_effects(quorum_, quorum_.validator(seat));
+    for (const MonotonicTime give_up = loop_.now() + quorum_.options().effect_time_max; loop_.now() < give_up;) {
+      const auto totals = co_await quorum_.validator(seat).totals(quorum_.options().query_time_max);
+      if (!totals || totals->effects_waiting == 0) break;  // effects open the accounts
+      co_await sleep_for(loop_, std::chrono::milliseconds(50));
+    }
     co_return Result<void>{};
   }
 

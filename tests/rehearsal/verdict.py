@@ -5,6 +5,8 @@ import itertools
 import json
 import sqlite3
 
+from history import REPLACEMENT
+
 BALANCE = 10**9  # each payer has at least this, and less than ten times as much
 SHOP = 0  # the account at which the shop is paid
 OUTAGE_SECONDS = 15  # without a vote from a validator
@@ -83,8 +85,10 @@ def check_audits(history):
 def outages(history):
     """Observed on the network, independently of the schedule and of the validators' own metrics."""
     end = history["end"][0]["at"]
+    left = {it["validator"]: it["began"] for it in history["step"] if it["name"] == REPLACEMENT}
     for validator, votes in grouped(history["vote"], "validator").items():
-        for began, ended in itertools.pairwise([*(it["at"] for it in votes if it["at"] < end), end]):
+        until = left.get(validator, end)
+        for began, ended in itertools.pairwise([*(it["at"] for it in votes if it["at"] < until), until]):
             if ended - began >= OUTAGE_SECONDS:
                 yield Outage(validator, began, ended)
 

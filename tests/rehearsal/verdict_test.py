@@ -6,7 +6,7 @@ import plot
 import report
 import schedule
 import verdict
-from history import ADMISSION, CRASH, FEES, RECOVERY, by_kind
+from history import ADMISSION, CRASH, FEES, RECOVERY, REPLACEMENT, by_kind
 
 
 def entry(kind, at=1, **fields):
@@ -44,6 +44,12 @@ class Verdict(unittest.TestCase):
 
     def test_a_correct_history_passes_also_with_repetitions(self):
         self.assertEqual(self.found(vote(3), entry("received", id="p", key="k", amount=5)), set())
+
+    def test_a_replaced_validator_need_not_vote_again(self):
+        votes = [vote(at, "delta") for at in range(500)]
+        self.assertIn("outage without a fault", self.found(*votes))
+        replaced = entry("step", 550, name=REPLACEMENT, validator="delta", began=490, alert="")
+        self.assertEqual(self.found(*votes, replaced), set())
 
     def test_the_ledger_differs(self):
         paid = self.ledger["p"]
@@ -118,6 +124,7 @@ class Schedule(unittest.TestCase):
         for names in plans:
             self.assertLess({it.name for it in schedule.FAULTS} | {ADMISSION, FEES, RECOVERY}, set(names))
             self.assertEqual(names[:4], ("upgrade",) * 4)
+            self.assertEqual(names[-1], REPLACEMENT)
 
 
 if __name__ == "__main__":
