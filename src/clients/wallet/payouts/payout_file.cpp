@@ -123,8 +123,12 @@ Result<PayoutRow> row_of(const PayoutRecord& record, const PayoutLayout& layout,
   }
   ZEF_TRY(check_reference_is_intact(cell(reference_column)));
   ZEF_TRY_ASSIGN(const protocol::Amount amount, amounts.read(*record.cells));
-  return PayoutRow{record.line,       account_in(cell(recipient_column)), amount.value(),
-                   cell(memo_column), cell(reference_column), account_in(cell(from_column))};
+  return PayoutRow{record.line,
+                   account_in(cell(recipient_column)),
+                   amount.value(),
+                   cell(memo_column),
+                   cell(reference_column),
+                   account_in(cell(from_column))};
 }
 
 // Finds rows in which an unquoted comma may have split the amount, as in 1,500, so that the later cells have moved. The row
