@@ -34,6 +34,7 @@ inline const std::map<std::string, std::string> flag_set_titles = {
     {"--cores of zef validator", "Billed machines"},
     {"--anchor of zef validator", "External anchor"},
     {"--accept-rollback-risk of zef validator", "Rollback waiver"},
+    {"--known-conflicts of zef controller", "Known equivocation"},
     {"--store-threads of zef validator", "Disk threads"},
     {"--store-id of zef validator", "Store identity"},
     {"--store-wait-s of zef validator", "Server start and monitoring"},

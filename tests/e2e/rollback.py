@@ -167,6 +167,26 @@ class Records(OneWorker):
         for key in ("lost-votes", "anchor/lost-votes"):
             self.each_damage(self.bucket, [key], check, [flipped, deleted])
 
+    def test_evidence_of_equivocation_fails_the_status_of_a_resting_validator_until_it_is_acknowledged(self):
+        validator = self.validator
+        backup = self.bucket.backup()
+        validator.start(["w0"])
+        first, rival = self.client.rivals(1)
+        certificate = self.client.vote(first)
+        validator.crash()
+        self.bucket.restore(backup)  # without an anchor, the only member now signs the rival too
+        flags = ("--metrics-listen", validator.host + ":0")
+        validator.start(["validator"], *flags)
+        self.client.ask(self.client.vote(rival))
+        self.client.ask(certificate)
+        validator.stop()
+
+        validator.start(["validator"], *flags)
+        status = validator.run("status", "--once")
+        self.assertEqual(status.status, 3, status)
+        self.assertIn("this validator has evidence of equivocation", status.out + status.err)
+        self.assertNotIn("equivocation", validator.run("status", "--once", "--known-conflicts", 1).out)
+
     def test_a_newcomers_store_never_accepts_the_old_key(self):
         validator = self.validator
         validator.start(["w0"])

@@ -122,8 +122,7 @@ Schema::Schema(std::vector<Command> commands) : commands_(std::move(commands)) {
   for (const Command& command : commands_)
     for (const Flag& flag : command.flags) {
       const bool describes_validator =
-          command.kind == Command::Kind::role ||
-          (command.kind == Command::Kind::report && is_one_of(flag.key, {"url", "known-conflicts"}));
+          command.kind == Command::Kind::role || (command.kind == Command::Kind::report && flag.key == "url");
       if (describes_validator && !is_per_role(flag.key) && !is_command_line_only(flag.key))
         shared_.emplace(flag.key, flag);
     }

@@ -154,6 +154,7 @@ void SingleValidator::on_gone() {
     const auto fault = std::ranges::find(last, cause::signer, &ledger::peer::WorkerFault::cause);
     if (signer_ != nullptr && fault != last.end()) signer_error_ = fault->detail;
     was_damaged_ = std::ranges::count(last, cause::damage, &ledger::peer::WorkerFault::cause) > 0;
+    conflicts_ = active_worker_->totals().conflicts;
   }
   woken_.reset();
   earlier_activity_ = activity();
@@ -200,6 +201,9 @@ Task<> SingleValidator::keep_records() {
     LogShipping shipping(parts_.logs, process.loop, process.rng, process.store->store(), /*short_lived=*/true);
     shipping.start();
     while (active_worker_ != nullptr) co_await changed_.wait();
+    if (conflicts_ > 0)
+      if (const auto noted = co_await note_conflicts(process.store->store(), conflicts_); !noted)
+        log::error("store", "cannot note the evidence of equivocation for 'zef status': {}", noted.error().message);
     co_await shipping.finish();
     co_await role.end();
     recorded_ = role.recorded();

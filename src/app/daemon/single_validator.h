@@ -110,7 +110,8 @@ class SingleValidator {
   std::optional<ledger::WorkerId> routed_to_;
   const signer::RemoteSigner* signer_ = dynamic_cast<const signer::RemoteSigner*>(&parts_.key);  // nullptr: none
   std::string signer_error_;
-  bool was_damaged_ = false;  // when the last worker ended
+  bool was_damaged_ = false;     // when the last worker ended
+  std::uint64_t conflicts_ = 0;  // likewise
   bool started_ = false;
   bool entering_ = false;       // a query waits for the worker, and the balancer holds all others
   bool refused_ = false;        // the outcome of the last enter()

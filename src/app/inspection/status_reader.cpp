@@ -296,10 +296,12 @@ Task<Result<StatusView>> StatusReader::read(Depth depth) {
     co_return invalid_usage(
         "the workers of this validator cannot be reached without their certificates: specify --tls");
   ZEF_CO_TRY(co_await read_lost_votes(view));
+  if (view.seen.single) ZEF_CO_TRY_SET(view.seen.own_conflicts, co_await daemon::read_noted_conflicts(store_));
   co_return view;
 }
 
 ControllerView::ControllerView(const Parts& parts) : parts_(parts), workers_(parts.loop, parts.internal) {
+  view_.seen.known_conflicts = parts.known_conflicts;
   scope_.spawn(watch_workers());
   if (parts_.network != nullptr) committee_.emplace(parts.loop, parts.store, *parts.network, view_).watch_always();
 }

@@ -80,6 +80,7 @@ class ControllerView {
     const controller::Fleet& fleet;
     const controller::ControllerStatus& status;
     NetworkAccess* network;  // may be null
+    std::uint64_t known_conflicts;
   };
   explicit ControllerView(const Parts& parts);
   [[nodiscard]] const StatusView& view() const { return view_; }

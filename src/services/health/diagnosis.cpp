@@ -201,13 +201,6 @@ void diagnose_peers(const Observation& seen, Purpose purpose, Findings& found) {
     if (peer.own && peer.behind > behind_max)
       found.push_back(
           warning(Cause::validator_lags, fmt::format("this validator is {} requests behind the others", peer.behind)));
-    // Another validator's count proves nothing, so it must not be able to fail this one.
-    if (peer.conflicts > seen.known_conflicts)
-      found.push_back(
-          failure_if(peer.own, Cause::equivocation,
-                     fmt::format("{} has evidence of equivocation: more than a third of the committee signed two "
-                                 "requests with the same sequence number ({} cases)",
-                                 peer.name, peer.conflicts)));
   }
   if (seen.quorum_needs_rester)
     found.push_back(skipped(Check::peers, "a quorum needs this validator, which rests and was not asked for a vote"));
@@ -219,6 +212,23 @@ void diagnose_peers(const Observation& seen, Purpose purpose, Findings& found) {
     found.push_back(failure_if(
         expected, Cause::no_quorum,
         fmt::format("no quorum of validators responds: payments cannot become final without {}", listed(down))));
+}
+
+void diagnose_equivocation(const Observation& seen, Findings& found) {
+  const auto evidence = [](std::string_view who, std::uint64_t cases) {
+    return fmt::format(
+        "{} has evidence of equivocation: more than a third of the committee signed two requests with the same "
+        "sequence number ({} cases)",
+        who, cases);
+  };
+  std::uint64_t own = seen.own_conflicts;
+  for (const PeerSeen& peer : seen.peers) {
+    if (peer.own)
+      own = std::max(own, peer.conflicts);
+    else if (peer.conflicts > seen.known_conflicts)  // its count proves nothing, so it cannot fail this validator
+      found.push_back(warning(Cause::equivocation, evidence(peer.name, peer.conflicts)));
+  }
+  if (own > seen.known_conflicts) found.push_back(failure(Cause::equivocation, evidence("this validator", own)));
 }
 
 }  // namespace
@@ -286,6 +296,7 @@ Findings diagnose(const Observation& seen, Purpose purpose) {
     found.push_back(skipped(Check::peers, "needs --genesis and --network"));
   else
     diagnose_peers(seen, purpose, found);
+  diagnose_equivocation(seen, found);
   if (!seen.leak.empty()) found.push_back(failure(Cause::store_open, seen.leak));
   if (!seen.rollback_risk.empty()) found.push_back(failure(Cause::rollback_unprotected, seen.rollback_risk));
   for (const std::string& rule : seen.destructive_rules) found.push_back(failure(Cause::bucket_rule, rule));

@@ -26,6 +26,12 @@ Result<FleetFlags> with_local_paths(FleetFlags flags) {
   return flags;
 }
 
+void add_known_conflicts_option(CLI::App& app, std::uint64_t& count) {
+  add_ranged(app, "--known-conflicts", count, 0, 1'000'000'000,
+             "Number of cases of equivocation that the operators have dealt with. The evidence is permanent, so only "
+             "further cases are a failure");
+}
+
 void add_inspection_flags(CLI::App& app, InspectionFlags& flags) {
   add_fleet_flags(app, flags);
   app.add_option("--genesis", flags.genesis,
@@ -39,9 +45,7 @@ void add_inspection_flags(CLI::App& app, InspectionFlags& flags) {
       "that the process recorded in its store");
   daemon::add_anchor_option(app, flags.anchor);
   daemon::add_rollback_risk_flag(app, flags.accept_rollback_risk);
-  add_ranged(app, "--known-conflicts", flags.known_conflicts, 0, 1'000'000'000,
-             "Number of cases of equivocation that the operators have dealt with. The evidence is permanent, so only "
-             "further cases are a failure");
+  add_known_conflicts_option(app, flags.known_conflicts);
   add_json_flag(app, flags.json);
 }
 

@@ -6,6 +6,7 @@
 namespace zef::cli {
 
 void add_fleet_flags(CLI::App& app, inspection::FleetFlags& flags);
+void add_known_conflicts_option(CLI::App& app, std::uint64_t& count);
 void add_inspection_flags(CLI::App& app, inspection::InspectionFlags& flags);
 
 // Fills in what --dir supplies. Errors: invalid_input, not_found.

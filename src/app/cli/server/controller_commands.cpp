@@ -2,6 +2,7 @@
 #include <unistd.h>
 
 #include "cli/admin/fee_check.h"
+#include "cli/admin/fleet_flags.h"
 #include "cli/commands.h"
 #include "controller/controller.h"
 #include "controller/fleet.h"
@@ -28,6 +29,7 @@ constexpr unsigned refresh_seconds = 5;
 struct ControllerFlags : ProcessFlags {
   std::string anchor;
   bool accept_rollback_risk = false;
+  std::uint64_t known_conflicts = 0;
   std::string name = "controller";
   std::filesystem::path tls;
   std::filesystem::path workers_file;
@@ -97,8 +99,8 @@ Task<Result<ExitCode>> serve_controller(ControllerProcess& process, controller::
   fleet.start();
   controller.start();
   process.stop.serving();
-  ControllerView watch(
-      {process.loop, process.store->store(), *process.internal, fleet, controller.status(), process.network.get()});
+  ControllerView watch({process.loop, process.store->store(), *process.internal, fleet, controller.status(),
+                        process.network.get(), flags.known_conflicts});
   const StatusView& view = watch.view();
   process.pages->watch_committee([&watch] { return watch.faults(); });
   costs::CostMeter meter(process.loop, process.store->store(),
@@ -163,6 +165,7 @@ void add_controller_commands(Program& program) {
                  "Name of this process, which selects NAME.pem and NAME.key in the --tls directory");
   add_anchor_option(app, flags.anchor);
   add_rollback_risk_flag(app, flags.accept_rollback_risk);
+  add_known_conflicts_option(app, flags.known_conflicts);
   controller::AutoscalingPolicy& policy = flags.options.autoscaling;
   add_ranged(app, "--workers-min", policy.min, 1, 1024, "Minimum number of workers that the autoscaler keeps");
   add_ranged(app, "--workers-max", policy.max, 1, 1024, "Maximum number of workers that the autoscaler starts");
