@@ -96,7 +96,7 @@ Task<bool> Batches::wait_for_effects() {
   co_return true;
 }
 
-// False if the budget has no funds for that.
+// False if the client has spent its share of the budget.
 Task<bool> Batches::prefetch_rows(net::FlowId flow, const QueryBatch& batch) {
   const ServedShard* owned = parts_.shards.find(batch.shard);
   if (owned == nullptr) co_return true;
@@ -104,11 +104,11 @@ Task<bool> Batches::prefetch_rows(net::FlowId flow, const QueryBatch& batch) {
   for (const BatchedQuery& query : batch.queries)
     if (const shard::RowId id{shard::RowKind::account, &account_in(query)}; owned->shard.needs_read(id))
       keys.push_back(shard::row_key(id));
-  if (keys.empty()) co_return true;
+  if (keys.empty() && parts_.budget.has_spare_bytes(flow)) co_return true;
   std::ranges::sort(keys);
   const shard::Tables tables = owned->shard.tables();
   if (!co_await parts_.budget.enter(flow)) co_return false;
-  parts_.budget.spend_reads(co_await parts_.reader.prefetch(batch.shard, *tables, keys));
+  parts_.budget.spend_reads(flow, co_await parts_.reader.prefetch(batch.shard, *tables, keys));
   parts_.budget.leave();
   co_return true;
 }
@@ -135,7 +135,9 @@ void Batches::finish(OpenBatches::iterator batch, const Bytes& answer) {
   // The tick holds none of its queries, whose responses would find no batch.
   ZEF_CHECK(batch->second.missing == 0 || batch->second.missing == batch->second.answers.size());
   const Caller caller = batch->second.caller;
-  held_.release(net::flow_of_request(caller.request_id), batch->second.weight);
+  const net::FlowId flow = net::flow_of_request(caller.request_id);
+  held_.release(flow, batch->second.weight);
+  if (answer.size() > parts_.budget.free_bytes()) parts_.budget.spend_bytes(flow, answer.size());
   open_.erase(batch);
   parts_.respond(caller, answer);
 }

@@ -1,12 +1,13 @@
-// Bounds what bulk queries cost a worker's operator: store reads and bytes sent, which are both billed. Bulk queries
-// are those of catch-ups and sweeps. They pay no fee, and any client may send them.
+// Bounds what large free queries cost a worker's operator: store reads and bytes sent, which are both billed.
 //
-// A query's cost is known only afterwards, so a query starts while the budget has funds, and may leave it in debt.
-// Later queries wait until that is repaid, so the rates hold on average. Clients take turns. Nothing that a payment
-// needs waits here.
+// A query's cost is known only afterwards, so a query starts while its client's address has funds, and may leave it in
+// debt. Later queries of that address wait until the debt is repaid, so the rates hold on average. The addresses that
+// use the budget share its rates equally, and none waits for another's debt.
 //
 // Thread rule: one executor.
 #pragma once
+
+#include <map>
 
 #include "base/executor.h"
 #include "base/task.h"
@@ -19,7 +20,9 @@ struct BulkOptions {
   double reads_burst = 200;
   double bytes_per_second = 2U << 20;
   double bytes_burst = 16U << 20;
-  std::size_t running_max = 4;  // which bounds the debt
+  std::size_t free_bytes = 4U << 10;  // a response up to this size that needs no read is neither counted nor delayed
+  std::size_t addresses_max = 256;    // further ones count as one
+  std::size_t running_max = 4;        // which bounds the debt
   std::size_t waiting_max = 512;
   Duration wait_max = std::chrono::seconds(1);  // less than any client's timeout
 };
@@ -31,34 +34,40 @@ class BulkBudget {
   // `reads_max`: the worker's limit on concurrent reads, which lowers `running_max`.
   BulkBudget(Executor& executor, BulkOptions options, std::size_t reads_max = SIZE_MAX);
 
-  // Waits for the client's turn and for funds. After true, the caller must call leave().
+  // Waits for funds and for the client's turn. After true, the caller must call leave().
   [[nodiscard]] Task<bool> enter(net::FlowId flow);
   void leave() { running_.finish(); }
 
-  void spend_reads(std::size_t count) { reads_.spend(count, executor_.now()); }
-  void spend_bytes(std::size_t count) { bytes_.spend(count, executor_.now()); }
-  // Whether a large response may leave without waiting, and without overtaking a query that does wait.
-  [[nodiscard]] bool has_spare_bytes() const { return queued_ == 0 && bytes_.funded_at() <= executor_.now(); }
+  void spend_reads(net::FlowId flow, std::size_t count) { reads_.spend(flow.address, count, executor_.now()); }
+  void spend_bytes(net::FlowId flow, std::size_t count) { bytes_.spend(flow.address, count, executor_.now()); }
+  [[nodiscard]] bool has_spare_bytes(net::FlowId flow) const {
+    return bytes_.funded_at(flow.address) <= executor_.now();
+  }
+  [[nodiscard]] std::size_t free_bytes() const { return options_.free_bytes; }
 
  private:
-  // A token bucket, kept as the time at which it is full again.
-  class Allowance {
+  // A token bucket for each address, kept as the time at which it is full again. With n buckets in use, a token takes n
+  // times as long to earn.
+  class Allowances {
    public:
-    Allowance(double per_second, double burst, MonotonicTime now);
-    void spend(std::size_t count, MonotonicTime now);
-    [[nodiscard]] MonotonicTime funded_at() const { return full_at_ - burst_time_; }
+    Allowances(double per_second, double burst, std::size_t addresses_max);
+    void spend(std::uint64_t address, std::size_t count, MonotonicTime now);
+    [[nodiscard]] MonotonicTime funded_at(std::uint64_t address) const;
 
    private:
+    [[nodiscard]] std::uint64_t bucket_of(std::uint64_t address) const;
+
     double per_second_;
     Duration burst_time_;
-    MonotonicTime full_at_;
+    std::size_t addresses_max_;
+    std::map<std::uint64_t, MonotonicTime> full_at_;
   };
+  Task<bool> await_turn(net::FlowId flow);
 
   Executor& executor_;
   BulkOptions options_;
-  Allowance reads_;
-  Allowance bytes_;
-  std::size_t queued_ = 0;
+  Allowances reads_;
+  Allowances bytes_;
   net::FairShares waiting_;
   net::FairQueue running_;
 };

@@ -22,8 +22,8 @@ struct BulkBudgetTest : ::testing::Test {
       co_await sleep_for(executor, 20ms);
       if (!entered) continue;
       ++served[address];
-      budget.spend_reads(reads);
-      budget.spend_bytes(bytes);
+      budget.spend_reads({.address = address}, reads);
+      budget.spend_bytes({.address = address}, bytes);
       budget.leave();
     }
   }
@@ -40,11 +40,11 @@ TEST_F(BulkBudgetTest, a_flood_gets_the_rate_of_reads_and_one_burst) {
 
 TEST_F(BulkBudgetTest, a_flood_gets_the_rate_of_bytes_and_one_burst) {
   constexpr std::size_t page = 1U << 20;
-  EXPECT_TRUE(budget.has_spare_bytes());
+  EXPECT_TRUE(budget.has_spare_bytes({.address = 1}));
   flood(1, 128, 0, page);
   executor.advance(100s);
   EXPECT_NEAR(static_cast<double>(served[1] * page), 100 * options.bytes_per_second + options.bytes_burst, 5 * page);
-  EXPECT_FALSE(budget.has_spare_bytes());
+  EXPECT_FALSE(budget.has_spare_bytes({.address = 1}));
 }
 
 TEST_F(BulkBudgetTest, rest_earns_no_more_than_the_burst) {
@@ -59,6 +59,23 @@ TEST_F(BulkBudgetTest, a_flood_leaves_another_client_its_share) {
   flood(2, 8, 10, 0);
   executor.advance(100s);
   EXPECT_GT(served[2], served[1] / 2);
+}
+
+TEST_F(BulkBudgetTest, small_queries_do_not_wait_for_the_debt_of_another_address) {
+  flood(1, 8, 0, 1U << 20);
+  flood(2, 1, 0, 1000);
+  executor.advance(100s);
+  EXPECT_GT(served[2], 4500U) << "it takes 20 ms for each";
+}
+
+TEST_F(BulkBudgetTest, any_number_of_addresses_shares_the_rate) {
+  for (std::uint64_t address = 0; address < options.addresses_max + 100; ++address) flood(address, 1, 10, 0);
+  executor.advance(200s);
+  served.clear();
+  executor.advance(500s);
+  std::size_t reads = 0;
+  for (const auto& [address, count] : served) reads += count * 10;
+  EXPECT_NEAR(static_cast<double>(reads) / 500, options.reads_per_second, options.reads_per_second / 10);
 }
 
 }  // namespace

@@ -30,7 +30,8 @@ std::optional<Hash> hash_at(const NetworkId& network, const ExecutedPage& page, 
 }  // namespace
 
 void HistoryQueue::ask(HistoryRead query) {
-  if (std::holds_alternative<QueryHistories>(query.query)) return scope_.spawn(serve_bulk(std::move(query)));
+  if (std::holds_alternative<QueryHistories>(query.query))
+    return scope_.spawn(serve_within(parts_.budget, std::move(query)));
   std::deque<WaitingQuery>& waiting = query.acknowledges || query.caller.part != 0 ? proofs_ : pages_;
   if (waiting.size() >= options_.queries_max)
     return (void)parts_.answer(query.caller, Refused{Overloaded{history_retry_after_ms}});
@@ -53,30 +54,33 @@ void HistoryQueue::begin_next() {
 }
 
 Task<> HistoryQueue::serve(WaitingQuery request, std::uint64_t number) {
-  const bool is_funded = parts_.budget.has_spare_bytes();
+  const net::FlowId flow = net::flow_of_request(request.read.caller.request_id);
+  const bool is_funded = page_budget_.has_spare_bytes(flow);
   std::size_t gets = 0;
   const Answer answer = co_await read_page(request, number, is_funded, gets);
   const auto* page = std::get_if<ExecutedPage>(&answer);
   if (page != nullptr && (request.read.testifies || request.read.acknowledges))
     confirm(request.read, *page);
-  else if (!is_funded && page != nullptr && codec::encode(*page).size() > options_.bulk_proof_bytes)
-    scope_.spawn(serve_bulk(std::move(request.read)));
+  else if (!is_funded && page != nullptr && page->proofs.size() == 1 &&
+           codec::encode(page->proofs[0]).size() > page_budget_.free_bytes())
+    scope_.spawn(serve_within(page_budget_, std::move(request.read)));
   else if (const std::size_t bytes = parts_.answer(request.read.caller, answer);
-           bytes > options_.short_page_bytes && is_funded)
-    parts_.budget.spend_bytes(bytes);
+           is_funded && bytes > page_budget_.free_bytes())
+    page_budget_.spend_bytes(flow, bytes);
   --reading_;
   begin_next();
 }
 
-Task<> HistoryQueue::serve_bulk(HistoryRead read) {
+Task<> HistoryQueue::serve_within(BulkBudget& budget, HistoryRead read) {
   const Caller caller = read.caller;
-  if (!co_await parts_.budget.enter(net::flow_of_request(caller.request_id)))
+  const net::FlowId flow = net::flow_of_request(caller.request_id);
+  if (!co_await budget.enter(flow))
     co_return (void) parts_.answer(caller, Refused{Overloaded{BulkBudget::retry_after_ms}});
   std::size_t gets = 0;
   const Answer answer = co_await read_page({std::move(read), parts_.executor.now()}, ++last_number_, true, gets);
-  parts_.budget.spend_reads(gets);
-  parts_.budget.spend_bytes(parts_.answer(caller, answer));
-  parts_.budget.leave();
+  budget.spend_reads(flow, gets);
+  budget.spend_bytes(flow, parts_.answer(caller, answer));
+  budget.leave();
 }
 
 Task<Answer> HistoryQueue::read_page(WaitingQuery request, std::uint64_t number, bool is_funded, std::size_t& gets) {
@@ -91,7 +95,7 @@ Task<Answer> HistoryQueue::read_page(WaitingQuery request, std::uint64_t number,
   if (parts_.executor.now() - request.asked >= options_.wait_max) co_return overloaded;  // the client times out
   const bool is_bulk = std::holds_alternative<QueryHistories>(read.query);
   const std::size_t bytes_max =
-      is_funded ? options_.page_bytes : std::min(options_.page_bytes, options_.short_page_bytes);
+      is_funded ? options_.page_bytes : std::min(options_.page_bytes, page_budget_.free_bytes());
   const PageReader reader{*owned,         parts_.books.library(),
                           parts_.network, work_,
                           number,         is_bulk ? parts_.durable() : read.end,

@@ -4,8 +4,8 @@
 // refused as Overloaded.
 //
 // QueryHistories is a bulk query, and waits for the worker's BulkBudget instead of this queue. Payments need the pages
-// of one account, so those do not wait for the budget: they are short while it is spent. Only a page whose
-// first proof alone is very large then becomes a bulk query.
+// of one account, so those have a budget of their own, which bulk queries cannot spend. An address that has spent its
+// share gets short pages, and waits only for a proof that no short page holds.
 //
 // Thread rule: one executor.
 #pragma once
@@ -26,9 +26,8 @@ struct HistoryOptions {
   std::size_t bytes_per_iteration = 64U << 10;          // of records and responses processed
   std::size_t unsent_bytes_max = std::size_t{1} << 20;  // per connection; above this, pages are throttled
   std::size_t page_bytes = page_bytes_max;              // of history and of epochs
-  std::size_t short_page_bytes = 16U << 10;             // that the budget neither limits nor counts
-  std::size_t bulk_proof_bytes = 64U << 10;             // more than 256 ordinary payments under one certificate
   BulkOptions bulk{};
+  BulkOptions pages{};  // only their bytes are counted
 };
 
 class HistoryQueue {
@@ -59,13 +58,14 @@ class HistoryQueue {
   };
   void begin_next();
   Task<> serve(WaitingQuery request, std::uint64_t number);
-  Task<> serve_bulk(HistoryRead read);
+  Task<> serve_within(BulkBudget& budget, HistoryRead read);
   Task<protocol::Answer> read_page(WaitingQuery request, std::uint64_t number, bool is_funded, std::size_t& gets);
   void confirm(const HistoryRead& read, const protocol::ExecutedPage& page);
   Task<bool> wait_for_space(net::ConnectionId connection);
 
   Parts parts_;
   HistoryOptions options_;
+  BulkBudget page_budget_{parts_.executor, options_.pages};
   PageWork work_{parts_.executor, options_.bytes_per_iteration};
   // Balancers limit the pages of each client, but cannot tell which proofs (C1) or batches need the history. The two kinds
   // therefore wait separately and alternate, so that replayed proofs cannot displace pages.

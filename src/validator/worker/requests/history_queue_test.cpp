@@ -107,29 +107,38 @@ TEST_F(HistoryDeskTest, a_bounded_number_waits_and_the_rest_is_told_overloaded) 
   EXPECT_EQ(overloaded, 37U);
 }
 
-TEST_F(HistoryDeskTest, a_spent_budget_refuses_bulk_queries_and_only_shortens_a_wallets_page) {
+TEST_F(HistoryDeskTest, a_spent_budget_refuses_bulk_queries_but_no_small_listing_and_no_page_of_a_wallet) {
   validator.options().history.bulk = {.bytes_per_second = 1, .bytes_burst = 1};
-  validator.options().history.short_page_bytes = 100;
   start(3);
   QueryHistories bulk{shard_of(net.uid(0)), {}};
   bulk.accounts.push_back({net.uid(0), SequenceNumber(0)});
   ASSERT_TRUE(std::holds_alternative<Histories>(validator.ask(bulk)));
-  const QueryListing listing{bulk.shard, list_behind, Epoch(1), std::nullopt};
-  for (const Query& query : {Query(bulk), Query(listing)})
+  QueryBatch batch{bulk.shard, {}};
+  batch.queries.push_back(QueryAccount{net.uid(0), {}});
+  for (const Query& query : {Query(bulk), Query(batch)})
     client->call(codec::encode(query), std::chrono::seconds(60), [this](const Result<Bytes>& bytes) {
       const Answer answer = codec::decode<Answer>(bytes.value()).value();
       overloaded += std::holds_alternative<Overloaded>(std::get<Refused>(answer).why) ? 1 : 0;
     });
   const auto page = std::get<ExecutedPage>(validator.ask(QueryExecuted{net.uid(0), SequenceNumber(0), 256}));
-  EXPECT_EQ(page.more_from, SequenceNumber(1));
+  EXPECT_EQ(page.more_from, std::nullopt);
+  EXPECT_TRUE(std::holds_alternative<ListingPage>(
+      validator.ask(QueryListing{bulk.shard, list_behind, Epoch(1), std::nullopt})));
   EXPECT_TRUE(std::holds_alternative<Behind>(validator.ask(QueryBehind{bulk.shard, first_epoch, std::nullopt})));
   EXPECT_EQ(overloaded, 0U) << "the wallet's queries have not waited for the bulk ones";
   wait_for_all(2);
 }
 
+TEST_F(HistoryDeskTest, an_address_that_has_spent_its_share_gets_short_pages_at_once) {
+  validator.options().history.pages = {.bytes_per_second = 1, .bytes_burst = 1, .free_bytes = 1000};
+  start(30);
+  const QueryExecuted all{net.uid(0), SequenceNumber(0), 256};
+  EXPECT_EQ(std::get<ExecutedPage>(validator.ask(all)).more_from, std::nullopt);
+  EXPECT_NE(std::get<ExecutedPage>(validator.ask(all)).more_from, std::nullopt);
+}
+
 TEST_F(HistoryDeskTest, a_proof_that_no_short_page_holds_is_sent_only_within_the_budget) {
-  validator.options().history.bulk = {.bytes_per_second = 1, .bytes_burst = 1};
-  validator.options().history.short_page_bytes = validator.options().history.bulk_proof_bytes = 100;
+  validator.options().history.pages = {.bytes_per_second = 1, .bytes_burst = 1, .free_bytes = 100};
   start(1);
   ask_for_page();
   wait_for_all(1);

@@ -77,9 +77,12 @@ Listings::Listings(tables::TableReader& reader, const ShardTable& shards, BulkBu
 // ---- for sweeps
 
 std::optional<Answer> Listings::ask(Caller caller, SweepListing query) {
-  if (!query.is_bulk || budget_.has_spare_bytes()) {
-    if (auto known = list_from_memory(shards_, query)) {
-      if (query.is_bulk) budget_.spend_bytes(codec::encode(*known).size());
+  const net::FlowId flow = net::flow_of_request(caller.request_id);
+  if (auto known = list_from_memory(shards_, query)) {
+    const std::size_t bytes = codec::encode(*known).size();
+    if (!query.is_bulk || bytes <= budget_.free_bytes()) return known;
+    if (budget_.has_spare_bytes(flow)) {
+      budget_.spend_bytes(flow, bytes);
       return known;
     }
   }
@@ -87,7 +90,7 @@ std::optional<Answer> Listings::ask(Caller caller, SweepListing query) {
     scope_.spawn(list_within_budget(caller, std::move(query)));
     return std::nullopt;
   }
-  if (!sweeps_waiting_.admits(net::flow_of_request(caller.request_id), listings_max)) return Refused{too_many_listings};
+  if (!sweeps_waiting_.admits(flow, listings_max)) return Refused{too_many_listings};
   scope_.spawn(list_in_turn(caller, std::move(query)));
   return std::nullopt;
 }
@@ -103,13 +106,14 @@ Task<> Listings::list_in_turn(Caller caller, SweepListing query) {
 }
 
 Task<> Listings::list_within_budget(Caller caller, SweepListing query) {
-  const bool has_entered = co_await budget_.enter(net::flow_of_request(caller.request_id));
+  const net::FlowId flow = net::flow_of_request(caller.request_id);
+  const bool has_entered = co_await budget_.enter(flow);
   co_await next_iteration(reader_.executor());  // not inside the tick
   if (!has_entered) co_return respond_(caller, Refused{Overloaded{BulkBudget::retry_after_ms}});
   std::size_t gets = 0;
   const Answer page = co_await list_page(std::move(query), &gets);
-  budget_.spend_reads(gets);
-  budget_.spend_bytes(codec::encode(page).size());
+  budget_.spend_reads(flow, gets);
+  budget_.spend_bytes(flow, codec::encode(page).size());
   respond_(caller, page);
   budget_.leave();
 }
