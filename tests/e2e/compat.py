@@ -433,6 +433,7 @@ class Anchored(Stored):
     def test_the_current_store_is_whole_and_continues(self):
         self.assertEqual(self.enrol().status, 0)  # adds the URL at which the store is unpacked
         self.assertIn("upgrade_due", run("doctor", "--json", *self.store, *self.anchor).out)
+        self.assert_refused(run("store", "upgrade", *self.store), "--anchor")
         done("store", "upgrade", *self.store, *self.anchor)
         self.assertIn(INTACT, run("doctor", "--json", *self.store, *self.anchor).out)
         with open(self.file("expected.json")) as file:

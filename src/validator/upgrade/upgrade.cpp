@@ -254,6 +254,7 @@ Task<Result<bool>> upgrade_store(Executor& executor, store::ObjectStore& store, 
   if (format == store_format) co_return false;
   Upgrade run{executor, store, rng, options, identity};
   if (format == served_format_min) {
+    ZEF_CO_TRY(co_await read_owners(store));  // a WAL that is sealed without its anchor may end below its watermark
     ZEF_CO_TRY(co_await raise_served_store(run));
     co_return true;
   }
