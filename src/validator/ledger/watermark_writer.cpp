@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/mutant.h"
+#include "ledger/anchor.h"
 #include "ledger/objects.h"
 
 namespace zef::ledger {
@@ -54,7 +55,11 @@ Task<Result<void>> WatermarkWriter::read_back() {
     co_return fail(ErrorKind::fenced,
                    "the anchor has WAL slots of this worker that it has not written: its machine was reverted to a "
                    "snapshot, or cloned (docs/operate/runbooks/lost-store.md)");
-  if (found.value.slots < slots_) parts_.on_lost();
+  if (found.value.slots < slots_) {
+    // An external anchor without `owners` is another one, such as an emptied bucket. The right one may come back.
+    ZEF_CO_TRY(co_await read_owners(parts_.store));
+    parts_.on_lost();
+  }
   slots_ = std::min(parts_.log.slots_confirmed(), found.value.slots);
   // A10: after the loss of object 0, the rotation must resume above the versions that the other objects still hold.
   if (!found.rotates) found.version = stored_.version;

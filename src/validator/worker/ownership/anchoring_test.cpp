@@ -264,6 +264,18 @@ TEST_F(Anchor, a_long_outage_is_a_fault_and_further_queries_are_refused) {
   EXPECT_TRUE(votes(5));
 }
 
+TEST_F(Anchor, no_vote_is_anchored_in_an_emptied_anchor) {
+  const Worker& worker = validator.start(home);
+  pay_times(1);
+  const store::Object owners = run(anchor.get(ledger::owners_key)).value().value();
+  for (const std::string& key : {std::string(ledger::owners_key), ledger::watermark_key(worker.id())})
+    ASSERT_TRUE(run(anchor.del(key)));
+  EXPECT_FALSE(votes_soon(worker.client_address(), 5));
+  ASSERT_TRUE(run(anchor.put_if_absent(ledger::owners_key, store::content(to_bytes(owners.bytes)))));
+  pass(3);
+  EXPECT_TRUE(votes(5));
+}
+
 TEST_F(Anchor, a_vote_is_not_repeated_after_the_store_loses_its_last_write) {
   validator.options().checkpoints.every = Duration::zero();
   for (const bool rotates : {false, true}) {
