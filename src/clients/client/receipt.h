@@ -39,6 +39,9 @@ struct CheckedReceipt {
 };
 // Works like check_receipt(), and also returns the proof. Retired keys can forge a receipt, so pass the proof to
 // execute_foreign() to check it against the current validators (docs/reference/epoch-rules.md, E11).
-[[nodiscard]] Result<CheckedReceipt> open_receipt(const protocol::Network& network, std::string_view text);
+// Such keys can forge its epochs too, so a client that goes on using `network` ignores them, and asks the validators.
+enum class ReceiptEpochs { learn, ignore };
+[[nodiscard]] Result<CheckedReceipt> open_receipt(const protocol::Network& network, std::string_view text,
+                                                  ReceiptEpochs epochs);
 
 }  // namespace zef::client

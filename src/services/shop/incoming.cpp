@@ -217,7 +217,12 @@ void Incoming::check_early(const Uid& account, const client::CreditId& credit) {
 // The execution and the checks of the epoch and the owner share one round trip.
 Task<client::Outcome<protocol::Request>> Incoming::accept_receipt(std::string text) {
   using client::FailureKind;
-  const auto receipt = client::open_receipt(session_.network, text);
+  auto receipt = client::open_receipt(session_.network, text, client::ReceiptEpochs::ignore);
+  if (!receipt && receipt.error().kind == ErrorKind::corrupt) {  // it may be of an epoch that has just begun
+    if (!co_await session_.quorum->learn_epochs(session_.quorum->options().query_time_max))
+      co_return client::failed(FailureKind::unavailable, "too few validators responded to check the receipt's epoch");
+    receipt = client::open_receipt(session_.network, text, client::ReceiptEpochs::ignore);
+  }
   if (!receipt) co_return client::failed(FailureKind::invalid, receipt.error().message);
   std::set<Uid> paid;
   if (const auto* transfer = std::get_if<protocol::Transfer>(&receipt->request.operation))

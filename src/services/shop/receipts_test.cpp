@@ -40,6 +40,15 @@ TEST_F(Receipts, are_refused_if_forged_or_for_another_shop) {
   EXPECT_EQ(paid(), "0");
 }
 
+TEST_F(Receipts, teach_the_shop_no_epoch) {
+  create_invoice();
+  codec::Json receipt = codec::Json::parse(withheld_receipt(4));
+  receipt["format"] = "zefchain-receipt-2";
+  receipt["epochs"] = to_hex(codec::encode(std::vector{services_.net.change({3})}));
+  EXPECT_EQ(submit(receipt.dump()), 200U) << "its proof is of the first epoch";
+  EXPECT_EQ(services_.session->quorum->network().newest().epoch, protocol::first_epoch);
+}
+
 TEST_F(Receipts, come_with_an_early_response) {
   const auto pay_early = [this] {
     return ask_shop(post("/v1/payments", R"({"from": "0", "to": "3", "amount": 10, "wait": "certificate"})"),

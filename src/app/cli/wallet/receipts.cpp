@@ -85,8 +85,8 @@ Exit verify(const ReceiptFlags& given) {
   else
     ZEF_TRY_SET(session, WalletSession::open_newest(flags));
   const protocol::Network& network = session ? session->network : alone;
-  const auto receipt =
-      naming_wrong_file(given.file, FileKind::receipt, client::open_receipt(network, as_text(content)));
+  const auto receipt = naming_wrong_file(given.file, FileKind::receipt,
+                                         client::open_receipt(network, as_text(content), client::ReceiptEpochs::learn));
   if (!receipt && receipt.error().kind != ErrorKind::corrupt) return std::unexpected(receipt.error());
   if (!receipt) return reject("proves_nothing", receipt.error().message);
   ZEF_TRY(check_signers(session.get(), network, receipt->proof));

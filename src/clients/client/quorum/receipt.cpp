@@ -76,11 +76,11 @@ std::string write_receipt(const NetworkId& network, Proof proof, SequenceNumber 
 }
 
 Result<Request> check_receipt(const Network& network, std::string_view text) {
-  ZEF_TRY_ASSIGN(auto& checked, open_receipt(network, text));
+  ZEF_TRY_ASSIGN(auto& checked, open_receipt(network, text, ReceiptEpochs::learn));
   return std::move(checked.request);
 }
 
-Result<CheckedReceipt> open_receipt(const Network& network, std::string_view text) {
+Result<CheckedReceipt> open_receipt(const Network& network, std::string_view text, ReceiptEpochs epochs) {
   ZEF_TRY_ASSIGN(const auto& file, read_file(text));
   if (file.network != network.id)
     return fail(
@@ -91,7 +91,7 @@ Result<CheckedReceipt> open_receipt(const Network& network, std::string_view tex
   if (!proof)
     return fail(ErrorKind::invalid_input,
                 fmt::format("not a receipt: its proof is {}", codec::to_string(proof.error())));
-  if (!file.epochs.empty() && !learn_all(network, file.epochs))
+  if (epochs == ReceiptEpochs::learn && !file.epochs.empty() && !learn_all(network, file.epochs))
     return fail(ErrorKind::corrupt, "this receipt proves nothing: its epochs do not follow from the genesis");
   const auto verified = verify_one_proof(network, std::move(*proof));
   if (!verified)
