@@ -105,6 +105,8 @@ class Payments(unittest.TestCase):
         said = run("wallet", "verify", receipt, "--genesis", genesis, "--offline")
         self.assertEqual(said.status, 0, said)
         self.assertIn('pays 1,234 to account 3, memo "for the bike"', said.out)
+        self.assertEqual(run("wallet", "verify", receipt, "--genesis", genesis).status, 0)
+        self.assert_another_network_confirms_nothing(receipt, genesis)
         with open(receipt) as file:
             content = json.load(file)
         proof = content["proof"]
@@ -112,6 +114,20 @@ class Payments(unittest.TestCase):
         with open(receipt, "w") as file:
             json.dump(content, file)
         self.assertNotEqual(run("wallet", "verify", receipt, "--genesis", genesis).status, 0)
+
+    def assert_another_network_confirms_nothing(self, receipt, genesis):
+        folder = temporary_folder()
+        self.addCleanup(remove, folder)
+        other = Network(folder, "--validators", 1, "--workers", 1)
+        self.addCleanup(other.kill)
+        with open(os.path.join(self.net.dir, "network.json")) as own, open(f"{other.dir}/network.json") as foreign:
+            listed, address = json.load(own), json.load(foreign)["validators"][0]["address"]
+        listed["validators"] = [seat | {"address": address} for seat in listed["validators"]]
+        moved = os.path.join(self.folder, "moved.json")
+        with open(moved, "w") as file:
+            json.dump(listed, file)
+        for command in (("wallet", "verify", receipt), ("epoch", "status")):
+            self.assertEqual(run(*command, "--genesis", genesis, "--network", moved).status, 3, command)
 
     def test_history_is_a_table_for_spreadsheets(self):
         self.wallet("transfer", "4", "3:10", "2:20", "--memo", "=SUM(A1)")

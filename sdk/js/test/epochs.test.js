@@ -5,7 +5,7 @@ import { test } from "node:test";
 
 import { bring } from "../src/quorum/catch_up.js";
 import { operations } from "../src/quorum/history.js";
-import { Client, encode, Key, Network, types } from "../src/index.js";
+import { Client, encode, Key, Network, types, Unavailable } from "../src/index.js";
 import { Instance } from "../src/quorum/instance.js";
 import { requestsIn } from "../src/protocol/proofs.js";
 
@@ -49,6 +49,7 @@ class Committee extends Client {
   /** @param {number} validator @param {any} query @returns {Promise<any>} */
   async ask(validator, query) {
     const has = this.have.includes(validator);
+    if (query.AskEpochs) return { KnownEpochs: { decisions: [] } };
     if (query.QueryExecuted) return { ExecutedPage: { proofs: has ? [proof] : [], more_from: null } };
     if (query.QueryAccount) return { SignedAccountState: { state: { owner: accounts[0].owner, next: 0n } } };
     if (query.SubmitProof) return { Refused: { why: { TestimonyNeeded: { from: 1n } } } };
@@ -68,6 +69,17 @@ test("what keys that have left certify counts when more than f of today's valida
   assert.deepEqual(await operations(new Committee([2]), "0", 0n, 1n), []);
   assert.deepEqual((await new Committee([2, 3]).executed("0", 0))?.request, request);
   assert.deepEqual(await operations(new Committee([2, 3]), "0", 0n, 1n), [request]);
+});
+
+test("no certificate counts until a quorum has confirmed the committee", async () => {
+  const committee = new Committee([2, 3]);
+  const answer = committee.ask.bind(committee);
+  let isDown = true;
+  committee.tries = 1;
+  committee.ask = async (validator, query) => (isDown && validator < 2 ? { Refused: {} } : answer(validator, query));
+  await assert.rejects(committee.executed("0", 0), Unavailable);
+  isDown = false;
+  assert.deepEqual((await committee.executed("0", 0))?.request, request);
 });
 
 test("a new validator is brought their word", async () => {

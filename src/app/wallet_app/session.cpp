@@ -229,9 +229,7 @@ codec::Json WalletSession::with_addresses(codec::Json object) const {
   return wallet_app::with_addresses(network.id, std::move(object));
 }
 
-void WalletSession::learn_epochs() {
-  knows_newest_ = run("querying epochs", quorum->learn_epochs(quorum->options().query_time_max));
-}
+void WalletSession::learn_epochs() { knows_newest_ = run("querying epochs", quorum->confirm_committee()); }
 
 void WalletSession::update_other_validators() {
   static_cast<void>(run("updating the remaining validators",

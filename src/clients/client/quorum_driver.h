@@ -231,6 +231,9 @@ class QuorumDriver {
   // Does the same with this timeout, and returns whether a quorum of the newest committee responded. A timeout of
   // `query_time_max` or more is extended to cover a cold start.
   [[nodiscard]] Task<bool> learn_epochs(Duration timeout);
+  // Learns the epochs, and returns whether a quorum of the newest committee has also signed a fresh state. Lists of epochs
+  // are unsigned, so without that, any server at the members' addresses would count.
+  [[nodiscard]] Task<bool> confirm_committee();
   // Sets a callback that runs whenever the driver learns of a new epoch.
   void on_epochs(std::function<void()> callback);
   // Returns a driver that stays with this epoch's committee, for example to reach the instances that it decides. For an

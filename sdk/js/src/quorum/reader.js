@@ -43,11 +43,14 @@ export class Reader extends Gateways {
   /** @type {Set<string>} the gateways of the previous committee that missed a wait (sources.js) */
   absent = new Set();
 
-  /** Goes on with the newest committee; whether a quorum has answered. @param {boolean} [now] else it asks once a minute */
+  /** Goes on with the newest committee; whether a quorum has answered. @param {boolean} [now] else it asks once a minute, or until a quorum answers */
   meet(now = false) {
     if (now || performance.now() >= this.#nextRefresh) {
       this.#nextRefresh = performance.now() + refreshGap;
-      this.#refresh = learnEpochs(this);
+      this.#refresh = learnEpochs(this).then((isConfirmed) => {
+        if (!isConfirmed) this.#nextRefresh = 0;
+        return isConfirmed;
+      });
     }
     return this.#refresh;
   }
@@ -217,7 +220,7 @@ export class Reader extends Gateways {
       const started = performance.now();
       msPerRequest.set(validator, Number.MAX_VALUE); // until it has shown a valid page
       const proofs = proofsIn(await this.ask(validator, { QueryExecuted: { account, from, limit } }))?.slice(0, limit);
-      await refresh; // the newest committee judges the response
+      if (!(await refresh)) return null; // the newest committee judges the response, as retired keys may have signed it
       if (proofs?.length === 0) empty += network.validators[validator]?.weight ?? 0n;
       if (!proofs?.length) return empty >= network.quorum ? { requests: [] } : null;
       const proof = proofs.at(-1);

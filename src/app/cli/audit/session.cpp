@@ -52,7 +52,7 @@ Result<void> AuditSession::find_committee(const CommitteeFlags& flags) {
 }
 
 Task<Result<void>> AuditSession::ask_for_epochs() {
-  if (quorum && !co_await quorum->learn_epochs(quorum->options().query_time_max))
+  if (quorum && !co_await quorum->confirm_committee())
     co_return fail(ErrorKind::unavailable, std::string(committee_is_unknown));
   co_return share_epochs();
 }

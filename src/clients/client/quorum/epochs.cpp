@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "client/connection/endpoints.h"
 #include "client/quorum/standings.h"
+#include "protocol/probes.h"
 
 namespace zef::client {
 
@@ -71,6 +72,13 @@ Task<bool> ask_epochs(QuorumDriver::Impl& driver, ValidatorConnection& validator
     driver.follow();  // even if the caller has stopped waiting
   }
   co_return !std::holds_alternative<Refused>(*answer);  // a refusal reveals nothing about epochs
+}
+
+Task<bool> signs_freshly(QuorumDriver::Impl& driver, ValidatorConnection& validator, Retries retries) {
+  const QueryAccount probe = key_probe(driver.rng.next_u64());
+  const auto state =
+      co_await validator.account(probe.account, probe.nonce, driver.read_time_max(validator), std::move(retries));
+  co_return state.has_value();
 }
 
 }  // namespace
@@ -143,6 +151,18 @@ Task<bool> QuorumDriver::Impl::learn_epochs(Duration timeout) {
     log::info("client", "the network is in epoch {}", newest().network.epoch.value());
     if (first->on_epochs) first->on_epochs();
   }
+}
+
+Task<bool> QuorumDriver::Impl::confirm_committee() {
+  if (!co_await learn_epochs(options.query_time_max)) co_return false;
+  Impl& last = newest();
+  const Duration timeout = last.quorum_read_time_max();
+  const auto query = std::make_shared<Broadcast>(executor);
+  last.broadcast(*query, Whom::all,
+                 [&](auto& validator) { return signs_freshly(last, validator, query->retries(timeout)); });
+  co_await query->wait_for_weight(last.network.committee.quorum(), executor.now() + timeout);
+  query->abandon();
+  co_return query->weight() >= last.network.committee.quorum();
 }
 
 Task<bool> QuorumDriver::Impl::teach(ValidatorConnection& validator) {

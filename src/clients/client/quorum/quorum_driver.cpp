@@ -167,6 +167,7 @@ std::size_t QuorumDriver::background_accounts() const {
 
 Task<void> QuorumDriver::learn_epochs() { return now().learn_epochs(); }
 Task<bool> QuorumDriver::learn_epochs(Duration timeout) { return now().learn_epochs(timeout); }
+Task<bool> QuorumDriver::confirm_committee() { return now().confirm_committee(); }
 void QuorumDriver::on_epochs(std::function<void()> callback) { impl_->on_epochs = std::move(callback); }
 QuorumDriver& QuorumDriver::in(Epoch epoch) {
   Impl* one = impl_;

@@ -155,6 +155,7 @@ struct QuorumDriver::Impl {
   void follow();
   Task<void> learn_epochs();
   Task<bool> learn_epochs(Duration timeout);
+  Task<bool> confirm_committee();
   void start_first_refresh();
   Task<void> learn_at_first();
   // Sends the epochs that the validator lacks. Returns whether it has all of them.
