@@ -80,8 +80,10 @@ std::vector<std::string> Source::gaps(const Statistics& newest) const {
     return {"no key of a known epoch has signed these heads; if this is a newcomer, audit it after its adoption"};
   const bool is_young = proven_ && proven_->age <= clean_age_max;
   const bool stalled = is_young && is_stalled(newest);
-  std::vector<std::string> all =
-      gaps_of(is_young && !stalled ? Statistics{.evidence = newest.evidence, .oversized = newest.oversized} : newest);
+  Statistics lasting;  // what no later head explains
+  for (const auto count : {&Statistics::evidence, &Statistics::oversized, &Statistics::unconfirmed})
+    lasting.*count = newest.*count;
+  std::vector<std::string> all = gaps_of(is_young && !stalled ? lasting : newest);
   if (!is_young) all.push_back(fmt::format("no head of the last {} rounds is proven", clean_age_max));
   if (stalled)
     all.push_back(fmt::format("the head after {} has been unproven for over an hour", proven_->record.number));

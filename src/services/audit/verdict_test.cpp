@@ -302,6 +302,7 @@ TEST_F(VerdictTest, a_payment_by_retired_keys_needs_more_than_f_weight_of_publis
   const Proof proof = net_.proof(alice_.next(pay(net_.uid(2), 5)), {1, 2, 3});
   const Bytes epoch = codec::encode(net_.next_epoch({2, 3}));
   for (Bucket* source : {&bucket_, &other}) {
+    source->publish();  // a proven head does not excuse a later one
     source->execute(net_.uid(0), proof);
     source->receive(net_.uid(2), net_.uid(0), 0, 5);
     Bucket::put(*source->certified, ledger::epoch_key(Epoch(1)), epoch);
