@@ -38,6 +38,9 @@ Result<std::string_view> PayoutAmounts::unit_of(const Cells& row) const {
     found = unit;
   }
   if (says_units && !found.empty()) return bad_table("the amount is both in units and in {}; name one of them", found);
+  if (found.empty() && !says_units && layout_.title_names_currency && currency_.decimals > 0)
+    return bad_table("a title names {0}, but the amount does not; use the header 'amount ({0})' or 'amount (units)'",
+                     currency_.code);
   // A column that no header explains, right after the amount.
   const std::size_t next = layout_.columns[amount_column].value() + 1;
   const bool is_unexplained =

@@ -133,6 +133,15 @@ TEST(PayoutFile, reads_a_header_as_it_looks) {
   EXPECT_TRUE(amounts_of("to,Amount (€),ref\n1,12,a").contains("no currency"));
 }
 
+TEST(PayoutFile, refuses_base_units_below_a_title_that_names_the_currency) {
+  const protocol::Currency euro{"EUR", 2};
+  for (const std::string title : {"Payroll May, all amounts in EUR\n", "Currency,EUR\n\n", "Payroll (€)\n"}) {
+    EXPECT_TRUE(amounts_of(title + "to,amount,ref\n1,2500,a", euro).contains("a title names EUR")) << title;
+    EXPECT_EQ(amounts_of(title + "to,amount (EUR),ref\n1,2500,a", euro), "250000 ") << title;
+    EXPECT_EQ(amounts_of(title + "to,amount (units),ref\n1,2500,a", euro), "2500 ") << title;
+  }
+}
+
 TEST(PayoutFile, skips_the_end_mark_of_dos_only_on_a_line_of_its_own) {
   EXPECT_EQ(read_as_text("to,amount,ref\r\n1,5,a\r\n\x1a"), "[1|5||a]");
   EXPECT_TRUE(read_as_text("to,amount,ref\r\n1,5,a\x1a").contains("control character"));

@@ -56,14 +56,17 @@ bool is_header(const Cells& cells) {
   return std::ranges::count_if(cells, names_payment) >= 2;
 }
 
+bool names_currency(std::string_view text, std::string_view currency) {
+  const std::string_view sign = sign_of(currency);
+  return !currency.empty() && (text.contains(currency) || (!sign.empty() && text.contains(sign)));
+}
+
 Result<PayoutLayout> layout_of_header(const Cells& cells, char separator, std::size_t line, std::string_view currency) {
   PayoutLayout layout{.separator = separator, .header_line = line, .width = cells.size(), .columns = {}};
   // Beside a plain "amount", other amounts are remarks. With a currency, they could be the ones to pay.
   const bool has_plain_amount = std::ranges::count(cells, amount_column, column_named) > 0;
   const auto may_be_due = [&](const std::string& header) {
-    const std::string_view sign = sign_of(currency);
-    return !currency.empty() &&
-           (lower(header).contains("amount") || header.contains(currency) || (!sign.empty() && header.contains(sign)));
+    return !currency.empty() && (lower(header).contains("amount") || names_currency(header, currency));
   };
   for (std::size_t i = 0; i < cells.size(); ++i) {
     auto column = column_named(cells[i]);
@@ -110,12 +113,18 @@ Result<PayoutLayout> find_layout(std::string_view text, std::string_view currenc
   for (const char separator : {'\t', ';', '|', ','}) {
     codec::CsvReader reader(text, separator);
     std::size_t fitting = 0;
+    bool is_titled = false;
     while (!reader.at_end() && reader.line() <= title_rows_max) {
       const std::size_t line = reader.line();
       const Cells cells = reader.next().value_or(Cells());
       Cells names(cells.size());
       std::ranges::transform(cells, names.begin(), plain_header);
-      if (is_header(names)) return layout_of_header(names, separator, line, currency);
+      if (is_header(names)) {
+        ZEF_TRY_ASSIGN(auto& layout, layout_of_header(names, separator, line, currency));
+        layout.title_names_currency = is_titled;
+        return std::move(layout);
+      }
+      is_titled |= std::ranges::any_of(names, [&](const std::string& cell) { return names_currency(cell, currency); });
       if (filled_width(cells) == headerless.width) ++fitting;
     }
     if (fitting > most) headerless.separator = separator;

@@ -33,6 +33,7 @@ struct PayoutLayout {
   std::array<std::optional<std::size_t>, column_names.size()> columns{0, 1, 2, 3};
   std::string unit{};  // of a header such as "amount (EUR)"
   Cells ignored{};
+  bool title_names_currency = false;  // by its code or sign
 
   // Empty if the table or the row lacks the column.
   [[nodiscard]] std::string_view cell(const Cells& row, Column column) const;
