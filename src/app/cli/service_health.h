@@ -4,6 +4,7 @@
 #include "base/log.h"
 #include "daemon/server_flags.h"
 #include "daemon/service_metrics.h"
+#include "daemon/startup.h"
 #include "shop/service.h"
 #include "terminal/stop_signals.h"
 
@@ -27,7 +28,7 @@ inline void describe_health(metrics::Exposition& page, const shop::Health& healt
   stop.serving();
   const std::string address = listener.address_text(real);
   log::info("cli", "the {} is listening on {}", role, address);
-  terminal::print_json(
+  daemon::print_server_line(
       {{"ready", true}, {"client", address}, {"url", listener.url(real)}, {"metrics", pages.address()}});
   while (!stop.asked().is_set()) loop.turn();
   return {};

@@ -1,9 +1,12 @@
 #include "daemon/startup.h"
 
 #include <fmt/format.h>
+#include <poll.h>
+#include <unistd.h>
 
 #include <vector>
 
+#include "base/error_output.h"
 #include "base/log.h"
 #include "net/descriptor_limit.h"
 #include "net/own_address.h"
@@ -32,6 +35,14 @@ Result<std::unique_ptr<ServerLogs>> Startup::open_logs(const LogFlags& flags, lo
   if (!unused.of_other_roles.empty())
     log::info("cli", "this role ignores the settings {}", fmt::format("{}", fmt::join(unused.of_other_roles, ", ")));
   return std::move(logs);
+}
+
+void print_server_line(const codec::Json& line) {
+  if (pollfd out{.fd = STDOUT_FILENO, .events = POLLOUT, .revents = 0}; ::poll(&out, 1, 100) != 0)
+    return terminal::print_json(line);
+  static ErrorOutput* const stalled = new ErrorOutput(STDOUT_FILENO);  // its destructor would wait for the reader
+  stalled->never_block([](std::uint64_t /*dropped*/) { return std::string(); });
+  stalled->write(codec::json_line(line) + "\n");
 }
 
 std::size_t fit_max_connections(std::size_t wanted, std::size_t servers) {

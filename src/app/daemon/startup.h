@@ -36,6 +36,9 @@ std::pair<CLI::App&, Flags&> add_server(terminal::Program& program, std::string 
   return {terminal::add_command(program, program.app, std::move(name), std::move(description), serve), *flags};
 }
 
+// Prints a server's line on stdout. If the reader has stalled, a thread waits for it instead of the server.
+void print_server_line(const codec::Json& line);
+
 // The value of --max-connections, for each of `servers`. Lowers it, with a warning, to fit the limit on open files.
 [[nodiscard]] std::size_t fit_max_connections(std::size_t wanted, std::size_t servers = 1);
 

@@ -1,4 +1,5 @@
 #include "daemon/worker_process.h"
+#include "daemon/startup.h"
 
 #include <unistd.h>
 
@@ -122,13 +123,13 @@ Task<Result<ExitCode>> serve_worker(ServerProcess& process, worker::Worker& work
   scope.spawn(announce_worker(process, worker.id()));
   shipping.start();
   const ProfileWindow window(process.loop, worker);
-  print_json({{"ready", true},
-              {"worker", flags.tuning.options.name},
-              {"client", net::to_string(worker.client_address())},
-              {"internal", net::to_string(worker.internal_address())},
-              {"metrics", process.pages->address()},
-              {"shards", worker.shard_count()},
-              {"replayed", worker.replayed_records()}});
+  print_server_line({{"ready", true},
+                     {"worker", flags.tuning.options.name},
+                     {"client", net::to_string(worker.client_address())},
+                     {"internal", net::to_string(worker.internal_address())},
+                     {"metrics", process.pages->address()},
+                     {"shards", worker.shard_count()},
+                     {"replayed", worker.replayed_records()}});
   co_await process.stop.asked().wait();
   constexpr std::chrono::seconds stop_time_max(25);  // platforms allow 30 s
   ServerSignals::exit_within(stop_time_max +
@@ -140,11 +141,11 @@ Task<Result<ExitCode>> serve_worker(ServerProcess& process, worker::Worker& work
   const auto drained = co_await worker.drain();
   co_await role.end();
   const store::StoreMetrics& metrics = process.store->metrics();
-  print_json({{"stopped", true},
-              {"store_puts", metrics.put.requests},
-              {"store_bytes_written", metrics.bytes_written},
-              {"stages_us", profile.stages_us},
-              {"counts", profile.counts}});
+  print_server_line({{"stopped", true},
+                     {"store_puts", metrics.put.requests},
+                     {"store_bytes_written", metrics.bytes_written},
+                     {"stages_us", profile.stages_us},
+                     {"counts", profile.counts}});
   // Everything acknowledged is durable; what is left undone is the seal, which the next worker makes.
   if (!drained) co_return std::unexpected(drained.error());
   log::info("cli", "worker {} has sealed its log and is exiting", flags.tuning.options.name);

@@ -56,7 +56,7 @@ Task<Result<ExitCode>> serve_balancer(ServerProcess& process, balancer::Balancer
   pages.serving([&balancer](metrics::Exposition& page) { metrics::describe(page, balancer.metrics()); });
   codec::Json ready{{"ready", true}, {"client", net::to_string(address)}, {"metrics", pages.address()}};
   if (balancer.tls_address()) ready["client_tls"] = net::to_string(*balancer.tls_address());
-  print_json(ready);
+  print_server_line(ready);
   log::info("cli", "the balancer is listening on {}", net::to_string(address));
   ServerRole role(process, "balancer", net::to_string(address),
                   [&balancer] { return ServerWork{.bytes_sent = balancer.metrics().bytes_sent}; });

@@ -120,7 +120,7 @@ Task<Result<ExitCode>> serve_controller(ControllerProcess& process, controller::
         if (meter.rates()) json["costs"] = json_of(*meter.rates());
         return json;
       });
-  print_json({{"ready", true}, {"metrics", process.pages->address()}});
+  print_server_line({{"ready", true}, {"metrics", process.pages->address()}});
   ServerRole role(process, "controller", flags.name);
   shipping.start();
   co_await process.stop.asked().wait();

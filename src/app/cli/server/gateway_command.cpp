@@ -122,10 +122,10 @@ Result<void> run_gateway(const GatewayFlags& flags, const Startup& startup) {
   ZEF_TRY_ASSIGN(const auto& real, gateway.start());
   stop.serving();
   log::info("cli", "the gateway is listening on {}", listener.address_text(real));
-  print_json({{"ready", true},
-              {"client", listener.address_text(real)},
-              {"gateway", listener.url(real)},
-              {"metrics", pages.address()}});
+  print_server_line({{"ready", true},
+                     {"client", listener.address_text(real)},
+                     {"gateway", listener.url(real)},
+                     {"metrics", pages.address()}});
   while (!stop.asked().is_set()) loop.turn();
   return run_flow(loop, drain_gateway(gateway));
 }

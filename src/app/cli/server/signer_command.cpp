@@ -57,13 +57,13 @@ Task<Result<ExitCode>> serve_signer(SignerProcess& process, signer::Gate& gate, 
       faults.push_back({ledger::peer::cause::signer, std::move(error)});
     return faults;
   }});
-  print_json({{"ready", true},
-              {"client", net::to_string(address)},
-              {"metrics", process.pages->address()},
-              {"key_process", key_process}});
+  print_server_line({{"ready", true},
+                     {"client", net::to_string(address)},
+                     {"metrics", process.pages->address()},
+                     {"key_process", key_process}});
   log::info("cli", "the signer is listening on {}", net::to_string(address));
   co_await process.stop.asked().wait();
-  print_json({{"stopped", true}, {"signatures", gate.signatures()}, {"refusals", gate.refusals()}});
+  print_server_line({{"stopped", true}, {"signatures", gate.signatures()}, {"refusals", gate.refusals()}});
   co_return ExitCode::ok;
 }
 

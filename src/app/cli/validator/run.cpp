@@ -145,7 +145,7 @@ Task<Result<void>> serve_single(ServerProcess& process, SingleValidator& validat
                     {"gateway", http.url(real.http)},
                     {"metrics", process.pages->address()}};
   if (real.binary_tls) ready["client_tls"] = net::to_string(*real.binary_tls);
-  print_json(ready);
+  print_server_line(ready);
   log::info("cli", "the validator is listening on {}{}; it takes its shards at the first query", http.url(real.http),
             real.binary ? " and " + net::to_string(*real.binary) : "");
   co_await process.stop.asked().wait();
