@@ -3,6 +3,8 @@
 // Thread rule: the executor's thread. Tasks must end, or be dropped, before what they refer to.
 #pragma once
 
+#include <map>
+
 #include <fmt/core.h>
 
 #include <algorithm>
@@ -126,18 +128,27 @@ class HttpStore : public ObjectStore, public KeyHolder, public RuleReader {
 
   // A small write that gets no response is given up early, because its repetition on another connection usually
   // succeeds at once. The limit doubles while that does not help, so a store that is merely slow still works.
+  // Fast writes of other objects do not lower the limit of one that has timed out.
   Task<StoreResult<http::Response>> put(std::string key, Content bytes, http::Header condition) {
     if (auto bad = check_key(key)) co_return std::unexpected(std::move(*bad));
     if (auto large = check_size(bytes->size())) co_return std::unexpected(std::move(*large));
     HttpCall call = HttpCall::of(http::Method::put, std::move(key), std::move(bytes));
     call.headers.push_back(std::move(condition));
     if (call.body->size() > small_write_bytes_max) co_return co_await send(std::move(call));
-    const Duration limit = std::min(small_write_timeout_, timeout_);
+    const std::string object = call.key;
+    const auto slow = slow_writes_.find(object);
+    const Duration usual = small_write_timeout_ + std::ssize(*call.body) * small_write_time_per_byte;
+    const Duration limit = std::min(slow == slow_writes_.end() ? usual : std::max(usual, slow->second), timeout_);
     call.timeout = limit;
     const MonotonicTime began = executor_.now();
     auto response = co_await send(std::move(call));
     const Duration took = executor_.now() - began;
-    if (!response && took >= limit) small_write_timeout_ = std::max(small_write_timeout_, 2 * limit);
+    if (response) slow_writes_.erase(object);
+    if (!response && took >= limit) {
+      if (slow_writes_.size() >= slow_writes_max) slow_writes_.clear();
+      slow_writes_[object] = 2 * limit;
+      small_write_timeout_ = std::max(small_write_timeout_, 2 * limit);
+    }
     if (response && took < small_write_timeout_min / 2) small_write_timeout_ = small_write_timeout_min;
     co_return response;
   }
@@ -147,9 +158,12 @@ class HttpStore : public ObjectStore, public KeyHolder, public RuleReader {
  private:
   static constexpr std::size_t small_write_bytes_max = 1U << 20;
   static constexpr Duration small_write_timeout_min = std::chrono::seconds(2);
+  static constexpr Duration small_write_time_per_byte = std::chrono::microseconds(5);
+  static constexpr std::size_t slow_writes_max = 256;
 
   const Duration timeout_;  // of the client
   Duration small_write_timeout_ = small_write_timeout_min;
+  std::map<std::string, Duration> slow_writes_;  // the next limit of each object whose write has timed out
 };
 
 }  // namespace zef::store
