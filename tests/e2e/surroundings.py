@@ -2,18 +2,21 @@
 
 import base64
 import contextlib
+import fcntl
 import hmac
 import json
 import os
 import queue
+import re
 import shutil
 import signal
 import sqlite3
 import subprocess
 import unittest
+from pathlib import Path
 
 from shop import Receiver, ShopCase, call, private_file
-from support import Server, done, own_mounts, patience, run, wait_until
+from support import Server, done, own_mounts, patience, run, wait_until, zef
 
 PAYMENT = {"from": "0", "to": "1", "amount": 5}
 
@@ -37,6 +40,22 @@ class Logs(ShopCase):
         wait_until(has_line, "the reader gets the line that has waited")
         self.assertEqual(self.server.stop(), 0)
 
+    def test_a_server_starts_although_nobody_reads_its_stdout(self):
+        unread, pipe = os.pipe()
+        for end in (unread, pipe):
+            self.addCleanup(os.close, end)
+        os.write(pipe, bytes(fcntl.fcntl(pipe, fcntl.F_GETPIPE_SZ)))
+        command = [zef, "gateway", "--dir", self.net.dir, "--listen", "127.0.0.1:0"]
+        with open(self.path("gateway.err"), "w+") as log:
+            gateway = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=pipe, stderr=log)
+            self.addCleanup(gateway.wait)
+            self.addCleanup(gateway.kill)
+            listening = re.compile(r"listening on (?:http://)?(127\.0\.0\.1:\d+)")
+            address = wait_until(lambda: listening.search(Path(log.name).read_text()), "the gateway listens")[1]
+        self.assertEqual(call(address, "GET", "/v1/network", None, {})[0], 200)
+        gateway.terminate()
+        self.assertEqual(gateway.wait(patience), 0)
+
 
 class Secrets(ShopCase):
     def refusal(self, *flags):
@@ -57,6 +76,20 @@ class Secrets(ShopCase):
         self.assertEqual(
             call(local, "GET", "/v1/events", None, {"Authorization": f"bearer {self.tokens['shop']}"})[0], 200
         )
+
+    def test_a_store_or_kms_off_loopback_gets_no_bearer_token_in_clear_text(self):
+        endpoint, key = (
+            "endpoint=http://0.0.0.0:1",
+            "projects/p/locations/l/keyRings/r/cryptoKeys/k/cryptoKeyVersions/1",
+        )
+        environment = os.environ | {"GCE_METADATA_HOST": "127.0.0.1:1", "AZURE_STORAGE_SAS_TOKEN": "sv=1&sig=secret"}
+        for command in [
+            ("store", "id", "--store", f"gcs://bucket/v?auth=identity&{endpoint}"),
+            ("store", "id", "--store", f"azure://container/v?account=account&{endpoint}"),
+            ("keys", "show", f"gcpkms://{key}?{endpoint}"),
+        ]:
+            outcome = run(*command, env=environment)
+            self.assertEqual((outcome.status, "in clear text" in outcome.err), (2, True), outcome)
 
     def test_the_operator_view_has_one_token_and_the_same_rule(self):
         token = private_file(self.path("operator"), self.tokens["shop"] + "\n")

@@ -10,10 +10,10 @@
 
 namespace zef::daemon {
 
-// Empty if the bucket does not respond within `limit`: other checks report that.
+// A bucket that does not respond within `limit` has unread rules.
 [[nodiscard]] Task<store::BucketHazards> hazards_within(Executor& executor, store::ServerStore& bucket, Duration limit);
 
-// For a bucket that is about to become a store or an anchor. Errors: refused.
+// For a bucket that is about to become a store or an anchor. Errors: refused, unavailable (its rules are unread).
 [[nodiscard]] Task<Result<void>> check_no_destructive_rule(Executor& executor, store::ServerStore& bucket);
 
 }  // namespace zef::daemon

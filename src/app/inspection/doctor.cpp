@@ -289,11 +289,13 @@ void Doctor::check_objects() {
   }
 }
 
-// A store that hangs has failed an earlier check.
 void Doctor::check_rules(store::ServerStore& bucket, const std::string& name) {
-  constexpr std::chrono::seconds time_max{3};
+  using enum store::BucketHazard::Harm;
+  const bool has_failed = report_.has_failure();  // perhaps because the store hangs
+  const std::chrono::seconds time_max{has_failed ? 3 : 20};
   for (const auto& [harm, what] : net::run_flow(loop(), daemon::hazards_within(loop(), bucket, time_max))) {
-    const auto finding = harm == store::BucketHazard::Harm::loss ? health::failure : health::warning;
+    if (harm == unread && has_failed) continue;
+    const auto finding = harm == loss || harm == unread ? health::failure : health::warning;
     report_.add(finding(Cause::bucket_rule, fmt::format("{}: {}", name, what)));
   }
 }

@@ -65,6 +65,11 @@ bool DoctorReport::add(health::Finding finding) {
   return findings_.back().severity != health::Severity::failure;
 }
 
+bool DoctorReport::has_failure() {
+  const std::lock_guard lock(mutex_);
+  return health::root_failure(findings_) != nullptr;
+}
+
 void DoctorReport::attach(const std::string& name, codec::Json section) {
   const std::lock_guard lock(mutex_);
   sections_[name] = std::move(section);

@@ -38,6 +38,7 @@ class DoctorReport {
   void begin(health::Check check, std::string activity);
   // False if it is a failure.
   bool add(health::Finding finding);
+  [[nodiscard]] bool has_failure();
   [[nodiscard]] bool wants_bundle() const { return !options_.bundle.empty(); }
   void attach(const std::string& name, codec::Json section);
 

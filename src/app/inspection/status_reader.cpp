@@ -257,27 +257,32 @@ Task<Result<void>> StatusReader::read_rollback_risk(StatusView& view) {
   co_return Result<void>{};
 }
 
-Task<std::vector<std::string>> StatusReader::read_destructive_rules() {
-  constexpr Duration time_max = std::chrono::seconds(3);
+Task<> StatusReader::read_bucket_rules(StatusView& view) {
+  constexpr Duration time_max = std::chrono::seconds(5);
+  if (destructive_rules_) {
+    view.seen.destructive_rules = *destructive_rules_;
+    co_return;
+  }
   std::unique_ptr<store::ServerStore> anchor;
   if (store::is_remote_store(anchor_))  // the workers report an anchor that cannot be used
     anchor = store::ServerStore::open(access_.loop, access_.rng, anchor_).value_or(nullptr);
-  std::vector<std::string> rules;
   for (const auto& [name, bucket] : {std::pair("the store", access_.store.get()), {"the anchor", anchor.get()}}) {
     if (bucket == nullptr) continue;
     const store::BucketHazards hazards = co_await daemon::hazards_within(access_.loop, *bucket, time_max);
-    for (const auto& [harm, what] : hazards)
-      if (harm == store::BucketHazard::Harm::loss) rules.push_back(fmt::format("{}: {}", name, what));
+    for (const auto& [harm, what] : hazards) {
+      const std::string line = fmt::format("{}: {}", name, what);
+      if (harm == store::BucketHazard::Harm::loss) view.seen.destructive_rules.push_back(line);
+      if (harm == store::BucketHazard::Harm::unread) view.seen.unread_rules = line;
+    }
   }
-  co_return rules;
+  if (view.seen.unread_rules.empty()) destructive_rules_ = view.seen.destructive_rules;
 }
 
 Task<Result<StatusView>> StatusReader::read(Depth depth) {
   StatusView view{.title = health::Redactor().text(access_.title), .seen = {.shards = protocol::shard_count}};
   if (!leak_) leak_ = co_await access_.store->leak();
   view.seen.leak = *leak_;
-  if (!destructive_rules_ && depth != Depth::doctor) destructive_rules_ = co_await read_destructive_rules();
-  if (destructive_rules_) view.seen.destructive_rules = *destructive_rules_;  // the doctor reports all rules itself
+  if (depth != Depth::doctor) co_await read_bucket_rules(view);  // the doctor reports all rules itself
   view.seen.known_conflicts = known_conflicts_;
   ZEF_CO_TRY_SET(view.store_format, co_await ledger::check_format(access_.loop, store_));
   ZEF_CO_TRY(co_await read_rollback_risk(view));

@@ -53,7 +53,7 @@ class StatusReader {
   Task<Result<void>> find_woken_process(StatusView& view);
   Task<Result<void>> read_lost_votes(StatusView& view);
   Task<Result<void>> read_rollback_risk(StatusView& view);
-  Task<std::vector<std::string>> read_destructive_rules();
+  Task<> read_bucket_rules(StatusView& view);
 
   FleetAccess& access_;
   store::ObjectStore& store_;
@@ -67,7 +67,7 @@ class StatusReader {
   std::string store_mark_;
   std::optional<WorkerProbe> workers_;
   std::optional<std::string> leak_;                            // asked once
-  std::optional<std::vector<std::string>> destructive_rules_;  // likewise
+  std::optional<std::vector<std::string>> destructive_rules_;  // likewise, unless that fails
 };
 
 // What a controller shows at / and /status.json, and the survey behind its zef_network metrics. It causes no store write.

@@ -28,6 +28,7 @@ StoreResult<http::Request> exchange_request(const VariableLookup& environment) {
   ZEF_TRY_ASSIGN(const auto& own, read_token(environment("AZURE_FEDERATED_TOKEN_FILE"), "AZURE_FEDERATED_TOKEN_FILE"));
   std::string authority = environment("AZURE_AUTHORITY_HOST");
   if (authority.empty()) authority = "https://login.microsoftonline.com";
+  ZEF_TRY(check_token_recipient(authority));
   while (authority.ends_with('/')) authority.pop_back();
   const QueryParameters form{{"client_id", environment("AZURE_CLIENT_ID")},
                              {"scope", "https://storage.azure.com/.default"},

@@ -11,6 +11,7 @@
 #include "store/errors.h"
 #include "store/http_store.h"
 #include "store/keys.h"
+#include "store/role_keys.h"
 #include "store/signing.h"
 
 namespace zef::store {
@@ -241,6 +242,8 @@ StoreError azure_error(const ErrorResponse& refusal, bool writes, const AzureOpt
 }
 
 Result<std::unique_ptr<ObjectStore>> make_azure_store(Executor& executor, AzureOptions options) {
+  if (const auto safe = check_token_recipient(options.endpoint); options.keys.key.empty() && !safe)
+    return fail(ErrorKind::invalid_input, safe.error().message);
   ZEF_TRY_ASSIGN(auto& client,
                  http::Client::make(executor, store_client_options(options.ca_file, options.total_timeout)));
   std::unique_ptr<http::Client> login;

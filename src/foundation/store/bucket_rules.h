@@ -16,11 +16,17 @@ struct BucketHazard {
     cost,     // the bill grows
     loss,     // objects become unreadable, or writes fail
     unknown,  // the credentials may not read the lifecycle rules
+    unread,   // the provider has failed to report them
   };
   Harm harm;
   std::string what;  // a sentence about "the bucket"
 };
 using BucketHazards = std::vector<BucketHazard>;
+
+[[nodiscard]] inline BucketHazard unread_rules() {
+  return {BucketHazard::Harm::unread,
+          "the bucket's lifecycle rules could not be read, so one that deletes objects would go unnoticed: try again"};
+}
 
 // A provider whose API reports such settings.
 class RuleReader {

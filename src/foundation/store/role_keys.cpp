@@ -52,6 +52,13 @@ bool is_trusted_without_tls(const std::string& url) {
 
 }  // namespace
 
+StoreResult<void> check_token_recipient(const std::string& url) {
+  const std::string host = http::host_of(url);
+  if (lower(url).starts_with("https://") || is_loopback(host)) return {};
+  return store_fail(StoreErrorKind::denied, ErrorCause::bad_credentials,
+                    fmt::format("{} would get a token in clear text: use an https:// address", host));
+}
+
 http::Request form_request(const std::string& url, std::string_view form) {
   return {http::Method::post, url, {{"Content-Type", "application/x-www-form-urlencoded"}}, content(to_bytes(form))};
 }
@@ -151,6 +158,7 @@ Task<TemporaryKeys> keys_of_web_identity(http::Client& client, const CredentialO
                              {"RoleArn", identity.role},
                              {"RoleSessionName", identity.session.empty() ? "zef" : identity.session},
                              {"WebIdentityToken", token}};
+  ZEF_CO_TRY(check_token_recipient(token_service(options)));
   http::Request request = form_request(token_service(options) + "/", canonical_query(form));
   request.total_timeout = std::chrono::seconds(10);
   const auto answer = co_await client.send(std::move(request));

@@ -17,6 +17,9 @@ namespace zef::store {
 // The one line of a file with a token, which is named by that variable.
 [[nodiscard]] StoreResult<std::string> read_token(const std::string& path, std::string_view variable);
 
+// For a server that gets a token with which any eavesdropper could act. Errors: denied (plain HTTP off loopback).
+[[nodiscard]] StoreResult<void> check_token_recipient(const std::string& url);
+
 // A POST of a URL-encoded form.
 [[nodiscard]] http::Request form_request(const std::string& url, std::string_view form);
 // Whether a credential service's error status is worth a retry (`unavailable`) or not (`denied`).

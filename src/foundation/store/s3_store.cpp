@@ -6,6 +6,8 @@
 #include <pugixml.hpp>
 #include <utility>
 
+#include "base/backoff.h"
+#include "base/concurrent.h"
 #include "base/log.h"
 #include "base/text.h"
 #include "crypto/sha256.h"
@@ -14,6 +16,7 @@
 #include "store/http_errors.h"
 #include "store/http_store.h"
 #include "store/keys.h"
+#include "store/role_keys.h"
 #include "store/s3_errors.h"
 #include "store/signing.h"
 
@@ -53,7 +56,12 @@ class S3Store final : public HttpStore {
   [[nodiscard]] std::optional<WallTime> keys_end() override { return credentials_->end(); }
 
  private:
-  Task<std::optional<std::string>> read_setting(std::string name, bool* denied = nullptr);
+  struct Setting {
+    std::optional<std::string> text{};  // "" if the bucket has no such setting
+    bool is_denied = false;
+    bool has_failed = false;  // another try may succeed
+  };
+  Task<Setting> read_setting(std::string name);
   Task<std::string> read_google_bucket();
   Task<StoreResult<http::Response>> send(HttpCall call) override;
   [[nodiscard]] http::Request signed_request(const HttpCall& call, const SigningCredentials& keys) const;
@@ -234,17 +242,20 @@ Task<StoreResult<std::monostate>> S3Store::check_settings() {
   co_return std::monostate{};
 }
 
-// Returns "" if the bucket has no such setting, and no value if that is unknown. `denied` is set if the credentials may
-// not read it.
-Task<std::optional<std::string>> S3Store::read_setting(std::string name, bool* denied) {
+Task<S3Store::Setting> S3Store::read_setting(std::string name) {
+  constexpr int tries_max = 4;
   const HttpCall call{.query = {{std::move(name), ""}}, .headers = {}};
-  auto answer = co_await send(call);
-  if (!answer || answer->status >= 500) answer = co_await send(call);  // one failure must not hide a rule
-  if (!answer) co_return std::nullopt;
-  if (denied != nullptr) *denied = answer->status == 403;
-  if (answer->status == 200) co_return std::string(as_text(answer->body));
-  if (answer->status == 404 && !refusal_of(*answer).code.empty()) co_return std::string();
-  co_return std::nullopt;
+  Backoff delays(std::chrono::milliseconds(100), std::chrono::seconds(1));
+  for (int tries = 0; tries < tries_max; ++tries) {
+    if (tries > 0) co_await sleep_for(executor_, delays.take());
+    const auto answer = co_await send(call);
+    if (!answer || answer->status == 408 || answer->status == 429 || (answer->status >= 500 && answer->status != 501))
+      continue;
+    if (answer->status == 200) co_return Setting{.text = std::string(as_text(answer->body))};
+    if (answer->status == 404 && !refusal_of(*answer).code.empty()) co_return Setting{.text = ""};
+    co_return Setting{.is_denied = answer->status == 403};
+  }
+  co_return Setting{.has_failed = true};
 }
 
 // Only the JSON API reports retention and soft deletion, and it accepts no HMAC keys.
@@ -259,17 +270,22 @@ Task<std::string> S3Store::read_google_bucket() {
 }
 
 Task<BucketHazards> S3Store::hazards() {
-  bool denied = false;
-  S3Settings settings{.lifecycle = co_await read_setting("lifecycle", &denied)};
-  BucketHazards found;
+  Concurrent rules(executor_, read_setting("lifecycle"));
+  S3Settings settings;
+  std::string bucket;
   if (google()) {
-    found = google_hazards(settings.lifecycle.value_or(""), co_await read_google_bucket(), options_.prefix);
+    bucket = co_await read_google_bucket();
   } else {
-    settings.object_lock = co_await read_setting("object-lock");
-    settings.versioning = co_await read_setting("versioning");
-    found = s3_hazards(settings, options_.prefix);
+    Concurrent lock(executor_, read_setting("object-lock"));
+    settings.versioning = (co_await read_setting("versioning")).text;
+    settings.object_lock = (co_await lock.result()).text;
   }
-  if (denied)
+  const Setting lifecycle = co_await rules.result();
+  settings.lifecycle = lifecycle.text;
+  BucketHazards found = google() ? google_hazards(lifecycle.text.value_or(""), bucket, options_.prefix)
+                                 : s3_hazards(settings, options_.prefix);
+  if (lifecycle.has_failed) found.push_back(unread_rules());
+  if (lifecycle.is_denied)
     found.push_back({BucketHazard::Harm::unknown,
                      fmt::format("the credentials may not read the bucket's lifecycle rules, so one that deletes "
                                  "objects would go unnoticed: grant {}",
@@ -281,6 +297,8 @@ Task<BucketHazards> S3Store::hazards() {
 }  // namespace
 
 Result<std::unique_ptr<ObjectStore>> make_s3_store(Executor& executor, S3Options options) {
+  if (const auto safe = check_token_recipient(options.endpoint); options.credentials.google_identity && !safe)
+    return fail(ErrorKind::invalid_input, safe.error().message);
   ZEF_TRY_ASSIGN(auto& client,
                  http::Client::make(executor, store_client_options(options.ca_file, options.total_timeout)));
   ZEF_TRY_ASSIGN(auto& credentials, CredentialSource::make(executor, options.credentials));

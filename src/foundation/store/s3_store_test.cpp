@@ -135,6 +135,14 @@ TEST_F(S3, lifecycle_rules_that_the_credentials_may_not_read_are_reported) {
   EXPECT_TRUE(found[0].what.contains("storage.buckets.get"));
 }
 
+TEST_F(S3, lifecycle_rules_that_stay_throttled_are_reported_as_unread) {
+  serve([](const FakeRequest&) { return refusal(429, "SlowDown"); }, "", true);
+  const BucketHazards found = executor_.run_until(dynamic_cast<RuleReader&>(*store_).hazards());
+  ASSERT_EQ(found.size(), 1U);
+  EXPECT_EQ(found[0].harm, BucketHazard::Harm::unread);
+  EXPECT_GT(server_->seen().size(), 2U);
+}
+
 TEST_F(S3, google_conditions_are_generations) {
   FakeBucket bucket;
   serve(bucket, true);

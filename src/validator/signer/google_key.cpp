@@ -11,6 +11,7 @@
 #include "signer/cloud_signer.h"
 #include "store/errors.h"
 #include "store/google_token.h"
+#include "store/role_keys.h"
 
 namespace zef::signer {
 namespace {
@@ -80,6 +81,8 @@ Result<std::unique_ptr<CloudKey>> open_google_key(Executor& executor, std::strin
   ZEF_TRY_ASSIGN(auto& client, make_client(executor, parsed));
   std::string endpoint = parsed.value("endpoint");
   if (endpoint.empty()) endpoint = "https://cloudkms.googleapis.com";
+  if (const auto safe = store::check_token_recipient(endpoint); !safe)
+    return fail(ErrorKind::invalid_input, safe.error().message);
   return std::make_unique<GoogleKey>(executor, fmt::format("{}/v1/projects/{}", endpoint, parsed.prefix),
                                      std::move(client), environment);
 }
