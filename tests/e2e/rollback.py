@@ -175,7 +175,7 @@ class Records(OneWorker):
         certificate = self.client.vote(first)
         validator.crash()
         self.bucket.restore(backup)  # without an anchor, the only member now signs the rival too
-        flags = ("--metrics-listen", validator.host + ":0")
+        flags = ("--metrics", validator.host + ":0")
         validator.start(["validator"], *flags)
         self.client.ask(self.client.vote(rival))
         self.client.ask(certificate)
@@ -254,6 +254,12 @@ class Enrolment(OneWorker):
             validator.enrol(anchor.url)
             started.result()
         self.client.pay(0)
+
+    def test_an_anchor_in_the_stores_bucket_is_refused_under_another_name_of_its_server(self):
+        anchor = self.bucket.url.replace("?", "/inside?").replace("127.0.0.1", "localhost")
+        refused = self.validator.run("store", "anchor", anchor)
+        self.assertEqual(refused.status, REFUSED, refused)
+        self.assertIn("the store's own bucket", refused.err)
 
 
 class PackFiles(OneWorker):

@@ -26,6 +26,23 @@ Task<Result<bool>> awaits_enrolment(store::ServerStore& server) {
   co_return !used;
 }
 
+// One server may have several names, so the spelling of two URLs does not show that their buckets differ.
+Task<Result<void>> check_buckets_differ(Executor& executor, Rng& rng, store::ServerStore& server) {
+  const std::string url = anchor_in_bucket_of(server.companion()->url(), server.url());
+  if (url.empty()) co_return Result<void>{};
+  ZEF_CO_TRY_ASSIGN(const auto& alias, store::ServerStore::open(executor, rng, url, 1));
+  store::ObjectStore& anchor = server.companion()->store();
+  const std::string key = fmt::format("{}/bucket-{:016x}", ledger::probe_prefix, rng.next_u64());
+  ZEF_CO_TRY(co_await ledger::create_object(anchor, key, store::content(to_bytes("1"))));
+  const auto seen = co_await alias->store().get(key);  // the store's credentials may not reach that prefix
+  (void)co_await anchor.del(key);
+  if (!seen || !*seen) co_return Result<void>{};
+  co_return fail(
+      ErrorKind::refused,
+      "the anchor is in the store's own bucket, under another name of its server, so the key could sign twice "
+      "if both are restored together: keep the anchor in another bucket");
+}
+
 }  // namespace
 
 void add_anchor_option(CLI::App& app, std::string& url) {
@@ -112,6 +129,7 @@ Result<void> enrol_store(const std::string& store_url, const std::string& anchor
   auto usable = access.run(server->companion()->check_readable());
   if (usable) usable = access.run(store::probe(server->companion()->store(), loop, rng, ledger::probe_prefix));
   if (!usable) return with_context("the anchor cannot be used; check its URL and credentials", usable.error());
+  ZEF_TRY(access.run(check_buckets_differ(loop, rng, *server)));
   ZEF_TRY(terminal::attributed_to("the anchor", access.run(check_no_destructive_rule(loop, *server->companion()))));
   return access.run(ledger::enrol(pair_of(loop, *server), rng, confirmed));
 }

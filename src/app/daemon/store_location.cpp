@@ -28,6 +28,10 @@ Location location_of(const std::string& url) {
   return location;
 }
 
+std::string bucket_of(const Location& location) {
+  return location.path.substr(0, location.path.find('/', location.path.find("//") + 2));
+}
+
 // The file system or the bucket: what a snapshot or a restore usually covers.
 std::string volume_of(const std::string& url) {
   if (const auto directory = store::directory_of_store(url)) {
@@ -37,7 +41,7 @@ std::string volume_of(const std::string& url) {
     return std::to_string(info.st_dev);
   }
   const Location location = location_of(url);
-  std::string volume = location.path.substr(0, location.path.find('/', location.path.find("//") + 2));
+  std::string volume = bucket_of(location);
   for (const char* name : {"endpoint=", "account="})
     for (const std::string& setting :
          terminal::split_value(location.settings.substr(location.settings.empty() ? 0 : 1), '&'))
@@ -73,6 +77,12 @@ std::string rollback_risk(const std::string& anchor, const std::string& store) {
   if (volume_of(anchor) != volume_of(store)) return "";
   return fmt::format("the anchor is {}, so the key could sign twice if both are restored together",
                      store::is_remote_store(store) ? "in the store's own bucket" : "on the store's own device");
+}
+
+std::string anchor_in_bucket_of(const std::string& anchor, const std::string& store) {
+  if (!store::is_remote_store(store) || volume_of(anchor) == volume_of(store)) return "";
+  const Location of_anchor = location_of(anchor), of_store = location_of(store);
+  return bucket_of(of_anchor) == bucket_of(of_store) ? of_anchor.path + of_store.settings : "";
 }
 
 }  // namespace zef::daemon

@@ -17,5 +17,8 @@ namespace zef::daemon {
 [[nodiscard]] Result<void> check_anchor_is_apart(const std::string& anchor, const std::string& store);
 // Why a restored backup could go unnoticed with this anchor, which may be empty; "" if it cannot.
 [[nodiscard]] std::string rollback_risk(const std::string& anchor, const std::string& store);
+// If the two URLs name a bucket of the same name at servers that are spelled differently: the anchor's prefix at the
+// store's server. Otherwise "".
+[[nodiscard]] std::string anchor_in_bucket_of(const std::string& anchor, const std::string& store);
 
 }  // namespace zef::daemon
