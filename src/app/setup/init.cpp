@@ -119,11 +119,14 @@ Result<void> check_store_for(const InitPlan& plan, const InitRequest& request, c
     return fail(ErrorKind::refused,
                 "this store is empty, but the validator has joined a network: check the store's URL. If the store is "
                 "lost, the validator needs a new key (docs/operate/runbooks/lost-store.md)");
-  if (unclaimed && !plan.generates_key && !request.key_is_unused)
-    return fail(ErrorKind::refused,
-                "this store is empty, and a key that has voted with another store would vote twice. If the key has "
-                "never voted, add --key-is-unused. Otherwise check the store's URL, or see "
-                "docs/operate/runbooks/lost-store.md");
+  ZEF_TRY_ASSIGN(const bool initialised, access.run(ledger::is_initialised(access.store())));
+  ZEF_TRY_ASSIGN(const bool used, access.run(ledger::has_had_workers(access.store())));
+  if ((unclaimed || (initialised && !used)) && !plan.generates_key && !request.key_is_unused)
+    return fail(
+        ErrorKind::refused,
+        "this store holds no votes, and a key that has voted with another store would vote twice. If the key has "
+        "never voted, add --key-is-unused. Otherwise check the store's URL, or see "
+        "docs/operate/runbooks/lost-store.md");
   return check_new_store(plan.store);
 }
 

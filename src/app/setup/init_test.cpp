@@ -73,6 +73,13 @@ TEST_F(NewValidator, an_existing_key_gets_an_empty_store_only_if_it_is_declared_
   EXPECT_TRUE(init("beta"));
 }
 
+TEST_F(NewValidator, an_existing_key_must_be_declared_unused_for_an_initialised_store_without_votes) {
+  ASSERT_TRUE(join());
+  request.store = "file://" + store;
+  request.key = {.key = root / "alpha/validator.key", .passphrase = {.file = root / "alpha.passphrase"}};
+  EXPECT_THAT(refusal_of(init("beta")), HasSubstr("would vote twice"));
+}
+
 TEST_F(NewValidator, gets_no_key_without_an_anchor_on_another_device) {
   request.accept_rollback_risk = false;
   EXPECT_THAT(refusal_of(init("beta")), HasSubstr("no external anchor"));
