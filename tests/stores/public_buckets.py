@@ -64,7 +64,8 @@ class PublicBuckets(unittest.TestCase):
             self.assertEqual(self.requests([below(web, "mirror")]), [PAYMENTS])
 
     def test_3_validators_serve_though_everybody_may_read_their_stores_and_say_so(self):
-        status = done("status", "--dir", self.network.dir, "--json")
+        status = run("status", "--dir", self.network.dir, "--json")
+        self.assertEqual((status.status, status.json["cause"]), (3, "store_open"), status)
         self.assertTrue(status.json["store_is_open"], status)
         log = os.path.join(self.network.dir, "validator-0", "logs", "w0.log")
         with open(log) as file:

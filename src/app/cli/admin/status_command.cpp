@@ -30,13 +30,13 @@ Task<Result<ExitCode>> show_again_and_again(net::Loop& loop, StatusReader& reade
   }
 }
 
-// Scripts poll without --once while processes start and shards move, so what is normal then does not fail.
+// Scripts poll without --once while shards move or a controller is replaced, so what is normal then does not fail.
 const health::Finding* failure_while_polling(const health::Findings& findings, const health::Observation& seen) {
   if (seen.unserved() == seen.shards) return health::root_failure(findings);
   const auto lasts = [](const health::Finding& finding) {
     using enum health::Cause;
-    constexpr std::array lasting{lease_flapping, store_open, bucket_rule, equivocation, rollback_unprotected};
-    return finding.severity == health::Severity::failure && std::ranges::count(lasting, finding.cause) > 0;
+    return finding.severity == health::Severity::failure && finding.cause != shards_unserved &&
+           finding.cause != no_controller;
   };
   const auto found = std::ranges::find_if(findings, lasts);
   return found == findings.end() ? nullptr : &*found;
