@@ -34,13 +34,22 @@ std::unexpected<Error> lost_from(const books::Head& head, const std::string& wha
                           head.number, what));
 }
 
-Task<> look_for(store::ObjectStore& bucket, std::string key, const books::Head& head, Result<void>& outcome) {
+struct ListedFile {
+  store::ServerStore* bucket;
+  std::uint64_t bytes;
+};
+
+// Reading all contents is an audit's job.
+Task<> look_for(std::string key, ListedFile file, const books::Head& head, Result<void>& outcome) {
   if (!outcome) co_return;
-  const auto got = co_await ledger::get_object(bucket, key, store::Range{0, 1});
+  const store::Range end{std::max<std::uint64_t>(file.bytes, 1) - 1, 2};
+  const auto got = co_await ledger::get_object(file.bucket->store(), key, end);
   if (!got)
     outcome = std::unexpected(got.error());
   else if (!*got)
     outcome = lost_from(head, key);
+  else if ((*got)->bytes.size() != 1)
+    outcome = lost_from(head, "an intact " + key);
 }
 
 }  // namespace
@@ -61,7 +70,7 @@ Task<Result<void>> check_last_publication(Executor& executor, store::ObjectStore
   const books::Head& head = last.head->head;
   if (!certified.missing_directory().empty()) co_return lost_from(head, "on this machine the directory");
   ZEF_CO_TRY(co_await books::check_bucket_continues(certified.store(), *last.head));
-  std::map<std::string, store::ServerStore*> listed;  // book sets share their books
+  std::map<std::string, ListedFile> listed;  // book sets share their books
   for (std::size_t group = 0; group < head.catalogs.size(); ++group) {
     if (!head.catalogs[group]) continue;
     const std::string key = books::catalog_key(*head.catalogs[group]);
@@ -70,17 +79,17 @@ Task<Result<void>> check_last_publication(Executor& executor, store::ObjectStore
     const auto catalog = books::open_catalog(head, group, got->bytes);
     if (!catalog) co_return lost_from(head, "an intact " + key);
     for (const books::BookSet& set : catalog->book_sets) {
-      for (const books::PublicBook& book : set.books) listed.emplace(books::book_key(book.hash), &certified);
+      for (const books::PublicBook& book : set.books)
+        listed.emplace(books::book_key(book.hash), ListedFile{&certified, book.bytes});
       if (!set.table) continue;
       if (!states.missing_directory().empty()) co_return lost_from(head, "on this machine the directory of states");
-      listed.emplace(books::table_key(set.table->hash), &states);
+      listed.emplace(books::table_key(set.table->hash), ListedFile{&states, set.table->bytes});
     }
   }
-  const std::vector<std::pair<std::string, store::ServerStore*>> files(listed.begin(), listed.end());
+  const std::vector<std::pair<std::string, ListedFile>> files(listed.begin(), listed.end());
   Result<void> outcome;
-  co_await in_parallel(executor, files.size(), files_in_flight, [&](std::size_t i) {
-    return look_for(files[i].second->store(), files[i].first, head, outcome);
-  });
+  co_await in_parallel(executor, files.size(), files_in_flight,
+                       [&](std::size_t i) { return look_for(files[i].first, files[i].second, head, outcome); });
   co_return outcome;
 }
 
