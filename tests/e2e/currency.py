@@ -239,10 +239,11 @@ class WithCurrency(unittest.TestCase):
     def test_a_network_keeps_its_currency(self):
         genesis = self.directory / "other.json"
         key = self.do("key")["checked_key"]
-        create = ("genesis", "create", "--out", genesis, "--validator", f"a:{key}", "--account", f"{key}:5CHF")
+        member = ("--validator", f"a:{key}:{key}", "--fee-base", 100)
+        create = ("genesis", "create", "--out", genesis, *member, "--account", f"{key}:5CHF")
         self.assertEqual(run(*create, "--currency", "chf:2").status, 2)
         self.assertRegex(
-            done(*create, "--currency", "CHF:2").out, r"zefchain \[CHF:2\]\)\n.*supply 5.00 CHF\n.*fee of 2.28 CHF"
+            done(*create, "--currency", "CHF:2").out, r"zefchain \[CHF:2\]\)\n.*supply 5.00 CHF\n.*fee of 2.66 CHF"
         )
 
 

@@ -110,7 +110,7 @@ class Hsm(Validator):
         self.pay()
 
         proposal = self.path("next.json")
-        self.assertIn("(+9.9 %)", done("epoch", "draft", "--out", proposal, "--fees-by", 10, *self.files).out)
+        self.assertIn("instead of 266", done("epoch", "draft", "--out", proposal, "--fees-by", 10, *self.files).out)
         vote = (proposal, *self.files, *self.store, *self.tls, *self.secret, "--signer", signer.line["client"])
         ballot = pathlib.Path(self.path("store/epochs/vote"))
         blank = ballot.read_bytes()

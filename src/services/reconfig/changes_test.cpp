@@ -72,7 +72,7 @@ struct Drafts : ::testing::Test {
 
 TEST_F(Drafts, show_what_a_payment_will_cost) {
   ASSERT_EQ(draft({.fees_by = 10}), "");
-  EXPECT_THAT(differences(now, next), Contains("a payment costs its sender 1020 instead of 928 (+9.9 %)"));
+  EXPECT_THAT(differences(now, next), Contains("a payment costs its sender 1150 instead of 1058 (+8.7 %)"));
   ASSERT_EQ(draft({.add = {"e=" + key.public_key().hex() + "@e:1"}, .reward = {"e=0"}}), "");
   EXPECT_THAT(differences(now, next), ElementsAre(HasSubstr("e joins"), HasSubstr("(+25.0 %)")));
   ASSERT_EQ(draft({.address = {name(0) + "=a:1"}, .fees_by = 0.01, .per_byte = 1}), "");

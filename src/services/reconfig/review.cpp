@@ -70,6 +70,12 @@ void warn_of_heavy_members(const protocol::NewEpoch& next, std::vector<std::stri
                       member.name, member.weight, faulty_max));
 }
 
+// With the tag and the time that wallets add, each of which burns a unit. A request pays one share for each seat (E10).
+double price_of_payment(const protocol::NewEpoch& epoch) {
+  constexpr costs::RequestKind tagged{"tagged payment", 114, 1, 0, 0};
+  return costs::fee_of(epoch.fees, tagged) * static_cast<double>(epoch.seats.size()) + 2;
+}
+
 }  // namespace
 
 std::vector<std::string> differences(const protocol::NewEpoch& now, const protocol::NewEpoch& next) {
@@ -85,9 +91,8 @@ std::vector<std::string> differences(const protocol::NewEpoch& now, const protoc
       compare_seats(now.seats[i], next.seats[i], lines);
   }
   compare_prices(now.fees, next.fees, lines);
-  // E10: a request pays one share for each seat.
-  const double before = costs::fee_of(now.fees, costs::payment) * static_cast<double>(now.seats.size());
-  const double after = costs::fee_of(next.fees, costs::payment) * static_cast<double>(next.seats.size());
+  const double before = price_of_payment(now);
+  const double after = price_of_payment(next);
   if (before != after)
     lines.push_back(
         fmt::format("a payment costs its sender {:.0f} instead of {:.0f}{}", after, before, in_percent(before, after)));

@@ -1,5 +1,7 @@
 #include "cli/admin/currency_flag.h"
 
+#include "client/tags.h"
+#include "net/system_rng.h"
 #include "protocol/effects.h"
 
 namespace zef::cli {
@@ -20,9 +22,12 @@ std::string typical_fee_line(const protocol::Genesis& genesis) {
   using namespace protocol;
   const Currency currency = Currency::of_network(genesis.network_name);
   if (!currency) return "";
+  net::SystemRng rng;
+  const Payment one{protocol::Account{Uid::genesis(1)}, Amount(1), {}};
   const Request payment{
-      first_epoch, Uid::genesis(0), {}, {}, Transfer{{{protocol::Account{Uid::genesis(1)}, Amount(1), {}}}}};
-  return fmt::format("a typical payment costs a fee of {}\n", currency.format(fee_of(Network(genesis), payment)));
+      first_epoch, Uid::genesis(0), {}, {}, client::tagged({&one, 1}, client::random_tag(rng), WallTime()).value()};
+  const Amount fee = client::fee_with_tag(fee_of(Network(genesis), payment), payment.operation);
+  return fmt::format("a typical payment costs a fee of {}\n", currency.format(fee));
 }
 
 }  // namespace zef::cli

@@ -8,8 +8,10 @@
 #include "client/network_file.h"
 #include "crypto/sealed.h"
 #include "files/files.h"
+#include "http/client.h"
 #include "localnet/local_network.h"
 #include "localnet/new_genesis.h"
+#include "net/http_address.h"
 #include "net/loop.h"
 #include "net/system_rng.h"
 #include "net/transport.h"
@@ -61,7 +63,7 @@ struct Collected {
 
 bool is_local_address(const std::string& text) {
   const auto address = net::parse_public_address(text);
-  return address && is_loopback(address->host);
+  return address && is_loopback(net::is_http(*address) ? http::host_of(address->host) : address->host);
 }
 
 Result<void> collect_validators(const CreateFlags& flags, Collected& all) {
@@ -201,8 +203,7 @@ Result<void> create_genesis(const CreateFlags& flags) {
   if (!all.is_local && !flags.has_load && !flags.has_fees)
     return invalid_usage(
         "no default fee covers every network's costs: pass --unit-price with the value of one unit in dollars and "
-        "--load "
-        "with the lowest load that you expect, or set the fees with the --fee flags (docs/operate/costs.md)");
+        "--load with the lowest load that you expect, or set the fees with the --fee flags (docs/operate/costs.md)");
   protocol::FeeSchedule fees = flags.fees;
   const bool choose = flags.has_load && !flags.has_fees;
   if (choose) {
