@@ -37,7 +37,7 @@
 {{- $settings := .Values.settings | default dict -}}
 {{- $anchor := .Values.store.anchor | default "" -}}
 {{- $prefix := "(://[^/?]+)[^?]*" -}}
-{{- if get $settings "accept-rollback-risk" -}}
+{{- if eq (get $settings "accept-rollback-risk" | toString) "true" -}}
 {{- else if not $anchor -}}
 store.anchor is empty
 {{- else if eq (regexReplaceAll $prefix $anchor "${1}") (regexReplaceAll $prefix .Values.store.url "${1}") -}}

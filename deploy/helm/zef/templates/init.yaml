@@ -13,7 +13,7 @@ args:
   {{- with .Values.store.anchor }}
   - {{ printf "--anchor=%s" . | replace "$" "$$" | toJson }}
   {{- end }}
-  {{- if get .Values.settings "accept-rollback-risk" }}
+  {{- if eq (get .Values.settings "accept-rollback-risk" | toString) "true" }}
   - --accept-rollback-risk
   {{- end }}
   {{- if .Values.store.id }}
