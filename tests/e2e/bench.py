@@ -58,7 +58,7 @@ class Bench(unittest.TestCase):
         self.assertGreater(two["peer_messages"], 0)
         self.assertEqual([row["validators"] for row in report["by_committee"]], [4, 7])
         for row in report["by_workers"] + report["by_committee"]:
-            self.assertAlmostEqual(row["client_messages"], 2, delta=0.3)  # transfers in flight blur both ends
+            self.assertAlmostEqual(row["client_messages"], 3, delta=0.3)  # attempt, release, certificate
             self.assertGreater(row["signatures_verified"], 0.8)
             self.assertLess(row["ticks"], 0.5)
             self.assertAlmostEqual(row["cpu_us"], row["worker_cpu_us"] + row["store_cpu_us"], delta=0.2)

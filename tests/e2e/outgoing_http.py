@@ -105,6 +105,7 @@ class Proxy(Operators):
         status = done(
             "status",
             "--json",
+            "--accept-rollback-risk",
             "--store",
             f"file://{self.root}/alpha/store",
             "--url",

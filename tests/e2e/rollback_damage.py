@@ -72,8 +72,8 @@ class DamagedStore(unittest.TestCase):
         validator = cls.validator
         network, proposal = validator.publish_address(), validator.path("proposal.json")
         done("epoch", "draft", *network, "--out", proposal, "--fees-by", 10)
-        validator.done("epoch", "approve", proposal, *network, *validator.key, "--yes")
-        validator.done("epoch", "adopt", proposal, *network, *validator.key)
+        validator.done("epoch", "approve", proposal, *network, *validator.key, *validator.pin, "--yes")
+        validator.done("epoch", "adopt", proposal, *network, *validator.key, *validator.pin)
         done("epoch", "sweep", *network)
         validator.crash("balancer")
         cls.client.epoch = 1

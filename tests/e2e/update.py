@@ -168,9 +168,6 @@ class Restart(unittest.TestCase):
         validator.start("w0", zef)
         wait_until(lambda: validator.shards().get("w0", 0) > 0, "all workers are of this release")
         self.replace("controller")
-        # The store gets an id, which the servers pin.
-        store_id = done("store", "id", *validator.access[:2]).out.strip()
-        validator.commands["w0"] += ["--store-id", store_id]
         self.replace("w0")
         self.upgrade_and_fail_over()
         shown = done("wallet", "show", "1", "--dir", validator.folder, "--json").json["accounts"][0]
