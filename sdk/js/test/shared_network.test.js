@@ -7,7 +7,7 @@ import { test } from "node:test";
 import { promisify } from "node:util";
 
 import { addressOf, Client, keysOf, NeedsApprovals, Network, NotPossible, objection, readOrder } from "../src/index.js";
-import { SharedAccounts, Swaps } from "../src/index.js";
+import { checkedKey, SharedAccounts, Swaps } from "../src/index.js";
 import { Instance } from "../src/quorum/instance.js";
 import { writeOrder } from "../src/account/order_file.js";
 import { seeded } from "./committee.js";
@@ -150,7 +150,8 @@ test("shared accounts in a real network", { skip: !given?.dir }, async (t) => {
 
     const change = `${given.dir}/change.json`;
     const successors = [...members.slice(1), dan.key.publicKey].sort();
-    await wallet("share", "4", ...successors.flatMap((it) => ["--member", it]), "--threshold", "2", "--out", change);
+    const flags = (await Promise.all(successors.map(checkedKey))).flatMap((it) => ["--member", it]);
+    await wallet("share", "4", ...flags, "--threshold", "2", "--out", change);
     for (const name of [change, change.replace(/json$/, "2.json")]) await execute(await readFile(name), ann, ben);
     assert.deepEqual((await shared.groupOf("4")).keys, successors);
   });
