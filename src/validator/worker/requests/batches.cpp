@@ -108,7 +108,7 @@ Task<bool> Batches::prefetch_rows(net::FlowId flow, const QueryBatch& batch) {
   std::ranges::sort(keys);
   const shard::Tables tables = owned->shard.tables();
   if (!co_await parts_.budget.enter(flow)) co_return false;
-  parts_.budget.spend_reads(flow, co_await parts_.reader.prefetch(batch.shard, *tables, keys));
+  if (!keys.empty()) parts_.budget.spend_reads(flow, co_await parts_.reader.prefetch(batch.shard, *tables, keys));
   parts_.budget.leave();
   co_return true;
 }

@@ -129,6 +129,16 @@ TEST_F(HistoryDeskTest, a_spent_budget_refuses_bulk_queries_but_no_small_listing
   wait_for_all(2);
 }
 
+TEST_F(HistoryDeskTest, a_batch_that_needs_no_read_waits_for_the_debt_of_its_address) {
+  validator.options().history.bulk = {.bytes_per_second = 500, .bytes_burst = 1, .free_bytes = 1};
+  start(1);
+  QueryBatch batch{shard_of(net.uid(0)), {}};
+  batch.queries.push_back(QueryAccount{net.uid(0), {}});
+  const MonotonicTime began = validator.executor().now();
+  for (int i = 0; i < 2; ++i) EXPECT_FALSE(std::holds_alternative<Refused>(validator.ask(batch)));
+  EXPECT_GT(validator.executor().now() - began, std::chrono::milliseconds(200));
+}
+
 TEST_F(HistoryDeskTest, an_address_that_has_spent_its_share_gets_short_pages_at_once) {
   validator.options().history.pages = {.bytes_per_second = 1, .bytes_burst = 1, .free_bytes = 1000};
   start(30);
