@@ -77,6 +77,9 @@ Task<Result<void>> WatermarkWriter::update() {
       if (mutant("watermark_without_prefix")) sent_->prefix.reset();
     }
     ZEF_CHECK(!sent_ || sent_->slots <= slots);  // A1: the anchor receives only slots that the store has confirmed
+    // The first rotation creates its objects, which would also succeed in an anchor that has been emptied.
+    if (sent_ && stored_.rotates && !stored_.tags[(stored_.version + 1) % watermark_objects])
+      ZEF_CO_TRY(co_await read_owners(parts_.store));
     bool written = false;
     if (sent_)
       ZEF_CO_TRY_SET(written, co_await write_watermark(parts_.store, parts_.self, stored_, *sent_, parts_.rotates()));

@@ -264,7 +264,11 @@ TEST_F(Anchor, a_long_outage_is_a_fault_and_further_queries_are_refused) {
   EXPECT_TRUE(votes(5));
 }
 
-TEST_F(Anchor, no_vote_is_anchored_in_an_emptied_anchor) {
+struct EmptiedAnchor : Anchor, ::testing::WithParamInterface<bool> {};
+INSTANTIATE_TEST_SUITE_P(Rotates, EmptiedAnchor, ::testing::Bool());
+
+TEST_P(EmptiedAnchor, gets_no_vote_until_its_owners_are_back) {
+  validator.options().rotates_watermark = GetParam();
   const Worker& worker = validator.start(home);
   pay_times(1);
   const store::Object owners = run(anchor.get(ledger::owners_key)).value().value();
