@@ -80,9 +80,15 @@ std::string rollback_risk(const std::string& anchor, const std::string& store) {
 }
 
 std::string anchor_in_bucket_of(const std::string& anchor, const std::string& store) {
-  if (!store::is_remote_store(store) || volume_of(anchor) == volume_of(store)) return "";
+  if (!store::is_remote_store(store) || !store::is_remote_store(anchor) || volume_of(anchor) == volume_of(store))
+    return "";
   const Location of_anchor = location_of(anchor), of_store = location_of(store);
-  return bucket_of(of_anchor) == bucket_of(of_store) ? of_anchor.path + of_store.settings : "";
+  const auto name_of = [](const std::string& bucket) {
+    return bucket.substr(bucket.find(':'));
+  };  // s3: reaches gcs: too
+  const std::string bucket = bucket_of(of_anchor);
+  if (name_of(bucket) != name_of(bucket_of(of_store))) return "";
+  return bucket_of(of_store) + of_anchor.path.substr(bucket.size()) + of_store.settings;
 }
 
 }  // namespace zef::daemon
