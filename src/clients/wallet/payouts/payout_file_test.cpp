@@ -135,7 +135,8 @@ TEST(PayoutFile, reads_a_header_as_it_looks) {
 
 TEST(PayoutFile, refuses_base_units_below_a_title_that_names_the_currency) {
   const protocol::Currency euro{"EUR", 2};
-  for (const std::string title : {"Payroll May, all amounts in EUR\n", "Currency,EUR\n\n", "Payroll (€)\n"}) {
+  for (const std::string title :
+       {"Payroll May, all amounts in EUR\n", "currency,eur\n\n", "All in Euros\n", "Payroll (€)\n"}) {
     EXPECT_TRUE(amounts_of(title + "to,amount,ref\n1,2500,a", euro).contains("a title names EUR")) << title;
     EXPECT_EQ(amounts_of(title + "to,amount (EUR),ref\n1,2500,a", euro), "250000 ") << title;
     EXPECT_EQ(amounts_of(title + "to,amount (units),ref\n1,2500,a", euro), "2500 ") << title;

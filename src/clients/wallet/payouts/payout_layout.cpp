@@ -124,7 +124,9 @@ Result<PayoutLayout> find_layout(std::string_view text, std::string_view currenc
         layout.title_names_currency = is_titled;
         return std::move(layout);
       }
-      is_titled |= std::ranges::any_of(names, [&](const std::string& cell) { return names_currency(cell, currency); });
+      is_titled |= std::ranges::any_of(names, [&](const std::string& cell) {
+        return names_currency(cell, currency) || names_currency(lower(cell), lower(currency));
+      });
       if (filled_width(cells) == headerless.width) ++fitting;
     }
     if (fitting > most) headerless.separator = separator;
