@@ -251,6 +251,7 @@ Task<S3Store::Setting> S3Store::read_setting(std::string name) {
     const auto answer = co_await send(call);
     if (!answer || answer->status == 408 || answer->status == 429 || (answer->status >= 500 && answer->status != 501))
       continue;
+    if (answer->status != 200 && is_one_of(refusal_of(*answer).code, {"RequestTimeout", "OperationAborted"})) continue;
     if (answer->status == 200) co_return Setting{.text = std::string(as_text(answer->body))};
     if (answer->status == 404 && !refusal_of(*answer).code.empty()) co_return Setting{.text = ""};
     co_return Setting{.is_denied = answer->status == 403};
