@@ -78,12 +78,11 @@ def lost_anchor(stage, oracle):
 
 
 def damage(store, prefix):
-    """Flips a bit in each object, and returns the intact ones."""
+    """Flips bits throughout each object, whose parts have separate checksums, and returns the intact ones."""
     intact = {key: store.read(key) for key in store.keys(prefix)}
     assert intact, f"there is nothing in {prefix}"
     for key, content in intact.items():
-        middle = len(content) // 2
-        store.write(key, content[:middle] + bytes([content[middle] ^ 1]) + content[middle + 1 :])
+        store.write(key, bytes(byte ^ (at % 64 == 63) for at, byte in enumerate(content)))
     return intact
 
 
