@@ -26,23 +26,6 @@ Task<Result<bool>> awaits_enrolment(store::ServerStore& server) {
   co_return !used;
 }
 
-// One server may have several names, so the spelling of two URLs does not show that their buckets differ.
-Task<Result<void>> check_buckets_differ(Executor& executor, Rng& rng, store::ServerStore& server) {
-  const std::string url = anchor_in_bucket_of(server.companion()->url(), server.url());
-  if (url.empty()) co_return Result<void>{};
-  ZEF_CO_TRY_ASSIGN(const auto& alias, store::ServerStore::open(executor, rng, url, 1));
-  store::ObjectStore& anchor = server.companion()->store();
-  const std::string key = fmt::format("{}/bucket-{:016x}", ledger::probe_prefix, rng.next_u64());
-  ZEF_CO_TRY(co_await ledger::create_object(anchor, key, store::content(to_bytes("1"))));
-  const auto seen = co_await alias->store().get(key);  // the store's credentials may not reach that prefix
-  (void)co_await anchor.del(key);
-  if (!seen || !*seen) co_return Result<void>{};
-  co_return fail(
-      ErrorKind::refused,
-      "the anchor is in the store's own bucket, under another name of its server, so the key could sign twice "
-      "if both are restored together: keep the anchor in another bucket");
-}
-
 }  // namespace
 
 void add_anchor_option(CLI::App& app, std::string& url) {
@@ -95,6 +78,22 @@ Task<Result<void>> check_anchor(Executor& executor, store::ServerStore& server) 
     log::warning("store", "{} is damaged or missing. If this store has an external anchor, restart with --anchor",
                  ledger::owners_key);
   co_return Result<void>{};
+}
+
+Task<Result<void>> check_buckets_differ(Executor& executor, Rng& rng, store::ServerStore& server) {
+  const std::string url = anchor_in_bucket_of(server.companion()->url(), server.url());
+  if (url.empty()) co_return Result<void>{};
+  ZEF_CO_TRY_ASSIGN(const auto& alias, store::ServerStore::open(executor, rng, url, 1));
+  store::ObjectStore& anchor = server.companion()->store();
+  const std::string key = fmt::format("{}/bucket-{:016x}", ledger::probe_prefix, rng.next_u64());
+  ZEF_CO_TRY(co_await ledger::create_object(anchor, key, store::content(to_bytes("1"))));
+  const auto seen = co_await alias->store().get(key);  // the store's credentials may not reach that prefix
+  (void)co_await anchor.del(key);
+  if (!seen || !*seen) co_return Result<void>{};
+  co_return fail(
+      ErrorKind::refused,
+      "the anchor is in the store's own bucket, under another name of its server, so the key could sign twice "
+      "if both are restored together: keep the anchor in another bucket");
 }
 
 // A copy of the store includes an internal anchor, so only an external one can expose it.

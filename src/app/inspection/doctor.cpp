@@ -234,7 +234,13 @@ bool Doctor::check_anchor() {
   if (server.companion() != nullptr)
     if (const std::string error = net::run_flow(loop(), server.companion()->outage()); !error.empty())
       return report_.add(health::failure(Cause::anchor_unusable, "the anchor: " + error));
-  const std::string risk = daemon::rollback_risk(flags_.anchor, flags_.store);
+  std::string risk = daemon::rollback_risk(flags_.anchor, flags_.store);
+  if (risk.empty()) {
+    const auto apart = run_within(loop(), step_time_max, daemon::check_buckets_differ(loop(), access_->rng, server));
+    if (!apart && apart.error().kind != ErrorKind::refused)
+      return report_.add(health::failure(Cause::anchor_unusable, "the anchor: " + apart.error().message));
+    if (!apart) risk = apart.error().message;
+  }
   if (risk.empty())
     report_.add(health::passed(Check::votes, "the external anchor detects a restored backup and lost writes"));
   else
