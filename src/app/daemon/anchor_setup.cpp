@@ -80,6 +80,22 @@ Task<Result<void>> check_anchor(Executor& executor, store::ServerStore& server) 
   co_return Result<void>{};
 }
 
+Task<Result<void>> check_buckets_differ(Executor& executor, Rng& rng, store::ServerStore& server) {
+  const std::string url = anchor_in_bucket_of(server.companion()->url(), server.url());
+  if (url.empty()) co_return Result<void>{};
+  ZEF_CO_TRY_ASSIGN(const auto& alias, store::ServerStore::open(executor, rng, url, 1));
+  store::ObjectStore& anchor = server.companion()->store();
+  const std::string key = fmt::format("{}/bucket-{:016x}", ledger::probe_prefix, rng.next_u64());
+  ZEF_CO_TRY(co_await ledger::create_object(anchor, key, store::content(to_bytes("1"))));
+  const auto seen = co_await alias->store().get(key);  // the store's credentials may not reach that prefix
+  (void)co_await anchor.del(key);
+  if (!seen || !*seen) co_return Result<void>{};
+  co_return fail(
+      ErrorKind::refused,
+      "the anchor is in the store's own bucket, under another name of its server, so the key could sign twice "
+      "if both are restored together: keep the anchor in another bucket");
+}
+
 // A copy of the store includes an internal anchor, so only an external one can expose it.
 Task<Result<void>> admit_anchored(Executor& executor, store::ServerStore& server, bool waits) {
   for (bool was_refused = false;;) {
@@ -112,6 +128,7 @@ Result<void> enrol_store(const std::string& store_url, const std::string& anchor
   auto usable = access.run(server->companion()->check_readable());
   if (usable) usable = access.run(store::probe(server->companion()->store(), loop, rng, ledger::probe_prefix));
   if (!usable) return with_context("the anchor cannot be used; check its URL and credentials", usable.error());
+  ZEF_TRY(access.run(check_buckets_differ(loop, rng, *server)));
   ZEF_TRY(terminal::attributed_to("the anchor", access.run(check_no_destructive_rule(loop, *server->companion()))));
   return access.run(ledger::enrol(pair_of(loop, *server), rng, confirmed));
 }

@@ -165,6 +165,7 @@ void SingleValidator::on_gone() {
     const auto fault = std::ranges::find(last, cause::signer, &ledger::peer::WorkerFault::cause);
     if (signer_ != nullptr && fault != last.end()) signer_error_ = fault->detail;
     was_damaged_ = std::ranges::count(last, cause::damage, &ledger::peer::WorkerFault::cause) > 0;
+    conflicts_ = active_worker_->totals().conflicts;
   }
   woken_.reset();
   earlier_activity_ = activity();
@@ -212,6 +213,9 @@ Task<> SingleValidator::keep_records() {
     shipping.start();
     while (active_worker_ != nullptr) co_await changed_.wait();
     if (before_rest_) co_await before_rest_();
+    if (conflicts_ > 0)
+      if (const auto noted = co_await note_conflicts(process.store->store(), conflicts_); !noted)
+        log::error("store", "cannot note the evidence of equivocation for 'zef status': {}", noted.error().message);
     co_await shipping.finish();
     co_await role.end();
     recorded_ = role.recorded();

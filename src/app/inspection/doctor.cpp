@@ -234,7 +234,13 @@ bool Doctor::check_anchor() {
   if (server.companion() != nullptr)
     if (const std::string error = net::run_flow(loop(), server.companion()->outage()); !error.empty())
       return report_.add(health::failure(Cause::anchor_unusable, "the anchor: " + error));
-  const std::string risk = daemon::rollback_risk(flags_.anchor, flags_.store);
+  std::string risk = daemon::rollback_risk(flags_.anchor, flags_.store);
+  if (risk.empty()) {
+    const auto apart = run_within(loop(), step_time_max, daemon::check_buckets_differ(loop(), access_->rng, server));
+    if (!apart && apart.error().kind != ErrorKind::refused)
+      return report_.add(health::failure(Cause::anchor_unusable, "the anchor: " + apart.error().message));
+    if (!apart) risk = apart.error().message;
+  }
   if (risk.empty())
     report_.add(health::passed(Check::votes, "the external anchor detects a restored backup and lost writes"));
   else
@@ -289,11 +295,13 @@ void Doctor::check_objects() {
   }
 }
 
-// A store that hangs has failed an earlier check.
 void Doctor::check_rules(store::ServerStore& bucket, const std::string& name) {
-  constexpr std::chrono::seconds time_max{3};
+  using enum store::BucketHazard::Harm;
+  const bool has_failed = report_.has_failure();  // perhaps because the store hangs
+  const std::chrono::seconds time_max{has_failed ? 3 : 20};
   for (const auto& [harm, what] : net::run_flow(loop(), daemon::hazards_within(loop(), bucket, time_max))) {
-    const auto finding = harm == store::BucketHazard::Harm::loss ? health::failure : health::warning;
+    if (harm == unread && has_failed) continue;
+    const auto finding = harm == loss || harm == unread ? health::failure : health::warning;
     report_.add(finding(Cause::bucket_rule, fmt::format("{}: {}", name, what)));
   }
 }

@@ -3,6 +3,7 @@
 
 #include "base/concurrent.h"
 #include "cli/admin/fee_check.h"
+#include "cli/admin/fleet_flags.h"
 #include "cli/commands.h"
 #include "controller/controller.h"
 #include "controller/fleet.h"
@@ -29,6 +30,7 @@ constexpr unsigned refresh_seconds = 5;
 struct ControllerFlags : ProcessFlags {
   std::string anchor;
   bool accept_rollback_risk = false;
+  std::uint64_t known_conflicts = 0;
   std::string name = "controller";
   std::filesystem::path tls;
   std::filesystem::path workers_file;
@@ -99,9 +101,8 @@ Task<Result<ExitCode>> serve_controller(ControllerProcess& process, controller::
   fleet.start();
   controller.start();
   process.stop.serving();
-  ControllerView watch(
-      {process.loop, process.store->store(), *process.internal, fleet, controller.status(), process.network.get(),
-       process.rng, flags.healing});
+  ControllerView watch({process.loop, process.store->store(), *process.internal, fleet, controller.status(),
+                        process.network.get(), flags.known_conflicts, process.rng, flags.healing});
   const StatusView& view = watch.view();
   process.pages->watch_committee([&watch] { return watch.faults(); });
   costs::CostMeter meter(process.loop, process.store->store(),
@@ -122,7 +123,7 @@ Task<Result<ExitCode>> serve_controller(ControllerProcess& process, controller::
         if (meter.rates()) json["costs"] = json_of(*meter.rates());
         return json;
       });
-  print_json({{"ready", true}, {"metrics", process.pages->address()}});
+  print_server_line({{"ready", true}, {"metrics", process.pages->address()}});
   ServerRole role(process, "controller", flags.name);
   shipping.start();
   co_await process.stop.asked().wait();
@@ -169,6 +170,7 @@ void add_controller_commands(Program& program) {
                  "Name of this process, which selects NAME.pem and NAME.key in the --tls directory");
   add_anchor_option(app, flags.anchor);
   add_rollback_risk_flag(app, flags.accept_rollback_risk);
+  add_known_conflicts_option(app, flags.known_conflicts);
   controller::AutoscalingPolicy& policy = flags.options.autoscaling;
   add_ranged(app, "--workers-min", policy.min, 1, 1024, "Minimum number of workers that the autoscaler keeps");
   add_ranged(app, "--workers-max", policy.max, 1, 1024, "Maximum number of workers that the autoscaler starts");

@@ -96,20 +96,21 @@ Task<bool> Batches::wait_for_memory() {
   co_return true;
 }
 
-// False if the budget has no funds for that.
+// False if the client has spent its share of the budget.
 Task<bool> Batches::prefetch_rows(Caller caller, const QueryBatch& batch) {
+  const net::FlowId flow = net::flow_of_request(caller.request_id);
+  BulkBudget& budget = parts_.budget.of(caller);
   const ServedShard* owned = parts_.shards.find(batch.shard);
   if (owned == nullptr) co_return true;
   std::vector<std::string> keys;
   for (const BatchedQuery& query : batch.queries)
     if (const shard::RowId id{shard::RowKind::account, &account_in(query)}; owned->shard.needs_read(id))
       keys.push_back(shard::row_key(id));
-  if (keys.empty()) co_return true;
+  if (keys.empty() && budget.has_spare_bytes(flow)) co_return true;
   std::ranges::sort(keys);
   const shard::Tables tables = owned->shard.tables();
-  BulkBudget& budget = parts_.budget.of(caller);
-  if (!co_await budget.enter(net::flow_of_request(caller.request_id))) co_return false;
-  budget.spend_reads(co_await parts_.reader.prefetch(batch.shard, *tables, keys));
+  if (!co_await budget.enter(flow)) co_return false;
+  if (!keys.empty()) budget.spend_reads(flow, co_await parts_.reader.prefetch(batch.shard, *tables, keys));
   budget.leave();
   co_return true;
 }
@@ -136,7 +137,10 @@ void Batches::finish(OpenBatches::iterator batch, const Bytes& answer) {
   // The tick holds none of its queries, whose responses would find no batch.
   ZEF_CHECK(batch->second.missing == 0 || batch->second.missing == batch->second.answers.size());
   const Caller caller = batch->second.caller;
-  held_.release(net::flow_of_request(caller.request_id), batch->second.weight);
+  const net::FlowId flow = net::flow_of_request(caller.request_id);
+  held_.release(flow, batch->second.weight);
+  if (BulkBudget& budget = parts_.budget.of(caller); answer.size() > budget.free_bytes())
+    budget.spend_bytes(flow, answer.size());
   open_.erase(batch);
   parts_.respond(caller, answer);
 }

@@ -58,7 +58,8 @@ ChangeListings::ChangeListings(Parts parts, std::size_t page_bytes)
 Task<> ChangeListings::serve(Caller caller, QueryChanges query) {
   Executor& executor = parts_.reader.executor();
   BulkBudget& budget = parts_.budget.of(caller);
-  if (!co_await budget.enter(net::flow_of_request(caller.request_id)))
+  const net::FlowId flow = net::flow_of_request(caller.request_id);
+  if (!co_await budget.enter(flow))
     co_return parts_.respond(caller, Refused{Overloaded{BulkBudget::retry_after_ms}});
   Page page{{hash_of(query), {}}, executor.now() + changes_time_max};
   std::vector<const ShardCursor*> changed;
@@ -73,8 +74,8 @@ Task<> ChangeListings::serve(Caller caller, QueryChanges query) {
   co_await in_parallel(executor, changed.size(), changed_shards_at_once,
                        [&](std::size_t i) { return add_shard(page, *changed[i]); });
   constexpr std::size_t shard_bytes = 12;
-  budget.spend_reads(page.gets);
-  budget.spend_bytes(page.bytes + shard_bytes * page.page.shards.size() + page.examined);
+  budget.spend_reads(flow, page.gets);
+  budget.spend_bytes(flow, page.bytes + shard_bytes * page.page.shards.size() + page.examined);
   budget.leave();
   if (page.failure && page.page.shards.empty())
     co_return parts_.respond(caller, Refused{refusal_for_read(*page.failure)});

@@ -19,12 +19,13 @@ constexpr std::size_t peer_queries_running_max = 16;
 constexpr Duration budget_resize_period = std::chrono::minutes(1);
 constexpr Duration consent_read_period = std::chrono::seconds(10);
 
-// A day's worth may be spent at once. resize() sets the rates.
+// A day's worth may be spent at once, from any address. resize() sets the rates.
 constexpr BulkOptions daily_budget{.reads_per_second = 1,
                                    .reads_burst = seconds_per_day,
                                    .bytes_per_second = 1,
                                    .bytes_burst = seconds_per_day,
-                                   .running_max = peer_queries_running_max};
+                                   .addresses_max = 0,
+ .running_max = peer_queries_running_max};
 
 }  // namespace
 
@@ -38,7 +39,7 @@ BulkBudget* PeerBudgets::find(const Credential& credential) {
   std::unique_ptr<Entry>& entry = entries_[sender];
   if (!entry) entry = std::make_unique<Entry>(BulkBudget(parts_.executor, daily_budget, reads_max_));
   if (entry->sized_at + budget_resize_period <= parts_.executor.now()) resize(*entry, sender == recipient);
-  return entry->budget.is_funded() ? &entry->budget : nullptr;
+  return entry->budget.is_funded({}) ? &entry->budget : nullptr;
 }
 
 bool PeerBudgets::is_entitled(const PublicKey& key) {
