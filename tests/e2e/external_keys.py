@@ -132,8 +132,12 @@ class Hsm(Validator):
         self.start("validator", "--listen", f"127.0.0.1:{port}", *self.files, *key)
 
     def change_fees(self, *key):
-        self.assertIn("(+9.9 %)", done("epoch", "propose", "--fees-by", 10, "--yes", *self.files, *self.store, *key,
-                                       env=self.environment).out)
+        self.assertIn(
+            "(+9.9 %)",
+            done(
+                "epoch", "propose", "--fees-by", 10, "--yes", *self.files, *self.store, *key, env=self.environment
+            ).out,
+        )
         wait_until(lambda: done("epoch", "status", *self.files, "--json").json["epoch"] == 1, "the epoch begins")
         self.pay()
 

@@ -71,7 +71,8 @@ Task<> CommitteeWatch::probe_always() {
     wanted_ = std::max(wanted_, std::optional(reach_after(*view_.network)));
     // Payments go to all validators, so the hosted ones are awake.
     if (const auto seat = network_.own_seat(); seat && *seat < view_.network->validators.size())
-      if (const auto& own = view_.network->validators[*seat].totals; own && std::exchange(executed, own->executed) != own->executed)
+      if (const auto& own = view_.network->validators[*seat].totals;
+          own && std::exchange(executed, own->executed) != own->executed)
         wanted_ = migration::Reach::all;
     surveyed_.set();
     const bool own_fails = std::ranges::any_of(view_.seen.peers, [](const auto& it) { return it.own && fails(it); });

@@ -366,8 +366,7 @@ class Recovery {
         constexpr std::uint64_t steps = 1'000'000;
         line(static_cast<std::uint64_t>(so_far.share_done * steps), steps);
       };
-      migration::Sweeper sweeper(
-          *peers_.quorum, {.at_once = reconfig::sweep_at_once, .member = key, .progress = show});
+      migration::Sweeper sweeper(*peers_.quorum, {.at_once = reconfig::sweep_at_once, .member = key, .progress = show});
       const migration::SweepReport report = peers_.run(sweeper.run());
       const std::string remainder = remainder_of(report, seat().name);
       if (remainder.empty()) {
@@ -435,7 +434,7 @@ class Recovery {
   const ValidatorDirectory& directory_;
   PeerSession& peers_;
   const RecoveryOutput& output_;
-  std::string reward_;  // RecoveryRequest::reward
+  std::string reward_;            // RecoveryRequest::reward
   protocol::Uid reward_account_;  // as in the printed command
   std::vector<RecoveryRecord> records_;
   RecoveryRecord& record_;  // the last of them

@@ -99,7 +99,7 @@ struct AccountRecord : OwnerLinks {
   Uid uid;
   SequenceNumber next;
   std::uint64_t stamp = 0;  // H1; 0 if it has executed nothing since StampsBegun
-  Balance balance = 0;  // changed by AccountTable::set_balance() only
+  Balance balance = 0;      // changed by AccountTable::set_balance() only
   Hash head;
   ReceivedSet received;
   std::unique_ptr<Pending> pending;

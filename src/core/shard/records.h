@@ -214,8 +214,7 @@ using Record =
     std::variant<Adopted, VoteMade, Executed, EffectsReceived, EffectsAcknowledged, FeeTotalsQueued, ConflictSeen,
                  InstanceShown, InstanceChanged, InstanceConflictSeen, HandedOff, NewestHandedOff, OldConflictSeen,
                  OrderVoted, Left, Entered, RulesRevised, Narrowed, StartKept, GroupVoted, Fetched, Cooled,
-                 OwnersIndexed, ListingsReceived, AttemptPrepared, LockTaken, LockInherited, EpochLearned,
-                 StampsBegun>;
+                 OwnersIndexed, ListingsReceived, AttemptPrepared, LockTaken, LockInherited, EpochLearned, StampsBegun>;
 
 // Whether it is the last one of its epoch.
 [[nodiscard]] inline bool is_hand_over(const Record& record) {

@@ -62,7 +62,7 @@ RowSummary summary_of(const AccountRecord& account) {
   const std::uint64_t stamp = mutant("row_without_stamp") ? 0 : account.stamp;
   if (!account.owner) return {0, stamp};
   return {4 * (account.epoch + 1) + (account.has_open_vote() ? 2U : 0U) +
-          (account.is_bound_in(Epoch(account.epoch)) ? 1U : 0U),
+              (account.is_bound_in(Epoch(account.epoch)) ? 1U : 0U),
           stamp};
 }
 

@@ -422,8 +422,8 @@ struct Shard::Loader {
 Result<void> Shard::load(ByteView bytes) {
   ZEF_TRY_ASSIGN(auto& snapshot, decode_snapshot(bytes));
   if (state_->changes.any) return corrupt_snapshot("cannot load a snapshot into a shard that has since changed");
-  Loader loader{*state_,         snapshot.shard,  snapshot.epochs, snapshot.revised,
-                snapshot.groups, snapshot.tables, snapshot.rounds, snapshot.learned, snapshot.stamps};
+  Loader loader{*state_,         snapshot.shard,  snapshot.epochs,  snapshot.revised, snapshot.groups,
+                snapshot.tables, snapshot.rounds, snapshot.learned, snapshot.stamps};
   ZEF_TRY(loader.check());
   loader.apply();
   loader.check_applied();

@@ -48,7 +48,8 @@ bool continues(const ShardChanges& changes, const ShardCursor& cursor) {
     if (shard_of(entry.account) != cursor.shard || (last != nullptr && entry.account <= *last)) return false;
     last = &entry.account;
   }
-  return !changes.more_after || (cursor.after < changes.more_after && (last == nullptr || *last <= *changes.more_after));
+  return !changes.more_after ||
+         (cursor.after < changes.more_after && (last == nullptr || *last <= *changes.more_after));
 }
 
 }  // namespace

@@ -25,7 +25,8 @@ Task<> keep_and_signal(Task<T> task, T& result, Event& done) {
 
 }  // namespace
 
-BucketHistory::BucketHistory(Executor& executor, const Network& network, store::ObjectStore& certified, std::uint64_t& books_opened)
+BucketHistory::BucketHistory(Executor& executor, const Network& network, store::ObjectStore& certified,
+                             std::uint64_t& books_opened)
     : executor_(executor),
       network_(network),
       reader_(executor, certified, "certified"),

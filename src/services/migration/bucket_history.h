@@ -42,8 +42,8 @@ class BucketHistory final : public HistorySource {
   Executor& executor_;
   const protocol::Network& network_;
   PublicReader reader_;
-  std::vector<books::Catalog> catalogs_;                                  // by group
-  std::vector<const books::BookSet*> book_sets_{protocol::shard_count};   // null: the shard is unpublished
+  std::vector<books::Catalog> catalogs_;                                 // by group
+  std::vector<const books::BookSet*> book_sets_{protocol::shard_count};  // null: the shard is unpublished
   std::set<protocol::Hash> opened_;
   std::uint64_t& books_opened_;
   Indexes indexes_;

@@ -25,10 +25,9 @@ struct LagStatus {
   std::uint64_t skipped = 0;  // entries that the validator refuses, and that a quorum has not executed
   std::string obstacle;       // while it is behind: why the last pass or probe failed
   friend bool operator==(const LagStatus&, const LagStatus&) = default;
-  static constexpr auto fields =
-      codec::fields<&LagStatus::is_member, &LagStatus::level_ms, &LagStatus::behind_ms, &LagStatus::advanced_ms,
-                    &LagStatus::executed, &LagStatus::goal, &LagStatus::seconds_left, &LagStatus::skipped,
-                    &LagStatus::obstacle>;
+  static constexpr auto fields = codec::fields<&LagStatus::is_member, &LagStatus::level_ms, &LagStatus::behind_ms,
+                                               &LagStatus::advanced_ms, &LagStatus::executed, &LagStatus::goal,
+                                               &LagStatus::seconds_left, &LagStatus::skipped, &LagStatus::obstacle>;
 };
 
 // H12 and H13.
@@ -60,7 +59,8 @@ struct HealerStatus {
   SweepStatus sweep{};
   std::string adoption_awaits{};  // what the open consent waits for (E13); empty without one
   friend bool operator==(const HealerStatus&, const HealerStatus&) = default;
-  static constexpr auto fields = codec::fields<&HealerStatus::lag, &HealerStatus::sweep, &HealerStatus::adoption_awaits>;
+  static constexpr auto fields =
+      codec::fields<&HealerStatus::lag, &HealerStatus::sweep, &HealerStatus::adoption_awaits>;
 };
 
 struct SavedCursors {

@@ -26,7 +26,8 @@ struct Healing : ::testing::Test {
   Healing() { restart(); }
   Task<Result<Bytes>> sign(ledger::peer::PeerRequest request) {
     const auto& introduction = std::get<Introduction>(std::get<ledger::peer::SignForHealer>(request).statement);
-    co_return codec::encode(ledger::peer::HealerSignature{net.network.sign(introduction, net.network.validator_key(3))});
+    co_return codec::encode(
+        ledger::peer::HealerSignature{net.network.sign(introduction, net.network.validator_key(3))});
   }
   void restart() {
     healer.emplace(Healer::Parts{*driver, driver->validator(3), std::bind_front(&Healing::sign, this), *store});

@@ -6,8 +6,8 @@ namespace zef::migration {
 
 Task<Result<protocol::BatchSignature>> sign_as_validator(WorkerCall call, ledger::peer::HealerStatement statement) {
   namespace peer = ledger::peer;
-  ZEF_CO_TRY_ASSIGN(auto& answer,
-                    peer::decode_answer<peer::HealerSignature>(co_await call(peer::SignForHealer{std::move(statement)})));
+  ZEF_CO_TRY_ASSIGN(auto& answer, peer::decode_answer<peer::HealerSignature>(
+                                      co_await call(peer::SignForHealer{std::move(statement)})));
   if (const auto* why = std::get_if<std::string>(&answer.outcome)) co_return fail(ErrorKind::unavailable, *why);
   co_return std::get<protocol::BatchSignature>(std::move(answer.outcome));
 }

@@ -199,9 +199,8 @@ Task<> Pass::upload_entries(Todo& todo, std::span<const ChangedAccount> entries)
       if (goal.is_reached() || failure_) continue;
       if (goal.is_open() && !goal.refusal) {
         const auto& why = upload_.source_error();
-        stop({ErrorKind::unavailable,
-              fmt::format("{} supplies no proof of account {}{}", peer_.validator().info().name, goal.account.text(),
-                          why ? " (" + why->message + ")" : "")});
+        stop({ErrorKind::unavailable, fmt::format("{} supplies no proof of account {}{}", peer_.validator().info().name,
+                                                  goal.account.text(), why ? " (" + why->message + ")" : "")});
       } else if (is_last_lap_) {
         co_await resolve(goal);
       } else {
@@ -224,7 +223,7 @@ Task<> Pass::resolve(const HistoryGoal& goal) {
   };
   if (goal.refusal && is_transient(*goal.refusal)) co_return fail_with(describe(*goal.refusal), /*is_own=*/true);
   const SequenceNumber next = goal.known ? goal.known->state.next : SequenceNumber();
-  if (!(co_await quorum.find_deniers(goal.account, next)).empty()) co_return (void)++context_.metrics.skipped;
+  if (!(co_await quorum.find_deniers(goal.account, next)).empty()) co_return (void)++ context_.metrics.skipped;
   if (co_await quorum.catch_up_validator(context_.own, goal.account, goal.end)) co_return;
   fail_with(goal.refusal ? describe(*goal.refusal) : "it has not opened the account", /*is_own=*/false);
 }

@@ -85,8 +85,8 @@ bool is_long_poll(ByteView query) { return !query.empty() && is_kind<AwaitReceiv
 bool is_background(std::size_t kind) { return is_kind<QueryBatch, QueryHistories, QueryChanges, QueryReport>(kind); }
 
 bool echoes_stored_values(std::size_t kind) {
-  return is_kind<SubmitProposal, SubmitInstanceCertificate, AskTimeout, ShowLocks, EndInstance, AskStanding,
-                 AskPending, QueryReport>(kind);
+  return is_kind<SubmitProposal, SubmitInstanceCertificate, AskTimeout, ShowLocks, EndInstance, AskStanding, AskPending,
+                 QueryReport>(kind);
 }
 
 bool is_overloaded(ByteView answer) { return is_refused_as<Overloaded>(answer); }

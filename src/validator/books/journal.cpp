@@ -70,9 +70,8 @@ void Journal::note(RecordNumber number, const shard::Record& record, SequenceNum
     // What was executed before need not be kept again.
     const bool all_new = proof.earlier.empty() || proof.earlier.front().sequence_number >= executed_from;
 
-    history.executed.push_back({number, executed_from,
-                                all_new ? codec::encode(proof)
-                                        : codec::encode(proof_from(proof, executed_from))});
+    history.executed.push_back(
+        {number, executed_from, all_new ? codec::encode(proof) : codec::encode(proof_from(proof, executed_from))});
     bytes_ += sizeof(Execution) + history.executed.back().encoded.size();
   } else if (const auto* received = std::get_if<shard::EffectsReceived>(&record)) {
     std::vector<std::pair<const Uid, AccountHistory>*> first_ones;
@@ -123,7 +122,8 @@ void Journal::forget(RecordNumber end) {
     // An entry that is about to be erased is not worth decoding a proof.
     if (const auto gone = static_cast<std::size_t>(count_before(history.executed, end)); gone < history.executed.size())
       history.executed_from = history.executed[gone].from;
-    else if (gone > 0 && (count_before(history.received, end) < std::ssize(history.received) || !history.evidence.empty()))
+    else if (gone > 0 &&
+             (count_before(history.received, end) < std::ssize(history.received) || !history.evidence.empty()))
       history.executed_from = end_of(history.executed.back().proof());
     drop_before(history.executed, end);
     drop_before(history.received, end);

@@ -59,7 +59,8 @@ struct Changes : testing::TwoWorkers {
     ASSERT_EQ(validator.find(home)->metrics().working_rows, 0U);
   }
   void enable_cooling() {
-    validator.options().tables = {.cool_after = 2s, .rows_min = 1, .cache_bytes = 0, .compaction = {.block_bytes = 400}};
+    validator.options().tables = {
+        .cool_after = 2s, .rows_min = 1, .cache_bytes = 0, .compaction = {.block_bytes = 400}};
     validator.options().fee_period = 1s;
   }
 };

@@ -53,12 +53,8 @@ void FalseLister::falsify(ShardChanges& changes, const ShardCursor& cursor) {
       for (ChangedAccount& entry : changes.accounts)
         entry.next = SequenceNumber(entry.next.value() + rng_.between(0, 2));
       break;
-    case Lie::omits:
-      changes.accounts.clear();
-      break;
-    case Lie::repeats:
-      changes.count = rng_.between(0, changes.count - 1);
-      break;
+    case Lie::omits: changes.accounts.clear(); break;
+    case Lie::repeats: changes.count = rng_.between(0, changes.count - 1); break;
     case Lie::drips:
       changes.accounts.clear();
       changes.more_after = Uid::genesis(cursor.after ? cursor.after->parts().front() + 1 : 0);

@@ -118,7 +118,8 @@ class HealingWorld {
       });
       validator.bucket().on_created([&](const std::string& key, ByteView bytes) { chronicle.created(key, bytes); });
       validator.bucket().on_written([this](const std::string& key) { writes_ += key == migration::healing_key; });
-      if (lies) lister_.emplace(schedule_, network_, rng_.fork(), rules_, validator, static_cast<FalseLister::Lie>(lie));
+      if (lies)
+        lister_.emplace(schedule_, network_, rng_.fork(), rules_, validator, static_cast<FalseLister::Lie>(lie));
       addresses_.push_back(validator.address());
       validator.start(rules_);
     }
@@ -127,8 +128,8 @@ class HealingWorld {
 
   void restart_healer(std::size_t seat) {
     healers_[seat].reset();
-    healers_[seat] =
-        std::make_unique<HealerProcess>(schedule_, network_, rng_.fork(), genesis_.genesis, addresses_, *validators_[seat]);
+    healers_[seat] = std::make_unique<HealerProcess>(schedule_, network_, rng_.fork(), genesis_.genesis, addresses_,
+                                                     *validators_[seat]);
   }
 
   // ---- wallets and faults

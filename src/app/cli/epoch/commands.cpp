@@ -199,8 +199,8 @@ Result<void> announce(const EpochFlags& flags) {
 // ---- flags
 
 void add_draft(Program& program, CLI::App& group) {
-  auto [app, flags] = add_command(
-      program, group, "draft", "Write a proposal to a file, which then carries the operators' votes", draft);
+  auto [app, flags] = add_command(program, group, "draft",
+                                  "Write a proposal to a file, which then carries the operators' votes", draft);
   app.add_option("--out", flags.out, "Proposal file to create. Operators add their votes to this file")->required();
   app.add_flag("--leave-behind", flags.leave_behind,
                "Draft even though some accounts remain in earlier epochs. Swaps and settlements that lock those "

@@ -118,7 +118,9 @@ std::unique_ptr<inspection::NetworkAccess> open_network(net::Loop& loop, const p
                                                         const std::filesystem::path& file) {
   if (file.empty()) return nullptr;
   auto network = inspection::NetworkAccess::open(loop, genesis, file);
-  if (!network) log::warning("cli", "this validator will not catch up, nor notice the loss of a quorum: --network: {}", network.error().message);
+  if (!network)
+    log::warning("cli", "this validator will not catch up, nor notice the loss of a quorum: --network: {}",
+                 network.error().message);
   return std::move(network).value_or(nullptr);
 }
 
@@ -131,11 +133,15 @@ Task<Result<void>> serve_single(ServerProcess& process, SingleValidator& validat
   std::optional<inspection::HealerHost> healer;
   std::optional<inspection::CommitteeWatch> watch;
   if (network != nullptr) {
-    healer.emplace(inspection::HealerHost::Parts{
-        process.loop, process.rng, process.store->store(), *network, flags.healing,
-        {validator.inner_transport(), validator.inner_address(),
-         std::bind_front(&SingleValidator::call_worker, &validator), [&validator] { return validator.worker() == nullptr; }},
-        [&validator] { validator.go_quiet(); }});
+    healer.emplace(inspection::HealerHost::Parts{process.loop,
+                                                 process.rng,
+                                                 process.store->store(),
+                                                 *network,
+                                                 flags.healing,
+                                                 {validator.inner_transport(), validator.inner_address(),
+                                                  std::bind_front(&SingleValidator::call_worker, &validator),
+                                                  [&validator] { return validator.worker() == nullptr; }},
+                                                 [&validator] { validator.go_quiet(); }});
     validator.before_rest([&healer] { return healer->save(); });
     watch.emplace(process.loop, process.store->store(), *network, view).watch_for(validator, *healer, key);
     process.pages->watch_committee([&watch] { return watch->faults(); });

@@ -59,8 +59,7 @@ Task<> ChangeListings::serve(Caller caller, QueryChanges query) {
   Executor& executor = parts_.reader.executor();
   BulkBudget& budget = parts_.budget.of(caller);
   const net::FlowId flow = net::flow_of_request(caller.request_id);
-  if (!co_await budget.enter(flow))
-    co_return parts_.respond(caller, Refused{Overloaded{BulkBudget::retry_after_ms}});
+  if (!co_await budget.enter(flow)) co_return parts_.respond(caller, Refused{Overloaded{BulkBudget::retry_after_ms}});
   Page page{{hash_of(query), {}}, executor.now() + changes_time_max};
   std::vector<const ShardCursor*> changed;
   for (const ShardCursor& cursor : query.cursors) {

@@ -25,7 +25,7 @@ constexpr BulkOptions daily_budget{.reads_per_second = 1,
                                    .bytes_per_second = 1,
                                    .bytes_burst = seconds_per_day,
                                    .addresses_max = 0,
- .running_max = peer_queries_running_max};
+                                   .running_max = peer_queries_running_max};
 
 }  // namespace
 

@@ -128,9 +128,9 @@ class RequestServer {
   EffectDelivery delivery_;
   EquivocationChecker equivocation_{equivocation_parts()};
   BulkBudget bulk_{parts_.executor, options_.history.bulk, options_.cold_reads_max};
-  PeerBudgets peer_budgets_{{parts_.executor, parts_.tables.store(), parts_.network, parts_.key,
-                             parts_.caches.validators, parts_.shards},
-                            options_.cold_reads_max};
+  PeerBudgets peer_budgets_{
+      {parts_.executor, parts_.tables.store(), parts_.network, parts_.key, parts_.caches.validators, parts_.shards},
+      options_.cold_reads_max};
   ChangeListings changes_{{parts_.tables, parts_.shards, bulk_, std::bind_front(&RequestServer::sign_and_respond, this),
                            std::bind_front(&RequestServer::respond_when_durable, this)},
                           options_.history.page_bytes};

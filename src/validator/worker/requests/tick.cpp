@@ -39,7 +39,9 @@ std::optional<shard::RowId> row_asked(const Query& query) {
                  return instance(q.instance);
                },
                [](const OneOf<QueryBehind, QueryBound, QueryNetwork, QueryTotals, AskEpochs, ShowEpochs, QueryOwned,
-                              QueryBatch, QueryListing, QueryHistories, QueryChanges, QueryAsPeer, QueryReport> auto&) { return Row(); }},
+                              QueryBatch, QueryListing, QueryHistories, QueryChanges, QueryAsPeer, QueryReport> auto&) {
+                 return Row();
+               }},
       query);
 }
 
@@ -59,7 +61,8 @@ bool asks_for_vote(const Query& query) {
                [](const OneOf<SubmitProof, SubmitTestified, QueryAccount, QueryExecuted, QueryReceived, AwaitReceived,
                               QueryNetwork, QueryTotals, QueryInstance, ShowLocks, AskEpochs, ShowEpochs, ShowStandings,
                               ShowLockedStandings, QueryBehind, QueryBound, AskTestimony, QueryOwned, AskPending,
-                              QueryTimeout, QueryBatch, QueryListing, QueryHistories, QueryChanges, QueryAsPeer, QueryReport> auto&) { return false; }},
+                              QueryTimeout, QueryBatch, QueryListing, QueryHistories, QueryChanges, QueryAsPeer,
+                              QueryReport> auto&) { return false; }},
       query);
 }
 

@@ -27,8 +27,8 @@ class BulkBudget;
 struct Caller {
   net::ConnectionId connection{};
   std::uint64_t request_id = 0;
-  MonotonicTime asked{};   // clients only: when its tick started gathering
-  std::uint64_t part = 0;  // not 0: identifies one query of a QueryBatch (worker/requests/batches.h)
+  MonotonicTime asked{};         // clients only: when its tick started gathering
+  std::uint64_t part = 0;        // not 0: identifies one query of a QueryBatch (worker/requests/batches.h)
   BulkBudget* budget = nullptr;  // of the healer that sent a bulk query; null for any other client
 };
 
