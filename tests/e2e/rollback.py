@@ -5,12 +5,14 @@ import pathlib
 import shutil
 import unittest
 from concurrent.futures import ThreadPoolExecutor
+from unittest import mock
 
 from equivocator import PENDING, UNAVAILABLE, VOTED
+from memory_bucket import ENVIRONMENT
 from rollback_damage import ALL, DAMAGES, GROUP, HISTORY, NOTHING, WORKER, DamagedStore, deleted, flip, flipped, older
 from rollback_validator import REFUSED, Validator
 from stored_objects import failures_in
-from support import done, wait_until
+from support import WAIVER, done, wait_until
 
 HARMLESS = (NOTHING,) * 3
 # What a flipped bit, a deletion and an older version cost if no worker has the state in memory. None: the object is the
@@ -260,6 +262,14 @@ class Enrolment(OneWorker):
         refused = self.validator.run("store", "anchor", anchor)
         self.assertEqual(refused.status, REFUSED, refused)
         self.assertIn("the store's own bucket", refused.err)
+
+    def test_a_server_refuses_an_enrolled_anchor_that_the_stores_bucket_holds_too(self):
+        validator, anchor = self.validator, self.validator.new_bucket()
+        validator.enrol(anchor.part("inside"))
+        self.bucket.write("inside/anchor/owners", anchor.objects["inside/anchor/owners"])
+        with mock.patch.dict(ENVIRONMENT, {WAIVER: "false"}):
+            self.assert_refused("the store's own bucket")
+        validator.start(["w0"])
 
 
 class PackFiles(OneWorker):

@@ -6,8 +6,10 @@
 #include "daemon/store_location.h"
 #include "ledger/formats.h"
 #include "ledger/objects.h"
+#include "ledger/parallel.h"
 #include "ledger/rollback.h"
 #include "store/conformance_probe.h"
+#include "store/errors.h"
 #include "store/open_store.h"
 
 namespace zef::daemon {
@@ -24,6 +26,42 @@ Task<Result<bool>> awaits_enrolment(store::ServerStore& server) {
   if (owners.value.is_marker()) co_return false;
   ZEF_CO_TRY_ASSIGN(const bool used, co_await ledger::has_had_workers(server.store()));
   co_return !used;
+}
+
+// One server may have several names, so the spelling of two URLs does not show that their buckets differ. This opens the
+// anchor's prefix at the store's server. Null if the buckets' names differ.
+Result<std::unique_ptr<store::ServerStore>> open_alias(Executor& executor, Rng& rng, store::ServerStore& server) {
+  const std::string url = anchor_in_bucket_of(server.companion()->url(), server.url());
+  if (url.empty()) return nullptr;
+  return store::ServerStore::open(executor, rng, url, 1);
+}
+
+// The store's credentials need not reach the anchor's prefix. Any other error proves nothing.
+template <class T>
+Result<T> unless_denied(store::StoreResult<T> read) {
+  if (read) return std::move(*read);
+  if (read.error().kind == store::StoreErrorKind::denied) return T{};
+  return with_context("the store", store::to_error(std::move(read.error())));
+}
+
+std::unexpected<Error> shared_bucket() {
+  return fail(ErrorKind::refused,
+              "the anchor is in the store's own bucket, under another name of its server, so the key could sign twice "
+              "if both are restored together: move the anchor to another bucket");
+}
+
+// For an anchor that is still empty. It lists, because the usual policies allow that in the whole bucket.
+Task<Result<void>> probe_buckets_differ(Executor& executor, Rng& rng, store::ServerStore& server) {
+  ZEF_CO_TRY_ASSIGN(const auto& alias, open_alias(executor, rng, server));
+  if (!alias) co_return Result<void>{};
+  store::ObjectStore& anchor = server.companion()->store();
+  const std::string key = fmt::format("{}/bucket-{:016x}", ledger::probe_prefix, rng.next_u64());
+  ZEF_CO_TRY(co_await ledger::create_object(anchor, key, store::content(to_bytes("1"))));
+  const auto listed = unless_denied(co_await alias->store().list(key, "", 1));
+  (void)co_await anchor.del(key);
+  ZEF_CO_TRY(listed);
+  if (!listed->empty()) co_return shared_bucket();
+  co_return Result<void>{};
 }
 
 }  // namespace
@@ -81,31 +119,29 @@ Task<Result<void>> check_anchor(Executor& executor, store::ServerStore& server) 
 }
 
 Task<Result<void>> check_buckets_differ(Executor& executor, Rng& rng, store::ServerStore& server) {
-  const std::string url = anchor_in_bucket_of(server.companion()->url(), server.url());
-  if (url.empty()) co_return Result<void>{};
-  ZEF_CO_TRY_ASSIGN(const auto& alias, store::ServerStore::open(executor, rng, url, 1));
-  store::ObjectStore& anchor = server.companion()->store();
-  const std::string key = fmt::format("{}/bucket-{:016x}", ledger::probe_prefix, rng.next_u64());
-  ZEF_CO_TRY(co_await ledger::create_object(anchor, key, store::content(to_bytes("1"))));
-  const auto seen = co_await alias->store().get(key);  // the store's credentials may not reach that prefix
-  (void)co_await anchor.del(key);
-  if (!seen || !*seen) co_return Result<void>{};
-  co_return fail(
-      ErrorKind::refused,
-      "the anchor is in the store's own bucket, under another name of its server, so the key could sign twice "
-      "if both are restored together: keep the anchor in another bucket");
+  ZEF_CO_TRY_ASSIGN(const auto& alias, open_alias(executor, rng, server));
+  if (!alias) co_return Result<void>{};
+  ZEF_CO_TRY_ASSIGN(const auto& seen, unless_denied(co_await alias->store().get(ledger::owners_key)));
+  const auto owners = seen ? ledger::decode_owners(seen->bytes) : std::nullopt;
+  if (!owners || !owners->enrolment) co_return Result<void>{};
+  ZEF_CO_TRY_ASSIGN(const auto& marker, co_await ledger::read_owners_or_marker(server.without_companion()));
+  if (marker.value.enrolment && marker.value.enrolment->id == owners->enrolment->id) co_return shared_bucket();
+  co_return Result<void>{};
 }
 
 // A copy of the store includes an internal anchor, so only an external one can expose it.
-Task<Result<void>> admit_anchored(Executor& executor, store::ServerStore& server, bool waits) {
+Task<Result<void>> admit_anchored(Executor& executor, Rng& rng, store::ServerStore& server, Admission admission) {
+  const std::size_t count = server.companion() == nullptr ? 1 : admission.accepts_risk ? 2 : 3;
   for (bool was_refused = false;;) {
-    std::optional<Result<void>> matches, current;
-    co_await in_parallel(executor, server.companion() != nullptr ? 2 : 1, 2, [&](std::size_t i) {
-      return i == 0 ? ledger::await_into(check_anchor(executor, server), matches)
-                    : ledger::await_into(ledger::check_not_rolled_back(executor, server.store()), current);
+    const auto checks = co_await ledger::gather_results<Result<void>>(executor, count, count, [&](std::size_t i) {
+      if (i == 0) return check_anchor(executor, server);
+      return i == 1 ? ledger::check_not_rolled_back(executor, server.store())
+                    : check_buckets_differ(executor, rng, server);
     });
-    const Result<void>& admitted = *matches && current ? *current : *matches;
-    if (admitted || !waits) co_return admitted;
+    const auto failed = std::ranges::find(checks, false, &Result<void>::has_value);
+    if (failed == checks.end()) co_return Result<void>{};
+    const Result<void>& admitted = *failed;
+    if (!admission.waits) co_return admitted;
     if (!store::is_store_outage(admitted.error()) && !(co_await awaits_enrolment(server)).value_or(false)) {
       if (std::exchange(was_refused, true)) co_return admitted;
       continue;  // the enrolment may have ended since the check
@@ -128,7 +164,7 @@ Result<void> enrol_store(const std::string& store_url, const std::string& anchor
   auto usable = access.run(server->companion()->check_readable());
   if (usable) usable = access.run(store::probe(server->companion()->store(), loop, rng, ledger::probe_prefix));
   if (!usable) return with_context("the anchor cannot be used; check its URL and credentials", usable.error());
-  ZEF_TRY(access.run(check_buckets_differ(loop, rng, *server)));
+  ZEF_TRY(access.run(probe_buckets_differ(loop, rng, *server)));
   ZEF_TRY(terminal::attributed_to("the anchor", access.run(check_no_destructive_rule(loop, *server->companion()))));
   return access.run(ledger::enrol(pair_of(loop, *server), rng, confirmed));
 }

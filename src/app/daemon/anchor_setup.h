@@ -28,13 +28,17 @@ void add_rollback_risk_flag(CLI::App& app, bool& accepted);
 // Checks that the attached anchor, or its absence, is what the store records. Errors: refused, and those of the stores.
 [[nodiscard]] Task<Result<void>> check_anchor(Executor& executor, store::ServerStore& server);
 
-// One server may have several names, so the spelling of two URLs does not show that their buckets differ. This looks for
-// an object of the attached anchor at the store's server. Errors: refused, and those of the anchor.
+// Checks that the enrolled anchor is not in the store's bucket under another name of its server. It only reads. Errors:
+// refused, and those of the store.
 [[nodiscard]] Task<Result<void>> check_buckets_differ(Executor& executor, Rng& rng, store::ServerStore& server);
 
-// Before a server's first write: check_anchor, and that the store is no old copy. `waits`: wait without a limit
-// for the end of an outage, and for the enrolment of a new store.
-[[nodiscard]] Task<Result<void>> admit_anchored(Executor& executor, store::ServerStore& server, bool waits);
+struct Admission {
+  bool waits = false;         // without a limit, for the end of an outage and for the enrolment of a new store
+  bool accepts_risk = false;  // of a shared bucket
+};
+// Before a server's first write: both checks above, and that the store is no old copy.
+[[nodiscard]] Task<Result<void>> admit_anchored(Executor& executor, Rng& rng, store::ServerStore& server,
+                                                Admission admission);
 
 // Enrols the initialised store of a stopped validator (ledger::enrol). Idempotent.
 [[nodiscard]] Result<void> enrol_store(const std::string& store_url, const std::string& anchor_url,

@@ -34,7 +34,8 @@ Result<bool> upgrade_store(const StoreFlags& flags, const StoreGuard& guard, con
   ZEF_TRY(access.run(guard.check_pin(*access.server)));
   if (!anchor.empty()) {
     ZEF_TRY(attach_anchor(access.loop, access.rng, *access.server, anchor));
-    ZEF_TRY(access.run(admit_anchored(access.loop, *access.server, /*waits=*/false)));
+    ZEF_TRY(
+        access.run(admit_anchored(access.loop, access.rng, *access.server, {.accepts_risk = true})));  // signs nothing
   }
   return access.run(upgrade::upgrade_store(access.loop, access.store(), access.rng));
 }

@@ -171,7 +171,8 @@ Result<ExitCode> run_named_worker(WorkerFlags flags, const Startup& startup, con
   ZEF_TRY(process.open_metrics(flags.metrics, "worker", flags.tuning.options.name, /*needs_store=*/true));
   // Before the key is opened: a signer waits for the store too.
   ZEF_TRY(run_flow(process.loop, flags.guard.admit(process.loop, *process.store)));
-  ZEF_TRY(run_flow(process.loop, admit_anchored(process.loop, *process.store, flags.guard.wait_for_store)));
+  ZEF_TRY(run_flow(process.loop, admit_anchored(process.loop, process.rng, *process.store,
+                                                {flags.guard.wait_for_store, flags.tuning.accept_rollback_risk})));
   flags.tuning.report_rollback_risk(process);
 
   worker::WorkerOptions options = flags.tuning.options_for(process, flags.store, flags.key.is_in_memory());

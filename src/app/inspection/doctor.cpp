@@ -238,7 +238,7 @@ bool Doctor::check_anchor() {
   if (risk.empty()) {
     const auto apart = run_within(loop(), step_time_max, daemon::check_buckets_differ(loop(), access_->rng, server));
     if (!apart && apart.error().kind != ErrorKind::refused)
-      return report_.add(health::failure(Cause::anchor_unusable, "the anchor: " + apart.error().message));
+      return report_.add(health::diagnose_store_error(apart.error(), Cause::store_unreachable));
     if (!apart) risk = apart.error().message;
   }
   if (risk.empty())

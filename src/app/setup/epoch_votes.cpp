@@ -63,7 +63,8 @@ Result<void> vote(const protocol::Network& network, const Voter& voter, const Ca
   ZEF_TRY(access.run(voter.guard.check_pin(*access.server)));
   ZEF_TRY(access.run(ledger::check_format(access.loop, access.store())));
   ZEF_TRY(daemon::attach_anchor(access.loop, access.rng, *access.server, voter.anchor));
-  ZEF_TRY(access.run(daemon::admit_anchored(access.loop, *access.server, /*waits=*/false)));
+  ZEF_TRY(access.run(
+      daemon::admit_anchored(access.loop, access.rng, *access.server, {.accepts_risk = voter.accepts_rollback_risk})));
   if (voter.may_have_left && !newest.committee.is_member(key->public_key())) return {};
   ZEF_TRY_ASSIGN(const bool lost,
                  access.run(worker::has_lost_votes(access.loop, access.store(),

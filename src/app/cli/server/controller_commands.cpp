@@ -91,7 +91,8 @@ struct ControllerProcess : ServerProcess {
 Task<Result<ExitCode>> serve_controller(ControllerProcess& process, controller::ControllerOptions options,
                                         const ControllerFlags& flags, LogShipping& shipping) {
   ZEF_CO_TRY(co_await flags.guard.admit(process.loop, *process.store));
-  ZEF_CO_TRY(co_await admit_anchored(process.loop, *process.store, flags.guard.wait_for_store));
+  ZEF_CO_TRY(co_await admit_anchored(process.loop, process.rng, *process.store,
+                                     {flags.guard.wait_for_store, flags.accept_rollback_risk}));
   controller::Fleet fleet(process.loop, process.rng, process.store->store(), *process.internal,
                           {.pool = flags.options.pool, .report_every = flags.report_every, .smoothing = smoothing});
   controller::Controller controller(process.loop, process.rng, process.store->store(), fleet, *process.driver,

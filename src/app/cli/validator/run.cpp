@@ -94,7 +94,8 @@ Result<SingleValidator::Options> single_options(const SingleFlags& flags, Server
   options.on_demand.idle_time = std::chrono::seconds(flags.rest_after_s);
   options.on_demand.admit = [&flags, &process] { return flags.guard.admit(process.loop, *process.store); };
   options.on_demand.worker.check_anchor = [&flags, &process] {
-    return admit_anchored(process.loop, *process.store, flags.guard.wait_for_store);
+    return admit_anchored(process.loop, process.rng, *process.store,
+                          {flags.guard.wait_for_store, flags.tuning.accept_rollback_risk});
   };
   if (flags.listen != "off") ZEF_TRY_SET(options.balancer.address, listen_address("--listen", flags.listen));
   if (!flags.tls_listen.empty())
