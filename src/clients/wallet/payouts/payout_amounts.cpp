@@ -50,6 +50,11 @@ Result<std::string_view> PayoutAmounts::unit_of(const Cells& row) const {
       (is_common_code(row[next]) || (currency_ && row[next] == currency_.code)))
     return bad_table("'{}' after the amount looks like a currency; give its column the header 'currency', or remove it",
                      row[next]);
+  if (found.empty() && !says_units && currency_.decimals > 0)
+    for (std::size_t i = 0; i < row.size(); ++i)
+      if (layout_.is_ignored(i) && (lower(row[i]) == lower(currency_.code) || is_sign_of(currency_, row[i])))
+        return bad_table("'{}' looks like the amount's currency; give its column the header 'currency', or remove it",
+                         row[i]);
   return found;
 }
 

@@ -143,6 +143,16 @@ TEST(PayoutFile, refuses_base_units_below_a_title_that_names_the_currency) {
   }
 }
 
+TEST(PayoutFile, recognises_the_currency_as_a_word_in_any_case_and_column) {
+  const protocol::Currency euro{"EUR", 2};
+  for (const std::string header : {"Total eur", "All in Euros"})
+    EXPECT_TRUE(amounts_of("to,amount,ref," + header + "\n1,2500,a,2500", euro).contains("two columns")) << header;
+  for (const std::string cell : {"EUR", "eur", "€"})
+    EXPECT_TRUE(amounts_of("to,amount,ref,ccy\n1,2500,a," + cell, euro).contains("the amount's currency")) << cell;
+  for (const std::string title : {"Chauffeurs, May\n", "Europe payroll\n"})
+    EXPECT_EQ(amounts_of(title + "to,amount,ref\n1,2500,a", euro), "2500 ") << title;
+}
+
 TEST(PayoutFile, skips_the_end_mark_of_dos_only_on_a_line_of_its_own) {
   EXPECT_EQ(read_as_text("to,amount,ref\r\n1,5,a\r\n\x1a"), "[1|5||a]");
   EXPECT_TRUE(read_as_text("to,amount,ref\r\n1,5,a\x1a").contains("control character"));

@@ -56,9 +56,19 @@ bool is_header(const Cells& cells) {
   return std::ranges::count_if(cells, names_payment) >= 2;
 }
 
+// In another letter case, the code must be a word: "eur" and "Euros" name EUR, but "Chauffeurs" and "Europe" do not.
 bool names_currency(std::string_view text, std::string_view currency) {
+  if (currency.empty()) return false;
   const std::string_view sign = sign_of(currency);
-  return !currency.empty() && (text.contains(currency) || (!sign.empty() && text.contains(sign)));
+  if (text.contains(currency) || (!sign.empty() && text.contains(sign))) return true;
+  const std::string folded = lower(text), code = lower(currency);
+  const auto is_letter = [](char c) { return c >= 'a' && c <= 'z'; };
+  for (std::size_t at = folded.find(code); at != std::string::npos; at = folded.find(code, at + 1)) {
+    const std::string_view rest = std::string_view(folded).substr(at + code.size());
+    const std::string_view ending(rest.begin(), std::ranges::find_if_not(rest, is_letter));
+    if ((at == 0 || !is_letter(folded[at - 1])) && is_one_of(ending, {"", "s", "o", "os"})) return true;
+  }
+  return false;
 }
 
 Result<PayoutLayout> layout_of_header(const Cells& cells, char separator, std::size_t line, std::string_view currency) {
@@ -124,9 +134,7 @@ Result<PayoutLayout> find_layout(std::string_view text, std::string_view currenc
         layout.title_names_currency = is_titled;
         return std::move(layout);
       }
-      is_titled |= std::ranges::any_of(names, [&](const std::string& cell) {
-        return names_currency(cell, currency) || names_currency(lower(cell), lower(currency));
-      });
+      is_titled |= std::ranges::any_of(names, [&](const std::string& cell) { return names_currency(cell, currency); });
       if (filled_width(cells) == headerless.width) ++fitting;
     }
     if (fitting > most) headerless.separator = separator;
