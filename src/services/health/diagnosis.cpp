@@ -188,7 +188,11 @@ Finding silence_of_own_seat(const PeerSeen& seat) {
 void diagnose_peers(const Observation& seen, Purpose purpose, Findings& found) {
   // Before its first start, a validator is not expected to respond, and its network may not have started either.
   const bool expected = seen.started || purpose == Purpose::status;
-  const bool explained = root_failure(found) != nullptr;
+  // A start or a failover explains a silent address, but no missing seat.
+  const bool explained = std::ranges::any_of(found, [&](const Finding& it) {
+    const bool passes = it.cause == Cause::no_controller || it.cause == Cause::shards_unserved;
+    return it.severity == Severity::failure && !(passes && std::ranges::any_of(seen.peers, &PeerSeen::awaited));
+  });
   std::vector<std::string> down;
   for (const PeerSeen& peer : seen.peers) {
     if (!peer.error.empty()) down.push_back(peer.name);

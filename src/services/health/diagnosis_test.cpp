@@ -209,6 +209,13 @@ TEST_F(Diagnosis, fails_while_the_store_could_lose_votes_unnoticed) {
   EXPECT_THAT(status(), ElementsAre("failure bucket_rule", "failure rollback_unprotected"));
 }
 
+TEST_F(Diagnosis, reports_a_missing_seat_beside_a_missing_controller) {
+  seen.peers[0] = {.name = "a", .awaited = true};
+  seen.lease = {};
+  seen.pool = true;
+  EXPECT_THAT(status(), ::testing::UnorderedElementsAre("failure no_controller", "failure own_address_silent"));
+}
+
 TEST_F(Diagnosis, does_not_take_the_old_keys_vote_for_a_sign_of_life) {
   seen.peers[0] = {.name = "a", .awaited = true};
   make_single({.worker = {.silence = "connection refused"}});
