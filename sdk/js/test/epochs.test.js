@@ -100,8 +100,9 @@ class Swapped extends Committee {
     Object.assign(this, { decided, told });
   }
   /** @param {number} validator @param {any} query @returns {Promise<any>} */
-  async ask(validator, { QueryInstance, QueryExecuted, AskTestimony }) {
+  async ask(validator, { AskEpochs, QueryInstance, QueryExecuted, AskTestimony }) {
     const { decided, told } = /** @type {any} */ (this);
+    if (AskEpochs) return super.ask(validator, { AskEpochs });
     if (QueryInstance)
       return { InstanceState: { start, round: 0, voted: null, lock: null, locks: [], decided: validator === 0 ? told : null } };
     const account = (QueryExecuted ?? AskTestimony)?.account;
