@@ -61,7 +61,8 @@ Result<void> open_voter_store(daemon::StoreAccess& access, const Voter& voter) {
   ZEF_TRY(access.run(voter.guard.check_pin(*access.server)));
   ZEF_TRY(access.run(ledger::check_format(access.loop, access.store())));
   ZEF_TRY(daemon::attach_anchor(access.loop, access.rng, *access.server, voter.anchor));
-  return access.run(daemon::admit_anchored(access.loop, *access.server, /*waits=*/false));
+  return access.run(
+      daemon::admit_anchored(access.loop, access.rng, *access.server, {.accepts_risk = voter.accepts_rollback_risk}));
 }
 
 using CastAs = std::function<Result<void>(daemon::StoreAccess&, ledger::EpochVoter)>;
