@@ -39,22 +39,25 @@ Result<std::string_view> PayoutAmounts::unit_of(const Cells& row) const {
   }
   if (says_units && !found.empty()) return bad_table("the amount is both in units and in {}; name one of them", found);
   if (found.empty() && !says_units && layout_.title_names_currency && currency_.decimals > 0)
-    return bad_table("a title names {0}, but the amount does not; use the header 'amount ({0})' or 'amount (units)'",
-                     currency_.code);
+    return bad_table(
+        "a title or header names {0}, but the amount does not; use the header 'amount ({0})' or 'amount (units)'",
+        currency_.code);
   // A column that no header explains, right after the amount.
   const std::size_t next = layout_.columns[amount_column].value() + 1;
   const bool is_unexplained =
       layout_.is_ignored(next) ||
       (layout_.header_line == 0 && (currency_ || number.find_first_of(".,") != std::string_view::npos));
   if (next < row.size() && is_unexplained && row[next] != found &&
-      (is_common_code(row[next]) || (currency_ && row[next] == currency_.code)))
+      (is_common_code(row[next]) || (currency_ && lower(row[next]) == lower(currency_.code) && found.empty())))
     return bad_table("'{}' after the amount looks like a currency; give its column the header 'currency', or remove it",
                      row[next]);
-  if (found.empty() && !says_units && currency_.decimals > 0)
-    for (std::size_t i = 0; i < row.size(); ++i)
-      if (layout_.is_ignored(i) && (lower(row[i]) == lower(currency_.code) || is_sign_of(currency_, row[i])))
-        return bad_table("'{}' looks like the amount's currency; give its column the header 'currency', or remove it",
-                         row[i]);
+  for (std::size_t i = 0; i < row.size() && currency_ && !says_units; ++i) {
+    if (!layout_.is_ignored(i)) continue;
+    const bool is_own = names_currency(row[i], currency_.code);
+    if (is_own ? found.empty() && currency_.decimals > 0 : is_common_code(row[i]))
+      return bad_table("'{}' looks like the amount's currency; give its column the header 'currency', or remove it",
+                       row[i]);
+  }
   return found;
 }
 

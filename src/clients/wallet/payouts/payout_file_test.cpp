@@ -135,9 +135,9 @@ TEST(PayoutFile, reads_a_header_as_it_looks) {
 
 TEST(PayoutFile, refuses_base_units_below_a_title_that_names_the_currency) {
   const protocol::Currency euro{"EUR", 2};
-  for (const std::string title :
-       {"Payroll May, all amounts in EUR\n", "currency,eur\n\n", "All in Euros\n", "Payroll (€)\n"}) {
-    EXPECT_TRUE(amounts_of(title + "to,amount,ref\n1,2500,a", euro).contains("a title names EUR")) << title;
+  for (const std::string title : {"Payroll May, all amounts in EUR\n", "currency,eur\n\n", "All in Euros\n",
+                                  "Payroll (€)\n", "Zahlungen TotalEur\n", "Eurobetrag Mai\n"}) {
+    EXPECT_TRUE(amounts_of(title + "to,amount,ref\n1,2500,a", euro).contains("a title or header names EUR")) << title;
     EXPECT_EQ(amounts_of(title + "to,amount (EUR),ref\n1,2500,a", euro), "250000 ") << title;
     EXPECT_EQ(amounts_of(title + "to,amount (units),ref\n1,2500,a", euro), "2500 ") << title;
   }
@@ -145,12 +145,15 @@ TEST(PayoutFile, refuses_base_units_below_a_title_that_names_the_currency) {
 
 TEST(PayoutFile, recognises_the_currency_as_a_word_in_any_case_and_column) {
   const protocol::Currency euro{"EUR", 2};
-  for (const std::string header : {"Total eur", "All in Euros"})
+  for (const std::string header : {"Total eur", "All in Euros", "totalEur"})
     EXPECT_TRUE(amounts_of("to,amount,ref," + header + "\n1,2500,a,2500", euro).contains("two columns")) << header;
-  for (const std::string cell : {"EUR", "eur", "€"})
+  for (const std::string cell : {"EUR", "eur", "€", "Euro", "2500 EUR", "€2500", "USD"})
     EXPECT_TRUE(amounts_of("to,amount,ref,ccy\n1,2500,a," + cell, euro).contains("the amount's currency")) << cell;
-  for (const std::string title : {"Chauffeurs, May\n", "Europe payroll\n"})
-    EXPECT_EQ(amounts_of(title + "to,amount,ref\n1,2500,a", euro), "2500 ") << title;
+  EXPECT_TRUE(amounts_of("1,2500,eur,a", euro).contains("looks like a currency"));
+  EXPECT_TRUE(amounts_of("to,amount (EUR),ref,ccy\n1,2500,a,USD", euro).contains("the amount's currency"));
+  EXPECT_TRUE(amounts_of("to,amount,currency,ref,Euro rate\n1,2500,,a,1", euro).contains("header names EUR"));
+  EXPECT_EQ(amounts_of("to,amount,currency,ref,Euro rate\n1,25.00,EUR,a,1", euro), "2500 ");
+  EXPECT_EQ(amounts_of("Chauffeurs, May\nto,amount,ref,firm\n1,2500,a,Europa Ltd", euro), "2500 ");
 }
 
 TEST(PayoutFile, skips_the_end_mark_of_dos_only_on_a_line_of_its_own) {

@@ -56,27 +56,20 @@ bool is_header(const Cells& cells) {
   return std::ranges::count_if(cells, names_payment) >= 2;
 }
 
-// In another letter case, the code must be a word: "eur" and "Euros" name EUR, but "Chauffeurs" and "Europe" do not.
-bool names_currency(std::string_view text, std::string_view currency) {
+// A title or header may also join the code to another word, as in "TotalEur" and "Eurobetrag".
+bool heading_names_currency(std::string_view text, std::string_view currency) {
   if (currency.empty()) return false;
-  const std::string_view sign = sign_of(currency);
-  if (text.contains(currency) || (!sign.empty() && text.contains(sign))) return true;
-  const std::string folded = lower(text), code = lower(currency);
-  const auto is_letter = [](char c) { return c >= 'a' && c <= 'z'; };
-  for (std::size_t at = folded.find(code); at != std::string::npos; at = folded.find(code, at + 1)) {
-    const std::string_view rest = std::string_view(folded).substr(at + code.size());
-    const std::string_view ending(rest.begin(), std::ranges::find_if_not(rest, is_letter));
-    if ((at == 0 || !is_letter(folded[at - 1])) && is_one_of(ending, {"", "s", "o", "os"})) return true;
-  }
-  return false;
+  return names_currency(text, currency) || text.contains(currency.front() + lower(currency.substr(1)));
 }
 
 Result<PayoutLayout> layout_of_header(const Cells& cells, char separator, std::size_t line, std::string_view currency) {
   PayoutLayout layout{.separator = separator, .header_line = line, .width = cells.size(), .columns = {}};
   // Beside a plain "amount", other amounts are remarks. With a currency, they could be the ones to pay.
   const bool has_plain_amount = std::ranges::count(cells, amount_column, column_named) > 0;
+  const bool has_currency_column = std::ranges::count(cells, currency_column, column_named) > 0;
   const auto may_be_due = [&](const std::string& header) {
-    return !currency.empty() && (lower(header).contains("amount") || names_currency(header, currency));
+    return !currency.empty() &&
+           (lower(header).contains("amount") || (!has_currency_column && heading_names_currency(header, currency)));
   };
   for (std::size_t i = 0; i < cells.size(); ++i) {
     auto column = column_named(cells[i]);
@@ -86,8 +79,10 @@ Result<PayoutLayout> layout_of_header(const Cells& cells, char separator, std::s
       layout.unit = unit && !unit->empty() && unit == sign_of(currency) ? currency : unit.value_or("");
     }
     if (!column && !cells[i].empty()) layout.ignored.push_back(cells[i]);
+    layout.title_names_currency |= !column && heading_names_currency(cells[i], currency);
     if (column && std::exchange(layout.columns.at(*column), i))
-      return bad_table("line {}: two columns name the {}; remove or rename one", line, column_names.at(*column));
+      return bad_table("line {}: two columns name the {}; remove or rename one, such as '{}'", line,
+                       column_names.at(*column), cells[i]);
   }
   for (const Column needed : {recipient_column, amount_column, reference_column})
     if (!layout.columns.at(needed))
@@ -112,6 +107,20 @@ std::string_view sign_of(std::string_view currency) {
   return {};
 }
 
+bool names_currency(std::string_view text, std::string_view currency) {
+  if (currency.empty()) return false;
+  const std::string_view sign = sign_of(currency);
+  if (text.contains(currency) || (!sign.empty() && text.contains(sign))) return true;
+  const std::string folded = lower(text), code = lower(currency);
+  const auto is_letter = [](char c) { return c >= 'a' && c <= 'z'; };
+  for (std::size_t at = folded.find(code); at != std::string::npos; at = folded.find(code, at + 1)) {
+    const std::string_view rest = std::string_view(folded).substr(at + code.size());
+    const std::string_view ending(rest.begin(), std::ranges::find_if_not(rest, is_letter));
+    if ((at == 0 || !is_letter(folded[at - 1])) && is_one_of(ending, {"", "s", "o", "os"})) return true;
+  }
+  return false;
+}
+
 std::size_t filled_width(const Cells& cells) {
   return static_cast<std::size_t>(cells.rend() -
                                   std::find_if_not(cells.rbegin(), cells.rend(), std::mem_fn(&std::string::empty)));
@@ -131,10 +140,11 @@ Result<PayoutLayout> find_layout(std::string_view text, std::string_view currenc
       std::ranges::transform(cells, names.begin(), plain_header);
       if (is_header(names)) {
         ZEF_TRY_ASSIGN(auto& layout, layout_of_header(names, separator, line, currency));
-        layout.title_names_currency = is_titled;
+        layout.title_names_currency |= is_titled;
         return std::move(layout);
       }
-      is_titled |= std::ranges::any_of(names, [&](const std::string& cell) { return names_currency(cell, currency); });
+      is_titled |=
+          std::ranges::any_of(names, [&](const std::string& cell) { return heading_names_currency(cell, currency); });
       if (filled_width(cells) == headerless.width) ++fitting;
     }
     if (fitting > most) headerless.separator = separator;

@@ -33,7 +33,7 @@ struct PayoutLayout {
   std::array<std::optional<std::size_t>, column_names.size()> columns{0, 1, 2, 3};
   std::string unit{};  // of a header such as "amount (EUR)"
   Cells ignored{};
-  bool title_names_currency = false;  // by its code or sign
+  bool title_names_currency = false;  // or an ignored header does
 
   // Empty if the table or the row lacks the column.
   [[nodiscard]] std::string_view cell(const Cells& row, Column column) const;
@@ -45,6 +45,8 @@ struct PayoutLayout {
 
 // "€" for "EUR". Empty for a code without a common sign.
 [[nodiscard]] std::string_view sign_of(std::string_view currency);
+// By its code or sign. In another letter case, the code must be a word: "eur" and "Euros" name EUR, but not "Chauffeurs".
+[[nodiscard]] bool names_currency(std::string_view text, std::string_view currency);
 
 // Up to the last cell that is not empty.
 [[nodiscard]] std::size_t filled_width(const Cells& cells);
