@@ -8,7 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 from unittest import mock
 
 from equivocator import PENDING, UNAVAILABLE, VOTED
-from memory_bucket import ENVIRONMENT
+from memory_bucket import ENVIRONMENT, error
 from rollback_damage import ALL, DAMAGES, GROUP, HISTORY, NOTHING, WORKER, DamagedStore, deleted, flip, flipped, older
 from rollback_validator import REFUSED, Validator
 from stored_objects import failures_in
@@ -270,6 +270,30 @@ class Enrolment(OneWorker):
         with mock.patch.dict(ENVIRONMENT, {WAIVER: "false"}):
             self.assert_refused("the store's own bucket")
         validator.start(["w0"])
+        with mock.patch.dict(ENVIRONMENT, {WAIVER: "false"}):
+            status = validator.run("status", "--once", "--json", *validator.tls, *validator.anchor)
+        self.assertIn("rollback_unprotected", status.out)
+
+    def test_a_shared_bucket_is_recognised_by_credentials_that_may_only_list_it(self):
+        validator, anchor = self.validator, self.validator.new_bucket()
+        validator.enrol(anchor.part("inside"))
+        respond = self.bucket.respond
+        self.bucket.respond = lambda method, url, *rest: (
+            error(403, "AccessDenied") if "/inside/" in url.path else respond(method, url, *rest)
+        )
+        with mock.patch.dict(ENVIRONMENT, {WAIVER: "false"}):
+            validator.start(["w0"])
+            self.client.pay(0)
+            validator.crash()
+            for key, content in dict(anchor.objects).items():
+                self.bucket.write(key, content)
+            self.assert_refused("the store's own bucket")
+
+    def test_the_anchor_may_have_the_stores_bucket_name_and_prefix_on_another_server(self):
+        with mock.patch.dict(ENVIRONMENT, {WAIVER: "false"}):
+            self.validator.enrol(self.validator.new_bucket().url)
+            self.validator.start(["w0"])
+            self.client.pay(0)
 
 
 class PackFiles(OneWorker):

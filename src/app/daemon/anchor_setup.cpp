@@ -30,8 +30,9 @@ Task<Result<bool>> awaits_enrolment(store::ServerStore& server) {
 
 // One server may have several names, so the spelling of two URLs does not show that their buckets differ. This opens the
 // anchor's prefix at the store's server. Null if the buckets' names differ.
-Result<std::unique_ptr<store::ServerStore>> open_alias(Executor& executor, Rng& rng, store::ServerStore& server) {
-  const std::string url = anchor_in_bucket_of(server.companion()->url(), server.url());
+Result<std::unique_ptr<store::ServerStore>> open_alias(Executor& executor, Rng& rng, const store::ServerStore& server,
+                                                       const store::ServerStore& anchor) {
+  const std::string url = anchor_in_bucket_of(anchor.url(), server.url());
   if (url.empty()) return nullptr;
   return store::ServerStore::open(executor, rng, url, 1);
 }
@@ -52,7 +53,7 @@ std::unexpected<Error> shared_bucket() {
 
 // For an anchor that is still empty. It lists, because the usual policies allow that in the whole bucket.
 Task<Result<void>> probe_buckets_differ(Executor& executor, Rng& rng, store::ServerStore& server) {
-  ZEF_CO_TRY_ASSIGN(const auto& alias, open_alias(executor, rng, server));
+  ZEF_CO_TRY_ASSIGN(const auto& alias, open_alias(executor, rng, server, *server.companion()));
   if (!alias) co_return Result<void>{};
   store::ObjectStore& anchor = server.companion()->store();
   const std::string key = fmt::format("{}/bucket-{:016x}", ledger::probe_prefix, rng.next_u64());
@@ -61,6 +62,16 @@ Task<Result<void>> probe_buckets_differ(Executor& executor, Rng& rng, store::Ser
   (void)co_await anchor.del(key);
   ZEF_CO_TRY(listed);
   if (!listed->empty()) co_return shared_bucket();
+  co_return Result<void>{};
+}
+
+// For credentials that may list the alias, but not read it. The keys after `owners` contain random IDs of workers.
+Task<Result<void>> check_listings_differ(store::ObjectStore& alias, store::ObjectStore& anchor) {
+  ZEF_CO_TRY_ASSIGN(const auto& keys, unless_denied(co_await alias.list(ledger::anchor_prefix, ledger::owners_key, 1)));
+  if (keys.empty()) co_return Result<void>{};
+  auto own = co_await anchor.get(keys.front());
+  if (!own) co_return with_context("the anchor", store::to_error(std::move(own.error())));
+  if (*own) co_return shared_bucket();
   co_return Result<void>{};
 }
 
@@ -118,12 +129,17 @@ Task<Result<void>> check_anchor(Executor& executor, store::ServerStore& server) 
   co_return Result<void>{};
 }
 
-Task<Result<void>> check_buckets_differ(Executor& executor, Rng& rng, store::ServerStore& server) {
-  ZEF_CO_TRY_ASSIGN(const auto& alias, open_alias(executor, rng, server));
+Task<Result<void>> check_buckets_differ(Executor& executor, Rng& rng, store::ServerStore& server,
+                                        store::ServerStore& anchor) {
+  ZEF_CO_TRY_ASSIGN(const auto& alias, open_alias(executor, rng, server, anchor));
   if (!alias) co_return Result<void>{};
-  ZEF_CO_TRY_ASSIGN(const auto& seen, unless_denied(co_await alias->store().get(ledger::owners_key)));
-  const auto owners = seen ? ledger::decode_owners(seen->bytes) : std::nullopt;
-  if (!owners || !owners->enrolment) co_return Result<void>{};
+  auto seen = co_await alias->store().get(ledger::owners_key);
+  if (!seen && seen.error().kind == store::StoreErrorKind::denied)
+    co_return co_await check_listings_differ(alias->store(), anchor.store());
+  ZEF_CO_TRY_ASSIGN(const auto& object, unless_denied(std::move(seen)));
+  const auto owners = object ? ledger::decode_owners(object->bytes) : std::nullopt;
+  // If the anchor has the store's bucket name and prefix on another server, the alias is the store, with its marker.
+  if (!owners || !owners->enrolment || owners->is_marker()) co_return Result<void>{};
   ZEF_CO_TRY_ASSIGN(const auto& marker, co_await ledger::read_owners_or_marker(server.without_companion()));
   if (marker.value.enrolment && marker.value.enrolment->id == owners->enrolment->id) co_return shared_bucket();
   co_return Result<void>{};
@@ -136,7 +152,7 @@ Task<Result<void>> admit_anchored(Executor& executor, Rng& rng, store::ServerSto
     const auto checks = co_await ledger::gather_results<Result<void>>(executor, count, count, [&](std::size_t i) {
       if (i == 0) return check_anchor(executor, server);
       return i == 1 ? ledger::check_not_rolled_back(executor, server.store())
-                    : check_buckets_differ(executor, rng, server);
+                    : check_buckets_differ(executor, rng, server, *server.companion());
     });
     const auto failed = std::ranges::find(checks, false, &Result<void>::has_value);
     if (failed == checks.end()) co_return Result<void>{};

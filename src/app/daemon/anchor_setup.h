@@ -30,7 +30,8 @@ void add_rollback_risk_flag(CLI::App& app, bool& accepted);
 
 // Checks that the enrolled anchor is not in the store's bucket under another name of its server. It only reads. Errors:
 // refused, and those of the store.
-[[nodiscard]] Task<Result<void>> check_buckets_differ(Executor& executor, Rng& rng, store::ServerStore& server);
+[[nodiscard]] Task<Result<void>> check_buckets_differ(Executor& executor, Rng& rng, store::ServerStore& server,
+                                                      store::ServerStore& anchor);
 
 struct Admission {
   bool waits = false;         // without a limit, for the end of an outage and for the enrolment of a new store

@@ -236,7 +236,8 @@ bool Doctor::check_anchor() {
       return report_.add(health::failure(Cause::anchor_unusable, "the anchor: " + error));
   std::string risk = daemon::rollback_risk(flags_.anchor, flags_.store);
   if (risk.empty()) {
-    const auto apart = run_within(loop(), step_time_max, daemon::check_buckets_differ(loop(), access_->rng, server));
+    const auto apart = run_within(loop(), step_time_max,
+                                  daemon::check_buckets_differ(loop(), access_->rng, server, *server.companion()));
     if (!apart && apart.error().kind != ErrorKind::refused)
       return report_.add(health::diagnose_store_error(apart.error(), Cause::store_unreachable));
     if (!apart) risk = apart.error().message;

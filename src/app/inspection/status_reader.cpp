@@ -7,6 +7,7 @@
 #include "base/concurrent.h"
 #include "base/parallel.h"
 #include "controller/lease_health.h"
+#include "daemon/anchor_setup.h"
 #include "daemon/destructive_rules.h"
 #include "daemon/single_note.h"
 #include "daemon/store_location.h"
@@ -254,6 +255,12 @@ Task<Result<void>> StatusReader::read_rollback_risk(StatusView& view) {
   const bool enrolled = owners.value.is_marker();
   if (!enrolled || !anchor_.empty())
     view.seen.rollback_risk = daemon::rollback_risk(enrolled ? anchor_ : "", access_.store->url());
+  if (!view.seen.rollback_risk.empty() || !store::is_remote_store(anchor_)) co_return Result<void>{};
+  // The workers report an anchor that cannot be used.
+  const auto anchor = store::ServerStore::open(access_.loop, access_.rng, anchor_).value_or(nullptr);
+  if (!anchor) co_return Result<void>{};
+  const auto apart = co_await daemon::check_buckets_differ(access_.loop, access_.rng, *access_.store, *anchor);
+  if (!apart && apart.error().kind == ErrorKind::refused) view.seen.rollback_risk = apart.error().message;
   co_return Result<void>{};
 }
 
