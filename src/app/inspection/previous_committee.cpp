@@ -49,7 +49,7 @@ Task<std::vector<std::string>> find_missed_members(Executor& executor, net::Tran
       before.epoch == protocol::first_epoch
           ? client::addresses_of(file)
           : client::addresses_of(network.epochs->decisions().at(before.epoch.value() - 1).what.next);
-  client::Weight kept = 0;
+  unsigned __int128 kept = 0;
   for (std::size_t seat = 0; const protocol::ValidatorInfo& old : before.committee.validators()) {
     if (newest.committee.is_member(old.public_key)) {
       addresses.at(seat) = today.at(seat);

@@ -71,7 +71,7 @@ Result<JoinedSeat> reported_seat(const JoinRequest& request, wallet_app::WalletS
                             request.proposal.empty() ? "any open proposal" : "that proposal"));
   if (seats.size() > 1)
     return invalid_usage("several proposals name the key of {}: choose one with --proposal ID, from {}", own.name,
-                         fmt::join(choices, ", "));
+                         fmt::format("{}", fmt::join(choices, ", ")));
   return std::move(seats.front());
 }
 

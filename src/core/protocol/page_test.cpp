@@ -107,6 +107,8 @@ std::string written() {
     return "Refusal";
   } else if constexpr (std::same_as<T, BatchedQuery>) {
     return "BatchedQuery";
+  } else if constexpr (std::same_as<T, BulkQuery>) {
+    return "BulkQuery";
   } else if constexpr (std::same_as<T, BatchedAnswer>) {
     return "BatchedAnswer";
   } else {
@@ -194,6 +196,16 @@ TEST_F(PageTest, writes_every_type_as_it_is_on_the_wire) {
   expect(definition_of<OwnedPage>());
   expect(definition_of<OwnedAccount>());
   expect(definition_of<HistoryCursor>());
+  expect(definition_of<ShardCursor>());
+  expect(definition_of<SignedChangesPage>());
+  expect(definition_of<ChangesPage>());
+  expect(definition_of<ShardChanges>());
+  expect(definition_of<ChangedAccount>());
+  expect(definition_of<Credential>());
+  expect(definition_of<Introduction>());
+  expect(definition_of<ValidatorReport>());
+  expect(definition_of<HealerProgress>());
+  expect(definition_of<Consent>());
   for (const std::string& row : rows_of(type<Query>)) expect(row);
   for (const std::string& row : rows_of(type<Answer>)) expect(row);
   for (const std::string& row : rows_of(type<Refusal>)) expect(row);

@@ -121,7 +121,7 @@ TEST_F(UsedAccounts, a_member_that_inflates_its_states_causes_no_difference) {
 TEST_F(UsedAccounts, a_catch_up_fails_while_openings_are_stuck_at_the_newcomer) {
   (void)net.change({3});
   newcomer().hold_effects(true);
-  EXPECT_EQ(try_catch_up(3).error().kind, FailureKind::unavailable);
+  EXPECT_EQ(try_catch_up(3).error().kind, ErrorKind::unavailable);
   newcomer().hold_effects(false);
   catch_up(3);
   EXPECT_EQ(newcomer().digests(), net[2].digests());

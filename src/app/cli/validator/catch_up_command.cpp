@@ -2,6 +2,7 @@
 #include "cli/commands.h"
 #include "cli/epoch/flags.h"
 #include "client/connection/endpoints.h"
+#include "net/flow.h"
 #include "reconfig/proposal.h"
 #include "setup/catch_up.h"
 #include "terminal/stop_signals.h"
@@ -35,7 +36,7 @@ Result<ExitCode> catch_up_newcomers(const CatchUpFlags& flags) {
     const std::string name = visible(seat.validator.name);
     setup::CatchUp catch_up(*session, protocol::ValidatorIndex(static_cast<std::uint16_t>(position)), seat,
                             {flags.from, flags.rate, "catching up " + name});
-    ZEF_TRY_ASSIGN(const auto& totals, session->run(catch_up.run()));
+    ZEF_TRY_ASSIGN(const auto& totals, net::run_flow(session->loop, catch_up.run()));
     newcomers.push_back({{"name", seat.validator.name},
                          {"compared", totals.accounts},
                          {"brought", catch_up.metrics().accounts},
@@ -111,7 +112,9 @@ Result<void> catch_up_one(const CatchUpFlags& flags) {
   ZEF_TRY_ASSIGN(const auto& target, find_target(client::current_seats(session->network, file), flags));
   setup::CatchUp catch_up(*session, target.index, target.seat, {buckets_for(flags, target.index)});
   if (!flags.watch) {
-    Result<void> done = session->run(catch_up.run()).transform([](const protocol::Totals&) {});
+    Result<void> done;
+    if (const auto totals = net::run_flow(session->loop, catch_up.run()); !totals)
+      done = std::unexpected(totals.error());
     if (done && catch_up.bucket_error() && !flags.from.empty()) done = std::unexpected(*catch_up.bucket_error());
     if (done || !flags.json) print_catch_up(catch_up, flags.json);
     return done;
@@ -121,7 +124,7 @@ Result<void> catch_up_one(const CatchUpFlags& flags) {
     const auto done = run_unless_stopped(session->loop, stop, catch_up.run());
     if (done && !*done) print_err("warning: {}\n", visible(done->error().message));
     print_catch_up(catch_up, flags.json);
-  } while (!session->run(stop.asked().wait_for(std::chrono::seconds(flags.every))));
+  } while (!net::run_flow(session->loop, stop.asked().wait_for(std::chrono::seconds(flags.every))));
   return {};
 }
 

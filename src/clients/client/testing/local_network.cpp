@@ -171,7 +171,7 @@ Answer TestValidator::signed_state(AccountState state) {
 std::optional<Answer> TestValidator::answer(const Query& query) {
   if (auto intercepted = interceptor_ ? interceptor_(query) : std::nullopt) return intercepted;
   if (fault_ == Fault::ahead && std::holds_alternative<QueryExecuted>(query)) return std::nullopt;
-  return std::visit([this](const auto& one) { return on(one); }, query);
+  return std::visit([this](const auto& one) { return this->on(one); }, query);
 }
 
 std::optional<Answer> TestValidator::before_voting(const Request& request) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <limits>
+#include <numeric>
 
 #include "base/log.h"
 #include "base/mutant.h"
@@ -136,7 +137,8 @@ std::array<std::size_t, ledger::group_count> Checkpointer::journal_bytes() const
 }
 
 bool Checkpointer::admits_batch() {
-  const std::size_t bytes = std::ranges::fold_left(journal_bytes(), std::size_t{0}, std::plus());
+  const auto groups = journal_bytes();
+  const std::size_t bytes = std::reduce(groups.begin(), groups.end());
   is_hurried_ |= bytes > options_.journal_bytes_max / 2;
   return bytes <= options_.journal_bytes_max || options_.every == Duration::zero();
 }
