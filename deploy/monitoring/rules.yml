@@ -139,7 +139,7 @@ groups:
         for: 1m
         labels: {severity: page}
         annotations:
-          summary: '{{ $labels.validator }} has no leading controller, so failover and autoscaling have stopped'
+          summary: '{{ $labels.validator }} has no leading controller, so failover, autoscaling and healing have stopped'
           runbook: docs/operate/runbooks/no-controller.md
       # Controllers that keep losing the lease may also keep restarting, so the series has gaps.
       - alert: ZefLeaseFlapping

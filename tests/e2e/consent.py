@@ -160,7 +160,8 @@ class Hosted(Operators):
         done("genesis", "create", *descriptors, "--out", "genesis.json", "--accounts", 2, "--balance", 10**6, *WALLET)
         for name in NAMES:
             done("validator", "join", name, "--genesis", "genesis.json")
-        servers = [self.start(it, "--http-listen", listeners[it], "--rest-after-s", 4) for it in NAMES]
+        hosted = ("--listen", "off", "--rest-after-s", 4)
+        servers = [self.start(it, "--http-listen", listeners[it], *hosted) for it in NAMES]
 
         def all_rest():
             return not any(self.metric(it, "zef_validator_awake") for it in servers)

@@ -165,7 +165,7 @@ class Epochs(unittest.TestCase):
         third = self.newcomer(3)
         told = self.change("--replace", f"validator-3={third.key}@{third.address}", "--fees-by", "10")
         self.assertIn("validator-3 signs with the new key", told)
-        self.assertIn("a payment costs its sender 1150 instead of 1058 (+8.7 %)", told)
+        self.assertIn("a payment costs its sender 1162 instead of 1058 (+9.8 %)", told)
         payer.more()
         self.sweep()
         self.assertEqual([one["behind"] for one in self.status()["validators"]], [0] * 4)

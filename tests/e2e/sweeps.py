@@ -177,7 +177,8 @@ class Hosted(Sweeps):
     def test_they_end_a_swap_and_then_stay_at_rest(self):
         listeners = {name: self.new_address() for name in NAMES}
         self.found_with({name: f"http://{address}" for name, address in listeners.items()}, 8)
-        self.servers = {it: self.start(it, "--http-listen", listeners[it], "--rest-after-s", 4) for it in NAMES}
+        hosted = ("--listen", "off", "--rest-after-s", 4)
+        self.servers = {it: self.start(it, "--http-listen", listeners[it], *hosted) for it in NAMES}
         self.lock(3, 5)
         approve(propose("alpha", "--fees-by", 10), "beta", "gamma")
 

@@ -34,7 +34,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: page, validator: b}
             exp_annotations:
-              summary: 'b has no leading controller, so failover and autoscaling have stopped'
+              summary: 'b has no leading controller, so failover, autoscaling and healing have stopped'
               runbook: docs/operate/runbooks/no-controller.md
       - eval_time: 2h
         alertname: ZefShardsUnserved
@@ -74,7 +74,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: page, validator: b}
             exp_annotations:
-              summary: 'b has no leading controller, so failover and autoscaling have stopped'
+              summary: 'b has no leading controller, so failover, autoscaling and healing have stopped'
               runbook: docs/operate/runbooks/no-controller.md
       - eval_time: 6m
         alertname: ZefShardsUnserved

@@ -1,4 +1,4 @@
-"""Measures two joins and a sweep among used accounts, in the rehearsal's conditions (make join)."""
+"""Measures the healers' tasks among used accounts, in the rehearsal's conditions (make join)."""
 import argparse
 import json
 import os
@@ -8,6 +8,7 @@ import signal
 import statistics
 import sys
 import time
+import urllib.request
 
 import history
 import population
@@ -17,6 +18,8 @@ from remote_organisation import RemoteOrganisation
 from support import zef
 
 NAMES = ("alpha", "beta", "gamma", "delta")
+LEVEL, SWEPT = "zef_healer_level_timestamp_seconds", "zef_healer_swept_epoch"
+TASKS = ("repair", "overhead", "bucket", "peers", "sweep", "fees")
 
 
 def cpu_seconds(service):
@@ -28,6 +31,25 @@ def peak_mib(process):
     """0 once it has exited."""
     peak = re.search(r"VmHWM:\s+(\d+)", pathlib.Path(f"/proc/{process.pid}/status").read_text())
     return int(peak[1]) >> 10 if peak else 0
+
+
+def metric(validator, series):
+    """0 if the series is absent. Unlike the status, this wakes no validator."""
+    with urllib.request.urlopen(f"http://{validator.metrics[0]}/metrics", timeout=60) as page:
+        return sum(map(float, re.findall(rf"^{series}\S* (\S+)$", page.read().decode(), re.M)))
+
+
+def await_metric(validators, series, least):
+    for validator in validators:
+        while metric(validator, series) < least:
+            time.sleep(0.25)
+
+
+def usage(validators):
+    """CPU seconds, GETs and bytes read, of all validators together."""
+    series = ('zef_store_requests_total{[^}]*request="get"', "zef_store_read_bytes_total")
+    return [sum(cpu_seconds(it.services[0]) for it in validators),
+            *(sum(metric(it, name) for it in validators) for name in series)]
 
 
 class Joins:
@@ -42,8 +64,11 @@ class Joins:
         links = [{"outer": it[0], "inner": it[1]} for it in ports]
         script = pathlib.Path(__file__).with_name("links.mjs")
         self.links = Service(machine, "links", ["node", script, json.dumps(links)])
-        command = [population.program(), "pay", "genesis.bcs", "network.json", settings.accounts, settings.rate]
-        self.payers = Service(machine, "payers", command, on_line=self.payments.append)
+        self.payers = self.payers_at(settings.rate)
+
+    def payers_at(self, rate):
+        command = [population.program(), "pay", "genesis.bcs", "network.json", self.settings.accounts, rate]
+        return Service(self.machine, "payers", command, on_line=self.payments.append)
 
     def start(self, organisation, *flags):
         """Garbage goes early, so that the buckets fit on the disk."""
@@ -63,9 +88,61 @@ class Joins:
         for member in self.members:  # a clean stop publishes everything
             member.stop()
             member.start()
+        began = time.time()
         self.publisher.done("epoch", "status")  # which wakes them
+        await_metric(self.members, LEVEL, began)
         in_parallel(RemoteOrganisation.await_health, self.members)
-        self.payers.start()
+
+    def restart_and_await_level(self, validator):
+        began = time.time()
+        validator.start()
+        await_metric([validator], LEVEL, began)
+        return time.time() - began
+
+    def repair(self):
+        """Without other payments, so that the validators do nothing else."""
+        laggard, *others = self.members
+        laggard.stop()
+        payers, first = self.payers_at(1), len(self.payments)
+        payers.start()
+        wait_for(lambda: len(self.payments) >= first + 10, "ten payments are made")
+        payers.kill()
+        time.sleep(45)  # for the checkpoints and the passes that these payments cause
+        before = usage(others)
+        seconds = self.restart_and_await_level(laggard)
+        cpu, gets, read = (now - earlier for now, earlier in zip(usage(others), before))
+        print(f"ten missed payments: {seconds:.1f} s, including the start")
+        print(f"  the peers together: {cpu:.2f} s of CPU time, {gets:.0f} GETs, {read / 1000:.0f} KB read", flush=True)
+
+    def repair_under_load(self):
+        self.members[0].stop()
+        print(f"a restart under load: level after {self.restart_and_await_level(self.members[0]):.1f} s", flush=True)
+
+    def overhead(self):
+        """Alternates, so that a drift of the machine's speed affects both sides."""
+        costs = {False: [], True: []}
+        for heals in (False, True) * 3:
+            for member in self.members:
+                command = member.services[0].command
+                command[:] = [it for it in command if it != "--no-healing"] + ([] if heals else ["--no-healing"])
+                member.stop()
+                member.start()
+            time.sleep(15)
+            before, first = usage(self.members)[0], len(self.payments)
+            time.sleep(30)  # one period of checkpoints
+            costs[heals].append((usage(self.members)[0] - before) / (len(self.payments) - first) / len(self.members))
+        without, healed = (statistics.median(costs[it]) * 1e6 for it in (False, True))
+        print(f"CPU time per payment and validator: {healed:.0f} us, and {without:.0f} us without healers", flush=True)
+
+    def change_fees(self):
+        proposal = self.publisher.done("epoch", "propose", "--fees-by", 10, "--yes", "--json").json["id"]
+        epoch = metric(self.publisher, SWEPT) + 1
+        for voter in self.members[1:3]:
+            voter.done("epoch", "approve", proposal, "--yes")
+        first, began = len(self.payments), time.monotonic()
+        await_metric(self.members, SWEPT, epoch)
+        print(f"a change of fees: complete {time.monotonic() - began:.0f} s after the last consent")
+        self.report_payments(first)
 
     def measure(self, what, validators, is_done):
         """Until `is_done` holds for the status of the first validator."""
@@ -95,15 +172,30 @@ class Joins:
         self.measure(what, [newcomer, *self.members], lambda it: (it.get("healing") or {}).get("level_ms"))
 
     def run(self):
+        tasks = self.settings.tasks
         self.set_up()
+        if "repair" in tasks:
+            self.repair()
+        self.payers.start()
         wait_for(lambda: len(self.payments) > 10 * self.settings.rate, "payments are made")
         print("before:")
         self.report_payments(self.settings.rate)
-        self.newcomers[0].configure(f'history-from = ["{self.public_url}"]')
-        self.join("catch-up from a bucket", self.newcomers[0], [])
-        self.newcomers[0].kill()
-        self.join("catch-up from peers", self.newcomers[1], self.members[:-1])
-        self.measure("adoption and sweep", [*self.members, self.newcomers[1]], lambda it: it.get("may_stop"))
+        if "repair" in tasks:
+            self.repair_under_load()
+        if "overhead" in tasks:
+            self.overhead()
+        if "bucket" in tasks:
+            self.newcomers[0].configure(f'history-from = ["{self.public_url}"]')
+            self.join("catch-up from a bucket", self.newcomers[0], [])
+            self.newcomers[0].kill()
+        if "peers" in tasks or "sweep" in tasks:
+            self.join("catch-up from peers", self.newcomers[1], self.members[:-1] if "sweep" in tasks else [])
+        if "sweep" in tasks:
+            self.measure("adoption and sweep", [*self.members, self.newcomers[1]], lambda it: it.get("may_stop"))
+            self.members[0].stop()
+            self.members[0] = self.newcomers[1]
+        if "fees" in tasks:
+            self.change_fees()
         assert all(it["paid"] for it in self.payments), "a payment failed: see logs/payers.log"
 
 
@@ -113,6 +205,7 @@ def main():
     parser.add_argument("--accounts", type=int, default=1_000_000)
     parser.add_argument("--payments", type=int, default=9, help="in the history of each account")
     parser.add_argument("--rate", type=int, default=100, help="payments per second meanwhile")
+    parser.add_argument("--tasks", nargs="+", choices=TASKS, default=TASKS)
     parser.set_defaults(seed=1, minutes=12)  # for RemoteOrganisation: publish every minute
     settings = parser.parse_args()
     settings.directory.mkdir(parents=True)

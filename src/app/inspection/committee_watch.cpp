@@ -145,7 +145,7 @@ Task<> CommitteeWatch::probe_while_used(daemon::SingleValidator& validator, Heal
     economy.only_failed = !busy;
     // A client may have brought a new epoch. Otherwise the store of a resting validator gets no request.
     const bool served = std::exchange(looked_at, known) != known;
-    if (served && std::ranges::any_of(view_.seen.peers, fails)) followed_.reset();
+    if (served) followed_.reset();
     co_await probe(economy, /*may_use_store=*/served || validator.worker() != nullptr);
     if (busy) co_await healer.probe_soon(reach_after(*view_.network));
     validator.go_quiet();

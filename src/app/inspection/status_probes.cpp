@@ -130,7 +130,7 @@ Task<> NetworkAccess::probe(Duration time_max, client::SurveyEconomy economy, St
   view.epoch = *surveyed_;
   view.seen.quorum = view.network->quorum;
   view.seen.peers.clear();
-  const bool awaits_seat = !own_seat() && view.seen.retired.empty();
+  view.seen.awaits_seat = store_seat_ && !own_seat() && view.seen.retired.empty();
   for (const client::ValidatorStatus& one : view.network->validators)
     view.seen.peers.push_back({.name = one.name,
                                .address = one.address,
@@ -140,7 +140,7 @@ Task<> NetworkAccess::probe(Duration time_max, client::SurveyEconomy economy, St
                                .conflicts = one.totals ? one.totals->conflicts : 0,
                                .resting = economy.resting == view.seen.peers.size(),
                                .vacant = one.vacant,
-                               .awaited = awaits_seat && store_seat_ == view.seen.peers.size()});
+                               .awaited = view.seen.awaits_seat && store_seat_ == view.seen.peers.size()});
   view.seen.is_outgoing = false;
   if (const auto last = own_key_ ? migration::last_epoch_of(network_, *own_key_) : std::nullopt) {
     const std::size_t seat = network_.in(*last).committee.index_of(*own_key_)->value();

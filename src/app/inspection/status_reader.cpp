@@ -82,6 +82,13 @@ void list_single_process(const std::string& metrics, std::vector<costs::ProcessI
   processes.push_back(std::move(resting));
 }
 
+bool has_open_consent(const StatusView& view) {
+  const auto own = std::ranges::find(view.seen.peers, true, &health::PeerSeen::own);
+  return own != view.seen.peers.end() && std::ranges::any_of(view.proposals, [&](const ProposalStatus& it) {
+           return std::ranges::count(it.consents, own->name) > 0;
+         });
+}
+
 }  // namespace
 
 Result<std::unique_ptr<FleetAccess>> open_reachable(const FleetFlags& flags, FleetAccess::Tls tls) {
@@ -313,6 +320,8 @@ Task<Result<StatusView>> StatusReader::read(Depth depth) {
   if (view.seen.single) ZEF_CO_TRY_SET(view.seen.own_conflicts, co_await daemon::read_noted_conflicts(store_));
   ZEF_CO_TRY_ASSIGN(const auto& healer, co_await migration::read_healer_status(store_));
   show_healer(healer ? &*healer : nullptr, access_.loop.wall_now(), view);
+  view.seen.needs_healer = has_open_consent(view) || (healer && healer->sweep.swept < view.epoch &&
+                                                      !view.seen.awaits_seat && view.seen.retired.empty());
   if (network_ != nullptr)
     co_await network_->probe_previous_committee(depth == Depth::quick ? quick_survey_time_max : survey_time_max, view);
   co_return view;

@@ -412,7 +412,7 @@ class Recovery {
     else if (state.owner && account == seat().reward_account)  // an earlier one receives no more fees
       output_.progress(
           fmt::format("the reward account {} belongs to the key {}: if that key is not yours, redirect the fees with "
-                      "'zef epoch draft --reward'",
+                      "'zef epoch propose --reward'",
                       account.text(), state.owner->hex()));
     return {};
   }

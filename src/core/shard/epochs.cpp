@@ -297,6 +297,11 @@ Epoch Shard::votes_in(const Uid& uid) const {
   return account == nullptr ? first_epoch : Epoch(account->epoch + (account->left ? 1U : 0U));
 }
 
+bool Shard::has_left(const Uid& uid) const {
+  const AccountRecord* account = state_->find(uid);
+  return account != nullptr && state_->has_left(*account);
+}
+
 std::vector<Uid> Shard::behind(Epoch epoch, const std::optional<Uid>& after, std::size_t limit) const {
   return page_of(state_->accounts, after, limit,
                  [&](const AccountRecord& account) { return account.epoch < epoch.value(); });

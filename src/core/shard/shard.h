@@ -160,7 +160,9 @@ class Shard {
   // start of a LockInto's instance if that was kept. NotFound: there is none at that number, or the query is not signed
   // by the owner or a member.
   [[nodiscard]] protocol::Answer pending_order(const AskPending& query, crypto::RootCache& cache) const;
-  [[nodiscard]] Epoch votes_in(const Uid& account) const;  // the earliest epoch of its next vote; 0 if unknown
+  // The earliest epoch of its next vote, by its own record; 0 if unknown.
+  [[nodiscard]] Epoch votes_in(const Uid& account) const;
+  [[nodiscard]] bool has_left(const Uid& account) const;  // its epoch, possibly with the whole shard (H10)
   // Up to `limit` open accounts that are in an earlier epoch, ascending.
   [[nodiscard]] std::vector<Uid> behind(Epoch epoch, const std::optional<Uid>& after, std::size_t limit) const;
   // H12: the earliest epoch in which the sweep of `epoch` leaves accounts that have no vote, lock or bound.

@@ -124,10 +124,12 @@ void diagnose_lease(const Observation& seen, Purpose purpose, Findings& found) {
                 fmt::format("the controller lease is flapping: it expired and was taken over {} times in 5 minutes",
                             lease.takeovers)));
   if (!seen.started) return found.push_back(skipped(Check::lease, "the validator has not started yet"));
-  const std::string effect =
-      seen.pool ? "a pool cannot replace a crashed worker without one" : "failover and autoscaling have stopped";
+  const std::string effect = seen.pool ? "a pool cannot replace a crashed worker without one"
+                                       : "failover, autoscaling and healing have stopped";
+  const bool is_needed = seen.pool || seen.needs_healer ||
+                         std::ranges::any_of(seen.peers, [](const PeerSeen& it) { return it.own && it.behind > 0; });
   if (lease.holder.empty())
-    return found.push_back(failure_if(seen.pool, Cause::no_controller, "no controller holds the lease: " + effect));
+    return found.push_back(failure_if(is_needed, Cause::no_controller, "no controller holds the lease: " + effect));
   // A leader that was killed leaves its name in the lease.
   std::optional<Duration> silent;
   for (const WorkerSeen& worker : seen.workers)
@@ -135,7 +137,7 @@ void diagnose_lease(const Observation& seen, Purpose purpose, Findings& found) {
   if (lease.responds.value_or(!silent || *silent < leader_silence_max))
     return found.push_back(passed(Check::lease, fmt::format("{} leads", lease.holder)));
   found.push_back(
-      failure_if(seen.pool || purpose == Purpose::doctor, Cause::no_controller,
+      failure_if(is_needed || purpose == Purpose::doctor, Cause::no_controller,
                  fmt::format("the controller in the lease ({}) shows no sign of life: {}", lease.holder, effect)));
 }
 
@@ -172,28 +174,21 @@ void diagnose_single(const Observation& seen, Findings& found) {
 
 bool was_seen_voting(const PeerSeen& peer) { return peer.error.empty() && !peer.resting && !peer.vacant; }
 
-Finding silence_of_own_seat(const PeerSeen& seat) {
-  if (!seat.awaited)
-    return failure(Cause::own_address_silent,
-                   fmt::format("clients get no vote from this validator at {}: {}", seat.address, seat.error));
-  return failure(
-      Cause::own_address_silent,
-      fmt::format(
-          "this validator's key has no seat yet: finish 'zef validator recover', or have its proposal approved. "
-          "{}",
-          seat.error.empty()
-              ? fmt::format("The old key still votes for {} at {}", seat.name, seat.address)
-              : fmt::format("Clients get no vote from {} at {}: {}", seat.name, seat.address, seat.error)));
+Finding lack_of_seat(const std::vector<PeerSeen>& peers) {
+  const auto seat = std::ranges::find(peers, true, &PeerSeen::awaited);
+  std::string message = "this validator's key has no seat yet";
+  if (seat != peers.end())
+    message += seat->error.empty()
+                   ? fmt::format(": another key votes for {} at {}", seat->name, seat->address)
+                   : fmt::format(": clients get no vote from {} at {}: {}", seat->name, seat->address, seat->error);
+  return failure(Cause::no_seat, message);
 }
 
 void diagnose_peers(const Observation& seen, Purpose purpose, Findings& found) {
   // Before its first start, a validator is not expected to respond, and its network may not have started either.
   const bool expected = seen.started || purpose == Purpose::status;
-  // A start or a failover explains a silent address, but no missing seat.
-  const bool explained = std::ranges::any_of(found, [&](const Finding& it) {
-    const bool passes = it.cause == Cause::no_controller || it.cause == Cause::shards_unserved;
-    return it.severity == Severity::failure && !(passes && std::ranges::any_of(seen.peers, &PeerSeen::awaited));
-  });
+  const bool explained = root_failure(found) != nullptr;
+  if (seen.awaits_seat && expected) found.push_back(lack_of_seat(seen.peers));
   std::vector<std::string> down;
   for (const PeerSeen& peer : seen.peers) {
     if (!peer.error.empty()) down.push_back(peer.name);
@@ -201,8 +196,10 @@ void diagnose_peers(const Observation& seen, Purpose purpose, Findings& found) {
     if (!peer.error.empty() && !ours)
       found.push_back(
           warning(Cause::peer_down, fmt::format("{} at {} does not vote: {}", peer.name, peer.address, peer.error)));
-    const bool gives_own_vote = peer.own && peer.error.empty();
-    if (ours && !gives_own_vote && expected && !explained) found.push_back(silence_of_own_seat(peer));
+    if (peer.own && !peer.error.empty() && expected && !explained)
+      found.push_back(
+          failure(Cause::own_address_silent,
+                  fmt::format("clients get no vote from this validator at {}: {}", peer.address, peer.error)));
     if (peer.own && peer.behind > behind_max && !seen.lag)
       found.push_back(
           warning(Cause::validator_lags, fmt::format("this validator is {} requests behind the others", peer.behind)));

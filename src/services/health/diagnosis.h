@@ -105,8 +105,10 @@ struct Observation {
   std::optional<LagSeen> lag{};
   std::optional<SweepSeen> sweep{};
   std::vector<std::string>
-      missed_members{};      // silent members of the previous committee, without which accounts cannot pay
-  bool is_outgoing = false;  // the key has lost its seat, which is vacant or has a member that votes (H13)
+      missed_members{};       // silent members of the previous committee, without which accounts cannot pay
+  bool awaits_seat = false;   // the key has not had a seat yet
+  bool needs_healer = false;  // it has an open consent or an unfinished sweep
+  bool is_outgoing = false;   // the key has lost its seat, which is vacant or has a member that votes (H13)
   bool quorum = false;
   bool quorum_needs_rester = false;  // there is a quorum only if a peer that was not asked votes
 

@@ -213,13 +213,26 @@ TEST_F(Diagnosis, fails_if_the_sweep_stalls_or_lacks_the_previous_committee) {
 }
 
 TEST_F(Diagnosis, fails_until_its_key_has_a_seat) {
+  seen.awaits_seat = true;
   seen.peers[0] = {.name = "a", .awaited = true};
-  EXPECT_THAT(status(), ElementsAre("failure own_address_silent"));
-  EXPECT_THAT(doctor(), ElementsAre("failure own_address_silent"));
+  EXPECT_THAT(status(), ElementsAre("failure no_seat"));
+  EXPECT_THAT(doctor(), ElementsAre("failure no_seat"));
   seen.peers[0].error = "connection refused";
-  EXPECT_THAT(status(), ElementsAre("failure own_address_silent"));
-  EXPECT_THAT(doctor(), ElementsAre("failure own_address_silent"));
+  EXPECT_THAT(status(), ElementsAre("failure no_seat"));
+  EXPECT_THAT(doctor(), ElementsAre("failure no_seat"));
   EXPECT_THAT(root_message(), HasSubstr("no seat yet"));
+  seen.peers[0] = {.name = "a"};  // an added seat has no row yet
+  EXPECT_THAT(status(), ElementsAre("failure no_seat"));
+}
+
+TEST_F(Diagnosis, fails_without_a_controller_once_its_healer_is_needed) {
+  seen.lease = {};
+  EXPECT_THAT(status(), ElementsAre("warning no_controller"));
+  seen.needs_healer = true;
+  EXPECT_THAT(status(), ElementsAre("failure no_controller"));
+  seen.needs_healer = false;
+  seen.peers[0].behind = 1;
+  EXPECT_THAT(status(), ElementsAre("failure no_controller"));
 }
 
 TEST_F(Diagnosis, fails_on_its_own_evidence_of_equivocation_until_the_count_is_acknowledged) {
@@ -240,13 +253,15 @@ TEST_F(Diagnosis, fails_while_the_store_could_lose_votes_unnoticed) {
 }
 
 TEST_F(Diagnosis, reports_a_missing_seat_beside_a_missing_controller) {
+  seen.awaits_seat = true;
   seen.peers[0] = {.name = "a", .awaited = true};
   seen.lease = {};
   seen.pool = true;
-  EXPECT_THAT(status(), ::testing::UnorderedElementsAre("failure no_controller", "failure own_address_silent"));
+  EXPECT_THAT(status(), ::testing::UnorderedElementsAre("failure no_controller", "failure no_seat"));
 }
 
 TEST_F(Diagnosis, does_not_take_the_old_keys_vote_for_a_sign_of_life) {
+  seen.awaits_seat = true;
   seen.peers[0] = {.name = "a", .awaited = true};
   make_single({.worker = {.silence = "connection refused"}});
   EXPECT_THAT(status(), ElementsAre("failure process_down"));

@@ -59,10 +59,9 @@ CauseInfo info_of(Cause cause) {
       return {"credentials_expire", credentials,
               "Restore the service that renews them (docs/operate/runbooks/store-credentials-expire.md)"};
     case Cause::key_retired:
-      return {
-          "key_retired", votes,
-          "Run the seat's new key, if it has one, and keep this one running until its status shows that it may stop "
-          "(docs/operate/runbooks/key-retired.md)"};
+      return {"key_retired", votes,
+              "Run the seat's new key, if it has one, and stop this one only when its status shows that it may stop "
+              "(docs/operate/runbooks/key-retired.md)"};
     case Cause::lost_votes:
       return {"lost_votes", votes,
               "Replace the validator's key; a restart does not help (docs/operate/runbooks/lost-votes.md)"};
@@ -111,6 +110,10 @@ CauseInfo info_of(Cause cause) {
       return {"no_controller", lease, "Start 'zef controller' (docs/operate/runbooks/no-controller.md)"};
     case Cause::clock_skew:
       return {"clock_skew", clock, "Synchronise the clocks of both machines, for example with NTP"};
+    case Cause::no_seat:
+      return {"no_seat", peers,
+              "Keep the validator running until a proposal that names its key is adopted, or finish 'zef validator "
+              "recover' (docs/operate/reconfiguration.md)"};
     case Cause::own_address_silent:
       return {"own_address_silent", peers,
               "Check the balancers, the firewall and the published address (docs/operate/runbooks/validator-down.md)"};

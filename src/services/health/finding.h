@@ -64,6 +64,7 @@ enum class Cause {
   lease_flapping,
   no_controller,
   clock_skew,
+  no_seat,
   own_address_silent,
   no_quorum,
   peer_down,

@@ -12,10 +12,10 @@ constexpr Duration progress_period = std::chrono::seconds(10);
 // Each pass under load leaves the validator behind for a moment, which is not worth a write.
 constexpr Duration behind_reported_after = std::chrono::seconds(20);
 
-// Whether two records differ in more than the time of being level.
+// Whether two records differ in more than the time of being level. Becoming level for the first time counts.
 bool has_other_status(const HealingRecord& record, const HealingRecord& saved) {
   HealerStatus status = record.status;
-  status.lag.level_ms = saved.status.lag.level_ms;
+  if (saved.status.lag.level_ms != 0) status.lag.level_ms = saved.status.lag.level_ms;
   status.lag.is_member = saved.status.lag.is_member;  // it matters only while the validator is behind
   return status != saved.status || record.taught != saved.taught;
 }

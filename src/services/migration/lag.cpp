@@ -1,6 +1,6 @@
 #include "migration/lag.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "base/concurrent.h"
 #include "base/log.h"
@@ -85,7 +85,8 @@ Task<bool> Lag::probe_peer(ValidatorConnection& peer) {
   if (seen)
     state_.peer(peer.info().public_key).executed = seen->executed;
   else
-    obstacle_ = fmt::format("{}: {}", peer.info().name, describe_validator_error(seen.error()));
+    obstacles_[peer.info().public_key] =
+        fmt::format("{}: {}", peer.info().name, describe_validator_error(seen.error()));
   co_return seen.has_value();
 }
 
@@ -105,10 +106,20 @@ Task<> Lag::probe_and_start(ValidatorConnection& peer, std::vector<PublicKey>& r
   if (!co_await probe_peer(peer)) co_return;
   PeerState& its = state_.peer(peer.info().public_key);
   if (!its.is_outdated) responded.push_back(peer.info().public_key);
-  if (its.executed == its.cursor_sum() && (its.has_passed || peer.index() != own_.index()))
+  if (its.executed == its.cursor_sum() && (its.has_passed || peer.index() != own_.index())) {
     its.level_at = std::max(its.level_at, std::optional(began));
-  else if (!passing_.contains(peer.info().public_key))
+    obstacles_.erase(peer.info().public_key);
+  } else if (!passing_.contains(peer.info().public_key)) {
     start_pass(peer);
+  }
+}
+
+std::string Lag::obstacle() const {
+  constexpr std::size_t named_max = 3;
+  std::vector<std::string_view> named;
+  for (const auto& [key, why] : obstacles_)
+    if (named.size() < named_max && std::ranges::count(named, why) == 0) named.emplace_back(why);
+  return fmt::format("{}", fmt::join(named, "; "));
 }
 
 std::optional<MonotonicTime> Lag::behind_since() {
@@ -131,9 +142,10 @@ Task<bool> Lag::teach_own() {
     taught = co_await check_own_history(links_, own_);
   if (taught) {
     taught_ = newest;
+    obstacles_.erase(own_.info().public_key);
     co_return true;
   }
-  obstacle_ = taught.error().message;
+  obstacles_[own_.info().public_key] = taught.error().message;
   if (taught.error().kind == ErrorKind::refused) deceived_ = taught.error();
   co_return false;
 }
@@ -162,10 +174,10 @@ Task<Result<void>> Lag::become_level() {
     if ((forcing_ == 0 && !is_passing()) || executor_.now() - progressed_at > level_stall_max)
       co_return fail(ErrorKind::unavailable,
                      fmt::format("too few validators have supplied their history to {}{}", own_.info().name,
-                                 obstacle_.empty() ? "" : " (" + obstacle_ + ")"));
+                                 obstacles_.empty() ? "" : " (" + obstacle() + ")"));
     co_await changed_.wait_for(std::chrono::seconds(1));
   }
-  if (!co_await teach_own()) co_return std::unexpected(deceived_.value_or(Error{ErrorKind::unavailable, obstacle_}));
+  if (!co_await teach_own()) co_return std::unexpected(deceived_.value_or(Error{ErrorKind::unavailable, obstacle()}));
   co_return Result<void>{};
 }
 
@@ -217,9 +229,10 @@ Task<> Lag::run_pass(ValidatorConnection& peer, PeerState& its) {
             {.first = position * shard_count / count,
              .width = std::clamp(uploads_of_all_passes / count, uploads_of_one_pass_min, uploads_of_one_pass_max)});
   const Result<void> done = co_await pass.run();
+  obstacles_.erase(peer.info().public_key);
   if (done) co_return its.complete_pass(began);
   log::debug("healer", "a pass with {} has stopped: {}", peer.info().name, done.error().message);
-  obstacle_ = done.error().message;
+  obstacles_[peer.info().public_key] = done.error().message;
   its.is_outdated = done.error().kind == ErrorKind::refused;
   if (its.is_outdated) behind_since_.reset();  // it was counted as responding
   its.fail_pass(executor_.now(), pass.blames_peer());

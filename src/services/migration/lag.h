@@ -6,6 +6,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <set>
 
 #include "migration/pass.h"
@@ -52,8 +53,8 @@ class Lag {
   void set_taught(Epoch epoch) { taught_ = epoch; }
   // The earliest probe to which a quorum has responded, and as of which the validator is not level yet.
   [[nodiscard]] std::optional<MonotonicTime> behind_since();
-  // Why the last pass or probe failed. Empty if none has.
-  [[nodiscard]] const std::string& obstacle() const { return obstacle_; }
+  // Why the last passes or probes failed, for a few peers. Empty if none has.
+  [[nodiscard]] std::string obstacle() const;
 
  private:
   // Each key once, with its newest connection.
@@ -79,7 +80,7 @@ class Lag {
   std::set<PublicKey> wanted_again_;  // the running pass began too early
   std::size_t forcing_ = 0;           // probes of become_level() that are in flight
   std::optional<MonotonicTime> behind_since_;
-  std::string obstacle_;
+  std::map<PublicKey, std::string> obstacles_;  // by peer, or by the own key
   Epoch taught_ = first_epoch;
   std::optional<Error> deceived_;
   PrioritySemaphore teaching_{executor_, 1};

@@ -29,13 +29,20 @@ constexpr std::uint64_t yield_requests_min = 4000;
 // Counts an upload for as long as it runs, even if it is cancelled.
 class Uploading {
  public:
-  explicit Uploading(std::size_t& passes) : passes_(++passes) {}
+  explicit Uploading(ShardUploads& uploads) : uploads_(uploads) { ++uploads_.passes; }
   Uploading(const Uploading&) = delete;
   Uploading& operator=(const Uploading&) = delete;
-  ~Uploading() { --passes_; }
+  ~Uploading() {
+    if (--uploads_.passes == 0) uploads_.advanced.clear();
+  }
+
+  // Whether no overlapping pass has advanced the account.
+  [[nodiscard]] bool is_first_to_advance(const Uid& account) {
+    return uploads_.passes > 1 ? uploads_.advanced.insert(account).second : !uploads_.advanced.contains(account);
+  }
 
  private:
-  std::size_t& passes_;
+  ShardUploads& uploads_;
 };
 
 // Both lists ascend by account.
@@ -64,10 +71,11 @@ Task<Result<void>> Pass::run() {
     co_await run_lap();
     if (failure_) co_return std::unexpected(*failure_);
     if (completed_.all()) co_return Result<void>{};
-    ZEF_CHECK(!is_last_lap_);  // in which no shard waits
+    ZEF_CHECK(!is_last_lap_);                           // in which no shard waits
+    const bool has_yielded = !left_to_others_.empty();  // to a pass that may have failed since
     co_await wait_for_other_passes();
     const auto backlog = co_await upload_.wait_for_openings();
-    idle_laps = context_.metrics.uploads.requests == requests ? idle_laps + 1 : 0;
+    idle_laps = context_.metrics.uploads.requests == requests && !has_yielded ? idle_laps + 1 : 0;
     if (!backlog) stop({ErrorKind::unavailable, context_.own.info().name + " does not respond"}, /*is_own=*/true);
   }
 }
@@ -176,12 +184,12 @@ Task<> Pass::finish_page(Listed& listed) {
 
 Task<> Pass::upload_entries(Todo& todo, std::span<const ChangedAccount> entries) {
   const ShardId shard = todo.cursor.shard;
-  if (context_.uploading[shard.value()] > 0 && yields_ && !is_last_lap_) {
+  if (context_.uploading[shard.value()].passes > 0 && yields_ && !is_last_lap_) {
     left_to_others_.push_back(shard);
     todo.waits = true;
     co_return;
   }
-  const Uploading uploading(context_.uploading[shard.value()]);
+  Uploading uploading(context_.uploading[shard.value()]);
   while (!entries.empty() && !failure_) {
     std::vector<HistoryGoal> goals;
     for (const ChangedAccount& entry : entries.first(std::min(entries.size(), context_.pace.burst(batch_queries_max))))
@@ -192,10 +200,10 @@ Task<> Pass::upload_entries(Todo& todo, std::span<const ChangedAccount> entries)
     if (uploaded) uploaded = co_await upload_.upload(shard, goals);
     if (!uploaded) co_return stop(std::move(uploaded.error()), /*is_own=*/true);
     const auto advanced = static_cast<std::size_t>(std::ranges::count(goals, true, &HistoryGoal::advanced));
-    context_.metrics.accounts += advanced;
     has_advanced_ |= advanced > 0;
     spend(-static_cast<double>(advanced));  // these entries were needed
     for (const HistoryGoal& goal : goals) {
+      if (goal.advanced && uploading.is_first_to_advance(goal.account)) ++context_.metrics.accounts;
       if (goal.is_reached() || failure_) continue;
       if (goal.is_open() && !goal.refusal) {
         const auto& why = upload_.source_error();
@@ -230,7 +238,7 @@ Task<> Pass::resolve(const HistoryGoal& goal) {
 
 Task<> Pass::wait_for_other_passes() {
   constexpr Duration poll_period = std::chrono::milliseconds(50);
-  const auto is_free = [this](ShardId shard) { return context_.uploading[shard.value()] == 0; };
+  const auto is_free = [this](ShardId shard) { return context_.uploading[shard.value()].passes == 0; };
   MonotonicTime judged_at = executor_.now();
   std::uint64_t requests = context_.metrics.uploads.requests;
   for (std::erase_if(left_to_others_, is_free); !left_to_others_.empty(); std::erase_if(left_to_others_, is_free)) {

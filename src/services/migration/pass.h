@@ -9,6 +9,7 @@
 
 #include <bitset>
 #include <deque>
+#include <set>
 
 #include "client/connection/priority_semaphore.h"
 #include "migration/history_upload.h"
@@ -25,6 +26,12 @@ struct LagMetrics {
   std::uint64_t skipped = 0;   // entries that the validator cannot execute, and that a quorum has not executed
 };
 
+// The passes that are uploading one shard.
+struct ShardUploads {
+  std::size_t passes = 0;
+  std::set<Uid> advanced;  // while they overlapped, so that each account is counted once
+};
+
 // What the passes of one validator share.
 struct PassContext {
   BatchLinks& links;
@@ -34,7 +41,7 @@ struct PassContext {
   Duration settle_time;  // for which a request may still be on its way from its client
   OnAvoided on_avoided;
   LagMetrics metrics{};
-  std::vector<std::size_t> uploading = std::vector<std::size_t>(shard_count);       // passes, by shard
+  std::vector<ShardUploads> uploading = std::vector<ShardUploads>(shard_count);
   std::vector<std::uint64_t> own_counts = std::vector<std::uint64_t>(shard_count);  // as last seen
 };
 

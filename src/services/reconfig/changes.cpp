@@ -214,9 +214,9 @@ protocol::FeeSchedule scaled_fees(const protocol::FeeSchedule& fees, double perc
                              .per_creation = nearest(fees.per_creation),
                              .per_instance_account = nearest(fees.per_instance_account),
                              .min_credit = fees.min_credit};
-  const double before = costs::fee_of(fees, costs::payment);
+  const double before = costs::fee_of(fees, tagged_payment);
   const double target = before > 0 ? std::max(std::round(exact(before)), 1.0) : 0;
-  const auto rest = [&] { return target - costs::fee_of(next, costs::payment); };
+  const auto rest = [&] { return target - costs::fee_of(next, tagged_payment); };
   if (rest() < 0) next.per_byte = whole_units(exact(fees.per_byte));
   if (rest() < 0) next.per_remote_effect = whole_units(exact(fees.per_remote_effect));
   next.base = whole_units(rest());

@@ -8,10 +8,14 @@
 #include <vector>
 
 #include "base/result.h"
+#include "costs/fee_plan.h"
 #include "protocol/epochs.h"
 #include "reconfig/descriptor.h"
 
 namespace zef::reconfig {
+
+// With the tag and the time that wallets add.
+inline constexpr costs::RequestKind tagged_payment{"tagged payment", 114, 1, 0, 0};
 
 // NAME is that of a validator in the current epoch, or of one that is added. FILE is a descriptor.
 struct EpochChanges {

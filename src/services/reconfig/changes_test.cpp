@@ -28,11 +28,11 @@ TEST(ScaledFees, change_a_payment_by_the_percentage_to_the_nearest_unit) {
   for (const FeeSchedule& fees : {usual_fees, FeeSchedule{0, 1, 0, 0, 0}, FeeSchedule{0, 3, 1, 7, 1},
                                   FeeSchedule{7, 0, 0, 0, 0}, FeeSchedule{}}) {
     for (const double percent : {-90.0, -60.0, -50.0, -10.0, -1.0, 0.1, 2.0, 10.0, 50.0, 60.0, 100.0, 10'000.0}) {
-      const double exact = costs::fee_of(fees, costs::payment) * (1 + percent / 100);
-      EXPECT_NEAR(costs::fee_of(scaled_fees(fees, percent), costs::payment), exact, 0.501) << percent;
+      const double exact = costs::fee_of(fees, tagged_payment) * (1 + percent / 100);
+      EXPECT_NEAR(costs::fee_of(scaled_fees(fees, percent), tagged_payment), exact, 0.501) << percent;
     }
   }
-  EXPECT_EQ(scaled_fees(usual_fees, 10), (FeeSchedule{118, 1, 55, 550, 110}));
+  EXPECT_EQ(scaled_fees(usual_fees, 10), (FeeSchedule{121, 1, 55, 550, 110}));
   EXPECT_EQ(scaled_fees(usual_fees, 100), (FeeSchedule{200, 2, 100, 1000, 200}));
   EXPECT_EQ(scaled_fees(usual_fees, -10).per_byte, 1U);
   EXPECT_EQ(scaled_fees(usual_fees, 0.01), usual_fees);
@@ -72,13 +72,18 @@ struct Drafts : ::testing::Test {
 
 TEST_F(Drafts, show_what_a_payment_will_cost) {
   ASSERT_EQ(draft({.fees_by = 10}), "");
-  EXPECT_THAT(differences(now, next), Contains("a payment costs its sender 1150 instead of 1058 (+8.7 %)"));
+  EXPECT_THAT(differences(now, next), Contains("a payment costs its sender 1162 instead of 1058 (+9.8 %)"));
   ASSERT_EQ(draft({.add = {"e=" + key.public_key().hex() + "@e:1"}, .reward = {"e=0"}}), "");
   EXPECT_THAT(differences(now, next), ElementsAre(HasSubstr("e joins"), HasSubstr("(+25.0 %)")));
   next.seats.back().validator.weight = 9;
   EXPECT_THAT(differences(now, next), Contains(HasSubstr("e joins with weight 9")));
   ASSERT_EQ(draft({.address = {name(0) + "=a:1"}, .fees_by = 0.01, .per_byte = 1}), "");
   EXPECT_THAT(differences(now, next), IsEmpty());
+}
+
+TEST_F(Drafts, show_that_a_smaller_committee_tolerates_no_fault) {
+  ASSERT_EQ(draft({.remove = {name(3)}}), "");
+  EXPECT_THAT(differences(now, next), Contains(HasSubstr("one stopped validator halts all payments")));
 }
 
 TEST_F(Drafts, take_a_newcomer_from_its_descriptor) {

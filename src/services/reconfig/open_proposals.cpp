@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <ranges>
+#include <set>
 
 #include "crypto/sha256.h"
 #include "protocol/verification.h"
@@ -105,6 +106,27 @@ Result<OpenProposal> find_proposal(const std::vector<OpenProposal>& open, const 
               fmt::format("no member reports the proposal {}: it is decided, withdrawn or expired, or the validators "
                           "that approved it are offline{}{}",
                           id.hex(), others.empty() ? "" : ". Open proposals: ", fmt::join(others, ", ")));
+}
+
+Result<void> check_can_be_approved(const EpochProposal& votes, const std::vector<OpenProposal>& open,
+                                   const protocol::Committee& committee) {
+  std::set<ValidatorIndex> locked;
+  const OpenProposal* rival = nullptr;
+  for (const OpenProposal& other : open) {
+    if (other.votes.next == votes.next || !other.lock) continue;
+    if (votes.carried && votes.carried->what.round > other.lock->what.round) continue;
+    locked.insert(other.locks.begin(), other.locks.end());
+    if (rival == nullptr || other.lock->what.round > rival->lock->what.round) rival = &other;
+  }
+  auto free = committee.total_weight();
+  for (const ValidatorIndex seat : locked)  // a member may have approved before it adopted the other one
+    if (std::ranges::count(votes.approved | std::views::keys, seat) == 0) free -= committee.find(seat)->weight;
+  if (free >= committee.quorum()) return {};
+  return fail(
+      ErrorKind::refused,
+      fmt::format("{} have adopted proposal {}, so no quorum can approve another one. Decide that one first: "
+                  "the other operators approve it, or propose the same changes again. Nothing was signed",
+                  fmt::join(names_of(std::vector(locked.begin(), locked.end()), committee), ", "), rival->id.hex()));
 }
 
 bool is_future(Round round, WallTime now) { return round > round_at(now + round_lead_max); }

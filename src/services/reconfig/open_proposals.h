@@ -40,6 +40,10 @@ struct OpenProposal {
 // Errors: not_found, which lists the open ones.
 [[nodiscard]] Result<OpenProposal> find_proposal(const std::vector<OpenProposal>& open, const ProposalId& id);
 
+// Errors: refused, if so many members are locked on other epochs that no quorum can approve `votes`.
+[[nodiscard]] Result<void> check_can_be_approved(const EpochProposal& votes, const std::vector<OpenProposal>& open,
+                                                 const protocol::Committee& committee);
+
 // Whether the validator may not adopt yet, because accounts of earlier epochs could then stay locked permanently (E9).
 [[nodiscard]] inline bool awaits_sweep(const protocol::ValidatorReport& own) {
   return own.consent && !own.consent->leaves_behind && own.progress.swept < own.epoch;

@@ -31,6 +31,18 @@ class OpenProposals : public ::testing::Test {
   const WallTime now = from_unix_ms(1'000'000);
 };
 
+TEST_F(OpenProposals, one_lock_leaves_a_quorum_for_another_proposal_but_two_do_not) {
+  EpochProposal later{net.network().id, Round(3), other, {}, {}, std::nullopt};
+  const auto check = [&] { return check_can_be_approved(later, open(), net.network().committee); };
+  reports[0].emplace().lock = approval_of({Round(1), one});
+  EXPECT_TRUE(check());
+  reports[1].emplace().lock = approval_of({Round(1), one});
+  ASSERT_FALSE(check());
+  EXPECT_THAT(check().error().message, ::testing::HasSubstr(id_of({Round(1), one}).hex()));
+  later.carried = approval_of({Round(2), other});
+  EXPECT_TRUE(check());
+}
+
 TEST_F(OpenProposals, the_id_covers_the_round_and_the_epoch) {
   consent(0, {Round(1), one});
   consent(1, {Round(2), one});

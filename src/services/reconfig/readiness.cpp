@@ -37,8 +37,10 @@ Task<std::string> find_error(Executor& executor, net::Transport& transport, cons
   if (!info) co_return info.error();
   if (info->network != newest.id) co_return fmt::format("belongs to another network, {}", info->network.hex());
   if (info->validator != seat_index)
-    co_return fmt::format("uses the store of validator index {}, but the proposal assigns index {}",
-                          info->validator.value(), seat_index.value());
+    co_return fmt::format(
+        "uses the store of validator index {}, but the proposal assigns index {}: if another newcomer has taken its "
+        "seat, create it again with 'zef validator init', and propose the new key",
+        info->validator.value(), seat_index.value());
   // Any account will do: its state is signed.
   const auto state = co_await ask<protocol::SignedAccountState>(
       executor, validator, protocol::QueryAccount{.account = protocol::Uid::genesis(0), .nonce = {}});

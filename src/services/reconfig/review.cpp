@@ -6,6 +6,7 @@
 
 #include "costs/fee_plan.h"
 #include "protocol/vacant_seats.h"
+#include "reconfig/changes.h"
 
 namespace zef::reconfig {
 namespace {
@@ -62,11 +63,25 @@ std::string arrival_of(const protocol::Seat& seat) {
                      seat.address, added.reward_account.text());
 }
 
+std::vector<protocol::ValidatorInfo> members_of(const protocol::NewEpoch& epoch) {
+  std::vector<protocol::ValidatorInfo> members;
+  for (const protocol::Seat& seat : epoch.seats)
+    if (seat.validator.weight > 0) members.push_back(seat.validator);
+  return members;
+}
+
+void compare_tolerance(const protocol::NewEpoch& now, const protocol::NewEpoch& next, std::vector<std::string>& lines) {
+  if (members_of(next).empty()) return;
+  const auto before = protocol::Committee(members_of(now)).faulty_max();
+  const auto after = protocol::Committee(members_of(next)).faulty_max();
+  if (after < before)
+    lines.push_back(fmt::format("the committee tolerates faults of weight {} instead of {}{}", after, before,
+                                after == 0 ? ", so one stopped validator halts all payments" : ""));
+}
+
 // With fewer than four members, no choice of weights tolerates every member's failure.
 void warn_of_heavy_members(const protocol::NewEpoch& next, std::vector<std::string>& lines) {
-  std::vector<protocol::ValidatorInfo> members;
-  for (const protocol::Seat& seat : next.seats)
-    if (seat.validator.weight > 0) members.push_back(seat.validator);
+  const std::vector<protocol::ValidatorInfo> members = members_of(next);
   if (members.size() < 4) return;
   const auto faulty_max = protocol::Committee(members).faulty_max();
   for (const protocol::ValidatorInfo& member : members)
@@ -77,10 +92,9 @@ void warn_of_heavy_members(const protocol::NewEpoch& next, std::vector<std::stri
                       member.name, member.weight, faulty_max));
 }
 
-// With the tag and the time that wallets add, each of which burns a unit. A request pays one share for each seat (E10).
+// The tag and the time each burn a unit. A request pays one share for each seat (E10).
 double price_of_payment(const protocol::NewEpoch& epoch) {
-  constexpr costs::RequestKind tagged{"tagged payment", 114, 1, 0, 0};
-  return costs::fee_of(epoch.fees, tagged) * static_cast<double>(epoch.seats.size()) + 2;
+  return costs::fee_of(epoch.fees, tagged_payment) * static_cast<double>(epoch.seats.size()) + 2;
 }
 
 }  // namespace
@@ -95,6 +109,7 @@ std::vector<std::string> differences(const protocol::NewEpoch& now, const protoc
     else
       compare_seats(now.seats[i], next.seats[i], lines);
   }
+  compare_tolerance(now, next, lines);
   compare_prices(now.fees, next.fees, lines);
   const double before = price_of_payment(now);
   const double after = price_of_payment(next);

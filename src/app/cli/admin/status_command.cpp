@@ -33,12 +33,11 @@ Task<Result<ExitCode>> show_again_and_again(net::Loop& loop, StatusReader& reade
 // Scripts poll without --once while processes start and shards move, so what is normal then does not fail.
 const health::Finding* failure_while_polling(const health::Findings& findings, const health::Observation& seen) {
   if (seen.unserved() == seen.shards) return health::root_failure(findings);
-  const bool awaits_seat = std::ranges::any_of(seen.peers, &health::PeerSeen::awaited);
-  const auto lasts = [awaits_seat](const health::Finding& finding) {
+  const auto lasts = [](const health::Finding& finding) {
     using enum health::Cause;
     if (finding.severity != health::Severity::failure) return false;
-    if (finding.cause == own_address_silent) return awaits_seat;
-    return finding.cause != shards_unserved && finding.cause != no_controller && finding.cause != no_quorum;
+    return finding.cause != shards_unserved && finding.cause != no_controller && finding.cause != no_quorum &&
+           finding.cause != own_address_silent;
   };
   const auto found = std::ranges::find_if(findings, lasts);
   return found == findings.end() ? nullptr : &*found;

@@ -83,7 +83,7 @@ void print_next_step(const reconfig::EpochProposal& votes, const protocol::Netwo
   if (votes.approval(newest))
     print_out("a quorum has approved the proposal; the validators adopt it by themselves: see 'zef status'\n");
   else
-    print_out("approved; next: the operators of {} run 'zef epoch approve {}', until a quorum has\n",
+    print_out("next: the operators of {} run 'zef epoch approve {}', until a quorum has approved\n",
               visible(reconfig::missing_from(votes.approved, newest.committee)), id);
 }
 
@@ -146,6 +146,7 @@ Result<void> propose(const ProposeFlags& flags) {
     if (other.votes.round == round) votes.approved = other.votes.approved;
     if (other.lock && other.lock->what.round < round) votes.carried = other.lock;
   }
+  ZEF_TRY(reconfig::check_can_be_approved(votes, open, electorate.newest().committee));
   return consent_to(electorate, std::move(votes), flags);
 }
 
@@ -176,7 +177,9 @@ Result<void> check_file_flags_are_absent(const VoteFlags& flags) {
 Result<void> approve_by_id(const VoteFlags& flags, const reconfig::ProposalId& id) {
   ZEF_TRY(check_file_flags_are_absent(flags));
   ZEF_TRY_ASSIGN(const auto& electorate, Electorate::open(flags.voter));
-  ZEF_TRY_ASSIGN(auto& proposal, reconfig::find_proposal(electorate.proposals(), id));
+  const std::vector<reconfig::OpenProposal> open = electorate.proposals();
+  ZEF_TRY_ASSIGN(auto& proposal, reconfig::find_proposal(open, id));
+  ZEF_TRY(reconfig::check_can_be_approved(proposal.votes, open, electorate.newest().committee));
   if (reconfig::is_future(proposal.votes.round, electorate.session->loop.wall_now()))
     return fail(ErrorKind::refused,
                 "the proposal is dated in the future, so no later one could replace it: check this machine's clock "

@@ -66,6 +66,7 @@ constexpr std::pair<std::string_view, std::string_view> example_table[] = {
     {"zef wallet name", "1 alice --dir town"},
     {"zef wallet create", "--wallet alice.sqlite --dir town"},
     {"zef wallet key", "--dir town"},
+    {"zef epoch propose", "config dir replace add remove address reward fees-by yes json"},
     {"zef wallet phrase", "--dir town"},
     {"zef wallet rekey", "--dir town"},
     {"zef wallet passphrase", "--new-passphrase-file new-passphrase --dir town"},

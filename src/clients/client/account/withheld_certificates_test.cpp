@@ -34,13 +34,14 @@ struct WithheldCertificates : ::testing::Test {
     return net.run(migration::Sweeper(*driver, {.at_once = 2}).run());
   }
   // Validator 3 is lost, so each account is bound to a pair. The certificates go to the members in turn.
-  migration::SweepReport show_at_the_last_moment(std::size_t members = 4) {
+  migration::SweepReport show_at_the_last_moment(std::size_t members = 4,
+                                                 const std::vector<std::size_t>& replaced = {}) {
     net.set_away(3, true);
     (void)change_epoch({3});
     for (std::size_t i = 0; i < withheld.size(); ++i)
       EXPECT_TRUE(std::holds_alternative<SignedAccountState>(
           *net[net.committee[i % members]].answer(SubmitProof{withheld[i]})));
-    return change_epoch({});
+    return change_epoch(replaced);
   }
   void pay_till(std::uint64_t amount) {
     const auto driver = net.driver();
@@ -83,7 +84,8 @@ TEST_F(WithheldCertificates, fail_no_read_and_keep_no_later_credit_from_a_valida
 TEST_F(WithheldCertificates, of_openings_are_stuck_and_fail_no_sweep) {
   for (const std::size_t account : {1, 2, 3, 4, 6})  // more than a sweep examines at once
     withhold(account, OpenAccount{Uid::genesis(account).child({}), net.key(account).public_key(), Amount(50)});
-  const migration::SweepReport report = show_at_the_last_moment(1);
+  const migration::SweepReport report =
+      show_at_the_last_moment(1, {2});  // with the same seats, no idle account is listed
   EXPECT_TRUE(report.lagging.empty() && report.left.empty() && report.unfinished.empty() && report.awaited.empty());
   EXPECT_EQ(std::ranges::count_if(report.stuck, [](const auto& it) { return it.account.depth() == 2; }), 5);
 }

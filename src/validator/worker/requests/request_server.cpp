@@ -55,6 +55,7 @@ void RequestServer::on_client_call(Caller caller, ByteView body) {
     else if (const auto refused = listings_.ask(caller, std::move(*owned)))
       respond(caller, codec::encode(*refused));
   } else if (auto* changes = query ? std::get_if<QueryChanges>(&*query) : nullptr) {
+    caller.asked = parts_.executor.now();
     changes_.ask(caller, std::move(*changes));
   } else if (auto* batch = query ? std::get_if<QueryBatch>(&*query) : nullptr) {
     batches_.ask(caller, std::move(*batch), body.size());

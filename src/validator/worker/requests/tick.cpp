@@ -247,7 +247,7 @@ std::optional<Refusal> Tick::seat_problem(const Query& query, const shard::Shard
       std::holds_alternative<SubmitRelease>(query)) {
     const Uid& account = *row_asked(query).value().uid;
     if (!shard.is_open(account)) return std::nullopt;  // the shard refuses it
-    epoch = shard.votes_in(account);
+    epoch = std::max(shard.votes_in(account), shard.has_left(account) ? shard.learned() : first_epoch);
   }
   if (const auto* ask = std::get_if<AskStanding>(&query)) epoch = ask->epoch;
   if (const auto* shown = std::get_if<ShowStandings>(&query))
