@@ -199,7 +199,7 @@ Result<void> run(const std::vector<std::string>& words) {
   for (const std::string& directory : std::span(words).subspan(5)) {
     daemon::KeyFlags flags;
     flags.key = directory + "/validator.key";
-    flags.passphrase.file = directory + "/passphrase";
+    flags.passphrase.file = directory + ".passphrase";
     ZEF_TRY_ASSIGN(const auto& secret, flags.read_secret());
     ZEF_TRY_ASSIGN(auto& key, flags.open_file(secret));
     voters.push_back(std::move(key));
