@@ -454,6 +454,8 @@ TEST_F(Handlers, a_return_that_loses_its_number_frees_its_payment_and_the_daily_
   const std::string id = ask_shop(get("/v1/unmatched-payments")).json()["payments"][0]["id"];
   for (const auto& validator : services_.net.validators) validator->refuse_releases(true);
   ASSERT_EQ(ask_shop(post("/v1/unmatched-payments/" + id + "/return", ""), {{"idempotency-key", "r"}}).status(), 503U);
+  // A retry that the shop has begun meanwhile must fail too. No other one begins until the shop's loop turns.
+  services_.net.executor.advance(std::chrono::minutes(10));
   for (const auto& validator : services_.net.validators) validator->refuse_releases(false);
   ASSERT_TRUE(services_.net.run(services_.net.account(*customers_, 0)->run(protocol::Skip{})));
   const std::string body = codec::Json{{"payment", id}}.dump();
