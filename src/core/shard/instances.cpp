@@ -285,6 +285,13 @@ InstanceStep::Answer InstanceStep::on(const AskTimeout& message) {
   return VoteToSign{Value{Timeout{epoch(), change_.instance, change_.round}}};
 }
 
+// E9: whether an instance of this epoch can no longer be decided, because its committee's keys may have leaked (E11).
+// While the seats stay the same, a member that was offline can still end an instance whose lock only it holds.
+bool has_lapsed(const Network& network, Epoch epoch) {
+  const std::uint64_t newest = network.newest().epoch.value();
+  return newest > 0 && same_seats_since(network, Epoch(newest - 1)) > epoch;
+}
+
 }  // namespace
 
 InstanceRecord::InstanceRecord(Request request) : start(std::move(request)), shown(terms().accounts.size()) {}
@@ -302,7 +309,7 @@ std::optional<Refusal> Shard::look_up(const InstanceMessage& message) const {
     if (!start_of(message)) return Refusal(NotFound{});
     return std::nullopt;
   }
-  if (state_->is_over(instance->start.epoch) && !instance->decided)
+  if (has_lapsed(*state_->network, instance->start.epoch) && !instance->decided)
     return Refusal(InstanceRefused{"the instance's epoch has ended", 0, instance->state()});
   if (!instance->decided) return std::nullopt;
   // L6: the decision answers everything, but another decision is evidence, once.
@@ -320,7 +327,7 @@ ShardOutput Shard::handle(const VerifiedInstanceMessage& message, MonotonicTime 
   // E9: leaked keys of an old committee could start instances for free. Genuine old ones arrive as effects.
   const bool may_begin = message.start() != nullptr && message.start()->epoch == state_->network->newest().epoch;
   if (known == nullptr && !may_begin) return {.answer = Refusal(NotFound{}), .records = {}};
-  if (known != nullptr && !known->decided && state_->is_over(known->start.epoch))
+  if (known != nullptr && !known->decided && has_lapsed(*state_->network, known->start.epoch))
     return {.answer = Refusal(InstanceRefused{"the instance's epoch has ended", 0, known->state()}), .records = {}};
   if (known != nullptr && known->decided) {
     outcome.answer = Refusal(InstanceRefused{"the instance is already decided", 0, known->state()});

@@ -264,7 +264,7 @@ TEST_F(Diagnosis, does_not_take_the_old_keys_vote_for_a_sign_of_life) {
   seen.awaits_seat = true;
   seen.peers[0] = {.name = "a", .awaited = true};
   make_single({.worker = {.silence = "connection refused"}});
-  EXPECT_THAT(status(), ElementsAre("failure process_down"));
+  EXPECT_THAT(status(), ElementsAre("failure process_down", "failure no_seat"));
 }
 
 TEST_F(Diagnosis, does_not_count_a_vacant_seat) {

@@ -88,6 +88,20 @@ TEST_F(Healing, requests_that_the_validator_has_too_cause_no_read_of_an_account)
   EXPECT_EQ(healer->lag().metrics().uploads.proofs, 0U);
 }
 
+TEST_F(Healing, a_peer_that_stays_behind_is_prompted_once_for_each_count) {
+  std::size_t prompts = 0;
+  net[0].intercept([&](const Query& query) -> std::optional<Answer> {
+    const auto* report = std::get_if<QueryReport>(&query);
+    prompts += report != nullptr && report->fresh ? 1 : 0;
+    return std::nullopt;
+  });
+  for (const std::size_t expected : {1, 2}) {
+    execute(alice.next(skip()), {1, 2, 3});
+    for (int probe = 0; probe < 3; ++probe) heal();
+    EXPECT_EQ(prompts, expected);
+  }
+}
+
 TEST_F(Healing, a_closed_account_is_brought_too) {
   execute(alice.next(protocol::testing::close_account()));
   heal();

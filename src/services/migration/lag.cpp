@@ -5,6 +5,7 @@
 #include "base/concurrent.h"
 #include "base/log.h"
 #include "base/parallel.h"
+#include "client/quorum/reports.h"
 #include "migration/own_history.h"
 #include "net/http_address.h"
 
@@ -68,6 +69,8 @@ Task<> Lag::probe(Reach reach, MonotonicTime unless_level_since) {
     });
     co_await in_parallel(executor_, chosen.size(), chosen.size(),
                          [&](std::size_t i) { return probe_and_start(*chosen[i], responded); });
+    for (ValidatorConnection* peer : chosen)
+      if (std::ranges::count(responded, peer->info().public_key) > 0) scope_.spawn(prompt_if_stalled(*peer));
     asked.insert(responded.begin(), responded.end());
   }
   for (const auto& [key, its] : state_.peers())
@@ -82,12 +85,21 @@ Task<bool> Lag::probe_peer(ValidatorConnection& peer) {
   Concurrent totals(executor_, peer.totals(timeout));
   co_await learn_epochs_from(peer, timeout);
   const Asked<Totals> seen = co_await totals.result();
+  PeerState& its = state_.peer(peer.info().public_key);
   if (seen)
-    state_.peer(peer.info().public_key).executed = seen->executed;
+    its.is_stalled = std::exchange(its.executed, seen->executed).value_or(seen->executed) == seen->executed;
   else
     obstacles_[peer.info().public_key] =
         fmt::format("{}: {}", peer.info().name, describe_validator_error(seen.error()));
   co_return seen.has_value();
+}
+
+// H5: a single process that clients do not reach starts no probes by itself.
+Task<> Lag::prompt_if_stalled(ValidatorConnection& peer) {
+  PeerState& its = state_.peer(peer.info().public_key);
+  const std::uint64_t goal = state_.goal();
+  if (!its.is_stalled || its.executed >= goal || std::exchange(its.prompted_for, goal) == goal) co_return;
+  (void)co_await client::ask_report(peer, quorum_.network(), /*fresh=*/true);
 }
 
 Task<> Lag::learn_epochs_from(ValidatorConnection& peer, Duration timeout) {
@@ -234,7 +246,12 @@ Task<> Lag::run_pass(ValidatorConnection& peer, PeerState& its) {
   log::debug("healer", "a pass with {} has stopped: {}", peer.info().name, done.error().message);
   obstacles_[peer.info().public_key] = done.error().message;
   its.is_outdated = done.error().kind == ErrorKind::refused;
-  if (its.is_outdated) behind_since_.reset();  // it was counted as responding
+  if (its.is_outdated) {  // it was counted as responding
+    std::vector<PublicKey> able;
+    for (const auto& [key, other] : state_.peers())
+      if (other.executed && !other.is_outdated) able.push_back(key);
+    if (!state_.is_quorum(able)) behind_since_.reset();
+  }
   its.fail_pass(executor_.now(), pass.blames_peer());
 }
 

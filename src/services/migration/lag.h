@@ -61,6 +61,7 @@ class Lag {
   [[nodiscard]] std::vector<ValidatorConnection*> peers();
   Task<bool> probe_peer(ValidatorConnection& peer);
   Task<> probe_and_start(ValidatorConnection& peer, std::vector<PublicKey>& responded);
+  Task<> prompt_if_stalled(ValidatorConnection& peer);
   Task<> learn_epochs_from(ValidatorConnection& peer, Duration timeout);
   Task<> probe_and_force(ValidatorConnection& peer);
   Task<bool> teach_own();

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <limits>
 #include <utility>
 
 #include "base/log.h"
@@ -96,15 +97,31 @@ Task<std::string> Adopter::obstacle_to(protocol::ValidatorReport own) {
   const protocol::Network& newest = parts_.quorum.network();
   const auto seats = co_await ask_if_ready(parts_.quorum.executor(), parts_.transport, newest, own.consent->what.next);
   const bool has_quorum = has_ready_quorum(seats);  // only that quorum could undo the epoch
+  const bool has_new_key = std::ranges::any_of(seats, &SeatReadiness::is_new);
+  const std::uint64_t wanted = has_new_key ? co_await count_for_new_keys() : 0;
   std::vector<std::string> awaited;
   for (const SeatReadiness& one : seats) {
     const std::string& name = one.seat.validator.name;
     if (!one.error.empty() && (one.is_new || !has_quorum))
       awaited.push_back(fmt::format("{} at {}, which {}", name, one.seat.address, one.error));
-    else if (one.is_new && !one.level)
+    else if (one.is_new && (!one.level || one.executed < wanted))
       awaited.push_back(fmt::format("the new key of {} to catch up", name));
   }
   co_return fmt::format("{}", fmt::join(awaited, "; "));
+}
+
+// A new key may have been level days ago. The query for its readiness restarts its passes, and under load it trails by
+// their period, so it must reach a count that is a little old.
+Task<std::uint64_t> Adopter::count_for_new_keys() {
+  constexpr Duration count_lasts = std::chrono::minutes(5);
+  constexpr std::uint64_t missing_max = 1000;  // members differ, and so few take a second to repair
+  Executor& executor = parts_.quorum.executor();
+  if (!counted_ || executor.now() - counted_->first > count_lasts) {
+    const auto totals = co_await parts_.own.totals(parts_.quorum.options().query_time_max);
+    if (!totals) co_return std::numeric_limits<std::uint64_t>::max();
+    counted_.emplace(executor.now(), totals->executed);
+  }
+  co_return counted_->second - std::min(counted_->second, missing_max);
 }
 
 // Members that miss this learn the epoch from their probes.

@@ -35,6 +35,7 @@ class Adopter {
  private:
   Task<std::string> advance(protocol::ValidatorReport own);
   Task<std::string> obstacle_to(protocol::ValidatorReport own);
+  Task<std::uint64_t> count_for_new_keys();
   Task<std::string> announce();
   [[nodiscard]] bool has_hosted_members(const protocol::NewEpoch& next) const;
   migration::Healer::Step close();
@@ -43,6 +44,7 @@ class Adopter {
   std::optional<protocol::Approve> followed_;
   std::uint64_t prompted_ms_ = 0;
   std::string awaited_;
+  std::optional<std::pair<MonotonicTime, std::uint64_t>> counted_;  // the own executed requests
 };
 
 }  // namespace zef::reconfig

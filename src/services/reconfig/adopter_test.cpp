@@ -25,7 +25,7 @@ class Adopters : public ::testing::Test {
     std::unique_ptr<client::QuorumDriver> quorum;
     std::unique_ptr<Adopter> adopter;
     ValidatorReport report;
-    std::uint64_t prompts = 0, queries = 0;
+    std::uint64_t prompts = 0, queries = 0, executed = 0;
   };
 
   Adopters() {
@@ -38,6 +38,7 @@ class Adopters : public ::testing::Test {
       member.adopter = std::make_unique<Adopter>(Adopter::Parts{
           *member.quorum, *net.transport, member.quorum->validator(i), std::bind_front(&Adopters::adopt_as, this, i)});
       net[i].intercept([this, i](const Query& query) -> std::optional<Answer> {
+        if (std::holds_alternative<QueryTotals>(query)) return Totals{.executed = members[i].executed};
         const auto* asked = std::get_if<QueryReport>(&query);
         if (asked == nullptr) return std::nullopt;
         ++members[i].queries;
@@ -196,7 +197,9 @@ TEST_F(Adopters, contacts_a_new_key_only_after_the_approval_and_waits_until_it_i
   const Approve what{Round(5), net.change({3}).what.next};
   const crypto::SigningKey* signs = &net.network.validator_key(3, Epoch(1));
   ValidatorReport report;
+  std::uint64_t executed = members[0].executed = 5000;
   net[4].intercept([&](const Query& query) -> std::optional<Answer> {
+    if (std::holds_alternative<QueryTotals>(query)) return Totals{.executed = executed};
     if (!std::holds_alternative<QueryReport>(query)) return std::nullopt;
     return SignedReport{report, net.network.sign(report, *signs), 0};
   });
@@ -211,6 +214,11 @@ TEST_F(Adopters, contacts_a_new_key_only_after_the_approval_and_waits_until_it_i
   step({0});
   EXPECT_FALSE(has_adopted(0)) << "the old key cannot vouch for the new one";
   signs = new_key;
+  executed = 3000;
+  step({0});
+  EXPECT_FALSE(has_adopted(0)) << "it was level long ago";
+  executed = 5000;
+  members[0].executed = 9000;  // under load, it always trails
   step({0, 1, 2});
   EXPECT_EQ(decided_at(4), what.next);
 }

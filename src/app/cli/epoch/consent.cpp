@@ -44,7 +44,7 @@ struct ConsentTerms {
   bool json = false;
 };
 
-// E9: an instance that is undecided two epochs after its own locks its accounts permanently.
+// E9: an instance that is undecided in the epoch after a change of seats locks its accounts permanently.
 Result<void> print_left_behind(wallet_app::WalletSession& session) {
   constexpr std::size_t shown_max = 100;
   ZEF_TRY_ASSIGN(const auto& left, session.run("listing the accounts of earlier epochs",

@@ -66,7 +66,6 @@ constexpr std::pair<std::string_view, std::string_view> example_table[] = {
     {"zef wallet name", "1 alice --dir town"},
     {"zef wallet create", "--wallet alice.sqlite --dir town"},
     {"zef wallet key", "--dir town"},
-    {"zef epoch propose", "config dir replace add remove address reward fees-by yes json"},
     {"zef wallet phrase", "--dir town"},
     {"zef wallet rekey", "--dir town"},
     {"zef wallet passphrase", "--new-passphrase-file new-passphrase --dir town"},
@@ -167,6 +166,7 @@ constexpr std::pair<std::string_view, std::string_view> main_flag_table[] = {
      "config tls workers-min workers-max workers-file stateful-set pool genesis network store metrics"},
     {"zef signer", "config genesis key passphrase-file tls listen pool approver store store-id metrics"},
     {"zef genesis create", "out name validator account accounts wallet provider unit-price load"},
+    {"zef epoch propose", "config dir replace add remove address reward fees-by yes json"},
     {"zef doctor", "config dir validator store tls genesis network url key passphrase-file signer bundle json"},
 };
 

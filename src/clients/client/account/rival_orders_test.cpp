@@ -209,6 +209,23 @@ TEST_F(RivalOrders, a_sweep_ends_the_instance_of_a_contended_lock) {
   EXPECT_EQ(pay(5).value().request.sequence_number, SequenceNumber(1));
 }
 
+TEST_F(RivalOrders, a_lock_that_an_absent_member_holds_is_ended_after_several_changes_of_fees) {
+  const RequestOrder order = new_lock();
+  TestAttempt locking(net.network, order.request, net.key(0), 1);
+  locking.order.order.proof = order.proof;
+  lock(locking, {3});
+  net.set_away(3, true);
+  for (int change = 0; change < 2; ++change) EXPECT_EQ(change_epoch().moved, 0U);
+  net.set_away(3, false);
+  net.set_away(1, true);
+  net.executor.advance(2min);
+  migration::Sweeper sweeper(*driver, {.member = net.network.validator_key(3)});
+  const migration::SweepReport report = net.run(sweeper.run());
+  EXPECT_EQ(report.ended, 1U);
+  EXPECT_TRUE(report.left.empty() && report.stuck.empty() && report.unfinished.empty());
+  EXPECT_TRUE(pay(5));
+}
+
 TEST_F(RivalOrders, validators_without_rounds_are_named_as_the_cause) {
   net[0].refuse<SubmitAttempt>(Malformed{"unknown variant"});
   net[1].refuse<SubmitAttempt>(NotSupportedYet{});
