@@ -24,7 +24,7 @@ struct CommitteeFlags {
   // The network.json to use. With --offline it need not exist, because only the epochs beside it are read.
   [[nodiscard]] Result<std::filesystem::path> network_file(const std::filesystem::path& dir,
                                                            const std::filesystem::path& genesis) const {
-    const auto file = !network.empty() ? network : (dir.empty() ? genesis.parent_path() : dir) / "network.json";
+    auto file = !network.empty() ? network : (dir.empty() ? genesis.parent_path() : dir) / "network.json";
     if ((offline && network.empty()) || terminal::path_exists(file)) return file;
     return terminal::invalid_usage(
         "there is no {}, and only the validators can show that the signers' keys are not retired: name their addresses "

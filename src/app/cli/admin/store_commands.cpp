@@ -47,8 +47,8 @@ struct PublicFlags {
       return invalid_usage("the URL replaces --certified and --states: omit them");
     if (parts.certified.empty() != parts.states.empty())
       return invalid_usage("--certified and --states must be used together");
-    const auto both =
-        url.empty() ? parts
+    auto both = url.empty()
+                    ? parts
                     : ledger::PublicUrls{store::part_of_store(url, "certified"), store::part_of_store(url, "states")};
     for (const std::string& one : {both.certified, both.states}) ZEF_TRY(store::check_store_url(one));
     if (const auto together = check_one_location(both); !together)
