@@ -221,9 +221,10 @@ TEST_F(RivalOrders, a_lock_that_an_absent_member_holds_is_ended_after_several_ch
   net.executor.advance(2min);
   migration::Sweeper sweeper(*driver, {.member = net.network.validator_key(3)});
   const migration::SweepReport report = net.run(sweeper.run());
-  EXPECT_EQ(report.ended, 1U);
+  EXPECT_EQ(report.ended, 1U) << (report.left.empty() ? "" : report.left[0].why);
   EXPECT_TRUE(report.left.empty() && report.stuck.empty() && report.unfinished.empty());
-  EXPECT_TRUE(pay(5));
+  const auto paid = pay(5);
+  EXPECT_TRUE(paid) << paid.error().message;
 }
 
 TEST_F(RivalOrders, validators_without_rounds_are_named_as_the_cause) {

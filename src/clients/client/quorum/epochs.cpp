@@ -316,10 +316,17 @@ Task<bool> QuorumDriver::Impl::ask_standing(StandingsQuery& query, ValidatorConn
     } else if (const auto* epoch = refused ? std::get_if<WrongEpoch>(&refused->why) : nullptr) {
       if (epoch->current > network.epoch) break;
       validator.knows_at_most(epoch->current);
-      if (co_await teach(validator) && epoch->current < network.epoch && previous != nullptr)
-        (void)co_await move_account(validator, query.account, query.deadline);
-      else
+      if (!co_await teach(validator) || epoch->current == network.epoch || previous == nullptr) {
         co_await pause(delays.take(rng), query.deadline);  // its workers look
+        continue;
+      }
+      // A lock may hold the account in an epoch that the other members have skipped (H11).
+      const auto earlier = previous->ask_standings(query.account, query.aborted);
+      const CatchUpResult moved = co_await move_account(validator, query.account, query.deadline);
+      if (moved != CatchUpResult::impossible || earlier->holds.empty()) continue;
+      for (const Refusal& hold : earlier->holds)
+        if (std::ranges::count(query.holds, hold) == 0) query.holds.push_back(hold);
+      break;
     } else if (const auto* closed = refused ? std::get_if<AccountClosed>(&refused->why) : nullptr) {
       query.closed = std::max(query.closed.value_or(SequenceNumber(0)), closed->next);
       break;
@@ -359,6 +366,9 @@ Task<std::vector<Refusal>> QuorumDriver::Impl::holds_on(Uid account) {
   if (previous == nullptr) co_return std::vector<Refusal>{};
   const auto query = previous->ask_standings(account, std::nullopt);
   co_await query->wait(query->deadline);
+  // A lock of a skipped epoch (H11) may show only after that epoch's query has timed out too.
+  if (query->holds.empty() && same_seats_since(network, previous->network.epoch) < previous->network.epoch)
+    co_return co_await previous->holds_on(std::move(account));
   co_return query->holds;
 }
 
