@@ -247,10 +247,12 @@ Sweeper::~Sweeper() = default;
 
 // A migration or a finished request may open accounts in any shard, so the last pass must have changed nothing. An empty
 // listing is then complete: a member migrates a parent only after executing all that a quorum has acknowledged (E4).
+// A healer does not see the migrations by the others, so it confirms such a pass with a second one.
 Task<SweepReport> Sweeper::run() {
   SweepReport& report = impl_->report = {};
   co_await impl_->quorum.learn_epochs();
   std::optional<std::size_t> fingerprint;
+  bool was_complete = impl_->own == nullptr;
   for (std::size_t number = 1;; ++number) {
     // The second pass insists, so that one careless owner cannot keep the previous committee running.
     const std::unique_ptr<SweepPass> pass = impl_->begin_pass(Work::all, number > 1);
@@ -259,7 +261,12 @@ Task<SweepReport> Sweeper::run() {
     report.share_done = 1;
     report.is_settled = report.finished + report.ended == changes_before &&
                         std::ranges::all_of(pass->listers, [](const Lister& it) { return it.migrated == 0; });
-    if (report.is_settled && ((report.left.empty() && report.lagging.empty()) || pass->insists)) break;
+    const bool is_complete = report.is_settled && ((report.left.empty() && report.lagging.empty()) || pass->insists);
+    const bool may_miss_child =
+        report.is_swept() && same_seats_since(impl_->quorum.network(), report.epoch) != first_epoch;
+    if (is_complete && (was_complete || !may_miss_child || number >= passes_max)) break;
+    was_complete = is_complete || impl_->own == nullptr;
+    if (is_complete) continue;
     const bool repeats = pass->insists && std::exchange(fingerprint, pass->fingerprint) == pass->fingerprint;
     if (!repeats && number < passes_max) continue;
     for (const Lister& lister : pass->listers)
