@@ -49,8 +49,9 @@ class Stored(unittest.TestCase):
     def file(self, name):
         return os.path.join(self.dir, name)
 
-    def serve(self, *flags):
-        server = Server("net", "up", "--dir", self.dir, "--json", "--no-healing", *flags)  # the tests count the sweep
+    def serve(self, *flags, heals=False):
+        """Without healers, the stored state stays as it is until the test changes it."""
+        server = Server("net", "up", "--dir", self.dir, "--json", *flags, *(() if heals else ("--no-healing",)))
         self.addCleanup(server.kill)
         self.assertIn("validators", server.ready())
         return server
@@ -218,7 +219,7 @@ class WithShop(Stored):
         self.assertIn("valid: account 0 pays 1,000", done("wallet", "verify", self.file("receipt.json"), "--dir", self.dir).out)
         self.assertEqual(self.arrivals(), [])
         self.continue_shop()
-        self.assertGreater(self.sweep()["moved"], 0, "the sweep of epoch 1 was unfinished")
+        self.assertEqual(self.sweep()["moved"], 0, "the unfinished sweep of epoch 1 has left only idle accounts")
         done("wallet", "settle", "abort", "7/0", "--dir", self.dir)
         done("wallet", "transfer", "7", "3:7", "--dir", self.dir)
         self.assertEqual(len(wait_until(self.arrivals, "the payment to account 3 is reported")), 1)
@@ -227,12 +228,22 @@ class WithShop(Stored):
         self.sweep()
         self.assertEqual(server.stop(), 0)
 
-        self.serve(*self.flags)  # this version opens what it stored itself
+        self.serve(*self.flags, heals=True)  # this version opens what it stored itself
         self.assertEqual(self.pay(), 2 * fee)
         self.compare_history()
         self.compare_with_old_wallet()
         executed = other_requests + sum(account["next"] for account in self.accounts().values())
         wait_until(lambda: self.published_requests() == executed, "the old public books are continued")
+
+    def change_seats(self):
+        """The healers migrate the accounts that are still in the stored epochs."""
+        def behind():
+            validators = run("epoch", "status", "--dir", self.dir, "--json").json["validators"]
+            return [it["behind"] for it in validators[:3]]
+
+        self.change("--remove", "validator-3")
+        wait_until(lambda: behind() == [0, 0, 0], "all accounts have migrated")
+        self.pay()
 
     def scrub(self):
         """Checks each validator, because a quorum would hide one with blocked shards."""
@@ -268,6 +279,7 @@ class Version3(WithShop):
 
     def test_version_3_that_was_stopped(self):
         self.go_on(self.open(3, "clean"))
+        self.change_seats()
 
     def test_version_3_that_was_killed(self):
         self.go_on(self.open(3, "killed"))
@@ -318,6 +330,7 @@ class Version4(WithCheque):
         server = self.open(4, name)
         self.finish_order()
         self.go_on(server, other_requests=self.claim_cheque())
+        self.change_seats()
 
     def test_an_audit_resumes_from_the_file_of_that_release(self):
         first, second = self.resume_audit(4)
@@ -378,6 +391,7 @@ class Version5(WithCheque):
         resumed = self.audit("--resume", self.file("audit.state"))
         self.assertIn(resumed.status, (0, 8), resumed)  # a publication may be in progress
         self.assertEqual([validator["faults"] for validator in resumed.json["validators"]], [[]] * 4)
+        self.change_seats()
 
     def test_an_audit_resumes_from_the_file_of_that_release(self):
         """Unlike a converted state, it saves reading from the first run on."""

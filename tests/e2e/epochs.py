@@ -100,7 +100,7 @@ class Epochs(unittest.TestCase):
     def change(self, *changes, votes=None, follow=0):
         proposal, told = self.draft(*changes)
         if follow:
-            self.assertIn("zef validator catch-up", done("epoch", "ready", proposal, "--dir", self.net.dir).out)
+            self.assertIn("still catching up", done("epoch", "ready", proposal, "--dir", self.net.dir).out)
             level = done("validator", "catch-up", proposal, "--dir", self.net.dir, "--json").json
             self.assertEqual([(one["compared"], one["brought"], one["left"]) for one in level["newcomers"]],
                              [(12, 3, [])] * follow)

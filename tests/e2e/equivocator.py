@@ -16,7 +16,7 @@ assert sodium.sodium_init() >= 0
 size = ctypes.c_ulonglong
 
 # The first bytes of a response.
-VOTED, STATE, EXECUTED = b"\x01", b"\x02", b"\x03"
+VOTED, STATE, EXECUTED, STANDING = b"\x01", b"\x02", b"\x03", b"\x09"
 PENDING, UNAVAILABLE, MOVED = b"\x00\x08", b"\x00\x11", b"\x00\x12"
 
 State = collections.namedtuple("State", "balance next head")
@@ -108,6 +108,13 @@ class Equivocator:
 
     def history(self, account):
         return self.ask(b"\x03" + uid(account) + struct.pack("<QI", 0, 100))
+
+    def migrate(self, account):
+        """Into the client's epoch, from the one before."""
+        standing = self.ask(b"\x0e" + uid(account) + struct.pack("<QB", self.epoch - 1, 0))
+        assert standing.startswith(STANDING), (account, standing)
+        response = self.ask(b"\x0f" + uid(account) + b"\x01" + standing[len(STANDING) :])
+        assert response.startswith(STATE), (account, response)
 
     def rivals(self, account):
         """Returns two orders for the account's next sequence number, which burn different amounts."""

@@ -132,14 +132,8 @@ class Hsm(Validator):
         self.start("validator", "--listen", f"127.0.0.1:{port}", *self.files, *key)
 
     def change_fees(self, *key):
-        self.assertIn(
-            "(+9.9 %)",
-            done(
-                "epoch", "propose", "--fees-by", 10, "--yes", *self.files, *self.store, *key, env=self.environment
-            ).out,
-        )
-        wait_until(lambda: done("epoch", "status", *self.files, "--json").json["epoch"] == 1, "the epoch begins")
-        self.pay()
+        change = ("epoch", "propose", "--fees-by", 10, "--yes", *self.files, *self.store, *key)
+        self.assertIn("a payment costs its sender 292 instead of 266", done(*change, env=self.environment).out)
 
     def test_a_validator_that_opens_the_hsm_adopts_what_its_operator_proposed(self):
         self.start_single(*self.key)

@@ -41,6 +41,8 @@ inline const std::map<std::string, std::string> flag_set_titles = {
     {"--log-level of zef validator", "Log output"},
     {"--config of zef validator", "Configuration file"},
     {"--network of zef validator catch-up", "Validator addresses"},
+    {"--dir of zef epoch propose", "Voting validator"},
+    {"--signer of zef epoch propose", "Voting through a signer"},
     {"--tls of zef worker", "Internal TLS"},
     {"--store of zef worker", "Server store"},
     {"--dir of zef status", "Validator to inspect"},

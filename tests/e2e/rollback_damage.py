@@ -77,6 +77,8 @@ class DamagedStore(unittest.TestCase):
         done("epoch", "sweep", *network)
         validator.crash("balancer")
         cls.client.epoch = 1
+        for account in ACCOUNTS:  # a sweep for new fees leaves idle accounts
+            cls.client.migrate(account)
 
     @classmethod
     def last_written(cls, prefix, containing=b""):

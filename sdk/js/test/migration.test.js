@@ -219,7 +219,7 @@ test("a change of epoch in a real network", { skip: !given?.dir }, async (t) => 
 
   await t.test("after the sweep, an unaccepted proposal is reported as expired without its committee", async () => {
     // A committee stops only after a change of seats, whose sweep migrates idle accounts too.
-    for (const account of ["0", "12", "15"]) await (await newClient()).move(account);
+    for (const account of ["0", "12", "15"]) await client.move(account);
     for (const instance of [unlocked, ignored]) {
       const { expired, decided } = await new Swaps(await newClient(stopped)).inspect(instance);
       assert.deepEqual([expired, decided], [true, null]);

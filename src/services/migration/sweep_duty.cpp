@@ -90,9 +90,11 @@ class SweepDuty {
     const auto show = [this, moved = status().moved, began = quorum_.executor().now()](const SweepReport& so_far) {
       note_progress(so_far, moved, began);
     };
-    Sweeper sweeper(
-        healer_.links(), own_,
-        {.at_once = healer_accounts_at_once, .member = MemberSigner(own_.info().public_key, sign), .progress = show});
+    Sweeper sweeper(healer_.links(), own_,
+                    {.at_once = healer_accounts_at_once,
+                     .member = MemberSigner(own_.info().public_key, sign),
+                     .progress = show,
+                     .swept = progress_.swept});
     co_return note_end(co_await sweeper.run());
   }
 

@@ -14,7 +14,7 @@ namespace zef::migration {
 namespace {
 
 constexpr std::size_t passes_max = Uid::depth_max + 4;  // a member that lags may get one generation of accounts in each
-constexpr std::size_t listing_lanes = 16;               // shards of one member's listing at a time
+constexpr std::size_t listing_lanes = 32;               // shards at a time; a balancer serves as many for one client
 constexpr std::size_t unusual_max = 100'000;            // of one listing; further ones wait for the next pass
 constexpr Duration shard_wait = std::chrono::milliseconds(20);
 
@@ -79,6 +79,10 @@ struct Sweeper::Impl {
   [[nodiscard]] bool is_full(const std::vector<Uid>& bound) const {
     return own == nullptr && bound.size() >= unusual_max;
   }
+  // Without a change of seats, an account that opens during a pass is idle, and so needs no migration.
+  [[nodiscard]] bool have_seats_changed(Epoch epoch) const {
+    return same_seats_since(quorum.network(), epoch) > options.swept;
+  }
   void show_progress() const {
     if (options.progress) options.progress(report);
   }
@@ -129,8 +133,8 @@ Task<void> Sweeper::Impl::run_pass(SweepPass& pass) {
 }
 
 Task<void> Sweeper::Impl::read_member(SweepPass& pass, Lister& lister) {
-  // An opening in flight could reach a shard after its listing. Without a change of seats, the new account is idle.
-  if (pass.work == Work::all && same_seats_since(quorum.network(), pass.listings.epoch()) != first_epoch)
+  // An opening in flight could reach a shard after its listing.
+  if (pass.work == Work::all && have_seats_changed(pass.listings.epoch()))
     co_await in_parallel(quorum.executor(), shard_count, listing_lanes,
                          [&](std::size_t i) { return pass.listings.await_openings(lister, spread_shard(i)); });
   const std::size_t seats = quorum.network().in(pass.listings.epoch()).committee.size();
@@ -262,8 +266,7 @@ Task<SweepReport> Sweeper::run() {
     report.is_settled = report.finished + report.ended == changes_before &&
                         std::ranges::all_of(pass->listers, [](const Lister& it) { return it.migrated == 0; });
     const bool is_complete = report.is_settled && ((report.left.empty() && report.lagging.empty()) || pass->insists);
-    const bool may_miss_child =
-        report.is_swept() && same_seats_since(impl_->quorum.network(), report.epoch) != first_epoch;
+    const bool may_miss_child = report.is_swept() && impl_->have_seats_changed(report.epoch);
     if (is_complete && (was_complete || !may_miss_child || number >= passes_max)) break;
     was_complete = is_complete || impl_->own == nullptr;
     if (is_complete) continue;

@@ -57,6 +57,7 @@ class Sweeper {
     std::optional<MemberSigner> member = {};                // ends undecided instances (E9)
     Duration instance_time_max = std::chrono::seconds(30);  // for which a round may be overdue
     std::function<void(const SweepReport&)> progress = {};
+    Epoch swept = first_epoch;  // the newest epoch that the validator has already swept
   };
   // Reads every member's listing.
   Sweeper(QuorumDriver& quorum, Options options);

@@ -167,6 +167,7 @@ constexpr std::pair<std::string_view, std::string_view> main_flag_table[] = {
     {"zef signer", "config genesis key passphrase-file tls listen pool approver store store-id metrics"},
     {"zef genesis create", "out name validator account accounts wallet provider unit-price load"},
     {"zef epoch propose", "config dir replace add remove address reward fees-by yes json"},
+    {"zef epoch approve", "config dir yes leave-behind with round approver-key"},
     {"zef doctor", "config dir validator store tls genesis network url key passphrase-file signer bundle json"},
 };
 
