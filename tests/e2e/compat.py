@@ -79,6 +79,7 @@ class Stored(unittest.TestCase):
         done("epoch", "draft", "--dir", self.dir, "--out", proposal, *changes)
         done("epoch", "approve", proposal, "--dir", self.dir, "--yes")
         done("epoch", "adopt", proposal, "--dir", self.dir)
+        os.remove(proposal)
         wait_until(lambda: "has not acknowledged the epoch" not in done("epoch", "announce", "--dir", self.dir).err,
                    "all validators take the next epoch")
 

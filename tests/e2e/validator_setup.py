@@ -105,7 +105,8 @@ class Setup(Case):
             done(*command)
         self.refused(4, "not empty", *init_beta, *anchor)
         os.remove("alpha/zef.toml")  # as for a validator that is configured by zef.env
-        self.init("alpha", *anchor)
+        self.refused(4, "--key-is-unused", "validator", "init", "alpha", *anchor)
+        self.init("alpha", *anchor, "--key-is-unused")
         self.assertEqual(tomllib.loads(Path("alpha/zef.toml").read_text())["anchor"], anchor[1])
         self.refused(4, "--anchor differs", "validator", "init", "alpha", "--anchor", f"file://{self.root}/other")
         worker = ("worker", "--name", "w0", "--config", "alpha/zef.toml")
@@ -252,7 +253,7 @@ class Setup(Case):
         self.assertEqual((joined.json["validator"], joined.json["newcomer"]), (1, True))
         self.serve("validator", "--config", "beta/zef.toml")
         done("epoch", "ready", "proposal.json", "--config", "beta/zef.toml")
-        done("status", "--once", "--config", "beta/zef.toml")
+        self.refused(3, "no seat yet", "status", "--once", "--config", "beta/zef.toml")
 
         approve = ("epoch", "approve", "proposal.json", "--yes", "--config", "alpha/zef.toml")
         done(*approve)

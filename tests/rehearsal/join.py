@@ -45,6 +45,13 @@ def await_metric(validators, series, least):
             time.sleep(0.25)
 
 
+def restart(validator, heals):
+    command = validator.services[0].command
+    command[:] = [it for it in command if it != "--no-healing"] + ([] if heals else ["--no-healing"])
+    validator.stop()
+    validator.start()
+
+
 def usage(validators):
     """CPU seconds, GETs and bytes read, of all validators together."""
     series = ('zef_store_requests_total{[^}]*request="get"', "zef_store_read_bytes_total")
@@ -83,11 +90,12 @@ class Joins:
         in_parallel(lambda it: it.init("--anchor", it.anchor.url), self.members + self.newcomers)
         self.machine.done("genesis", "create", *(f"{it}/descriptor.json" for it in NAMES), "--out", "genesis.json")
         population.add_parents(self.machine)
+        for member in self.members:  # a healer would bring it votes that were made with its key, but not by it
+            member.services[0].command.append("--no-healing")
         in_parallel(self.start, self.members)
         population.open_accounts(self.machine, self.members, self.settings.accounts, self.settings.payments)
         for member in self.members:  # a clean stop publishes everything
-            member.stop()
-            member.start()
+            restart(member, heals=True)
         began = time.time()
         self.publisher.done("epoch", "status")  # which wakes them
         await_metric(self.members, LEVEL, began)
@@ -123,10 +131,7 @@ class Joins:
         costs = {False: [], True: []}
         for heals in (False, True) * 3:
             for member in self.members:
-                command = member.services[0].command
-                command[:] = [it for it in command if it != "--no-healing"] + ([] if heals else ["--no-healing"])
-                member.stop()
-                member.start()
+                restart(member, heals)
             time.sleep(15)
             before, first = usage(self.members)[0], len(self.payments)
             time.sleep(30)  # one period of checkpoints

@@ -22,7 +22,10 @@ CatchUp::CatchUp(wallet::Session& session, protocol::ValidatorIndex index, const
       target_(session.loop, *session.transport, session.network, index, seat.validator, client::address_of(seat)),
       published_(session.loop, session.network, published_options(std::move(options.from))),
       lag_(links_, target_.connection(),
-           {.accounts_per_second = options.accounts_per_second, .published = &published_, .settle_time = {}}) {
+           {.accounts_per_second = options.accounts_per_second,
+            .published = &published_,
+            .settle_time = {},
+            .advanced = &advanced_}) {
   // The validator's own healer knows whether it has swept. The previous committee may be gone.
   lag_.state().set_swept(protocol::Epoch(protocol::Epoch::max));
 }

@@ -27,6 +27,7 @@ class CatchUp {
   // Errors: those of Lag::become_level().
   [[nodiscard]] Task<Result<protocol::Totals>> run();
   [[nodiscard]] const migration::LagMetrics& metrics() const { return lag_.metrics(); }
+  [[nodiscard]] std::uint64_t accounts_advanced() const { return advanced_.count(); }
   [[nodiscard]] std::uint64_t books_read() const { return published_.books_opened(); }
   // The first bucket that could not be opened. It has been reported as a warning.
   [[nodiscard]] const std::optional<Error>& bucket_error() const { return bucket_error_; }
@@ -41,6 +42,7 @@ class CatchUp {
   migration::SeatLink target_;
   migration::BatchLinks links_{*session_.quorum};
   migration::PublishedHistory published_;
+  migration::AdvancedAccounts advanced_;
   migration::Lag lag_;
 };
 

@@ -228,8 +228,7 @@ class Accounts {
                                                          SyncFor use = SyncFor::display);
   // Updates the account's state and history, without its credits.
   [[nodiscard]] Task<Outcome<void>> sync_operations(Uid account, SyncReport& report);
-  [[nodiscard]] Task<Outcome<Discovery>> discover_up_to(std::size_t dust_max,
-                                                        KeyNumber keys_ahead = KeySearch::usual_gap);
+  [[nodiscard]] Task<Outcome<Discovery>> discover_up_to(std::size_t dust_max, KeyNumber keys_ahead = usual_key_gap);
   // Takes in a change of the account's owner that another wallet has made.
   [[nodiscard]] Task<Outcome<void>> follow_owner(Uid account);
   // Fails with `invalid` for a new owner that nobody can sign for, or that is a group, which needs its description.

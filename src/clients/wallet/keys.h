@@ -2,22 +2,24 @@
 // it. See wallet/wallet.h for the common failures and the thread rule.
 #pragma once
 
-#include <deque>
+#include <memory>
 
 #include "client/account/membership.h"
+#include "crypto/recovery_phrase.h"
 #include "crypto/sealed.h"
 #include "wallet/file/key_vault.h"
-#include "wallet/file/phrase_keys.h"
 
 namespace zef::wallet {
 
 using namespace client;  // for Outcome and the protocol's types
 
+class PhraseKeys;
 class WalletFile;
 
 class Keys {
  public:
-  explicit Keys(WalletFile& file) : file_(file) {}
+  explicit Keys(WalletFile& file);
+  ~Keys();
 
   [[nodiscard]] bool is_unlocked() const { return vault_.has_value(); }
   // Encrypts all secrets under a new data key and `passphrase` in one transaction, then erases the old ciphertexts from
@@ -70,21 +72,14 @@ class Keys {
   [[nodiscard]] Result<std::vector<PublicKey>> retired_among(const std::vector<PublicKey>& keys);
 
  private:
-  // The keys of a phrase that a rekey has replaced. Other copies of the wallet, or a thief, may still derive further ones.
-  struct RetiredKeys {
-    RetiredKeys(const crypto::RecoveryPhrase& phrase, KeyNumber first) : keys(phrase), search(keys, first) {}
-    PhraseKeys keys;
-    KeySearch search;
-  };
+  struct Derived;
 
-  Result<void> look_ahead();  // prepares `search_` and `retired_`
+  Result<void> look_ahead();  // prepares the searches in `derived_`
   void forget_phrase();
 
   WalletFile& file_;
   std::optional<KeyVault> vault_;
-  std::optional<PhraseKeys> phrase_keys_;  // made when it is first needed, as the next two are
-  std::optional<KeySearch> search_;
-  std::optional<std::deque<RetiredKeys>> retired_;
+  std::unique_ptr<Derived> derived_;
 };
 
 inline constexpr const char* still_locked = "the wallet is locked; unlock it with its passphrase first";

@@ -50,8 +50,8 @@ class RoundTrips : public PayerAndNewcomer {
     const PhraseKeys old_keys(alice->keys().phrase().value().value());
     EXPECT_TRUE(alice->keys().begin_rekey(phrase));
     std::set<PublicKey> searched{net.key(4).public_key(), net.key(5).public_key()};
-    for (KeyNumber i = 0; i < KeySearch::usual_gap; ++i) searched.insert(old_keys.key(i).public_key());
-    for (KeyNumber i = 0; i < KeySearch::usual_gap + 2; ++i) searched.insert(new_keys.key(i).public_key());
+    for (KeyNumber i = 0; i < usual_key_gap; ++i) searched.insert(old_keys.key(i).public_key());
+    for (KeyNumber i = 0; i < usual_key_gap + 2; ++i) searched.insert(new_keys.key(i).public_key());
     const auto query_of = [&](KeyNumber number) {
       const auto position = std::distance(searched.begin(), searched.find(new_keys.key(number).public_key()));
       return static_cast<std::size_t>(position) / protocol::owners_per_query_max;

@@ -20,6 +20,7 @@ struct UsedAccounts : ::testing::Test {
   LocalNetwork net;
   std::unique_ptr<QuorumDriver> driver = net.driver();
   std::deque<Chain> chains{{net.network, 0}};
+  AdvancedAccounts advanced;  // by the last catch-up
 
   UsedAccounts() { grow(used); }
   void execute(const Request& request) { ASSERT_TRUE(net.run(driver->execute(net.network.proof(request)))); }
@@ -48,12 +49,13 @@ struct UsedAccounts : ::testing::Test {
     SeatLink link(net.executor, *net.transport, newest, ValidatorIndex(static_cast<std::uint16_t>(seat)),
                   newest.committee.validators()[seat], newcomer().address());
     BatchLinks links(*driver);
-    Lag lag(links, link.connection(), {.settle_time = {}});
+    advanced = {};
+    Lag lag(links, link.connection(), {.settle_time = {}, .advanced = &advanced});
     ZEF_TRY(net.run(lag.become_level()));
     return lag.metrics();
   }
   void expect_level(const LagMetrics& done) {
-    EXPECT_EQ(done.accounts, 1 + used);
+    EXPECT_EQ(advanced.count(), 1 + used);
     EXPECT_EQ(done.skipped, 0U);
     EXPECT_EQ(newcomer().digests(), net[2].digests());
     EXPECT_EQ(driver->counters().proofs_uploaded, 0U) << "no account needs to be handled singly";
@@ -257,7 +259,7 @@ TEST_F(UsedAccounts, the_committee_supplies_what_a_preferred_source_lacks) {
                 newcomer().address());
   BatchLinks links(*driver);
   LagState state(driver->network(), link.connection().info().public_key);
-  PassContext context{links, link.connection(), state, Pace(net.executor, 0), {}, {}};
+  PassContext context{links, link.connection(), state, Pace(net.executor, 0), {}, {}, &advanced};
   PeerState peer;
   ASSERT_TRUE(net.run(Pass(context, links.to(driver->validator(0)), peer, {&stale}, {}).run()));
   expect_level(context.metrics);

@@ -29,7 +29,8 @@ Lag::Lag(BatchLinks& links, ValidatorConnection& own, Options options)
                options_.settle_time,
                [this](const HistorySource& bucket, const std::string& why) {
                  options_.published->report_avoided(bucket, why);
-               }} {}
+               },
+               options_.advanced} {}
 
 MonotonicTime Lag::now() {
   last_now_ = std::max(executor_.now(), last_now_ + Duration(1));

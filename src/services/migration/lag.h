@@ -24,6 +24,7 @@ class Lag {
     PublishedHistory* published = nullptr;  // preferred to a peer's own history, for a pass with much to do
     Duration settle_time = std::chrono::seconds(2);
     std::function<void()> on_pass_end{};
+    AdvancedAccounts* advanced = nullptr;
   };
   // `own` may be a member's connection in the links' driver, or a SeatLink's.
   Lag(BatchLinks& links, ValidatorConnection& own, Options options);

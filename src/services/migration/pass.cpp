@@ -29,20 +29,13 @@ constexpr std::uint64_t yield_requests_min = 4000;
 // Counts an upload for as long as it runs, even if it is cancelled.
 class Uploading {
  public:
-  explicit Uploading(ShardUploads& uploads) : uploads_(uploads) { ++uploads_.passes; }
+  explicit Uploading(std::size_t& passes) : passes_(++passes) {}
   Uploading(const Uploading&) = delete;
   Uploading& operator=(const Uploading&) = delete;
-  ~Uploading() {
-    if (--uploads_.passes == 0) uploads_.advanced.clear();
-  }
-
-  // Whether no overlapping pass has advanced the account.
-  [[nodiscard]] bool is_first_to_advance(const Uid& account) {
-    return uploads_.passes > 1 ? uploads_.advanced.insert(account).second : !uploads_.advanced.contains(account);
-  }
+  ~Uploading() { --passes_; }
 
  private:
-  ShardUploads& uploads_;
+  std::size_t& passes_;
 };
 
 // Both lists ascend by account.
@@ -184,12 +177,12 @@ Task<> Pass::finish_page(Listed& listed) {
 
 Task<> Pass::upload_entries(Todo& todo, std::span<const ChangedAccount> entries) {
   const ShardId shard = todo.cursor.shard;
-  if (context_.uploading[shard.value()].passes > 0 && yields_ && !is_last_lap_) {
+  if (context_.uploading[shard.value()] > 0 && yields_ && !is_last_lap_) {
     left_to_others_.push_back(shard);
     todo.waits = true;
     co_return;
   }
-  Uploading uploading(context_.uploading[shard.value()]);
+  const Uploading uploading(context_.uploading[shard.value()]);
   while (!entries.empty() && !failure_) {
     std::vector<HistoryGoal> goals;
     for (const ChangedAccount& entry : entries.first(std::min(entries.size(), context_.pace.burst(batch_queries_max))))
@@ -203,7 +196,7 @@ Task<> Pass::upload_entries(Todo& todo, std::span<const ChangedAccount> entries)
     has_advanced_ |= advanced > 0;
     spend(-static_cast<double>(advanced));  // these entries were needed
     for (const HistoryGoal& goal : goals) {
-      if (goal.advanced && uploading.is_first_to_advance(goal.account)) ++context_.metrics.accounts;
+      if (goal.advanced && context_.advanced != nullptr) context_.advanced->add(goal.account);
       if (goal.is_reached() || failure_) continue;
       if (goal.is_open() && !goal.refusal) {
         const auto& why = upload_.source_error();
@@ -238,7 +231,7 @@ Task<> Pass::resolve(const HistoryGoal& goal) {
 
 Task<> Pass::wait_for_other_passes() {
   constexpr Duration poll_period = std::chrono::milliseconds(50);
-  const auto is_free = [this](ShardId shard) { return context_.uploading[shard.value()].passes == 0; };
+  const auto is_free = [this](ShardId shard) { return context_.uploading[shard.value()] == 0; };
   MonotonicTime judged_at = executor_.now();
   std::uint64_t requests = context_.metrics.uploads.requests;
   for (std::erase_if(left_to_others_, is_free); !left_to_others_.empty(); std::erase_if(left_to_others_, is_free)) {

@@ -9,7 +9,7 @@
 
 #include <bitset>
 #include <deque>
-#include <set>
+#include <unordered_set>
 
 #include "client/connection/priority_semaphore.h"
 #include "migration/history_upload.h"
@@ -18,18 +18,21 @@
 
 namespace zef::migration {
 
-struct LagMetrics {
-  UploadCounts uploads;
-  std::uint64_t listed = 0;    // entries in the peers' changes
-  std::uint64_t accounts = 0;  // that were advanced
-  std::uint64_t shards = 0;    // cursors that were moved
-  std::uint64_t skipped = 0;   // entries that the validator cannot execute, and that a quorum has not executed
+// Counts the accounts that were advanced, each once. It keeps a hash of each, so only a command has one.
+class AdvancedAccounts {
+ public:
+  void add(const Uid& account) { hashes_.insert(std::hash<Uid>()(account)); }
+  [[nodiscard]] std::uint64_t count() const { return hashes_.size(); }
+
+ private:
+  std::unordered_set<std::size_t> hashes_;
 };
 
-// The passes that are uploading one shard.
-struct ShardUploads {
-  std::size_t passes = 0;
-  std::set<Uid> advanced;  // while they overlapped, so that each account is counted once
+struct LagMetrics {
+  UploadCounts uploads;
+  std::uint64_t listed = 0;   // entries in the peers' changes
+  std::uint64_t shards = 0;   // cursors that were moved
+  std::uint64_t skipped = 0;  // entries that the validator cannot execute, and that a quorum has not executed
 };
 
 // What the passes of one validator share.
@@ -40,8 +43,9 @@ struct PassContext {
   Pace pace;
   Duration settle_time;  // for which a request may still be on its way from its client
   OnAvoided on_avoided;
+  AdvancedAccounts* advanced = nullptr;
   LagMetrics metrics{};
-  std::vector<ShardUploads> uploading = std::vector<ShardUploads>(shard_count);
+  std::vector<std::size_t> uploading = std::vector<std::size_t>(shard_count);       // passes, by shard
   std::vector<std::uint64_t> own_counts = std::vector<std::uint64_t>(shard_count);  // as last seen
 };
 

@@ -18,6 +18,7 @@
 #include "protocol/checked_key.h"
 #include "reconfig/descriptor.h"
 #include "setup/new_key.h"
+#include "wallet/file/phrase_keys.h"
 #include "wallet/wallet.h"
 
 namespace zef::cli {

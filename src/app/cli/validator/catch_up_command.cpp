@@ -39,11 +39,11 @@ Result<ExitCode> catch_up_newcomers(const CatchUpFlags& flags) {
     ZEF_TRY_ASSIGN(const auto& totals, net::run_flow(session->loop, catch_up.run()));
     newcomers.push_back({{"name", seat.validator.name},
                          {"compared", totals.accounts},
-                         {"brought", catch_up.metrics().accounts},
+                         {"brought", catch_up.accounts_advanced()},
                          {"left", codec::Json::array()}});
     if (!flags.json)
       print_out("{}: {} accounts compared with the committee, {} brought up to date\n", name, grouped(totals.accounts),
-                grouped(catch_up.metrics().accounts));
+                grouped(catch_up.accounts_advanced()));
   }
   if (flags.json)
     print_json({{"epoch", next.number.value()}, {"level", true}, {"newcomers", std::move(newcomers)}});
@@ -97,10 +97,10 @@ void print_catch_up(const setup::CatchUp& catch_up, bool json) {
   if (json)
     return print_json({{"books", catch_up.books_read()},
                        {"proofs", done.uploads.proofs},
-                       {"accounts", done.accounts},
+                       {"accounts", catch_up.accounts_advanced()},
                        {"waiting", done.skipped}});
   print_out("{} books read, {} certificates submitted, {} accounts updated{}\n", grouped(catch_up.books_read()),
-            grouped(done.uploads.proofs), grouped(done.accounts),
+            grouped(done.uploads.proofs), grouped(catch_up.accounts_advanced()),
             done.skipped == 0 ? "" : fmt::format(", {} skipped that a quorum has not executed", done.skipped));
 }
 

@@ -5,6 +5,7 @@
 #include "crypto/secret_text.h"
 #include "wallet/accounts/recovery.h"
 #include "wallet/cheques/cheques.h"
+#include "wallet/file/phrase_keys.h"
 #include "wallet_app/instance_text.h"
 
 namespace zef::cli {
@@ -25,7 +26,7 @@ struct RestoreFlags : AccountFlags {
   bool everywhere = false;
   bool empty = false;
   bool all = false;
-  wallet::KeyNumber gap = wallet::KeySearch::usual_gap;
+  wallet::KeyNumber gap = wallet::usual_key_gap;
 };
 
 Result<RecoveryPhrase> parse(const Result<crypto::SecretBytes>& text) {

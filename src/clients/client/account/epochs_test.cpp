@@ -751,14 +751,15 @@ TEST_F(ClientNewcomers, are_brought_level_before_they_have_a_seat) {
   net[3].set_fault(Fault::bad_signature);
   const MonotonicTime began = net.executor.now();
   migration::BatchLinks links(*driver);
-  migration::Lag lag(links, connection, {.accounts_per_second = 0.5, .settle_time = {}});
+  migration::AdvancedAccounts advanced;
+  migration::Lag lag(links, connection, {.accounts_per_second = 0.5, .settle_time = {}, .advanced = &advanced});
   const auto level = net.run(lag.become_level());
   ASSERT_TRUE(level) << level.error().message;
-  EXPECT_EQ(lag.metrics().accounts, 3U);
+  EXPECT_EQ(advanced.count(), 3U);
   EXPECT_GE(net.executor.now() - began, std::chrono::seconds(4));
   EXPECT_EQ(newcomer.digests(), net[3].digests());
   ASSERT_TRUE(net.run(lag.become_level()));
-  EXPECT_EQ(lag.metrics().accounts, 3U);
+  EXPECT_EQ(advanced.count(), 3U);
 }
 
 TEST_F(ClientNewcomers, that_were_deceived_before_they_knew_the_epochs_are_found_out) {

@@ -10,6 +10,7 @@
 #include "wallet/accounts/cheque_stubs.h"
 #include "wallet/accounts/discovery.h"
 #include "wallet/accounts/history_pages.h"
+#include "wallet/file/phrase_keys.h"
 
 namespace zef::wallet {
 namespace {

@@ -22,7 +22,7 @@ namespace zef::wallet {
 using namespace client;  // chains, operations and what becomes of them
 
 struct RecoveryOptions {
-  KeyNumber gap = KeySearch::usual_gap;
+  KeyNumber gap = usual_key_gap;
   std::vector<Uid> accounts;  // to be examined too
   bool everywhere = false;    // all accounts of the network
   std::function<void(std::uint64_t looked_at, std::uint64_t known)> progress;

@@ -4,6 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "wallet/file/phrase_keys.h"
 #include "wallet/testing/wallets.h"
 
 namespace zef::wallet::testing {

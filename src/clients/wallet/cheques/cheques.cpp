@@ -15,6 +15,7 @@
 #include "wallet/accounts/discovery.h"
 #include "wallet/accounts/openings.h"
 #include "wallet/cheques/cheque_file.h"
+#include "wallet/file/phrase_keys.h"
 
 namespace zef::wallet {
 namespace {

@@ -12,6 +12,7 @@
 #include "wallet/accounts/openings.h"
 #include "wallet/accounts/recovery.h"
 #include "wallet/cheques/cheque_file.h"
+#include "wallet/file/phrase_keys.h"
 
 namespace zef::wallet {
 namespace {

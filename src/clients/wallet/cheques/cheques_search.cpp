@@ -10,6 +10,7 @@
 #include "wallet/accounts/cheque_stubs.h"
 #include "wallet/accounts/openings.h"
 #include "wallet/cheques/cheque_file.h"
+#include "wallet/file/phrase_keys.h"
 
 namespace zef::wallet {
 

@@ -9,6 +9,7 @@
 #include "protocol/signing.h"
 #include "protocol/verification.h"
 #include "wallet/accounts/recovery.h"
+#include "wallet/file/phrase_keys.h"
 #include "wallet/rekey.h"
 #include "wallet/shared/shared_accounts.h"
 #include "wallet/testing/payees.h"

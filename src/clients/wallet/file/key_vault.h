@@ -20,6 +20,11 @@
 
 namespace zef::wallet {
 
+// Of a key that is derived from a recovery phrase (phrase_keys.h).
+using KeyNumber = std::uint32_t;
+// How far a search looks beyond the last key in use: 30 ms of work.
+inline constexpr KeyNumber usual_key_gap = 1000;
+
 // The data key as the file stores it.
 struct SealedDataKey {
   std::uint64_t ops_limit = 0;

@@ -19,10 +19,10 @@
 #include "crypto/key_tree.h"
 #include "crypto/recovery_phrase.h"
 #include "protocol/types.h"
+#include "wallet/file/key_vault.h"
+#include "wallet/file/phrase_keys.h"
 
 namespace zef::wallet {
-
-using KeyNumber = std::uint32_t;
 
 class PhraseKeys {
  public:
@@ -47,10 +47,7 @@ class PhraseKeys {
 // than `gap` unused keys precede it.
 class KeySearch {
  public:
-  // 30 ms of work.
-  static constexpr KeyNumber usual_gap = 1000;
-
-  KeySearch(const PhraseKeys& keys, KeyNumber first, KeyNumber gap = usual_gap);
+  KeySearch(const PhraseKeys& keys, KeyNumber first, KeyNumber gap = usual_key_gap);
   // Finding one makes further ones known.
   [[nodiscard]] std::optional<KeyNumber> find(const crypto::PublicKey& key);
   // The keys from number `from` to before end(), in no particular order.

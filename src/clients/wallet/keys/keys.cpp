@@ -1,8 +1,31 @@
 #include "wallet/keys.h"
 
+#include <deque>
+
+#include "wallet/file/phrase_keys.h"
 #include "wallet/file/wallet_file.h"
 
 namespace zef::wallet {
+namespace {
+
+// The keys of a phrase that a rekey has replaced. Other copies of the wallet, or a thief, may still derive further ones.
+struct RetiredKeys {
+  RetiredKeys(const crypto::RecoveryPhrase& phrase, KeyNumber first) : keys(phrase), search(keys, first) {}
+  PhraseKeys keys;
+  KeySearch search;
+};
+
+}  // namespace
+
+// Each part is made when it is first needed.
+struct Keys::Derived {
+  std::optional<PhraseKeys> phrase_keys;
+  std::optional<KeySearch> search;
+  std::optional<std::deque<RetiredKeys>> retired;
+};
+
+Keys::Keys(WalletFile& file) : file_(file), derived_(std::make_unique<Derived>()) {}
+Keys::~Keys() = default;
 
 Result<void> Keys::unlock(const crypto::SecretBytes& passphrase) {
   ZEF_TRY_ASSIGN(const auto& sealed, file_.data_key());
@@ -12,9 +35,9 @@ Result<void> Keys::unlock(const crypto::SecretBytes& passphrase) {
 }
 
 void Keys::forget_phrase() {
-  retired_.reset();
-  search_.reset();
-  phrase_keys_.reset();
+  derived_->retired.reset();
+  derived_->search.reset();
+  derived_->phrase_keys.reset();
 }
 
 Result<std::optional<crypto::SigningKey>> Keys::find_key(const PublicKey& public_key) {
@@ -34,12 +57,12 @@ Result<std::optional<crypto::RecoveryPhrase>> Keys::phrase() {
 }
 
 Result<const PhraseKeys*> Keys::keys_of_phrase() {
-  if (!phrase_keys_) {
+  if (!derived_->phrase_keys) {
     ZEF_TRY_ASSIGN(const auto& words, phrase());
     if (!words) return nullptr;
-    phrase_keys_.emplace(*words);
+    derived_->phrase_keys.emplace(*words);
   }
-  return &*phrase_keys_;
+  return &*derived_->phrase_keys;
 }
 
 Result<crypto::SigningKey> Keys::new_key() {
@@ -65,19 +88,19 @@ Result<void> Keys::import_key(const crypto::SigningKey& key) {
 Result<void> Keys::look_ahead() {
   if (!vault_) return fail(ErrorKind::refused, still_locked);
   constexpr std::uint64_t retired_searched_max = 8;
-  if (!retired_) {
+  if (!derived_->retired) {
     ZEF_TRY_ASSIGN(const auto& phrases, file_.retired_phrases(retired_searched_max));
     std::deque<RetiredKeys> all;
     for (const RetiredPhrase& one : phrases) {
       ZEF_TRY_ASSIGN(const auto& words, vault_->unseal_phrase(one.sealed));
       all.emplace_back(words, one.keys);
     }
-    retired_ = std::move(all);  // the elements keep their addresses
+    derived_->retired = std::move(all);  // the elements keep their addresses
   }
   ZEF_TRY_ASSIGN(const auto& keys, keys_of_phrase());
   if (!keys) return {};
   ZEF_TRY_ASSIGN(const auto& next, file_.next_phrase_key());
-  if (!search_ || next >= search_->end()) search_.emplace(*keys, next);
+  if (!derived_->search || next >= derived_->search->end()) derived_->search.emplace(*keys, next);
   return {};
 }
 
@@ -85,17 +108,17 @@ Result<bool> Keys::recognise(const PublicKey& public_key) {
   ZEF_TRY_ASSIGN(const auto& here, file_.key(public_key));
   if (here || !vault_) return here.has_value();
   ZEF_TRY(look_ahead());
-  for (RetiredKeys& old : *retired_)
+  for (RetiredKeys& old : *derived_->retired)
     if (const auto number = old.search.find(public_key)) {
       ZEF_TRY(file_.put_retired_key(public_key, vault_->seal(old.keys.key(*number))));
       return true;
     }
-  const auto number = search_ ? search_->find(public_key) : std::nullopt;
+  const auto number = derived_->search ? derived_->search->find(public_key) : std::nullopt;
   if (!number) return false;
   ZEF_TRY_ASSIGN(const auto& next, file_.next_phrase_key());
   std::vector<PhraseKey> made;  // by another copy of this wallet, in this order
   for (KeyNumber each = next; each <= *number; ++each) {
-    const crypto::SigningKey key = phrase_keys_->key(each);
+    const crypto::SigningKey key = derived_->phrase_keys->key(each);
     made.push_back({each, key.public_key(), vault_->seal(key)});
   }
   ZEF_TRY(file_.put_phrase_keys(made));
@@ -195,15 +218,16 @@ Result<std::optional<Membership>> Keys::membership_of(const PublicKey& owner) {
 Result<std::vector<const PhraseKeys*>> Keys::all_phrases() {
   ZEF_TRY(look_ahead());
   std::vector<const PhraseKeys*> phrases;
-  if (phrase_keys_) phrases.push_back(&*phrase_keys_);
-  for (const RetiredKeys& old : *retired_) phrases.push_back(&old.keys);
+  if (derived_->phrase_keys) phrases.push_back(&*derived_->phrase_keys);
+  for (const RetiredKeys& old : *derived_->retired) phrases.push_back(&old.keys);
   return phrases;
 }
 
 Result<std::vector<PublicKey>> Keys::next_keys(KeyNumber ahead) {
   ZEF_TRY(look_ahead());
-  std::vector<PublicKey> keys = search_ ? search_->nearest_keys(ahead) : std::vector<PublicKey>();
-  for (const RetiredKeys& old : *retired_) std::ranges::copy(old.search.nearest_keys(ahead), std::back_inserter(keys));
+  std::vector<PublicKey> keys = derived_->search ? derived_->search->nearest_keys(ahead) : std::vector<PublicKey>();
+  for (const RetiredKeys& old : *derived_->retired)
+    std::ranges::copy(old.search.nearest_keys(ahead), std::back_inserter(keys));
   return keys;
 }
 
@@ -211,7 +235,7 @@ Result<std::vector<PublicKey>> Keys::retired_among(const std::vector<PublicKey>&
   std::vector<PublicKey> found;
   if (keys.empty()) return found;
   ZEF_TRY(look_ahead());
-  for (const RetiredKeys& old : *retired_) {
+  for (const RetiredKeys& old : *derived_->retired) {
     KeySearch all(old.keys, 0, old.search.end());
     std::ranges::copy_if(keys, std::back_inserter(found),
                          [&](const PublicKey& key) { return all.find(key).has_value(); });

@@ -11,6 +11,7 @@
 
 #include "files/file_lock.h"
 #include "sqlite/database.h"
+#include "wallet/file/phrase_keys.h"
 #include "wallet/testing/wallets.h"
 
 namespace zef::wallet::testing {

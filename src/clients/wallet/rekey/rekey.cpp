@@ -13,6 +13,7 @@
 #include "wallet/accounts/drivers.h"
 #include "wallet/accounts/recovery.h"
 #include "wallet/cheques/cheques.h"
+#include "wallet/file/phrase_keys.h"
 #include "wallet/rekey.h"
 
 namespace zef::wallet {

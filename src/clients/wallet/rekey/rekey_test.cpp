@@ -4,6 +4,7 @@
 
 #include "wallet/accounts/discovery.h"
 #include "wallet/accounts/recovery.h"
+#include "wallet/file/phrase_keys.h"
 #include "wallet/rekey.h"
 #include "wallet/testing/wallets.h"
 

@@ -5,6 +5,7 @@
 #include "base/unix_time.h"
 #include "client/tags.h"
 #include "wallet/accounts/drivers.h"
+#include "wallet/file/phrase_keys.h"
 
 namespace zef::wallet {
 
