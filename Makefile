@@ -91,10 +91,10 @@ update: setup-test ## replace the release FROM=dfdb293 by this one, process by p
 rehearsal_environment = ZEF="$(CURDIR)/build/release/zef" PYTHONPATH=tests/e2e \
 	ZEF_USED_ACCOUNTS="$(CURDIR)/build/release/tests/rehearsal/zef_used_accounts"
 
-join: setup-test ## time a repair, two joins, a sweep and a change of fees among ACCOUNTS=1000000 used accounts
+join: setup-test ## time a repair, two joins, a sweep and a change of fees among ACCOUNTS=1000000 used accounts; ARGS=--help
 	@scripts/build release zef zef_used_accounts
 	@rm -rf build/join
-	@$(rehearsal_environment) python3 -B tests/rehearsal/join.py build/join --accounts "$(ACCOUNTS)"
+	@$(rehearsal_environment) python3 -B tests/rehearsal/join.py build/join --accounts "$(ACCOUNTS)" $(ARGS)
 
 rehearsal: setup-test ## MINUTES=60 of payments, faults and operators' tasks, with ACCOUNTS=1000000 and the schedule SEED=1
 	@scripts/build release zef zef_used_accounts

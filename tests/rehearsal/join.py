@@ -33,9 +33,14 @@ def peak_mib(process):
     return int(peak[1]) >> 10 if peak else 0
 
 
+def healer_of(validator):
+    return validator.having("validator", "controller")[0]
+
+
 def metric(validator, series):
-    """0 if the series is absent. Unlike the status, this wakes no validator."""
-    with urllib.request.urlopen(f"http://{validator.metrics[0]}/metrics", timeout=60) as page:
+    """Of the healer's process; 0 if the series is absent. Unlike the status, this wakes no validator."""
+    address = validator.metrics[validator.services.index(healer_of(validator))]
+    with urllib.request.urlopen(f"http://{address}/metrics", timeout=60) as page:
         return sum(map(float, re.findall(rf"^{series}\S* (\S+)$", page.read().decode(), re.M)))
 
 
@@ -46,7 +51,7 @@ def await_metric(validators, series, least):
 
 
 def restart(validator, heals):
-    command = validator.services[0].command
+    command = healer_of(validator).command
     command[:] = [it for it in command if it != "--no-healing"] + ([] if heals else ["--no-healing"])
     validator.stop()
     validator.start()
@@ -55,15 +60,25 @@ def restart(validator, heals):
 def usage(validators):
     """CPU seconds, GETs and bytes read, of all validators together."""
     series = ('zef_store_requests_total{[^}]*request="get"', "zef_store_read_bytes_total")
-    return [sum(cpu_seconds(it.services[0]) for it in validators),
+    return [sum(cpu_seconds(service) for it in validators for service in it.services),
             *(sum(metric(it, name) for it in validators) for name in series)]
+
+
+def await_quiet(validators):
+    """Cooling and compaction continue for minutes after the accounts were opened."""
+    while True:
+        before = usage(validators)[2]
+        time.sleep(10)
+        if usage(validators)[2] - before < 1e6:
+            return
 
 
 class Joins:
     def __init__(self, machine, settings):
         self.machine, self.settings = machine, settings
-        self.members = [RemoteOrganisation(machine, settings, it, "single", zef) for it in NAMES]
-        self.newcomers = [RemoteOrganisation(machine, settings, it, "single", zef) for it in ("epsilon", "zeta")]
+        shape = settings.workers or "single"
+        self.members = [RemoteOrganisation(machine, settings, it, shape, zef) for it in NAMES]
+        self.newcomers = [RemoteOrganisation(machine, settings, it, shape, zef) for it in ("epsilon", "zeta")]
         self.publisher, self.payments = self.members[-1], []
         inner, outer = self.publisher.public.server_address[1], machine.free_port()
         self.public_url = self.publisher.public.web_url.replace(f":{inner}/", f":{outer}/")
@@ -87,11 +102,12 @@ class Joins:
 
     def set_up(self):
         self.links.start()
-        in_parallel(lambda it: it.init("--anchor", it.anchor.url), self.members + self.newcomers)
+        workers = ("--workers", self.settings.workers) if self.settings.workers else ()
+        in_parallel(lambda it: it.init("--anchor", it.anchor.url, *workers), self.members + self.newcomers)
         self.machine.done("genesis", "create", *(f"{it}/descriptor.json" for it in NAMES), "--out", "genesis.json")
         population.add_parents(self.machine)
         for member in self.members:  # a healer would bring it votes that were made with its key, but not by it
-            member.services[0].command.append("--no-healing")
+            healer_of(member).command.append("--no-healing")
         in_parallel(self.start, self.members)
         population.open_accounts(self.machine, self.members, self.settings.accounts, self.settings.payments)
         for member in self.members:  # a clean stop publishes everything
@@ -100,6 +116,13 @@ class Joins:
         self.publisher.done("epoch", "status")  # which wakes them
         await_metric(self.members, LEVEL, began)
         in_parallel(RemoteOrganisation.await_health, self.members)
+        in_parallel(self.limit_cpu, self.members)
+
+    def limit_cpu(self, validator):
+        """Each worker then runs as on a slow machine of its own."""
+        script = pathlib.Path(__file__).with_name("cpu_limit.py")
+        for worker in validator.having("worker") if self.settings.worker_cpu else ():
+            self.machine.spawn([sys.executable, script, self.settings.worker_cpu, worker.process.pid])
 
     def restart_and_await_level(self, validator):
         began = time.time()
@@ -115,7 +138,8 @@ class Joins:
         payers.start()
         wait_for(lambda: len(self.payments) >= first + 10, "ten payments are made")
         payers.kill()
-        time.sleep(45)  # for the checkpoints and the passes that these payments cause
+        time.sleep(35)  # for the checkpoints and the passes that these payments cause
+        await_quiet(others)
         before = usage(others)
         seconds = self.restart_and_await_level(laggard)
         cpu, gets, read = (now - earlier for now, earlier in zip(usage(others), before))
@@ -151,14 +175,14 @@ class Joins:
 
     def measure(self, what, validators, is_done):
         """Until `is_done` holds for the status of the first validator."""
-        services = [it.services[0] for it in validators]
+        services = [service for it in validators for service in it.services]
         before, first, began = list(map(cpu_seconds, services)), len(self.payments), time.monotonic()
         while not is_done(validators[0].run("status", "--once", "--json").json):
             time.sleep(2)
         print(f"{what}: {time.monotonic() - began:.0f} s")
-        for validator, service, earlier in zip(validators, services, before):
+        for service, earlier in zip(services, before):
             used = cpu_seconds(service) - earlier
-            print(f"  {validator.name}: {used:.1f} s of CPU time, {peak_mib(service.process)} MiB so far")
+            print(f"  {service.name}: {used:.1f} s of CPU time, {peak_mib(service.process)} MiB so far")
         self.report_payments(first)
 
     def report_payments(self, first):
@@ -174,6 +198,7 @@ class Joins:
         for voter in approvers:
             voter.done("epoch", "approve", proposal, "--yes")
         self.start(newcomer, "--proposal", proposal, "--network", f"{self.publisher.name}/network.json")
+        self.limit_cpu(newcomer)
         self.measure(what, [newcomer, *self.members], lambda it: (it.get("healing") or {}).get("level_ms"))
 
     def run(self):
@@ -210,6 +235,8 @@ def main():
     parser.add_argument("--accounts", type=int, default=1_000_000)
     parser.add_argument("--payments", type=int, default=9, help="in the history of each account")
     parser.add_argument("--rate", type=int, default=100, help="payments per second meanwhile")
+    parser.add_argument("--workers", type=int, help="of each validator, instead of a single process")
+    parser.add_argument("--worker-cpu", type=float, help="the share of a core to which each worker is limited")
     parser.add_argument("--tasks", nargs="+", choices=TASKS, default=TASKS)
     parser.set_defaults(seed=1, minutes=12)  # for RemoteOrganisation: publish every minute
     settings = parser.parse_args()

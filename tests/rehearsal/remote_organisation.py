@@ -14,8 +14,10 @@ class RemoteOrganisation(Organisation):
     genesis = "genesis.bcs"
 
     def __init__(self, machine, settings, name, shape, program):
+        """`shape` is a key of SHAPES, or a number of workers."""
         self.settings = settings
-        super().__init__(machine, name, SHAPES[shape], program)
+        commands = SHAPES.get(shape) or [*(("worker", "--name", f"w{it}") for it in range(shape)), *FRONT[:2]]
+        super().__init__(machine, name, commands, program)
         self.frames, self.http = (
             {"validator": name, "protocol": it, "outer": machine.free_port(), "inner": machine.free_port()}
             for it in ("frames", "http")

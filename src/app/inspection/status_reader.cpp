@@ -320,8 +320,9 @@ Task<Result<StatusView>> StatusReader::read(Depth depth) {
   if (view.seen.single) ZEF_CO_TRY_SET(view.seen.own_conflicts, co_await daemon::read_noted_conflicts(store_));
   ZEF_CO_TRY_ASSIGN(const auto& healer, co_await migration::read_healer_status(store_));
   show_healer(healer ? &*healer : nullptr, access_.loop.wall_now(), view);
-  view.seen.needs_healer = has_open_consent(view) || (healer && healer->sweep.swept < view.epoch &&
-                                                      !view.seen.awaits_seat && view.seen.retired.empty());
+  const protocol::Epoch swept = healer ? healer->sweep.swept : protocol::first_epoch;
+  view.seen.needs_healer =
+      has_open_consent(view) || (swept < view.epoch && !view.seen.awaits_seat && view.seen.retired.empty());
   if (network_ != nullptr)
     co_await network_->probe_previous_committee(depth == Depth::quick ? quick_survey_time_max : survey_time_max, view);
   co_return view;

@@ -126,8 +126,9 @@ void diagnose_lease(const Observation& seen, Purpose purpose, Findings& found) {
   if (!seen.started) return found.push_back(skipped(Check::lease, "the validator has not started yet"));
   const std::string effect = seen.pool ? "a pool cannot replace a crashed worker without one"
                                        : "failover, autoscaling and healing have stopped";
-  const bool is_needed = seen.pool || seen.needs_healer ||
-                         std::ranges::any_of(seen.peers, [](const PeerSeen& it) { return it.own && it.behind > 0; });
+  const bool is_needed = seen.pool || seen.needs_healer || std::ranges::any_of(seen.peers, [](const PeerSeen& it) {
+                           return it.own && it.behind > behind_max;
+                         });
   if (lease.holder.empty())
     return found.push_back(failure_if(is_needed, Cause::no_controller, "no controller holds the lease: " + effect));
   // A leader that was killed leaves its name in the lease.

@@ -231,8 +231,8 @@ TEST_F(Diagnosis, fails_without_a_controller_once_its_healer_is_needed) {
   seen.needs_healer = true;
   EXPECT_THAT(status(), ElementsAre("failure no_controller"));
   seen.needs_healer = false;
-  seen.peers[0].behind = 1;
-  EXPECT_THAT(status(), ElementsAre("failure no_controller"));
+  seen.peers[0].behind = 101;
+  EXPECT_THAT(status(), ElementsAre("failure no_controller", "warning validator_lags"));
 }
 
 TEST_F(Diagnosis, fails_on_its_own_evidence_of_equivocation_until_the_count_is_acknowledged) {

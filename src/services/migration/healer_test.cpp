@@ -92,8 +92,9 @@ TEST_F(Healing, a_peer_that_stays_behind_is_prompted_once_for_each_count) {
   std::size_t prompts = 0;
   net[0].intercept([&](const Query& query) -> std::optional<Answer> {
     const auto* report = std::get_if<QueryReport>(&query);
-    prompts += report != nullptr && report->fresh ? 1 : 0;
-    return std::nullopt;
+    if (report == nullptr) return std::nullopt;
+    prompts += report->fresh ? 1 : 0;
+    return SignedReport{{}, net.network.sign(ValidatorReport{}, net.network.validator_key(0)), 0};
   });
   for (const std::size_t expected : {1, 2}) {
     execute(alice.next(skip()), {1, 2, 3});

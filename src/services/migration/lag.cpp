@@ -7,6 +7,7 @@
 #include "base/parallel.h"
 #include "client/quorum/reports.h"
 #include "migration/own_history.h"
+#include "migration/retirement.h"
 #include "net/http_address.h"
 
 namespace zef::migration {
@@ -88,7 +89,7 @@ Task<bool> Lag::probe_peer(ValidatorConnection& peer) {
   const Asked<Totals> seen = co_await totals.result();
   PeerState& its = state_.peer(peer.info().public_key);
   if (seen)
-    its.is_stalled = std::exchange(its.executed, seen->executed).value_or(seen->executed) == seen->executed;
+    its.is_stalled = std::exchange(its.executed, seen->executed) == seen->executed;
   else
     obstacles_[peer.info().public_key] =
         fmt::format("{}: {}", peer.info().name, describe_validator_error(seen.error()));
@@ -100,7 +101,7 @@ Task<> Lag::prompt_if_stalled(ValidatorConnection& peer) {
   PeerState& its = state_.peer(peer.info().public_key);
   const std::uint64_t goal = state_.goal();
   if (!its.is_stalled || its.executed >= goal || std::exchange(its.prompted_for, goal) == goal) co_return;
-  (void)co_await client::ask_report(peer, quorum_.network(), /*fresh=*/true);
+  if (!co_await client::ask_report(peer, quorum_.network(), /*fresh=*/true)) its.prompted_for = 0;
 }
 
 Task<> Lag::learn_epochs_from(ValidatorConnection& peer, Duration timeout) {
@@ -151,7 +152,9 @@ Task<bool> Lag::teach_own() {
     taught = std::unexpected(*deceived_);
   else if (co_await quorum_.teach(own_))
     taught = {};
-  if (taught && !state_.is_member() && has_retired_keys_since(quorum_.network(), taught_))
+  // An outgoing validator never votes again, and must not spend minutes on this before it may stop.
+  const bool is_newcomer = !state_.is_member() && !last_epoch_of(quorum_.network(), own_.info().public_key);
+  if (taught && is_newcomer && has_retired_keys_since(quorum_.network(), taught_))
     taught = co_await check_own_history(links_, own_);
   if (taught) {
     taught_ = newest;

@@ -256,7 +256,7 @@ Task<SweepReport> Sweeper::run() {
   SweepReport& report = impl_->report = {};
   co_await impl_->quorum.learn_epochs();
   std::optional<std::size_t> fingerprint;
-  bool was_complete = impl_->own == nullptr;
+  std::optional<Epoch> completed;  // by the pass before
   for (std::size_t number = 1;; ++number) {
     // The second pass insists, so that one careless owner cannot keep the previous committee running.
     const std::unique_ptr<SweepPass> pass = impl_->begin_pass(Work::all, number > 1);
@@ -266,9 +266,9 @@ Task<SweepReport> Sweeper::run() {
     report.is_settled = report.finished + report.ended == changes_before &&
                         std::ranges::all_of(pass->listers, [](const Lister& it) { return it.migrated == 0; });
     const bool is_complete = report.is_settled && ((report.left.empty() && report.lagging.empty()) || pass->insists);
-    const bool may_miss_child = report.is_swept() && impl_->have_seats_changed(report.epoch);
-    if (is_complete && (was_complete || !may_miss_child || number >= passes_max)) break;
-    was_complete = is_complete || impl_->own == nullptr;
+    const bool may_miss_child = impl_->own != nullptr && report.is_swept() && impl_->have_seats_changed(report.epoch);
+    if (is_complete && (completed == report.epoch || !may_miss_child)) break;
+    completed = is_complete ? std::optional(report.epoch) : std::nullopt;
     if (is_complete) continue;
     const bool repeats = pass->insists && std::exchange(fingerprint, pass->fingerprint) == pass->fingerprint;
     if (!repeats && number < passes_max) continue;

@@ -201,6 +201,7 @@ TEST_F(Adopters, contacts_a_new_key_only_after_the_approval_and_waits_until_it_i
   net[4].intercept([&](const Query& query) -> std::optional<Answer> {
     if (std::holds_alternative<QueryTotals>(query)) return Totals{.executed = executed};
     if (!std::holds_alternative<QueryReport>(query)) return std::nullopt;
+    EXPECT_TRUE(std::get<QueryReport>(query).fresh) << "nothing else makes a newcomer catch up again";
     return SignedReport{report, net.network.sign(report, *signs), 0};
   });
   consent({0, 1}, what);

@@ -112,9 +112,11 @@ Result<void> check_can_be_approved(const EpochProposal& votes, const std::vector
                                    const protocol::Committee& committee) {
   std::set<ValidatorIndex> locked;
   const OpenProposal* rival = nullptr;
+  std::optional<Round> own_lock = votes.carried ? std::optional(votes.carried->what.round) : std::nullopt;
+  for (const OpenProposal& same : open)
+    if (same.votes.next == votes.next && same.lock) own_lock = std::max(own_lock, std::optional(same.lock->what.round));
   for (const OpenProposal& other : open) {
-    if (other.votes.next == votes.next || !other.lock) continue;
-    if (votes.carried && votes.carried->what.round > other.lock->what.round) continue;
+    if (other.votes.next == votes.next || !other.lock || own_lock > other.lock->what.round) continue;
     locked.insert(other.locks.begin(), other.locks.end());
     if (rival == nullptr || other.lock->what.round > rival->lock->what.round) rival = &other;
   }

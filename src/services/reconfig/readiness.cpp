@@ -50,8 +50,8 @@ Task<std::string> find_error(Executor& executor, net::Transport& transport, cons
     co_return "signs with a different key than the one in the proposal";
   if (const auto totals = co_await ask<protocol::Totals>(executor, validator, protocol::QueryTotals{}))
     found.executed = totals->executed;
-  if (found.is_new) {
-    const auto got = co_await ask<protocol::SignedReport>(executor, validator, protocol::QueryReport{});
+  if (found.is_new) {  // the prompt restarts the passes of a single process, which has no clients yet
+    const auto got = co_await ask<protocol::SignedReport>(executor, validator, protocol::QueryReport{.fresh = true});
     found.level = got && got->report.progress.level &&
                   protocol::verify_signed(newest, roots, seat.validator.public_key, got->report, got->signature);
   }

@@ -30,7 +30,7 @@ Task<Result<void>> check_swept(client::QuorumDriver& quorum, std::function<void(
       ErrorKind::refused,
       fmt::format(
           "{} accounts are not in epoch {} yet: wait for the sweep, or run 'zef epoch sweep' first, because a swap or "
-          "settlement left in an earlier epoch could never be decided. If the remaining accounts only "
+          "settlement left in an earlier epoch might never be decided. If the remaining accounts only "
           "wait for owners who never finish a payment, add --leave-behind",
           fmt::group_digits(most), newest.epoch.value()));
 }

@@ -204,7 +204,7 @@ void add_draft(Program& program, CLI::App& group) {
   app.add_option("--out", flags.out, "Proposal file to create. Operators add their votes to this file")->required();
   app.add_flag("--leave-behind", flags.leave_behind,
                "Draft even though some accounts remain in earlier epochs. Swaps and settlements that lock those "
-               "accounts can then never be decided");
+               "accounts may then never be decided");
   add_change_options(app, flags.changes);
   flags.network.add_to(app);
 }

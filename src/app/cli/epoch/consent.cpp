@@ -50,7 +50,7 @@ Result<void> print_left_behind(wallet_app::WalletSession& session) {
   ZEF_TRY_ASSIGN(const auto& left, session.run("listing the accounts of earlier epochs",
                                                reconfig::list_left_behind(*session.quorum, shown_max)));
   if (left.accounts.empty()) return {};
-  print_err("warning: these accounts are not swept. One that a swap or settlement locks would stay locked:\n");
+  print_err("warning: these accounts are not swept. One that a swap or settlement locks may stay locked:\n");
   for (const protocol::Uid& account : left.accounts) print_err("  {}\n", account.text());
   if (left.more) print_err("  and more: 'zef epoch status' counts them\n");
   return {};
@@ -120,6 +120,19 @@ Result<void> consent_to(const Electorate& electorate, reconfig::EpochProposal vo
   return {};
 }
 
+// A silent member may return, so the others' locks need not rule the proposal out.
+Result<void> check_rivals(const reconfig::EpochProposal& votes, const std::vector<reconfig::OpenProposal>& open,
+                          const protocol::Committee& committee) {
+  ZEF_TRY(reconfig::check_can_be_approved(votes, open, committee));
+  for (const reconfig::OpenProposal& other : open)
+    if (other.votes.next != votes.next && !other.locks.empty())
+      print_err(
+          "warning: proposal {} is adopted by {}. Unless a quorum of the others approves this one, decide that one "
+          "first\n",
+          other.id.hex(), visible(fmt::format("{}", fmt::join(reconfig::names_of(other.locks, committee), ", "))));
+  return {};
+}
+
 struct ProposeFlags : ConsentTerms {
   VoterFlags voter;
   reconfig::EpochChanges changes;
@@ -146,7 +159,7 @@ Result<void> propose(const ProposeFlags& flags) {
     if (other.votes.round == round) votes.approved = other.votes.approved;
     if (other.lock && other.lock->what.round < round) votes.carried = other.lock;
   }
-  ZEF_TRY(reconfig::check_can_be_approved(votes, open, electorate.newest().committee));
+  ZEF_TRY(check_rivals(votes, open, electorate.newest().committee));
   return consent_to(electorate, std::move(votes), flags);
 }
 
@@ -179,7 +192,7 @@ Result<void> approve_by_id(const VoteFlags& flags, const reconfig::ProposalId& i
   ZEF_TRY_ASSIGN(const auto& electorate, Electorate::open(flags.voter));
   const std::vector<reconfig::OpenProposal> open = electorate.proposals();
   ZEF_TRY_ASSIGN(auto& proposal, reconfig::find_proposal(open, id));
-  ZEF_TRY(reconfig::check_can_be_approved(proposal.votes, open, electorate.newest().committee));
+  ZEF_TRY(check_rivals(proposal.votes, open, electorate.newest().committee));
   if (reconfig::is_future(proposal.votes.round, electorate.session->loop.wall_now()))
     return fail(ErrorKind::refused,
                 "the proposal is dated in the future, so no later one could replace it: check this machine's clock "

@@ -277,7 +277,7 @@ std::shared_ptr<StandingsQuery> QuorumDriver::Impl::ask_standings(const Uid& acc
   std::weak_ptr<StandingsQuery>& known = standings[account];
   // Retries that overlap keep a query alive. Once its time is over the members are asked again, as more may answer (E12).
   auto earlier = known.lock();
-  if (earlier && !aborted && !has_passed(earlier->deadline)) return earlier;
+  if (earlier && (!aborted || aborted == earlier->aborted) && !has_passed(earlier->deadline)) return earlier;
   if (standings.size() > 2 * standings_live) {  // amortised, as a sweep has thousands in flight
     std::erase_if(standings, [&](const auto& one) { return one.second.expired() && one.first != account; });
     standings_live = standings.size();
@@ -367,9 +367,12 @@ Task<std::vector<Refusal>> QuorumDriver::Impl::holds_on(Uid account) {
   const auto query = previous->ask_standings(account, std::nullopt);
   co_await query->wait(query->deadline);
   // A lock of a skipped epoch (H11) may show only after that epoch's query has timed out too.
-  if (query->holds.empty() && same_seats_since(network, previous->network.epoch) < previous->network.epoch)
-    co_return co_await previous->holds_on(std::move(account));
-  co_return query->holds;
+  const Network& left = previous->network;
+  std::vector<Refusal> holds = query->holds;
+  if (query->weight() < left.committee.quorum() && same_seats_since(network, left.epoch) < left.epoch)
+    for (Refusal& hold : co_await previous->holds_on(std::move(account)))
+      if (std::ranges::count(holds, hold) == 0) holds.push_back(std::move(hold));
+  co_return holds;
 }
 
 }  // namespace zef::client
