@@ -80,7 +80,7 @@ class Committee(Operators):
 
     def test_after_a_key_replacement(self):
         self.start_replacement(self.new_address())
-        self.refused(3, "The old key still votes", "status", "--once", *config("new"))
+        self.refused(3, "another key votes", "status", "--once", *config("new"))
         self.servers["gamma"].stop()
         for step in (["approve", "--yes"], ["adopt"]):
             for name in ("alpha", "beta", "delta"):
@@ -94,7 +94,9 @@ class Committee(Operators):
             for name in ("beta", "delta"):
                 self.servers[name].stop()
             self.start("gamma")
-            done("status", "--once", *config("gamma"))
+            findings = run("status", "--once", "--json", *config("gamma")).json["findings"]
+            failures = [it["cause"] for it in findings if it["result"] == "failure"]
+            self.assertEqual(failures, ["sweep_stalled"], "only the previous committee lacks a quorum")
 
     def test_a_replacement_without_a_seat_is_no_voter(self):
         self.servers["delta"].stop()
@@ -227,6 +229,7 @@ class Alone(Operators):
 
     def test_the_check_leaves_a_running_validator_alone(self):
         self.start("alpha")
+        wait_until(Path("alpha/store/healing").exists, "the healer has recorded that it is level")
         before = contents("alpha")
         done("config", "check", "alpha/zef.toml", env=variables(ZEF_LOG_SPOOL="spool"))
         self.assertEqual(contents("alpha"), before)

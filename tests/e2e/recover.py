@@ -279,7 +279,7 @@ class Changes(Committee):
         run.reach("for epoch 2")
         adopt("alpha/recovery-1/proposal.json")
         self.assertIn("keep the old key, which still owns the reward account 100", run.finish())
-        self.assertRegex(run.output(), "the reward account 5 belongs to the key .* 'zef epoch draft --reward'")
+        self.assertRegex(run.output(), "the reward account 5 belongs to the key .* 'zef epoch propose --reward'")
         self.assertEqual(settings()["validator"]["listen"], address)
         self.start("alpha")
         self.assertRegex(

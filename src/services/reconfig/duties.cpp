@@ -34,6 +34,9 @@ class AdoptionDuty {
     const Healer::Step step = co_await adopter_.step(reach);
     if (std::exchange(healer_.status().adoption_awaits, adopter_.awaited()) != adopter_.awaited())
       healer_.status_changed();
+    // A validator that cannot report, as without its signer, is not woken again unless a consent waits.
+    if (step == Healer::Step::waiting && !adopter_.is_following() && co_await has_no_consent())
+      co_return Healer::Step::done;
     co_return step;
   }
 
@@ -42,6 +45,10 @@ class AdoptionDuty {
   Task<bool> may_sleep() {
     if (!own_rests_ || !own_rests_() || !healer_.status().adoption_awaits.empty()) co_return false;
     if (has_read_store_) co_return !adopter_.is_following();
+    co_return co_await has_no_consent();
+  }
+
+  Task<bool> has_no_consent() {
     const auto stored = co_await ledger::read_consent(healer_.parts().store);
     has_read_store_ = stored.has_value();
     if (healer_.parts().on_saved) healer_.parts().on_saved();  // the store is quiet again
