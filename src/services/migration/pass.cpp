@@ -190,7 +190,7 @@ Task<> Pass::upload_entries(Todo& todo, std::span<const ChangedAccount> entries)
     entries = entries.subspan(goals.size());
     co_await context_.pace.turns(goals.size());
     auto uploaded = co_await upload_.read_states(shard, goals);
-    if (uploaded) uploaded = co_await upload_.upload(shard, goals);
+    if (uploaded) uploaded = co_await upload_within_memory(shard, goals);
     if (!uploaded) co_return stop(std::move(uploaded.error()), /*is_own=*/true);
     const auto advanced = static_cast<std::size_t>(std::ranges::count(goals, true, &HistoryGoal::advanced));
     has_advanced_ |= advanced > 0;
@@ -209,6 +209,25 @@ Task<> Pass::upload_entries(Todo& todo, std::span<const ChangedAccount> entries)
       }
     }
   }
+}
+
+// A page is held decoded and in several encoded copies, so long histories are uploaded for fewer shards at a time.
+Task<Result<void>> Pass::upload_within_memory(ShardId shard, std::span<HistoryGoal> goals) {
+  constexpr std::uint64_t page_requests_max = 10'000;  // about 1 MiB
+  constexpr std::uint64_t requests_per_upload = 2'000;
+  std::uint64_t requests = 0;
+  for (const HistoryGoal& goal : goals)
+    if (goal.is_open() && !goal.is_reached())
+      requests += std::min(goal.end.value() - goal.known->state.next.value(), page_requests_max);
+  requests = std::min(requests, page_requests_max);
+  while (requests_in_flight_ > 0 && requests_in_flight_ + requests > share_.width * requests_per_upload)
+    co_await upload_ended_.wait();
+  requests_in_flight_ += requests;
+  auto uploaded = co_await upload_.upload(shard, goals);
+  requests_in_flight_ -= requests;
+  upload_ended_.set();
+  upload_ended_.reset();
+  co_return uploaded;
 }
 
 // A certificate of an earlier epoch may need the account's credits first (E7). The validator may also never accept it

@@ -80,6 +80,7 @@ class Pass {
   Task<> drop_covered(std::vector<Listed>& all);
   Task<> finish_page(Listed& listed);
   Task<> upload_entries(Todo& todo, std::span<const ChangedAccount> entries);
+  Task<Result<void>> upload_within_memory(ShardId shard, std::span<HistoryGoal> goals);
   Task<> resolve(const HistoryGoal& goal);
   Task<> wait_for_other_passes();
   void spend(double entries);
@@ -92,6 +93,8 @@ class Pass {
   Share share_;
   HistoryUpload upload_;
   PrioritySemaphore uploads_{executor_, share_.width};
+  std::uint64_t requests_in_flight_ = 0;  // in the pages of its uploads, at most
+  Event upload_ended_{executor_};         // set and reset at once
   MonotonicTime began_ = executor_.now();
   std::deque<Todo> todos_;
   std::bitset<shard_count> completed_;  // in any lap
