@@ -60,8 +60,10 @@ def restart(validator, heals):
 def usage(validators):
     """CPU seconds, GETs and bytes read, of all validators together."""
     series = ('zef_store_requests_total{[^}]*request="get"', "zef_store_read_bytes_total")
-    return [sum(cpu_seconds(service) for it in validators for service in it.services),
-            *(sum(metric(it, name) for it in validators) for name in series)]
+    return [
+        sum(cpu_seconds(service) for it in validators for service in it.services),
+        *(sum(metric(it, name) for it in validators) for name in series),
+    ]
 
 
 def await_quiet(validators):

@@ -66,7 +66,11 @@ test("shared accounts in a real network", { skip: !given?.dir }, async (t) => {
   await t.test("one member finishes the order of a submitter that died", async () => {
     const order = await approve(await propose("1"), ann, ben);
     const request = await voteOnly(order, [2]);
-    assert.equal(await shared.finish({ account: "1", key: cat.key }), null, "with a quorum free, it has no certificate");
+    assert.equal(
+      await shared.finish({ account: "1", key: cat.key }),
+      null,
+      "with a quorum free, it has no certificate",
+    );
     await voteOnly(order, [0, 3]);
     assert.deepEqual((await shared.finish({ account: "1", key: cat.key })).request, request);
   });

@@ -2,6 +2,7 @@
 import time
 
 import operations
+from equivocator import group_of
 from machine import wait_for
 from support import remove
 
@@ -71,7 +72,8 @@ def lost_anchor(stage, oracle):
     subject = stage.subject
     remove(subject.anchor.path / "anchor")
     stage.probe.attempt_payment()
-    oracle.check("without the anchor", DAMAGE.but(causes=("store_damaged", "anchor_unusable"), tolerated=DAMAGE.causes))
+    oracle.check("without the anchor", ANCHOR_OUTAGE, seconds=75)
+    oracle.past.add("ZefWorkerCrashed")  # it cannot close its watermark
     subject.stop()
     subject.done("store", "anchor", subject.anchor.url, "--confirm-anchor-lost")
     subject.start()
@@ -91,7 +93,8 @@ def damaged_checkpoint(stage, oracle):
     """A running worker would repair the damage from its memory, so it happens while the validator is stopped."""
     subject, store = stage.subject, stage.subject.store
     subject.stop()
-    intact = damage(store, "checkpoints/")
+    # Only the payer's group, because a worker that can load none of its shards does not start.
+    intact = damage(store, f"checkpoints/{group_of(int(stage.probe.payer)):02}/")
     subject.start()
     if subject.is_single:  # which starts at rest
         stage.probe.attempt_payment()

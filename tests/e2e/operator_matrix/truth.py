@@ -52,8 +52,9 @@ class Truth:
 
     def __post_init__(self):
         should_vote = "key_retired" not in self.warnings  # an outgoing validator's successor votes instead
-        assert ((self.votes is not False or not should_vote) and self.pays) or (self.causes and self.alerts), (
-            "an outage must be reported")
+        assert ((self.votes is not False or not should_vote) and self.pays) or (
+            self.causes and self.alerts
+        ), "an outage must be reported"
 
 
 HEALTHY = Truth()
