@@ -132,7 +132,7 @@ class Searcher {
     const Orders orders = rules_.search.orders;
     for (int epoch = validator.learned + 1; epoch <= rules_.epochs(); ++epoch)
       deliver([&](Validator& it) { it.learned = static_cast<std::uint8_t>(epoch); });
-    const int requests = rules_.is_member(seat, validator.epoch) ? rules_.search.requests : 0;
+    const auto requests = static_cast<Request>(rules_.is_member(seat, validator.epoch) ? rules_.search.requests : 0);
     for (Request request = 1; request <= requests; ++request) {
       if (orders != Orders::attempts) deliver([&](Validator& it) { rules_.on_fast_order(it, request); });
       if (orders != Orders::attempts && orders != Orders::both) continue;
