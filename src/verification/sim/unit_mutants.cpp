@@ -525,7 +525,7 @@ constexpr Mutant unit_mutant_table[] = {
      "an online upgrade does not fence the workers of earlier releases",
      {},
      "upgrade/StoredValidator.format_5_is_served_and_its_upgrade_fences_only_earlier_workers"},
-    {"never_scrubs", "workers do not scrub", "worker/Repair.of_a_damaged_checkpoint"},
+    {"never_scrubs", "workers do not scrub", {}, "worker/Repair.of_a_damaged_checkpoint"},
 };
 
 }  // namespace
