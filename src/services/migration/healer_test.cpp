@@ -103,6 +103,15 @@ TEST_F(Healing, a_peer_that_stays_behind_is_prompted_once_for_each_count) {
   }
 }
 
+TEST_F(Healing, a_probe_during_a_pass_is_not_repeated) {
+  execute(alice.next(skip()));
+  heal(1s);
+  heal();
+  const auto before = queries();
+  net.executor.advance(2min);
+  EXPECT_EQ(queries(), before);
+}
+
 TEST_F(Healing, a_closed_account_is_brought_too) {
   execute(alice.next(protocol::testing::close_account()));
   heal();

@@ -84,10 +84,12 @@ Task<> Lag::probe(Reach reach, MonotonicTime unless_level_since) {
 Task<bool> Lag::probe_peer(ValidatorConnection& peer) {
   const DriverOptions& options = quorum_.options();
   const Duration timeout = net::is_http(peer.address()) ? options.start_time_max : options.query_time_max;
+  const MonotonicTime began = now();
   Concurrent totals(executor_, peer.totals(timeout));
   co_await learn_epochs_from(peer, timeout);
   const Asked<Totals> seen = co_await totals.result();
   PeerState& its = state_.peer(peer.info().public_key);
+  if (seen) its.probed_at = began;
   if (seen)
     its.is_stalled = std::exchange(its.executed, seen->executed) == seen->executed;
   else
@@ -246,7 +248,12 @@ Task<> Lag::run_pass(ValidatorConnection& peer, PeerState& its) {
              .width = std::clamp(uploads_of_all_passes / count, uploads_of_one_pass_min, uploads_of_one_pass_max)});
   const Result<void> done = co_await pass.run();
   obstacles_.erase(peer.info().public_key);
-  if (done) co_return its.complete_pass(began);
+  if (done) {
+    its.complete_pass(began);
+    // A probe during the pass would otherwise be repeated, and wake a resting peer.
+    if (its.executed == its.cursor_sum()) its.level_at = std::max(its.level_at, its.probed_at);
+    co_return;
+  }
   log::debug("healer", "a pass with {} has stopped: {}", peer.info().name, done.error().message);
   obstacles_[peer.info().public_key] = done.error().message;
   its.is_outdated = done.error().kind == ErrorKind::refused;

@@ -21,6 +21,7 @@ struct PeerState {
   std::optional<MonotonicTime> proven_at;  // the start of the last completed pass
   std::optional<MonotonicTime> level_at;   // the same, or the time of a later probe that replaced a pass
   std::optional<std::uint64_t> executed;   // at its last response to a probe; unsigned
+  std::optional<MonotonicTime> probed_at;  // the start of that probe
   std::uint64_t prompted_for = 0;          // the committee's count when this peer was last told that it lags
   bool is_stalled = false;                 // its count has not grown between the last two probes
   bool is_outdated = false;                // its release cannot list changes
