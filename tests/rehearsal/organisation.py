@@ -53,7 +53,7 @@ class Organisation:
             flags += ("--signer", f"127.0.0.1:{self.machine.free_port()}")
         self.machine.done("validator", "init", self.name, *flags, program=self.program)
         if (inside := self.config.with_name("passphrase")).exists():  # as release 0.5.0 creates it
-            (self.machine.dir / f"{self.name}.passphrase").symlink_to(inside)
+            (self.machine.dir / f"{self.name}.passphrase").hardlink_to(inside)
         voter = self.having("worker", "validator")[0]
         self.edit("[validator]", f'[validator]\nmetrics = "{voter.command[-1]}"')  # for the process of a recovery
         if "auto" in voter.command:
