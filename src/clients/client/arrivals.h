@@ -19,6 +19,7 @@
 
 #include "client/account/arrivals_start.h"
 #include "client/quorum_driver.h"
+#include "protocol/payment_id.h"
 
 namespace zef::client {
 
@@ -26,10 +27,12 @@ namespace zef::client {
 struct Arrival {
   Uid account;
   ReceivedCredit credit;          // sender, sequence number and amount
-  std::vector<Payment> payments;  // the parts of the credit, with their memos
+  std::vector<Payment> payments;  // the parts of the credit, which customer_of() and memo_of() read (protocol/payee.h)
   // The credit's median position in the validators' lists. A stable sort of an account's arrivals by rank approximates
   // the order in which they were paid, and keeps each sender's order.
   std::uint64_t rank = 0;
+  std::vector<PaymentId> ids{};              // one for each of `payments`
+  std::optional<std::uint64_t> stated_at{};  // the Unix seconds that the payer states; nothing verifies them
 };
 
 class Arrivals {

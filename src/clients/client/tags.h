@@ -18,6 +18,7 @@
 #include "base/executor.h"
 #include "client/connection/outcome.h"
 #include "protocol/messages.h"
+#include "protocol/payment_id.h"
 
 namespace zef::client {
 
@@ -53,6 +54,11 @@ inline constexpr std::array<std::uint8_t, 3> unreferenced_prefix{};
 [[nodiscard]] Amount fee_with_tag(Amount fee, const Operation& operation);
 // Returns the request's payments to this account, without a carrier. Empty if `request` is null or is not a transfer.
 [[nodiscard]] std::vector<Payment> payments_of(const Request* request, const Uid& recipient);
+// Returns the IDs of the payments that without_tag(request) has, in their order, or the ID of an opening's funding.
+// Empty if the request pays nothing.
+[[nodiscard]] std::vector<PaymentId> payment_ids(const Request& request);
+// Returns the IDs of payments_of(request, recipient), in their order.
+[[nodiscard]] std::vector<PaymentId> payment_ids(const Request* request, const Uid& recipient);
 // Returns what the request's credit of `amount` pays the recipient, which is less if it includes a carrier.
 [[nodiscard]] Amount amount_paid(const Request* request, const Uid& recipient, Amount amount);
 

@@ -7,6 +7,7 @@
 #include "client/account_driver.h"
 #include "client/connection/priority_semaphore.h"
 #include "client/owned_accounts.h"
+#include "protocol/payment_id.h"
 #include "wallet/file/contact.h"
 #include "wallet/keys.h"
 
@@ -71,6 +72,8 @@ struct HistoryEntry {
   // For `received`, the payments that make up the amount, according to the sender's certificate. Empty if that
   // certificate is damaged or the credit is not a transfer.
   std::vector<Payment> payments;
+  // For `received`, one for each of `payments`. For `executed`, payment_ids() of the request (client/tags.h).
+  std::vector<PaymentId> ids;
   // Only transfers state a time, and nothing verifies it. An event that was `first_seen` happened at an unknown earlier time.
   enum class TimeSource { signed_here, stated_by_payer, first_seen };
   TimeSource time_source = TimeSource::first_seen;

@@ -24,6 +24,7 @@ struct ReferencedPayment {
   std::shared_ptr<const Request> batch{};
 
   [[nodiscard]] const Request& whole() const { return batch ? *batch : request; }
+  [[nodiscard]] PaymentId id() const;  // of the first payment of `request`
 };
 
 [[nodiscard]] Payment reference_tag(const NetworkId& network, const Uid& account, const std::string& reference);
@@ -31,6 +32,9 @@ struct ReferencedPayment {
 // Returns whether the request has paid everything under this reference.
 [[nodiscard]] bool is_tagged_as_everything(const NetworkId& network, const Request& request,
                                            const std::string& reference);
+// Returns the ID of the first payment that the request makes under the reference. Use it for the request of a Paid or an
+// AlreadyPaid, which may be a batch.
+[[nodiscard]] PaymentId referenced_id(const NetworkId& network, const Request& request, const std::string& reference);
 // Returns the message for a reference that `other`, a different payment, has used.
 [[nodiscard]] std::string reference_conflict(const std::string& reference, const Request& other);
 

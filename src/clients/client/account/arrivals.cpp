@@ -109,6 +109,15 @@ std::map<CreditId, std::uint64_t> ranks_of(const CreditsRead& read) {
   return ranks;
 }
 
+Arrival arrival_of(const Uid& account, ReceivedCredit credit, const Request* request, std::uint64_t rank) {
+  return {.account = account,
+          .credit = std::move(credit),
+          .payments = payments_of(request, account),
+          .rank = rank,
+          .ids = payment_ids(request, account),
+          .stated_at = request != nullptr ? time_of(request->operation) : std::nullopt};
+}
+
 }  // namespace
 
 Arrivals::Arrivals(QuorumDriver& quorum, std::vector<Uid> accounts) : quorum_(quorum), epoch_(quorum.network().epoch) {
@@ -291,7 +300,7 @@ std::vector<Arrival> Arrivals::unreported(const Request& request) {
     Followed* const to = credit != nullptr ? find(credit->recipient) : nullptr;
     if (to == nullptr || to->start || to->progress.known.contains(id)) continue;
     if (const Amount paid = amount_paid(&request, to->account, credit->amount); paid != Amount(0))
-      arrivals.push_back({to->account, {id.first, id.second, paid}, payments_of(&request, to->account)});
+      arrivals.push_back(arrival_of(to->account, {id.first, id.second, paid}, &request, 0));
     if (mutant("receipt_moves_watermark")) to->progress.known = KnownCredits({{id}, {}, {}});
   }
   return arrivals;
@@ -364,8 +373,7 @@ Task<void> Arrivals::follow(Followed& followed, CreditReader& reader, Reading& r
       changed_.insert(&followed);
       const Request* request = vouched_request(certified.proof, id.second);
       if (const Amount paid = amount_paid(request, followed.account, certified.credit.amount); paid != Amount(0))
-        reading.arrivals.push_back(
-            {followed.account, {id.first, id.second, paid}, payments_of(request, followed.account), rank});
+        reading.arrivals.push_back(arrival_of(followed.account, {id.first, id.second, paid}, request, rank));
     }
     Weight unverified = 0;
     for (std::size_t i = 0; i < read.lists.size(); ++i) {

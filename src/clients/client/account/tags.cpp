@@ -146,6 +146,27 @@ std::vector<Payment> payments_of(const Request* request, const Uid& recipient) {
   return payments;
 }
 
+std::vector<PaymentId> payment_ids(const Request& request) {
+  const auto* open = std::get_if<OpenAccount>(&request.operation);
+  std::size_t count = open != nullptr && open->funding != Amount(0) ? 1 : 0;
+  if (std::holds_alternative<Transfer>(request.operation))
+    count = std::get<Transfer>(without_tag(request)).payments.size();
+  const std::size_t step = is_batch(request.operation) ? 2 : 1;
+  std::vector<PaymentId> ids;
+  for (std::size_t i = 0; i < count; ++i)
+    ids.push_back({request.account, request.sequence_number, static_cast<std::uint8_t>(i * step)});
+  return ids;
+}
+
+std::vector<PaymentId> payment_ids(const Request* request, const Uid& recipient) {
+  const auto* transfer = request != nullptr ? std::get_if<Transfer>(&request->operation) : nullptr;
+  if (transfer == nullptr) return {};
+  std::vector<PaymentId> ids = payment_ids(*request);
+  std::erase_if(
+      ids, [&](const PaymentId& id) { return transfer->payments[id.index].recipient != Address(Account{recipient}); });
+  return ids;
+}
+
 Amount amount_paid(const Request* request, const Uid& recipient, Amount amount) {
   if (request == nullptr || request->account != recipient || !is_batch(request->operation)) return amount;
   std::uint64_t sum = 0;  // at most `amount`

@@ -66,6 +66,7 @@ HistoryEntry entry_of(const Network& network, StoredRequest stored) {
   entry.confirmed = stored.state == RequestState::executed;
   entry.fee = fee_with_tag(fee_of(network, stored.request), stored.request.operation);
   entry.amount = amount_spent({.operation = without_tag(stored.request)}).value_or(Amount(0));
+  entry.ids = payment_ids(stored.request);
   entry.request = std::move(stored.request);
   return entry;
 }
@@ -80,6 +81,7 @@ HistoryEntry entry_of(const StoredCredit& stored, const Request* request) {
   entry.sender = stored.credit.sender;
   entry.amount = stored.credit.amount;
   entry.payments = payments_of(request, stored.recipient);
+  entry.ids = payment_ids(request, stored.recipient);
   return entry;
 }
 

@@ -47,6 +47,8 @@ Outcome<void> check_form(const PaymentRequest& request) {
     return invalid("a payment to a key, or of everything, cannot be combined with other payments");
   if (request.key && !crypto::is_usable(*request.key))
     return invalid(request.key->hex() + " is not a usable Ed25519 key");
+  if (request.key && customer_of({Account{}, {}, request.payments.front().memo}))
+    return invalid("a payment to a key cannot be for a customer; pay the deposit address, or change the memo");
   const bool is_batch = request.references.size() > 1;
   const std::set<std::string_view> distinct(request.references.begin(), request.references.end());
   if (distinct.contains("")) return invalid("a reference must not be empty");

@@ -60,6 +60,21 @@ bool is_tagged_as_everything(const NetworkId& network, const Request& request, c
   return tag != nullptr && *tag == tag_of_everything(reference_tag(network, request.account, reference));
 }
 
+PaymentId ReferencedPayment::id() const {
+  PaymentId id{request.account, request.sequence_number};
+  if (!batch) return id;
+  const auto& payments = std::get<Transfer>(batch->operation).payments;
+  const auto tag = std::ranges::find(payments, std::get<Transfer>(request.operation).payments.back());
+  id.index = static_cast<std::uint8_t>(tag - payments.begin() - 1);
+  return id;
+}
+
+PaymentId referenced_id(const NetworkId& network, const Request& request, const std::string& reference) {
+  const std::string spelling =
+      is_tagged_for(network, request, reference) ? reference : other_spelling(reference).value_or(reference);
+  return referenced_part(network, request, spelling, RequestState::executed).id();
+}
+
 std::string reference_conflict(const std::string& reference, const Request& other) {
   return fmt::format(
       "the reference '{}' belongs to another payment, operation {} of account {}; use a new reference for a new "

@@ -13,7 +13,7 @@
 namespace zef::wallet {
 namespace {
 
-const Uid& payee_of(const Payout& payout) { return std::get<Account>(payout.payment.recipient).uid; }
+const Uid& paid_account(const Payout& payout) { return std::get<Account>(payout.payment.recipient).uid; }
 
 Task<void> note_refusal(Task<Outcome<void>> check, Uid recipient, Outcome<std::map<Uid, Failure>>& refused) {
   if (!refused) co_return;
@@ -27,7 +27,7 @@ Task<void> note_refusal(Task<Outcome<void>> check, Uid recipient, Outcome<std::m
 Task<Outcome<std::map<Uid, Failure>>> PayoutRun::refused_recipients(std::span<const Payout> payouts) {
   constexpr std::size_t checks_at_once = 512;
   std::set<Uid> recipients;
-  for (const Payout& payout : payouts) recipients.insert(payee_of(payout));
+  for (const Payout& payout : payouts) recipients.insert(paid_account(payout));
   Outcome<std::map<Uid, Failure>> refused;
   auto next = recipients.begin();
   co_await in_parallel(quorum_.executor(), recipients.size(), checks_at_once, [&](std::size_t) {
@@ -83,7 +83,7 @@ Task<Outcome<PayoutPlan>> PayoutRun::plan(std::vector<Payout> payouts) {
   ZEF_CO_TRY(co_await find_rewritten(payouts, state.next, plan));
   ZEF_CO_TRY_ASSIGN(const auto& refused, co_await refused_recipients(plan.unpaid));
   for (std::size_t i = 0; i < plan.unpaid.size(); ++i) {
-    const auto found = refused.find(payee_of(plan.unpaid[i]));
+    const auto found = refused.find(paid_account(plan.unpaid[i]));
     if (found == refused.end()) continue;
     std::string& problem = plan.problems[plan.positions[i]] = found->second.message;
     if (plan.unpaid[i].may_be_date && found->second.kind == FailureKind::not_found)
