@@ -1,5 +1,6 @@
-// The ID of a payment, such as 3/0/17:4:0: the paying account, the sequence number of its request, and the payment's
-// position in that request (docs/reference/protocol.md, "Payment IDs"). Pure; any thread.
+// The ID of a payment, such as pay_3/0/17_4_0: the paying account, the sequence number of its request, and the payment's
+// position in that request (docs/reference/protocol.md, "Payment IDs"). No spreadsheet reads that form as a
+// number, a date or a time. Pure; any thread.
 #pragma once
 
 #include <optional>
