@@ -1,11 +1,13 @@
 // The read-only commands: balances backed by a quorum, history, public data and copies of keys.
 #include <fmt/core.h>
 
+#include "base/unix_time.h"
 #include "cli/wallet/commands.h"
 #include "client/account/groups.h"
 #include "client/quorum/old_bound.h"
 #include "files/files.h"
 #include "files/private_file.h"
+#include "logs/wanted.h"
 #include "wallet/payments/payment_draft.h"
 #include "wallet/payouts/payouts.h"
 #include "wallet_app/history_csv.h"
@@ -25,6 +27,8 @@ struct ViewFlags : AccountFlags {
   std::size_t limit = 20;
   std::size_t page = 1;
   bool csv = false;
+  std::string from;
+  std::string to;
   std::filesystem::path keys_to;
   PassphraseOptions keys_passphrase;
 };
@@ -191,7 +195,20 @@ Exit show_accounts(const ViewFlags& flags) {
 
 // ---- history, export
 
-Exit history_csv(WalletSession& session, const protocol::Uid& uid) {
+Result<std::uint64_t> unix_ms_of(std::string_view flag, const std::string& text, WallTime now) {
+  if (const auto time = logs::parse_moment(text, now)) return to_unix_ms(*time);
+  return invalid_usage(
+      "{} {}: expected a UTC date or time such as 2026-12-24 or 2026-12-24T03:05, or an age such as 3d", flag,
+      visible(text));
+}
+
+Exit history_csv(const ViewFlags& flags, WalletSession& session, const protocol::Uid& uid) {
+  std::uint64_t from_ms = 0;
+  std::optional<std::uint64_t> to_ms;
+  if (!flags.from.empty()) ZEF_TRY_SET(from_ms, unix_ms_of("--from", flags.from, session.loop.wall_now()));
+  if (!flags.to.empty()) ZEF_TRY_SET(to_ms, unix_ms_of("--to", flags.to, session.loop.wall_now()));
+  if (to_ms && *to_ms <= from_ms)
+    return invalid_usage("--to must be later than --from; for a single day, give the next day as --to");
   const auto& first = session.genesis.accounts;
   const bool in_genesis = uid.depth() == 1 && uid.parts().front() < first.size();
   const protocol::Balance opening = in_genesis ? first[uid.parts().front()].balance.value() : 0;
@@ -204,6 +221,7 @@ Exit history_csv(WalletSession& session, const protocol::Uid& uid) {
   ZEF_TRY_ASSIGN(const auto& references, wallet::Payouts(*session.wallet, uid).known_references());
   std::string lines = csv_heading(session.currency);
   for (const wallet::HistoryEntry& entry : entries) {
+    if (entry.at_ms < from_ms || (to_ms && entry.at_ms >= *to_ms)) continue;
     lines += csv_lines(entry, session.currency, references);
     if (lines.size() > buffer_bytes) print_out(std::exchange(lines, {}));
   }
@@ -221,7 +239,7 @@ Exit history(const ViewFlags& flags) {
       "Each time is when this wallet signed the entry, as its payer stated it, or when this wallet first saw it.\n",
       uid.text());
   if (flags.csv) print_err(notice);
-  if (flags.csv) return history_csv(*session, uid);
+  if (flags.csv) return history_csv(flags, *session, uid);
   // One extra entry shows whether there is another page.
   ZEF_TRY_ASSIGN(const auto& entries,
                  session->wallet->accounts().history(uid, flags.limit + 1, (flags.page - 1) * flags.limit));
@@ -295,9 +313,14 @@ void add_wallet_views(Program& program, CLI::App& wallet) {
   app->add_option("account", flags.account, "Account whose history to list (address, ID or name)")->required();
   add_ranged(*app, "--limit", flags.limit, 1, 10'000, "Entries per page");
   add_ranged(*app, "--page", flags.page, 1, 1'000'000, "Page to show; 1 is the newest");
-  app->add_flag("--csv", flags.csv,
-                "Print the whole history as CSV with a running balance, ignoring --limit and --page")
+  app->add_flag("--csv", flags.csv, "Print the history as CSV with a running balance, ignoring --limit and --page")
       ->excludes("--json");
+  add_nonempty(*app, "--from", flags.from,
+               "Print only entries from this time on: a UTC date or time (2026-12-01, 2026-12-24T03:05) or an age (3d)")
+      ->needs("--csv");
+  add_nonempty(*app, "--to", flags.to,
+               "Print only entries before this time: a UTC date or time (2027-01-01, 2026-12-24T03:05) or an age (3d)")
+      ->needs("--csv");
 
   app = add("export", "Print the wallet's public data as JSON, and optionally export its keys", export_wallet);
   app->add_option("accounts", flags.accounts, "Accounts to export (addresses, IDs or names). Default: all");
