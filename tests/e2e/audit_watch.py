@@ -1,5 +1,6 @@
 """`zef audit --watch` and `--through newest` follow a running network, whatever one source does."""
 import contextlib
+import itertools
 import pathlib
 import re
 import shutil
@@ -9,7 +10,7 @@ import unittest
 import urllib.request
 
 from memory_bucket import ENVIRONMENT, Bucket
-from support import Network, Server, done, remove, run, temporary_folder, wait_until
+from support import Network, Server, deposit_address, done, remove, run, temporary_folder, wait_until
 
 RULES = pathlib.Path(__file__).parents[2] / "deploy/monitoring/rules.yml"
 
@@ -107,17 +108,20 @@ class Watch(unittest.TestCase):
         self.assertEqual(len(bucket.keys("certified/heads/0")), len(heads), "a validator can publish there")
         done("audit", bucket.url, *self.genesis, "--offline", env=ENVIRONMENT)
 
-    def test_an_export_keeps_memos_as_text(self):
+    def test_an_export_keeps_memos_as_text_beside_ids_and_customers(self):
         memos = {"=1+1": "'=1+1", "000123": "'000123", "May-1": "'May-1", "order-7": "order-7", "a;@b": "a;'@b"}
         memos |= {"true": "'true", "rent\n": "rent\\x0a"}
-        for memo in memos:
-            done("wallet", "transfer", "--dir", self.network.dir, 0, 1, 7, f"--memo={memo}")
+        deposit = deposit_address(self.network.wallet("show", 0, "--offline").json["network"], 1, 42)
+        paid = []
+        for to, memo in zip(itertools.cycle((1, deposit)), memos):
+            ident = self.network.wallet("transfer", 0, to, 7, f"--memo={memo}").json["id"]
+            paid.append((memos[memo], ident, "42" if to == deposit else ""))
         audit = ("audit", "--dir", self.network.dir, "--through", "newest", "--every", 1, "--json")
         wait_until(lambda: run(*audit).json["ledger_requests"] == len(memos), "the payments are published")
         done("audit", "export", self.root / "export", *self.buckets, *self.genesis)
         with contextlib.closing(sqlite3.connect(self.root / "export")) as database:
-            rows = database.execute("SELECT memo FROM movement WHERE kind = 'payment' ORDER BY number").fetchall()
-        self.assertEqual([memo for (memo,) in rows], list(memos.values()))
+            rows = database.execute("SELECT memo, id, customer FROM movement WHERE kind = 'payment' ORDER BY number")
+            self.assertEqual(rows.fetchall(), paid)
 
     def test_a_watcher_gives_no_verdict_while_no_quorum_names_the_committee(self):
         watcher = self.start(*self.buckets, "--watch")

@@ -80,6 +80,13 @@ def alive(pid):
         return False
 
 
+def deposit_address(network, account, customer):
+    """Follows the manual, and shares no code with the clients. `network` is the ID in hexadecimal."""
+    digest = hashlib.sha256(bytes.fromhex(network) + f"Deposit::{account}.{customer}".encode()).digest()
+    bits = int.from_bytes(digest[:3], "big") >> 4
+    return f"{account}.{customer}-" + "".join("0123456789abcdefghjkmnpqrstvwxyz"[bits >> it & 31] for it in (15, 10, 5, 0))
+
+
 def checked_key(digits):
     """A public key with its check characters, as in docs/reference/protocol.md."""
     bits = int.from_bytes(hashlib.sha256(b"Key::" + bytes.fromhex(digits)).digest()[:3], "big") >> 4

@@ -36,7 +36,7 @@ class Money(unittest.TestCase):
         self.assertIn("INV-4711", self.says("history", 1))
         entry = self.do("history", 1)["entries"][0]
         self.assertEqual(entry["payments"], [{"to": "1", "amount": 1500, "amount_text": "1500", "memo": b"INV-4711".hex(),
-                                              "memo_text": "INV-4711"}])
+                                              "memo_text": "INV-4711", "id": "pay_0_0_0"}])
 
     def test_history_says_that_it_may_be_out_of_date(self):
         self.assertIn("The payment is final.", self.says("send", 2, 3, 77, "--memo", "late"))

@@ -14,15 +14,15 @@ bool starts_like_address(std::string_view text) {
 }  // namespace
 
 bool resembles_address(const protocol::NetworkId& network, std::string_view text) {
-  // parse_address() calls a text mistyped only if it has the form of an address, which a typing error can destroy.
+  // parse_payee() calls a text mistyped only if it has the form of an address, which a typing error can destroy.
   constexpr std::size_t searched_bytes_max = 100;  // as a name has
-  if (protocol::parse_address(network, text)) return true;
+  if (protocol::parse_payee(network, text)) return true;
   const auto fits = [&](const std::string& edited) {
-    const auto written = protocol::split_address(edited);
-    return written && written->check && protocol::format_address(network, written->account).ends_with(*written->check);
+    const auto written = protocol::split_payee(edited);
+    return written && written->check && protocol::format_address(network, written->payee).ends_with(*written->check);
   };
   for (std::size_t at = 0; at <= text.size() && text.size() <= searched_bytes_max; ++at) {
-    for (const char other : std::string_view("0123456789abcdefghjkmnpqrstvwxyz/-"))
+    for (const char other : std::string_view("0123456789abcdefghjkmnpqrstvwxyz/.-"))
       if (fits(std::string(text).insert(at, 1, other)) || fits(std::string(text).replace(at, 1, 1, other))) return true;
     if (fits(std::string(text).erase(at, 1))) return true;
     if (at + 1 < text.size() && fits(std::string(text).replace(at, 2, {text[at + 1], text[at]}))) return true;
@@ -30,14 +30,14 @@ bool resembles_address(const protocol::NetworkId& network, std::string_view text
   return false;
 }
 
-Result<std::optional<protocol::Uid>> resolve_account(const protocol::NetworkId& network, const std::string& text,
-                                                     const std::optional<protocol::Uid>& named) {
-  auto read = protocol::parse_address(network, text);
+Result<std::optional<protocol::Payee>> resolve_payee(const protocol::NetworkId& network, const std::string& text,
+                                                     const std::optional<protocol::Payee>& named) {
+  auto read = protocol::parse_payee(network, text);
   if (named && resembles_address(network, text) && read != *named)
     return terminal::invalid_usage(
         "'{0}' is the name of account {1}, but could be a {2}checked address; rename the account with 'zef wallet name "
         "{1} NEW-NAME'",
-        text, named->text(), read ? "" : "mistyped ");
+        text, named->customer ? protocol::format_address(network, *named) : named->text(), read ? "" : "mistyped ");
   if (named) return named;
   if (read) return std::move(*read);
   if (read.error().kind == protocol::AddressError::Kind::malformed && !starts_like_address(text)) return std::nullopt;
@@ -53,14 +53,28 @@ void AccountNames::open() {
     network_ = protocol::network_id_of(*genesis);
 }
 
-Result<void> AccountNames::replace(std::string& text) {
-  if (text.empty() || text == "burn" || protocol::Uid::parse(text)) return {};
+// Empty for a text that stays as it is.
+Result<std::optional<protocol::Payee>> AccountNames::find(const std::string& text) {
+  if (text.empty() || text == "burn" || protocol::Uid::parse(text)) return std::nullopt;
   if (!std::exchange(opened_, true)) open();
   if (!network_) return std::unexpected(session_.error());
-  std::optional<protocol::Uid> named;
-  if (session_) ZEF_TRY_SET(named, (*session_)->wallet->accounts().find_account(text));
-  ZEF_TRY_ASSIGN(const auto& found, resolve_account(*network_, text, named));
+  std::optional<protocol::Payee> named;
+  if (session_) ZEF_TRY_SET(named, (*session_)->wallet->accounts().find_payee(text));
+  return resolve_payee(*network_, text, named);
+}
+
+Result<void> AccountNames::replace(std::string& text) {
+  ZEF_TRY_ASSIGN(const auto& found, find(text));
+  if (found && found->customer)
+    return terminal::invalid_usage(
+        "'{}' is a deposit address, which can only receive a transfer; an account's own address is needed here", text);
   if (found) text = found->text();
+  return {};
+}
+
+Result<void> AccountNames::replace_payee(std::string& text) {
+  ZEF_TRY_ASSIGN(const auto& found, find(text));
+  if (found) text = found->customer ? protocol::format_address(*network_, *found) : found->text();
   return {};
 }
 
@@ -92,7 +106,7 @@ Result<void> AccountNames::replace(std::vector<std::string>& texts, std::size_t 
       const std::size_t size = text.find(':', begin) - begin;
       std::string account = text.substr(begin, size);
       if (field + 1 == fields) ZEF_TRY(check_recipient(account));
-      ZEF_TRY(replace(account));
+      ZEF_TRY(fields == 1 ? replace_payee(account) : replace(account));
       text.replace(begin, size, account);
       begin += account.size() + 1;
     }

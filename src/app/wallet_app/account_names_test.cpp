@@ -13,16 +13,16 @@ namespace {
 class AccountArguments : public ::testing::Test {
  protected:
   const protocol::NetworkId network{{1}};
-  const protocol::Uid account{{3, 0, 17}};
-  const protocol::Uid contact = protocol::Uid::genesis(9);
+  const protocol::Payee account{protocol::Uid({3, 0, 17})};
+  const protocol::Payee contact{protocol::Uid::genesis(9)};
   const std::string address = protocol::format_address(network, account);
 };
 
 TEST_F(AccountArguments, an_address_is_verified) {
-  EXPECT_EQ(resolve_account(network, address, std::nullopt).value(), account);
-  EXPECT_EQ(resolve_account(network, address, account).value(), account);
-  EXPECT_FALSE(resolve_account(protocol::NetworkId{{2}}, address, std::nullopt));
-  EXPECT_FALSE(resolve_account(network, "3/0/17-", std::nullopt));
+  EXPECT_EQ(resolve_payee(network, address, std::nullopt).value(), account);
+  EXPECT_EQ(resolve_payee(network, address, account).value(), account);
+  EXPECT_FALSE(resolve_payee(protocol::NetworkId{{2}}, address, std::nullopt));
+  EXPECT_FALSE(resolve_payee(network, "3/0/17-", std::nullopt));
 }
 
 TEST_F(AccountArguments, a_typing_error_reaches_no_account_even_if_a_contact_has_that_name) {
@@ -36,18 +36,28 @@ TEST_F(AccountArguments, a_typing_error_reaches_no_account_even_if_a_contact_has
   }
   std::erase(slips, address);
   for (const std::string& slip : slips) {
-    EXPECT_EQ(resolve_account(network, slip, std::nullopt).value_or(std::nullopt), std::nullopt) << slip;
-    EXPECT_FALSE(resolve_account(network, slip, contact)) << slip;
+    EXPECT_EQ(resolve_payee(network, slip, std::nullopt).value_or(std::nullopt), std::nullopt) << slip;
+    EXPECT_FALSE(resolve_payee(network, slip, contact)) << slip;
   }
-  EXPECT_THAT(resolve_account(network, address, contact).error().message, ::testing::HasSubstr("rename"));
+  EXPECT_THAT(resolve_payee(network, address, contact).error().message, ::testing::HasSubstr("rename"));
+}
+
+TEST_F(AccountArguments, no_name_hides_a_deposit_address_or_its_typing_error) {
+  const protocol::Payee customer{account.account, 42};
+  const std::string deposit = protocol::format_address(network, customer);
+  EXPECT_EQ(resolve_payee(network, deposit, std::nullopt).value(), customer);
+  EXPECT_FALSE(resolve_payee(network, deposit, account));
+  for (std::size_t at = 0; at < deposit.size(); ++at)
+    EXPECT_FALSE(resolve_payee(network, std::string(deposit).erase(at, 1), contact)) << at;
+  EXPECT_THAT(parse_recipient("3/0/17.42").error().message, ::testing::HasSubstr("check characters"));
 }
 
 TEST_F(AccountArguments, names_that_only_have_the_form_of_an_address_work) {
   for (const char* name : {"2024-rent", "7-eleven", "bob", "key"}) {
     EXPECT_FALSE(resembles_address(network, name)) << name;
-    EXPECT_EQ(resolve_account(network, name, contact).value(), contact) << name;
+    EXPECT_EQ(resolve_payee(network, name, contact).value(), contact) << name;
   }
-  EXPECT_EQ(resolve_account(network, "bob", std::nullopt).value(), std::nullopt);
+  EXPECT_EQ(resolve_payee(network, "bob", std::nullopt).value(), std::nullopt);
 }
 
 TEST_F(AccountArguments, json_gains_addresses_beside_the_uids) {

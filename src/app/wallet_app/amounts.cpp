@@ -8,11 +8,11 @@ namespace {
 
 Result<protocol::Payment> parse_payment(const std::string& to, const std::string& amount, const std::string& memo,
                                         const Currency& currency) {
-  protocol::Payment payment;
-  if (to != "burn") ZEF_TRY_SET(payment.recipient.emplace<protocol::Account>().uid, parse_account(to));
-  ZEF_TRY_SET(payment.amount, parse_paid_amount(amount, currency));
-  payment.memo.assign(memo.begin(), memo.end());
-  return payment;
+  std::optional<protocol::Payee> payee;
+  if (to != "burn") ZEF_TRY_SET(payee, parse_recipient(to));
+  ZEF_TRY_ASSIGN(const protocol::Amount paid, parse_paid_amount(amount, currency));
+  if (payee) return protocol::payment_to(*payee, paid, memo);
+  return protocol::Payment{protocol::Burn{}, paid, {memo.begin(), memo.end()}};
 }
 
 }  // namespace

@@ -50,10 +50,10 @@ std::optional<protocol::Amount> amount_sent(const wallet::PaymentResult& result)
 Exit close_account(const OperationFlags& flags) {
   client::Payment payment{.recipient = protocol::Burn{}, .amount = {}, .memo = {}};
   if (!flags.recipient.empty()) {
-    ZEF_TRY_ASSIGN(const auto& recipient, parse_account(flags.recipient));
-    if (recipient == parse_account(flags.account))
+    ZEF_TRY_ASSIGN(const auto& recipient, parse_recipient(flags.recipient));
+    if (recipient.account == parse_account(flags.account))
       return invalid_usage("--to must differ from the account being closed");
-    payment.recipient = protocol::Account{recipient};
+    ZEF_TRY_SET(payment, protocol::payment_to(recipient, {}));
   }
   ZEF_TRY_ASSIGN(auto& signing, open_signing_account(flags));
   WalletSession& session = *signing.session;

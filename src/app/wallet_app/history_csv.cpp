@@ -32,6 +32,7 @@ struct Line {
   std::string memo{};
   Balance change = 0;  // of the balance, without the fee
   std::string reference{};
+  std::optional<Customer> customer{};
 };
 
 std::string account_text(const Address& address) {
@@ -39,14 +40,21 @@ std::string account_text(const Address& address) {
   return account ? "account " + account->uid.text() : "nobody (destroyed)";
 }
 
-std::string memo_text(const Payment& payment) { return terminal::visible(as_text(payment.memo)); }
+std::string memo_text(const Payment& payment) { return terminal::visible(as_text(memo_of(payment))); }
 
 std::vector<Line> lines_of(const wallet::HistoryEntry& entry, const wallet::KnownReferences& references) {
   std::vector<Line> lines;
   if (entry.kind == wallet::HistoryEntry::Kind::received) {
     const std::string sender = "account " + entry.sender.text();
     for (const Payment& payment : entry.payments)
-      lines.push_back({"received", sender, payment.amount.value(), {}, memo_text(payment), payment.amount.value()});
+      lines.push_back({"received",
+                       sender,
+                       payment.amount.value(),
+                       {},
+                       memo_text(payment),
+                       payment.amount.value(),
+                       "",
+                       customer_of(payment)});
     if (lines.empty()) lines.push_back({"received", sender, entry.amount.value(), {}, "", entry.amount.value()});
     return lines;
   }
@@ -62,7 +70,8 @@ std::vector<Line> lines_of(const wallet::HistoryEntry& entry, const wallet::Know
                        payment.amount.value(),
                        memo_text(payment),
                        -Balance{payment.amount.value()},
-                       terminal::visible(known.at(lines.size()))});
+                       terminal::visible(known.at(lines.size())),
+                       customer_of(payment)});
     return lines;
   }
   if (std::holds_alternative<CloseAccount>(operation) && entry.amount.value() > 0)
@@ -84,7 +93,7 @@ std::string csv_heading(const Currency& currency) {
   if (currency)
     for (const char* column : {"in", "out", "fee", "balance"})
       text += fmt::format(",\"{} ({})\"", column, currency.code);
-  return text + "\r\n";
+  return text + ",\"id\",\"customer\"\r\n";
 }
 
 std::string csv_lines(const wallet::HistoryEntry& entry, const Currency& currency,
@@ -94,6 +103,7 @@ std::string csv_lines(const wallet::HistoryEntry& entry, const Currency& currenc
   std::optional<Balance> fee;
   if (entry.fee.value() > 0) fee = entry.fee.value();
   std::optional<Balance> balance = entry.balance;
+  auto id = entry.ids.begin();
   for (const Line& line : lines_of(entry, references)) {
     text += fmt::format("{},{},{},{},{},{},{},{},{},{},{},{}", time_text(entry.at_ms), cell(line.what),
                         entry.sequence_number.value(), cell(line.other), units(line.in), units(line.out), units(fee),
@@ -102,7 +112,9 @@ std::string csv_lines(const wallet::HistoryEntry& entry, const Currency& currenc
     if (currency)
       for (const auto& amount : {line.in, line.out, fee, balance})
         text += ',' + (amount ? currency.plain(*amount) : "");
-    text += "\r\n";
+    // The number has a word before it, because spreadsheets round beyond 15 digits.
+    text += fmt::format(",{},{}\r\n", cell(id != entry.ids.end() ? (id++)->text() : ""),
+                        cell(line.customer ? fmt::format("customer {}", *line.customer) : ""));
     if (balance) *balance -= line.change - fee.value_or(0);
     fee.reset();
   }

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "client/tags.h"
+
 namespace zef::wallet_app {
 namespace {
 
@@ -16,7 +18,7 @@ Payment payment(std::uint64_t to, std::uint64_t amount, std::string_view memo) {
 TEST(HistoryCsv, has_a_line_for_each_payment_and_the_fee_once) {
   Transfer transfer;
   transfer.payments.push_back(payment(1, 1500, "rent"));
-  transfer.payments.push_back(payment(2, 7, ""));
+  transfer.payments.push_back(payment_to({Uid::genesis(2), 42}, Amount(7)).value());
   wallet::HistoryEntry entry;
   entry.at_ms = 1'798'000'000'000;
   entry.sequence_number = SequenceNumber(12);
@@ -24,11 +26,12 @@ TEST(HistoryCsv, has_a_line_for_each_payment_and_the_fee_once) {
   entry.request = Request{first_epoch, Uid::genesis(0), SequenceNumber(12), {}, std::move(transfer)};
   entry.time_source = wallet::HistoryEntry::TimeSource::signed_here;
   entry.balance = 1000;
+  entry.ids = client::payment_ids(*entry.request);
   EXPECT_EQ(csv_lines(entry, {}, {}),
             "2026-12-23 04:26:40,\"transfer\",12,\"account 1\",,1500,300,\"rent\",\"confirmed\",1000,\"signed by this "
-            "wallet\",\"\"\r\n"
+            "wallet\",\"\",\"pay_0_12_0\",\"\"\r\n"
             "2026-12-23 04:26:40,\"transfer\",12,\"account 2\",,7,,\"\",\"confirmed\",2800,\"signed by this "
-            "wallet\",\"\"\r\n");
+            "wallet\",\"\",\"pay_0_12_1\",\"customer 42\"\r\n");
 }
 
 TEST(HistoryCsv, appends_the_reference_and_the_amounts_in_the_currency) {
@@ -38,10 +41,11 @@ TEST(HistoryCsv, appends_the_reference_and_the_amounts_in_the_currency) {
   entry.request = Request{first_epoch, Uid::genesis(0), {}, {}, Transfer{{payment(1, 1250, "")}}};
   const wallet::KnownReferences references({}, Uid::genesis(0), {{SequenceNumber(0), "=may"}});
   const Currency euro{"EUR", 2};
-  EXPECT_TRUE(csv_heading(euro).ends_with(R"x("reference","in (EUR)","out (EUR)","fee (EUR)","balance (EUR)")x"
-                                          "\r\n"));
+  EXPECT_TRUE(
+      csv_heading(euro).ends_with(R"x("reference","in (EUR)","out (EUR)","fee (EUR)","balance (EUR)","id","customer")x"
+                                  "\r\n"));
   const std::string text = csv_lines(entry, euro, references);
-  EXPECT_TRUE(text.contains(",,1250,3,") && text.ends_with("\"'=may\",,12.50,0.03,1000.00\r\n")) << text;
+  EXPECT_TRUE(text.contains(",,1250,3,") && text.ends_with("\"'=may\",,12.50,0.03,1000.00,\"\",\"\"\r\n")) << text;
 }
 
 TEST(HistoryCsv, text_of_others_stays_text) {

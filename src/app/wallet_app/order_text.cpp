@@ -21,11 +21,12 @@ class OperationText {
                 const std::vector<wallet::Contact>& contacts, const Currency& currency)
       : network_(network), group_(group), review_(review), contacts_(contacts), currency_(currency) {}
 
-  [[nodiscard]] std::string account(const protocol::Uid& uid) const {
-    const auto known = std::ranges::find(contacts_, uid, &wallet::Contact::account);
-    return "account " + protocol::format_address(network_, uid) +
+  [[nodiscard]] std::string payee(const protocol::Payee& to) const {
+    const auto known = std::ranges::find(contacts_, to, &wallet::Contact::payee);
+    return (to.customer ? payee_text(to) + ", address " : "account ") + protocol::format_address(network_, to) +
            (known == contacts_.end() ? "" : fmt::format(" ({})", visible(known->name)));
   }
+  [[nodiscard]] std::string account(const protocol::Uid& uid) const { return payee({uid}); }
 
   std::string operator()(const protocol::Transfer& transfer) const {
     if (const auto group = client::described_by(transfer))
@@ -34,10 +35,11 @@ class OperationText {
     std::string text;
     protocol::Balance total = 0;
     for (const protocol::Payment& payment : transfer.payments) {
-      const auto* to = std::get_if<protocol::Account>(&payment.recipient);
+      const auto to = protocol::payee_of(payment);
+      const ByteView memo = protocol::memo_of(payment);
       const std::string amount = currency_.format(payment.amount);
-      text += to != nullptr ? fmt::format("  pays {} to {}", amount, account(to->uid)) : "  destroys " + amount;
-      text += payment.memo.empty() ? "\n" : fmt::format(", memo {}\n", quoted_memo(payment.memo));
+      text += to ? fmt::format("  pays {} to {}", amount, payee(*to)) : "  destroys " + amount;
+      text += memo.empty() ? "\n" : fmt::format(", memo {}\n", quoted_memo(memo));
       total += payment.amount.value();
     }
     return transfer.payments.size() > 1 ? text + fmt::format("  in all {}\n", currency_.format(total)) : text;

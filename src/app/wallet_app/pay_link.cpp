@@ -38,9 +38,9 @@ Exit pay_link(OperationFlags flags) {
     ZEF_TRY_ASSIGN(const auto& payment, parse_key_payment(flags.payments, flags.currency));
     to = "key:" + payment.key->hex();
   } else {
-    ZEF_TRY(AccountNames(flags).replace(to));
-    ZEF_TRY_ASSIGN(const auto& account, parse_account(to));
-    flags.payments.front() = to = account.text();
+    ZEF_TRY(AccountNames(flags).replace_payee(flags.payments.front()));
+    ZEF_TRY_ASSIGN(const auto& payee, parse_recipient(flags.payments.front()));
+    to = payee.text();
   }
   if (link.is_invoice && !link.memo.empty()) {  // only a memo tells invoices apart
     if (!flags.reference.empty())

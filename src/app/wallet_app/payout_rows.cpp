@@ -13,6 +13,7 @@ using namespace terminal;
 
 namespace {
 
+using protocol::Payee;
 using protocol::Uid;
 
 // A spreadsheet saves the ID 3/1 as 3/1/27, which is an ID too.
@@ -23,7 +24,7 @@ bool is_id_or_date(const std::string& cell) {
 
 // Check characters may all be digits, as in 3-2027.
 bool is_saved_date(const std::string& cell) {
-  const auto written = protocol::split_address(cell);
+  const auto written = protocol::split_payee(cell);
   return !(written && written->check) && wallet::looks_like_date(cell);
 }
 
@@ -32,11 +33,11 @@ class CellAccounts {
  public:
   explicit CellAccounts(const WalletFlags& flags) : names_(flags) {}
 
-  const Result<Uid>& find(const std::string& cell) {
+  const Result<Payee>& find(const std::string& cell) {
     if (const auto known = found_.find(cell); known != found_.end()) return known->second;
     return found_.emplace(cell, resolve(cell)).first->second;
   }
-  Result<Uid> find_recipient(const std::string& cell) {
+  Result<Payee> find_recipient(const std::string& cell) {
     ZEF_TRY(names_.check_recipient(cell));
     return find(cell);
   }
@@ -44,12 +45,12 @@ class CellAccounts {
   [[nodiscard]] bool is_wrong(const std::string& cell) const { return wrong_.contains(cell); }
 
  private:
-  Result<Uid> resolve(const std::string& cell) {
+  Result<Payee> resolve(const std::string& cell) {
     std::string text = cell;
-    const auto replaced = names_.replace(text);
+    const auto replaced = names_.replace_payee(text);
     if (!replaced) wrong_.insert(cell);
-    auto account = replaced ? parse_account(text) : std::unexpected(replaced.error());
-    const bool has_leading_zero = account && text == cell && account->text() != cell;
+    auto account = replaced ? parse_recipient(text) : std::unexpected(replaced.error());
+    const bool has_leading_zero = account && !account->customer && text == cell && account->text() != cell;
     if ((!account || has_leading_zero) && is_saved_date(cell))
       return invalid_usage(
           "'{}' is a date, which a spreadsheet has made of an account's ID; write the address with its check "
@@ -60,7 +61,7 @@ class CellAccounts {
   }
 
   AccountNames names_;
-  std::map<std::string, Result<Uid>> found_;
+  std::map<std::string, Result<Payee>> found_;
   std::set<std::string> wrong_;
 };
 
@@ -69,8 +70,8 @@ Result<void> check_payer(CellAccounts& accounts, const std::string& cell, const 
   const auto id = Uid::parse(cell);
   const bool is_day = id && id->text() == cell ? is_id_or_date(cell) && id->parts().back() > 9 : is_saved_date(cell);
   if (cell.empty() || is_day) return {};
-  const Result<Uid>& named = accounts.find(cell);
-  if (named == payer || (!named && !id && !accounts.is_wrong(cell))) return {};
+  const Result<Payee>& named = accounts.find(cell);
+  if (named == Payee{payer} || (!named && !id && !accounts.is_wrong(cell))) return {};
   if (!named) return attributed_to("the column 'from'", Result<void>(std::unexpected(named.error())));
   return invalid_usage("the column 'from' names account {}, but account {} pays; use one file for each account",
                        named->text(), payer.text());
@@ -78,7 +79,7 @@ Result<void> check_payer(CellAccounts& accounts, const std::string& cell, const 
 
 struct RowState {
   std::string_view name = "due";
-  std::optional<protocol::SequenceNumber> operation{};
+  std::optional<protocol::PaymentId> id{};
 };
 
 RowState state_of_unpaid(const SigningAccount& signing, const wallet::Payout& payout) {
@@ -86,7 +87,7 @@ RowState state_of_unpaid(const SigningAccount& signing, const wallet::Payout& pa
   const auto found = wallet.references().find(signing.uid, payout.reference);
   if (!found) return {"unknown"};
   if (!*found) return {};
-  return {(*found)->is_final ? "paid" : "unknown", (*found)->request.sequence_number};
+  return {(*found)->is_final ? "paid" : "unknown", (*found)->id()};
 }
 
 }  // namespace
@@ -99,14 +100,14 @@ Result<FilePayouts> read_payouts(const OperationFlags& flags) {
   for (const std::string& column : read.table.ignored_columns) print_err("ignoring the column '{}'\n", visible(column));
   CellAccounts accounts(flags);
   for (wallet::PayoutRow& row : std::exchange(read.table.rows, {})) {
-    const Result<Uid> to = accounts.find_recipient(row.recipient);
+    auto payment = accounts.find_recipient(row.recipient).and_then([&](const Payee& to) {
+      return protocol::payment_to(to, protocol::Amount(row.amount), row.memo);
+    });
     const Result<void> from = check_payer(accounts, row.from, payer);
-    if (!to || !from) {
-      read.table.problems.push_back({row.line, to ? from.error().message : to.error().message});
+    if (!payment || !from) {
+      read.table.problems.push_back({row.line, payment ? from.error().message : payment.error().message});
     } else {
-      client::Payment payment{protocol::Account{*to}, protocol::Amount(row.amount), {}};
-      payment.memo.assign(row.memo.begin(), row.memo.end());
-      read.payouts.push_back({std::move(payment), std::move(row.reference), is_id_or_date(row.recipient)});
+      read.payouts.push_back({std::move(*payment), std::move(row.reference), is_id_or_date(row.recipient)});
       read.lines.push_back(row.line);
     }
   }
@@ -123,22 +124,24 @@ PayoutListing list_payouts(const SigningAccount& signing, const FilePayouts& fil
     const auto earlier = plan.paid_by.find(i);
     const RowState state =
         earlier != plan.paid_by.end() ? RowState{"paid_earlier", earlier->second} : state_of_unpaid(signing, payout);
-    const Uid& to = std::get<protocol::Account>(payout.payment.recipient).uid;
-    const std::string address = signing.session->address(to);
-    const std::string memo(as_text(payout.payment.memo));
+    const Payee to = protocol::payee_of(payout.payment).value();
+    const std::string address = protocol::format_address(signing.session->network.id, to);
+    const std::string memo(as_text(protocol::memo_of(payout.payment)));
     if (!signing.flags.json) {
       table.add({std::to_string(file.lines[i]), payout.reference, address,
                  signing.flags.currency.format(payout.payment.amount), std::string(state.name),
-                 state.operation ? grouped(state.operation->value()) : "", memo});
+                 state.id ? grouped(state.id->sequence_number.value()) : "", memo});
       continue;
     }
     codec::Json& row =
-        rows.emplace_back(codec::Json{{"line", file.lines[i]}, {"account", to.text()}, {"address", address}});
+        rows.emplace_back(codec::Json{{"line", file.lines[i]}, {"account", to.account.text()}, {"address", address}});
     put_amount(row, "amount", payout.payment.amount);
     row.update({{"memo", memo},
                 {"reference", payout.reference},
-                {"sequence_number", state.operation ? codec::Json(state.operation->value()) : codec::Json()},
+                {"sequence_number", state.id ? codec::Json(state.id->sequence_number.value()) : codec::Json()},
                 {"status", state.name}});
+    if (state.id && state.name != "unknown") row["id"] = state.id->text();
+    if (to.customer) row["customer"] = std::to_string(*to.customer);
   }
   return {{{"payouts", std::move(rows)}, {"ignored_columns", file.table.ignored_columns}},
           signing.flags.json ? "" : table.text() + "\n"};

@@ -33,7 +33,7 @@ codec::Json completed_json(const WalletSession& session, const Completed& comple
   codec::Json validators = codec::Json::array();
   for (const auto index : completed.acknowledged)
     validators.push_back(session.quorum->network().committee.find(index)->name);
-  codec::Json json = json_with({{"ok", true}}, session.with_addresses(request_json(completed.request)));
+  codec::Json json = json_with({{"ok", true}}, session.with_addresses(certified_json(completed.request)));
   put_amount(json, "fee", fee_paid(completed));
   json["request_hash"] = protocol::hash_of(session.network.id, completed.request).hex();
   json["acknowledged"] = std::move(validators);

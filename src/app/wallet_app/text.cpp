@@ -28,8 +28,8 @@ std::string address_text(const Address& address) {
 std::string memos_text(const std::vector<Payment>& payments) {
   std::vector<std::string> memos;
   for (const Payment& payment : payments) {
-    std::string memo = quoted_memo(payment.memo);
-    if (!payment.memo.empty() && !contains(memos, memo)) memos.push_back(std::move(memo));
+    std::string memo = quoted_memo(memo_of(payment));
+    if (!memo_of(payment).empty() && !contains(memos, memo)) memos.push_back(std::move(memo));
   }
   return memos.empty() ? "" : ", memo " + abridged(memos);
 }
@@ -39,17 +39,35 @@ codec::Json payments_json(const std::vector<Payment>& payments) {
   for (const Payment& payment : payments) {
     codec::Json& one = json.emplace_back(codec::Json{{"to", address_text(payment.recipient)}});
     put_amount(one, "amount", payment.amount);
-    one["memo"] = to_hex(payment.memo);
-    one["memo_text"] = as_text(payment.memo);
+    one["memo"] = to_hex(memo_of(payment));
+    one["memo_text"] = as_text(memo_of(payment));
+    if (const auto customer = customer_of(payment)) one["customer"] = std::to_string(*customer);
   }
   return json;
+}
+
+// `json` has one of `payments` for each ID, or none for the funding of an opening.
+void put_ids(codec::Json& json, const std::vector<PaymentId>& ids) {
+  if (!ids.empty()) json["id"] = ids.front().text();
+  if (!json.contains("payments")) return;
+  for (std::size_t i = 0; i < ids.size(); ++i) json["payments"].at(i)["id"] = ids[i].text();
+}
+
+// ' for customer 42', or nothing.
+std::string customers_text(const std::vector<Payment>& payments) {
+  std::vector<std::string> customers;
+  for (const Payment& payment : payments)
+    if (const auto customer = customer_of(payment); customer && !contains(customers, std::to_string(*customer)))
+      customers.push_back(std::to_string(*customer));
+  if (customers.empty()) return "";
+  return (customers.size() == 1 ? " for customer " : " for customers ") + abridged(customers);
 }
 
 std::string paid_text(const Transfer& transfer, const Currency& currency) {
   std::vector<std::string> parts;
   for (const Payment& payment : transfer.payments) {
-    const auto* to = std::get_if<protocol::Account>(&payment.recipient);
-    parts.push_back(currency.format(payment.amount) + (to ? " to account " + to->uid.text() : " to burn (destroyed)"));
+    const auto to = payee_of(payment);
+    parts.push_back(currency.format(payment.amount) + (to ? " to " + payee_text(*to) : " to burn (destroyed)"));
   }
   return "pays " + abridged(parts);
 }
@@ -72,6 +90,18 @@ Result<std::vector<Uid>> parse_account_list(const std::vector<std::string>& text
   return uids;
 }
 
+Result<Payee> parse_recipient(const std::string& text) {
+  const auto numbers = Payee::parse(std::string_view(text).substr(0, text.find('-')));
+  if (!numbers || !numbers->customer) return parse_account(text).transform([](const Uid& uid) { return Payee{uid}; });
+  auto written = split_payee(text);
+  if (!written) return fail(ErrorKind::invalid_input, written.error().message);
+  return std::move(written->payee);
+}
+
+std::string payee_text(const Payee& payee) {
+  return (payee.customer ? fmt::format("customer {} of ", *payee.customer) : "") + "account " + payee.account.text();
+}
+
 codec::Json with_addresses(const NetworkId& network, codec::Json object) {
   for (const auto& [uid_key, address_key] : {std::pair("account", "address"), std::pair("new_account", "new_address")})
     if (const auto uid = Uid::parse(object.value(uid_key, ""))) object[address_key] = format_address(network, *uid);
@@ -85,8 +115,8 @@ std::string addresses_line(const NetworkId& network, const Operation& operation)
   if (transfer == nullptr) return "";
   std::vector<std::string> addresses;
   for (const Payment& payment : transfer->payments)
-    if (const auto* to = std::get_if<protocol::Account>(&payment.recipient))
-      if (const auto address = format_address(network, to->uid); !contains(addresses, address))
+    if (const auto to = payee_of(payment))
+      if (const auto address = format_address(network, *to); !contains(addresses, address))
         addresses.push_back(address);
   if (addresses.empty()) return "";
   return (addresses.size() == 1 ? "recipient's address: " : "recipients' addresses: ") + abridged(addresses) + "\n";
@@ -219,6 +249,12 @@ codec::Json request_json(const Request& request) {
   return json;
 }
 
+codec::Json certified_json(const Request& request) {
+  codec::Json json = request_json(request);
+  put_ids(json, client::payment_ids(request));
+  return json;
+}
+
 codec::Json account_json(const wallet::AccountView& account) {
   codec::Json json = {
       {"account", account.uid.text()},
@@ -253,8 +289,9 @@ codec::Json history_json(const wallet::HistoryEntry& entry) {
   } else {
     put_amount(json, "fee", entry.fee);
     json["confirmed"] = entry.confirmed;
-    json["request"] = entry.request ? request_json(*entry.request) : codec::Json(nullptr);
+    json["request"] = entry.request ? certified_json(*entry.request) : codec::Json(nullptr);
   }
+  put_ids(json, entry.ids);
   json["at_ms"] = entry.at_ms;
   json["at_is"] = std::array{"signed", "stated", "first_seen"}.at(std::to_underlying(entry.time_source));
   return json;
@@ -267,7 +304,7 @@ std::vector<std::string> history_row(const wallet::HistoryEntry& entry, const Cu
             grouped(entry.sequence_number.value()),
             "+" + currency.format(entry.amount),
             "",
-            "from account " + entry.sender.text() + memos_text(entry.payments)};
+            "from account " + entry.sender.text() + customers_text(entry.payments) + memos_text(entry.payments)};
   std::string what = entry.request ? in_words(client::without_tag(*entry.request), currency) : "?";
   if (entry.request && std::holds_alternative<Transfer>(entry.request->operation) &&
       !client::described_by(entry.request->operation))

@@ -21,6 +21,10 @@ template <class T>
 // "3/0/17". Names and checked addresses are replaced by such UIDs beforehand (account_names.h).
 [[nodiscard]] Result<protocol::Uid> parse_account(const std::string& text);
 [[nodiscard]] Result<std::vector<protocol::Uid>> parse_account_list(const std::vector<std::string>& texts);
+// A UID, or a deposit address that AccountNames::replace_payee() has verified.
+[[nodiscard]] Result<protocol::Payee> parse_recipient(const std::string& text);
+// "account 1", "customer 42 of account 1".
+[[nodiscard]] std::string payee_text(const protocol::Payee& payee);
 
 // Adds the checked `address` beside the member `account`, and `new_address` beside `new_account`.
 [[nodiscard]] codec::Json with_addresses(const protocol::NetworkId& network, codec::Json object);
@@ -48,6 +52,8 @@ template <class T>
 // beyond 2^53 `key` is a string too: a number would be read as another amount.
 void put_amount(codec::Json& json, const std::string& key, protocol::Amount amount);
 [[nodiscard]] codec::Json request_json(const protocol::Request& request);
+// Also has the `id` of each payment, and of the first one at the top. Until a request is certified, a rival may take its IDs.
+[[nodiscard]] codec::Json certified_json(const protocol::Request& request);
 [[nodiscard]] codec::Json account_json(const wallet::AccountView& account);
 [[nodiscard]] codec::Json history_json(const wallet::HistoryEntry& entry);
 [[nodiscard]] std::vector<std::string> history_row(const wallet::HistoryEntry& entry, const Currency& currency);

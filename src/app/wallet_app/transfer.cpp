@@ -52,9 +52,10 @@ Exit print_dry_run(SigningAccount& signing, const wallet::PaymentRequest& reques
         fmt::format("the reference belongs to this payment, so {}: operation {} of account {}, which {}",
                     earlier->is_final ? "nothing more would be paid" : "its unfinished order would be completed",
                     before.sequence_number.value(), before.account.text(), in_words(before.operation, flags.currency));
-    return flags.print(
-        json_with({{"ok", true}, {"dry_run", true}, {"repeated", true}, {"message", text}}, request_json(before)),
-        fmt::format("dry run, nothing was signed: {}\n", text));
+    codec::Json json = request_json(before);
+    if (earlier->is_final) json["id"] = earlier->id().text();
+    return flags.print(json_with({{"ok", true}, {"dry_run", true}, {"repeated", true}, {"message", text}}, json),
+                       fmt::format("dry run, nothing was signed: {}\n", text));
   }
   if (flags.link_has_expired) return reject_expired_link();
   if (request.key)
@@ -74,7 +75,7 @@ Exit print_key_paid(const SigningAccount& signing, const protocol::PublicKey& ke
   const client::Payment& paid = std::get<protocol::Transfer>(request.operation).payments.front();
   const Uid& account = std::get<protocol::Account>(paid.recipient).uid;
   constexpr bool repeated = std::is_same_v<decltype(made), const wallet::AlreadyPaid&>;
-  codec::Json json = json_with({{"ok", true}}, request_json(request));
+  codec::Json json = json_with({{"ok", true}}, certified_json(request));
   json["new_account"] = account.text();
   json["new_owner"] = key.hex();
   put_amount(json, "amount", paid.amount);
@@ -104,11 +105,12 @@ Task<client::Outcome<void>> refuse_expired(bool& is_refused) {
 Result<void> OperationFlags::replace_names(AccountNames names) {
   if (payments_are_adjacent) payments = with_codes_joined(payments);
   ZEF_TRY(names.check_recipient(recipient));
-  for (std::string* text : {&account, &recipient}) ZEF_TRY(names.replace(*text));
+  ZEF_TRY(names.replace(account));
+  ZEF_TRY(names.replace_payee(recipient));
   if (pays_key(payments) || std::ranges::any_of(payments, wallet::is_payment_link)) return {};
   if (payments.size() != 2 || payments[0].contains(':')) return names.replace(payments, 1);
   ZEF_TRY(names.check_recipient(payments[0]));
-  return names.replace(payments[0]);
+  return names.replace_payee(payments[0]);
 }
 
 bool pays_key(const std::vector<std::string>& words) {
@@ -152,6 +154,8 @@ Exit make_transfer(const OperationFlags& flags) {
   if (flags.link_has_expired) request.check = [&] { return refuse_expired(has_expired); };
   auto result = session.run("transferring", session.wallet->payments().pay(request));
   if (!result && has_expired && result.error().kind != client::FailureKind::unavailable) return reject_expired_link();
+  if (const auto* earlier = result ? std::get_if<wallet::AlreadyPaid>(&*result) : nullptr)  // perhaps in a batch
+    signing.more["id"] = wallet::referenced_id(session.network.id, earlier->completed.request, flags.reference).text();
   if (result && request.key) {
     if (const auto* earlier = std::get_if<wallet::AlreadyPaid>(&*result))
       return print_key_paid(signing, *request.key, *earlier);

@@ -147,8 +147,10 @@ class Accounts {
   // history. `opening` is the account's balance in the genesis, or 0 for an account that was opened later.
   [[nodiscard]] Result<std::vector<HistoryEntry>> statement(const Uid& uid, Balance opening);
   // Returns the account that has this name, as a label or as a contact. Empty if none has it. Fails with
-  // `invalid_input` if several have it.
+  // `invalid_input` if several have it, or if it names a deposit address.
   [[nodiscard]] Result<std::optional<Uid>> find_account(const std::string& name);
+  // Works like find_account(), and also finds deposit addresses.
+  [[nodiscard]] Result<std::optional<Payee>> find_payee(const std::string& name);
   // Returns the labels that could be read as another recipient: "burn", and those of digits and slashes only.
   [[nodiscard]] Result<std::vector<Contact>> ambiguous_labels();
   // Returns the contacts, sorted by name.
@@ -162,8 +164,9 @@ class Accounts {
   [[nodiscard]] Result<void> set_label(const Uid& uid, std::string label);
   // Marks an account that has been emptied as closed (AccountView::archived). The network learns nothing of it.
   [[nodiscard]] Result<void> archive(const Uid& uid);
-  // Gives another party's account a name. If `account` is empty, the name is removed.
-  [[nodiscard]] Result<void> set_contact(const std::string& name, const std::optional<Uid>& account);
+  // Gives another party's account, or one of its customers, a name. If `account` is empty, the name is removed.
+  [[nodiscard]] Result<void> set_contact(const std::string& name, const std::optional<Uid>& account,
+                                         std::optional<Customer> customer = {});
   // Returns the account's secret key as the content of a key file (crypto/sealed.h), encrypted under `passphrase`.
   // Fails with `not_found` if the wallet lacks the key. Needs the keys unlocked.
   [[nodiscard]] Result<Bytes> export_key(const Uid& uid, const crypto::SecretBytes& passphrase,

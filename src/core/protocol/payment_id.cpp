@@ -9,7 +9,9 @@ namespace zef::protocol {
 
 static_assert(decltype(Transfer::payments)::max_size_allowed - 1 == std::numeric_limits<std::uint8_t>::max());
 
-std::string PaymentId::text() const { return fmt::format("pay_{}_{}_{}", account.text(), sequence_number.value(), index); }
+std::string PaymentId::text() const {
+  return fmt::format("pay_{}_{}_{}", account.text(), sequence_number.value(), index);
+}
 
 std::optional<PaymentId> PaymentId::parse(std::string_view text) {
   if (std::ranges::count(text, '_') != 3) return std::nullopt;

@@ -3,8 +3,11 @@
 
 #include <random>
 
+#include "base/text.h"
+#include "protocol/address.h"
 #include "protocol/checked_key.h"
 #include "protocol/currency.h"
+#include "protocol/payment_id.h"
 #include "protocol/testing/source_files.h"
 
 namespace zef::protocol {
@@ -48,6 +51,59 @@ TEST(TextCases, keys) {
     const auto read = read_key(row["text"].get<std::string>());
     const char* error = read == std::unexpected(KeyError::mistyped) ? "mistyped" : "malformed";
     EXPECT_EQ(read ? read->key.hex() : error, row[row.contains("key") ? "key" : "error"].get<std::string>()) << row;
+  }
+}
+
+std::optional<Customer> customer_in(const codec::Json& row) {
+  return row["customer"].is_null() ? std::nullopt
+                                   : std::optional<Customer>(std::stoull(row["customer"].get<std::string>()));
+}
+
+// The check characters were computed with Python's hashlib.
+TEST(TextCases, payees) {
+  constexpr std::array errors{"malformed", "mistyped", "other_network", "mismatch"};
+  const NetworkId network = NetworkId::from(Bytes(32, 1)).value();
+  for (const auto& row : text_cases("payees")) {
+    const std::string text = row["text"];
+    const auto read = parse_payee(network, text);
+    ASSERT_EQ(read.has_value(), row.contains("account")) << row;
+    EXPECT_EQ(parse_address(network, text).has_value(), read && !read->customer) << row;
+    if (!read) {
+      EXPECT_EQ(errors.at(static_cast<std::size_t>(read.error().kind)), row["error"].get<std::string>()) << row;
+      continue;
+    }
+    EXPECT_EQ(*read, (Payee{Uid::parse(row["account"].get<std::string>()).value(), customer_in(row)})) << row;
+    if (!read->customer) continue;
+    EXPECT_EQ(format_address(network, *read), lower(text));
+    EXPECT_EQ(parse_address(network, text).error().kind, AddressError::Kind::deposit) << row;
+    EXPECT_EQ(split_address(text).error().kind, AddressError::Kind::deposit) << row;
+  }
+}
+
+TEST(TextCases, memo_fields) {
+  for (const auto& row : text_cases("memo_fields")) {
+    const Payee payee{Uid::genesis(1), customer_in(row)};
+    const Bytes memo = from_hex(row["memo"].get<std::string>()).value();
+    auto payment = payment_to(payee, Amount(5), as_text(memo));
+    ASSERT_EQ(payment.has_value(), !row["field"].is_null()) << row;
+    if (!payment) continue;
+    EXPECT_EQ(to_hex(payment->memo), row["field"].get<std::string>());
+    EXPECT_EQ(payee_of(*payment), payee) << row;
+    EXPECT_EQ(to_bytes(memo_of(*payment)), memo) << row;
+    payment->recipient = Burn{};
+    EXPECT_EQ(customer_of(*payment), std::nullopt) << row;
+  }
+}
+
+TEST(TextCases, payment_ids) {
+  for (const auto& row : text_cases("payment_ids")) {
+    const auto id = PaymentId::parse(row["text"].get<std::string>());
+    ASSERT_EQ(id.has_value(), row.contains("account")) << row;
+    if (!id) continue;
+    EXPECT_EQ(id->account.text(), row["account"].get<std::string>());
+    EXPECT_EQ(std::to_string(id->sequence_number.value()), row["number"].get<std::string>());
+    EXPECT_EQ(id->index, row["index"].get<int>());
+    EXPECT_EQ(id->text(), row["text"].get<std::string>());
   }
 }
 

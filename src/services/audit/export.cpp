@@ -8,6 +8,7 @@
 #include "codec/json.h"
 #include "files/files.h"
 #include "protocol/address.h"
+#include "protocol/payment_id.h"
 #include "sqlite/database.h"
 
 namespace zef::audit {
@@ -27,7 +28,7 @@ constexpr const char* export_tables =
     "CREATE TABLE credit (recipient TEXT, arrival INTEGER, sender TEXT, number INTEGER, amount, "
     "PRIMARY KEY (recipient, arrival)) WITHOUT ROWID;"
     "CREATE TABLE movement (sender TEXT, number INTEGER, kind TEXT, recipient TEXT, amount, memo TEXT, amount_coins "
-    "TEXT);"
+    "TEXT, id TEXT, customer TEXT);"
     "BEGIN;";
 
 // An amount is an integer if it fits SQLite's 64 signed bits, and otherwise decimal text.
@@ -98,20 +99,24 @@ Result<void> AuditExport::add_account(const LedgerAccount& account) {
 Result<void> AuditExport::add_movements(const LedgerRequest& entry) {
   const Request& request = entry.request;
   const std::string sender = format_address(network_.id, request.account);
-  const auto add = [&](const char* kind, const Uid* recipient, Balance amount, ByteView memo = {}) {
-    return insert_row(*database_, "INSERT INTO movement VALUES (?, ?, ?, ?, ?, ?, ?)", sender,
+  const auto add = [&](const char* kind, const Uid* recipient, Balance amount, std::optional<std::uint8_t> index = {},
+                       const Payment& payment = {}) {
+    const auto customer = customer_of(payment);
+    return insert_row(*database_, "INSERT INTO movement VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)", sender,
                       request.sequence_number.value(), kind,
                       recipient != nullptr ? format_address(network_.id, *recipient) : "", amount,
-                      text_cell(as_text(memo)), currency_.plain(amount));
+                      text_cell(as_text(memo_of(payment))), currency_.plain(amount),
+                      index ? PaymentId{request.account, request.sequence_number, *index}.text() : "",
+                      customer ? std::to_string(*customer) : "");
   };
   if (const auto* transfer = std::get_if<Transfer>(&request.operation))
-    for (const Payment& payment : transfer->payments) {
+    for (std::uint8_t index = 0; const Payment& payment : transfer->payments) {
       const auto* to = std::get_if<Account>(&payment.recipient);
       ZEF_TRY(add(to != nullptr ? "payment" : "burn", to != nullptr ? &to->uid : nullptr, payment.amount.value(),
-                  payment.memo));
+                  index++, payment));
     }
   if (const auto* open = std::get_if<OpenAccount>(&request.operation); open != nullptr && open->funding > Amount(0))
-    ZEF_TRY(add("funding", &open->new_id, open->funding.value()));
+    ZEF_TRY(add("funding", &open->new_id, open->funding.value(), 0));
   if (entry.fee > 0) ZEF_TRY(add("fee", nullptr, entry.fee));
   if (entry.destroyed > 0) ZEF_TRY(add("closure", nullptr, entry.destroyed));
   return {};

@@ -59,7 +59,8 @@ void add_wallet_operations(Program& program, CLI::App& wallet) {
   app->add_flag("--dry-run", flags.dry_run,
                 "Show the fee and check the balance without signing the transfer. Needs no passphrase");
   add_signing_options(*app, flags);
-  app->add_option("--memo", flags.memo, "Public note attached to each payment, up to 64 bytes");
+  app->add_option("--memo", flags.memo,
+                  "Public note attached to each payment, up to 64 bytes, or 52 for a deposit address");
   add_removed_flag(*app, "--new-account", new_account_remedy);
   app->add_flag("--sole-signer", flags.sole_signer, sole_signer_help);
   add_choice(*app, "--wait", flags.wait, {"execution", "certificate"},

@@ -5,6 +5,7 @@
 #include "cli/wallet/commands.h"
 #include "client/epochs_file.h"
 #include "client/receipt.h"
+#include "client/tags.h"
 #include "files/files.h"
 #include "protocol/address.h"
 #include "protocol/testimony.h"
@@ -22,20 +23,30 @@ namespace {
 constexpr std::size_t receipt_bytes_max = 64 << 20;
 
 struct ReceiptFlags : AccountFlags {
-  std::uint64_t number = 0;
+  std::optional<std::uint64_t> number;
   std::filesystem::path file;
   CommitteeFlags committee;  // of verify
 };
 
 Exit make_receipt(const ReceiptFlags& flags) {
-  ZEF_TRY_ASSIGN(const auto& uid, parse_account(flags.account));
+  const auto id = flags.number ? std::nullopt : protocol::PaymentId::parse(flags.account);
+  if (!id && !flags.number)
+    return invalid_usage("give a payment's ID, such as pay_3/0_4_0, or the paying account and the operation's number");
+  ZEF_TRY_ASSIGN(const auto& uid, parse_account(id ? id->account.text() : flags.account));
   ZEF_TRY_ASSIGN(const auto& session, WalletSession::open(flags, Reach::offline, Keys::locked));
-  const protocol::SequenceNumber at(flags.number);
+  const protocol::SequenceNumber at = id ? id->sequence_number : protocol::SequenceNumber(*flags.number);
   auto proof = session->wallet->accounts().find_proof(uid, at);
   if (!proof)
     return fail(ErrorKind::not_found, fmt::format("this wallet has no certificate for operation {} of account {}; run "
                                                   "'zef wallet sync', and check the number with 'zef wallet history'",
-                                                  flags.number, uid.text()));
+                                                  at.value(), uid.text()));
+  const protocol::Request* request = protocol::vouched_request(*proof, at);
+  const auto ids = request != nullptr ? client::payment_ids(*request) : std::vector<protocol::PaymentId>();
+  if (id && !contains(ids, *id))
+    return fail(
+        ErrorKind::not_found,
+        fmt::format("operation {} of account {} has no payment {}; check the ID with 'zef wallet history --json'",
+                    at.value(), uid.text(), id->text()));
   if (!client::can_write_receipt(session->network, *proof))
     return fail(ErrorKind::not_found,
                 fmt::format("the receipt needs epoch {}, which is not saved beside network.json; {}",
@@ -50,9 +61,10 @@ Exit make_receipt(const ReceiptFlags& flags) {
   if (path_exists(flags.file))
     return fail(ErrorKind::refused, flags.file.string() + " already exists; choose a new file name");
   ZEF_TRY(files::write_file(flags.file, as_bytes(text)));
-  return flags.print(session->with_addresses({{"ok", true}, {"file", flags.file.string()}, {"account", uid.text()}}),
-                     fmt::format("{} proves operation {} of account {}; check it with 'zef wallet verify'\n",
-                                 flags.file.string(), flags.number, session->address(uid)));
+  codec::Json json = session->with_addresses({{"ok", true}, {"file", flags.file.string()}, {"account", uid.text()}});
+  if (!ids.empty()) json["id"] = id.value_or(ids.front()).text();
+  return flags.print(json, fmt::format("{} proves operation {} of account {}; check it with 'zef wallet verify'\n",
+                                       flags.file.string(), at.value(), session->address(uid)));
 }
 
 // E11 in docs/reference/epoch-rules.md. Without a session, only the known epochs count.
@@ -69,6 +81,13 @@ wallet_app::Attempt<> check_signers(WalletSession* session, const protocol::Netw
   if (heard) return {};
   if (heard.error().kind != client::FailureKind::not_found) return reject(heard.error());
   return reject("proves_nothing", "the receipt is not valid: " + heard.error().message);
+}
+
+std::string ids_line(const protocol::Request& request) {
+  std::vector<std::string> ids;
+  for (const protocol::PaymentId& id : client::payment_ids(request)) ids.push_back(id.text());
+  if (ids.empty()) return "";
+  return (ids.size() == 1 ? "payment ID: " : "payment IDs: ") + abridged(ids) + "\n";
 }
 
 Exit verify(const ReceiptFlags& given) {
@@ -92,17 +111,17 @@ Exit verify(const ReceiptFlags& given) {
   ZEF_TRY(check_signers(session.get(), network, receipt->proof));
   const protocol::Request& request = receipt->request;
   const std::uint64_t epoch = epoch_of(receipt->proof.certificate.value).value();
-  flags.print(
-      json_with({{"ok", true},
-                 {"network", alone.id.hex()},
-                 {"certified_in_epoch", epoch},
-                 {"validators_asked", session != nullptr}},
-                with_addresses(alone.id, request_json(request))),
-      fmt::format("valid: account {} {}; operation {}, signed by a quorum of the validators of network {}\n"
-                  "payer's address: {}\n{}",
-                  request.account.text(), history_row({.request = request}, flags.currency).back(),
-                  request.sequence_number.value(), visible(genesis.network_name),
-                  protocol::format_address(alone.id, request.account), addresses_line(alone.id, request.operation)));
+  flags.print(json_with({{"ok", true},
+                         {"network", alone.id.hex()},
+                         {"certified_in_epoch", epoch},
+                         {"validators_asked", session != nullptr}},
+                        with_addresses(alone.id, certified_json(request))),
+              fmt::format("valid: account {} {}; operation {}, signed by a quorum of the validators of network {}\n"
+                          "payer's address: {}\n{}{}",
+                          request.account.text(), history_row({.request = request}, flags.currency).back(),
+                          request.sequence_number.value(), visible(genesis.network_name),
+                          protocol::format_address(alone.id, request.account),
+                          addresses_line(alone.id, request.operation), ids_line(request)));
   return ExitCode::ok;
 }
 
@@ -113,9 +132,9 @@ Result<ExitCode> run_verify(const ReceiptFlags& flags) { return conclude(verify(
 void add_wallet_receipts(Program& program, CLI::App& wallet) {
   auto [made, add] = wallet_commands<ReceiptFlags>(program, wallet);
   CLI::App* make = add("receipt", "Write a receipt that proves a sent or received payment", make_receipt);
-  make->add_option("account", made.account, "Paying account (address, ID or name)")->required();
-  make->add_option("number", made.number, "Sequence number of the payer's operation, as shown by 'zef wallet history'")
-      ->required();
+  make->add_option("account", made.account, "Payment ID, or the paying account (address, ID or name)")->required();
+  make->add_option("number", made.number,
+                   "After an account: the sequence number of its operation, as shown by 'zef wallet history'");
   make->add_option("--out", made.file, "Receipt file to create. Default: stdout");
 
   auto [check, checked] = add_command(program, wallet, "verify", "Verify a receipt. Needs no wallet", run_verify);

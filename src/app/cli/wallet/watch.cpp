@@ -43,7 +43,8 @@ void print_arrival(const WatchFlags& flags, const WalletSession& session, const 
                                    .sequence_number = arrival.credit.sequence_number,
                                    .sender = arrival.credit.sender,
                                    .amount = arrival.credit.amount,
-                                   .payments = arrival.payments};
+                                   .payments = arrival.payments,
+                                   .ids = arrival.ids};
   const auto row = history_row(entry, flags.currency);
   flags.print(
       json_with(session.with_addresses({{"account", arrival.account.text()}}), history_json(entry)),

@@ -144,8 +144,9 @@ Result<void> Accounts::add(NewAccount account) {
   return file_.put_account(account.chain, account.label);
 }
 
-Result<void> Accounts::set_contact(const std::string& name, const std::optional<Uid>& account) {
-  return file_.put_contact(name, account);
+Result<void> Accounts::set_contact(const std::string& name, const std::optional<Uid>& account,
+                                   std::optional<Customer> customer) {
+  return file_.put_contact(name, account ? std::optional(Payee{*account, customer}) : std::nullopt);
 }
 
 Result<std::vector<Contact>> Accounts::contacts() { return file_.contacts(); }
@@ -153,13 +154,21 @@ Result<std::vector<Contact>> Accounts::contacts() { return file_.contacts(); }
 Result<std::vector<Contact>> Accounts::ambiguous_labels() { return file_.ambiguous_labels(); }
 
 Result<std::optional<Uid>> Accounts::find_account(const std::string& name) {
+  ZEF_TRY_ASSIGN(auto& found, find_payee(name));
+  if (!found) return std::nullopt;
+  if (found->customer)
+    return fail(ErrorKind::invalid_input, fmt::format("'{}' names a deposit address, which is not an account", name));
+  return std::move(found->account);
+}
+
+Result<std::optional<Payee>> Accounts::find_payee(const std::string& name) {
   ZEF_TRY_ASSIGN(const auto& accounts, file_.accounts());
   ZEF_TRY_ASSIGN(const auto& contacts, file_.contacts());
-  std::vector<Uid> found;
+  std::vector<Payee> found;
   for (const StoredAccount& one : accounts)
-    if (one.label == name) found.push_back(one.chain.account);
+    if (one.label == name) found.push_back({one.chain.account});
   for (const Contact& one : contacts)
-    if (one.name == name) found.push_back(one.account);
+    if (one.name == name) found.push_back(one.payee());
   if (found.size() > 1)
     return fail(ErrorKind::invalid_input, fmt::format("accounts {} and {} are both named '{}'; use the account ID",
                                                       found[0].text(), found[1].text(), name));

@@ -16,7 +16,7 @@
 //   phrase        one row at most: the sealed recovery phrase
 //   phrase_keys   which of `keys` follow from it, by their numbers (phrase_keys.h): all from 0 on
 //   unsaved_keys  those that do not, and were made or came here since the last backup
-//   contacts      names of other people's accounts
+//   contacts      names of other people's accounts; `uid` is Payee::text(), so it may end in a customer's number
 //   payment_references  the request that each reference of a payment names (references.h)
 //   sequels       per account, the request that follows the pending one, until it is signed (client::Sequel)
 //   settings      named values (namespace `setting`)
@@ -208,7 +208,7 @@ class WalletFile final : public AccountStorage, public ProofSource {
   [[nodiscard]] Result<void> set_label(const Uid& account, const std::string& label);
   [[nodiscard]] Result<void> mark_loss_reported(const ChainState& chain);
   // Without an account: forgotten.
-  [[nodiscard]] Result<void> put_contact(const std::string& name, const std::optional<Uid>& account);
+  [[nodiscard]] Result<void> put_contact(const std::string& name, const std::optional<Payee>& payee);
   [[nodiscard]] Result<void> put_reference(const std::string& reference, const Request& request);
   [[nodiscard]] Result<bool> has_reference(const Request& request);
   // Of an order that is signed or approved here. True also for an order file whose tag lacks `unreferenced_prefix`.

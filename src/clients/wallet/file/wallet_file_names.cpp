@@ -10,16 +10,17 @@ namespace zef::wallet {
 namespace {
 
 Result<Contact> read_named_account(const Statement& row) {
-  ZEF_TRY_ASSIGN(auto& uid, read_uid(row));
-  return Contact{row.text(1), std::move(uid)};
+  auto payee = Payee::parse(row.text(0));
+  if (!payee) return std::unexpected(damaged("an account ID"));
+  return Contact{row.text(1), std::move(payee->account), payee->customer};
 }
 
 }  // namespace
 
-Result<void> WalletFile::put_contact(const std::string& name, const std::optional<Uid>& account) {
+Result<void> WalletFile::put_contact(const std::string& name, const std::optional<Payee>& payee) {
   return write_now([&] {
-    return account ? database_->run("INSERT OR REPLACE INTO contacts VALUES (?,?)", name, account->text())
-                   : database_->run("DELETE FROM contacts WHERE name = ?", name);
+    return payee ? database_->run("INSERT OR REPLACE INTO contacts VALUES (?,?)", name, payee->text())
+                 : database_->run("DELETE FROM contacts WHERE name = ?", name);
   });
 }
 

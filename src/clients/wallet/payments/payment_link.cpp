@@ -46,7 +46,7 @@ Result<PaymentLink> parse_payment_link(std::string_view text) {
   const bool is_key = link.to.starts_with("key:") && protocol::read_key(link.to.substr(4));
   // Every link to a key expires, so that its owner can replace the key.
   link.is_invoice = values.contains("invoice") || (values.contains("expires") && !is_key);
-  if (!is_key && !protocol::split_address(link.to)) return bad_payment_link("no valid recipient");
+  if (!is_key && !protocol::split_payee(link.to)) return bad_payment_link("no valid recipient");
   if (!values["amount"].empty()) {
     const auto units = parse_integer<std::uint64_t>(values["amount"]);
     if (!units || *units == 0) return bad_payment_link("an invalid amount");

@@ -12,7 +12,7 @@
 namespace zef::wallet {
 
 struct PaymentLink {
-  std::string to;                          // a checked address, a UID, or "key:" and a key
+  std::string to;                          // a checked or deposit address, a UID, or "key:" and a key
   std::optional<protocol::Amount> amount;  // always in base units
   std::string memo;
   bool is_invoice = false;
@@ -23,7 +23,8 @@ struct PaymentLink {
 // `text` is a URL or its fragment. invalid_input: it is damaged or ambiguous.
 [[nodiscard]] Result<PaymentLink> parse_payment_link(std::string_view text);
 
-// The reference under which an invoice is paid once; `to` is a bare UID or key. The checkout's terminal command has the same.
+// The reference under which an invoice is paid once; `to` is Payee::text(), or a bare key. The checkout's terminal
+// command has the same.
 [[nodiscard]] std::string invoice_reference(std::string_view to, protocol::Amount amount, std::string_view memo);
 
 }  // namespace zef::wallet

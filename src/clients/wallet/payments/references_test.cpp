@@ -360,6 +360,10 @@ TEST_F(ReferenceTest, name_accounts) {
   ASSERT_TRUE(alice->accounts().set_contact("savings", std::nullopt));
   EXPECT_EQ(*alice->accounts().find_account("savings"), a);
   EXPECT_EQ(alice->accounts().contacts()->size(), 1U);
+  ASSERT_TRUE(alice->accounts().set_contact("exchange", c, 42));
+  EXPECT_EQ(*alice->accounts().find_payee("exchange"), (Payee{c, 42}));
+  EXPECT_EQ(alice->accounts().find_account("exchange").error().kind, ErrorKind::invalid_input)
+      << "it would drop the 42";
 }
 
 }  // namespace

@@ -68,7 +68,7 @@ Task<Outcome<PayoutPlan>> PayoutRun::plan(std::vector<Payout> payouts) {
                          is_signed_for(earlier->request.operation, Transfer{{payouts[i].payment}});
     if (is_same && earlier->is_final) {
       ++plan.paid;
-      plan.paid_by[i] = earlier->request.sequence_number;
+      plan.paid_by[i] = earlier->id();
     } else if (earlier && !is_same) {
       plan.problems[i] = reference_conflict(payouts[i].reference, earlier->request);
     } else if (const auto refusal = broken_rule(quorum_.network(), from_, payouts[i].payment)) {
@@ -113,7 +113,7 @@ Task<Outcome<void>> PayoutRun::pay(PayoutPlan& plan, std::function<void(std::siz
     ZEF_CO_TRY_ASSIGN(const auto& made, completed(std::move(step.outcome)));
     for (std::size_t i = done; !is_new && i < done + step.count; ++i) {
       ++plan.paid;
-      plan.paid_by[plan.positions[i]] = made.request.sequence_number;
+      plan.paid_by[plan.positions[i]] = referenced_id(quorum_.network().id, made.request, plan.unpaid[i].reference);
       plan.amount -= plan.unpaid[i].payment.amount.value();
     }
     on_paid(is_new ? step.count : 0, fee);

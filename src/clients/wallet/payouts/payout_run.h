@@ -7,10 +7,10 @@ namespace zef::wallet {
 
 struct PayoutPlan {
   std::vector<Payout> unpaid;
-  std::vector<std::size_t> positions;             // of `unpaid` in the list
-  std::map<std::size_t, SequenceNumber> paid_by;  // the operation of each payout that was paid earlier, by position
-  std::map<std::size_t, std::string> problems;    // by position in the list
-  std::size_t paid = 0;                           // earlier; a dry run also counts those that are only signed
+  std::vector<std::size_t> positions;           // of `unpaid` in the list
+  std::map<std::size_t, PaymentId> paid_by;     // each payout that was paid earlier, by position
+  std::map<std::size_t, std::string> problems;  // by position in the list
+  std::size_t paid = 0;                         // earlier; a dry run also counts those that are only signed
   std::size_t transfers = 0;
   Balance amount = 0;
   Balance fees = 0;

@@ -61,6 +61,36 @@ TEST_F(Batches, are_found_row_by_row_by_a_restored_backup) {
   EXPECT_EQ(shares, batch.fee.value() + 7 + 1);
 }
 
+TEST_F(Batches, give_each_row_the_id_and_the_customer_that_its_recipient_sees) {
+  std::vector<Payout> payouts = rows(0, 3);
+  for (Customer i = 0; i < payouts.size(); ++i) payouts[i].payment = payment_to({b, 40 + i}, Amount(1000)).value();
+  ASSERT_TRUE(net.run(pay_all(alice, payouts)));
+  const Request batch = alice->references().find(a, "row 0").value()->whole();
+  const std::vector<PaymentId> ids = payment_ids(&batch, b);
+  ASSERT_EQ(ids.size(), 3U);
+  EXPECT_EQ(payment_ids(batch), ids) << "the carrier has none";
+  EXPECT_TRUE(payment_ids(&batch, a).empty());
+  for (std::size_t i = 0; i < payouts.size(); ++i) {
+    EXPECT_EQ(ids[i], (PaymentId{a, batch.sequence_number, static_cast<std::uint8_t>(2 * i)}));
+    EXPECT_EQ(customer_of(payments_of(&batch, b).at(i)), 40 + i);
+    EXPECT_EQ(alice->references().find(a, payouts[i].reference).value()->id(), ids[i]);
+    EXPECT_EQ(referenced_id(net.network.network().id, batch, "/" + payouts[i].reference), ids[i]);
+  }
+  const auto other = net.run(transfer_once(*alice, a, {payouts[0].payment}, "row 1"));
+  EXPECT_EQ(other.error().kind, FailureKind::invalid) << "the reference has paid another customer";
+  EXPECT_EQ(received(), 3000);
+}
+
+TEST_F(Batches, suspect_a_rewritten_reference_only_for_the_same_customer) {
+  const auto row = [&](Customer customer, const char* reference) {
+    return std::vector<Payout>{{payment_to({b, customer}, Amount(1000), "rent").value(), reference}};
+  };
+  ASSERT_TRUE(net.run(pay_all(alice, row(42, "007"))));
+  PayoutRun dry(alice.wallet(), alice.quorum(), a, {.dry_run = true});
+  EXPECT_EQ(net.run(dry.plan(row(42, "7")))->problems.size(), 1U);
+  EXPECT_EQ(net.run(dry.plan(row(43, "7")))->problems.size(), 0U);
+}
+
 TEST_F(Batches, skip_the_rows_that_the_shop_has_paid_under_the_same_key) {
   Person backup(alice, directory / "backup");
   std::vector<Payout> keys = rows(0, 2);

@@ -24,8 +24,8 @@ RewrittenReferences::RewrittenReferences(const NetworkId& network, const Uid& fr
   for (const std::size_t position : unpaid) {
     const Payment& payment = file[position].payment;
     if (!may_be_rewritten(file[position].reference)) continue;
-    Terms terms(std::get<Account>(payment.recipient).uid, payment.amount, std::nullopt);
-    if (!may_be_rewritten(as_text(payment.memo))) std::get<2>(terms) = to_bytes(ByteView(payment.memo));
+    Terms terms(std::get<Account>(payment.recipient).uid, customer_of(payment), payment.amount, std::nullopt);
+    if (!may_be_rewritten(as_text(memo_of(payment)))) std::get<3>(terms) = to_bytes(memo_of(payment));
     const CellValue cell = value_of(file[position].reference).value_or(CellValue());
     candidates_[terms][cell.form].emplace(cell.value, position);
   }
@@ -50,8 +50,9 @@ void RewrittenReferences::compare(const Request& request, const Payment& payment
   if (earlier == nullptr &&
       std::ranges::equal(std::span(tag.memo).first(unreferenced_prefix.size()), unreferenced_prefix))
     return;
-  for (const auto& memo : {std::optional(to_bytes(ByteView(payment.memo))), std::optional<Bytes>()})
-    if (const auto found = candidates_.find({to->uid, payment.amount, memo}); found != candidates_.end())
+  for (const auto& memo : {std::optional(to_bytes(memo_of(payment))), std::optional<Bytes>()})
+    if (const auto found = candidates_.find({to->uid, customer_of(payment), payment.amount, memo});
+        found != candidates_.end())
       report(found->second, request, earlier);
 }
 

@@ -26,7 +26,7 @@ class RewrittenReferences {
   // equal rows and payments do not take quadratic time.
   using Rows = std::map<std::string, std::multimap<std::string, std::size_t>>;
   // The recipient, the amount and the memo, unless a spreadsheet may have changed that too.
-  using Terms = std::tuple<Uid, Amount, std::optional<Bytes>>;
+  using Terms = std::tuple<Uid, std::optional<Customer>, Amount, std::optional<Bytes>>;
 
   void compare(const Request& request, const Payment& payment, const Payment& tag);
   void report(Rows& rows, const Request& request, const std::string* earlier);
