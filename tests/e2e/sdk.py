@@ -1,6 +1,8 @@
 """The JavaScript library: against the protocol's page, and in a real network. Then as the package that npm makes of it."""
 import json
 import os
+import pathlib
+import re
 import shutil
 import subprocess
 import unittest
@@ -54,6 +56,17 @@ class Sdk(SdkTest):
         program = "import { Key } from 'zefchain'; console.log((await Key.fromSeed(new Uint8Array(32).fill(2))).publicKey)"
         said = self.call("node", "--input-type=module", "-e", program, cwd=self.folder)
         self.assertEqual(said.strip(), "8139770ea87d175f56a35466c34c7ecccb8d8a91b4ee37a25df60f5b8fc9b394")
+
+    def test_the_package_has_its_licence_and_no_dead_link(self):
+        self.install()
+        package = pathlib.Path(self.folder, "node_modules", "zefchain")
+        source = pathlib.Path(os.environ["ZEF_SOURCE"])
+        self.assertEqual((package / "LICENSE").read_bytes(), (source / "LICENSE").read_bytes())
+        readme = (package / "README.md").read_text(encoding="utf-8")
+        links = re.findall(r"\]\((?!https://|#)([^)#]+)", readme)
+        self.assertIn("index.d.ts", links)
+        self.assertEqual([it for it in links if ".." in it or not (package / it).exists()], [])
+        self.assertEqual([it for it in re.findall(r"`(docs/[^`]+)`", readme) if not (source / it).exists()], [])
 
     def test_a_copy_of_the_example_shop_bills_with_the_package(self):
         self.install()
