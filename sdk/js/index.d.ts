@@ -15,6 +15,7 @@ export type ProtocolValue = any;
 export interface Payment {
   recipient: { Account?: { uid: Uid }; Burn?: object };
   amount: bigint;
+  /** As it is signed. It starts with a customer's number if a deposit address was paid: see `readPayment`. */
   memo: Hex;
 }
 
@@ -83,7 +84,8 @@ export interface Credit {
   sender: Uid;
   number: bigint;
   amount: bigint;
-  payments: { amount: bigint; memo: Hex }[];
+  /** `customer` is the number in the deposit address that was paid, or null. `memo` is the payer's, without it. */
+  payments: { id: string; amount: bigint; customer: bigint | null; memo: Hex }[];
   /** As `timeOf` returns it for the sender's request. */
   time: number | null;
 }
@@ -177,13 +179,35 @@ export class Network {
 /** A text is no address of this network. */
 export class InvalidAddress extends RangeError {
   constructor(reason: InvalidAddress["reason"], message: string);
-  /** "typo": one slip explains the check characters. "network": they fit one of `otherNetworks`. "mismatch": neither. */
-  reason: "malformed" | "typo" | "network" | "mismatch";
+  /**
+   * "typo": one slip explains the check characters. "network": they fit one of `otherNetworks`. "mismatch": neither.
+   * "deposit": a deposit address, where only an account can be used.
+   */
+  reason: "malformed" | "typo" | "network" | "mismatch" | "deposit";
 }
 /** The checked address of an account, such as "3/0/17-k7qm". */
 export function addressOf(network: { id: Hex }, uid: Uid): Promise<string>;
 /** The UID in a checked address or a bare UID. Throws InvalidAddress; `otherNetworks` only improve that error. */
 export function readAddress(network: { id: Hex }, text: string, otherNetworks?: { id: Hex }[]): Promise<Uid>;
+
+/** Whom a payment is for: an account, and perhaps one customer of its owner. */
+export interface Payee {
+  account: Uid;
+  customer: bigint | null;
+}
+/** The deposit address of a customer, such as "3/0/17.42-5zz7". The number is from 0 to 2 ** 64 - 1. */
+export function depositAddress(network: { id: Hex }, uid: Uid, customer: bigint | number): Promise<string>;
+/** As `readAddress`, but it also accepts a deposit address. To pay one, pass the address itself to `pay`. */
+export function readPayee(network: { id: Hex }, text: string, otherNetworks?: { id: Hex }[]): Promise<Payee>;
+/** A signed payment, with its customer and the payer's memo apart. `account` is null for a burn. */
+export function readPayment(payment: Payment): {
+  account: Uid | null;
+  customer: bigint | null;
+  amount: bigint;
+  memo: Hex;
+};
+/** The parts of a payment's ID, such as "pay_3/0/17_4_0", or null. `index` is its position in the request's payments. */
+export function readPaymentId(text: string): { account: Uid; number: bigint; index: number } | null;
 
 /** A coin has 10 ** `decimals` base units. Every amount in this API is in base units. */
 export interface Currency {
@@ -273,10 +297,12 @@ export interface Proposing {
 /** Who authorises a call: a key, or the members of a group. */
 export type Authority<Saver = Save> = Signing<Saver> | Proposing;
 
-/** A payment has at most one memo, of at most 64 bytes. */
+/** A payment has at most one memo, of at most 64 bytes, or 52 for a deposit address. */
 export type Memo = { memoText?: string; memo?: undefined } | { memo?: Hex; memoText?: undefined };
 
 export interface Finished {
+  /** The payment's ID, once it is certified. For a request with several payments, that of the first. */
+  id?: string;
   request: Request;
   /** null for a dry run or a lock. */
   proof: Proof | null;
@@ -309,6 +335,7 @@ export interface Final extends Done {
 
 export type PaymentOptions = Memo & {
   from: Uid;
+  /** An account, or a deposit address. */
   to: Uid;
   amount: bigint | number;
   /**

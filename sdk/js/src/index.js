@@ -22,3 +22,6 @@ export { objection, Swaps } from "./wallet/swaps.js";
 export { timeOf, withoutTag } from "./protocol/tags.js";
 export { decode, encode } from "./foundation/bcs.js";
 export * as types from "./protocol/types.js";
+export { depositAddress, readPayee } from "./protocol/address.js";
+export { readPayment } from "./protocol/payees.js";
+export { readPaymentId } from "./protocol/payment_ids.js";

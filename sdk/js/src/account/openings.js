@@ -9,6 +9,7 @@ import { signingAfter, signingOf } from "../foundation/options.js";
 import { readAddress } from "../protocol/address.js";
 import { newSecret, orderIn, ownerSigning, savedOrderOf, signAttempt, textOf } from "../protocol/attempts.js";
 import { readKey } from "../protocol/checked_keys.js";
+import { withId } from "../protocol/payment_ids.js";
 import { feeOf, openingOf, paymentTo } from "../protocol/rules.js";
 import { withTag } from "../protocol/tags.js";
 import { Overtaken } from "./contest.js";
@@ -78,7 +79,7 @@ export async function finishTransfer(client, transfer, key) {
   try {
     return await finishOrder(client, transfer, key).catch((error) => {
       if (!(error instanceof Overtaken) || !sign) throw error;
-      return decide(client, { account, number, request, sign, isSaved: true }, { key });
+      return decide(client, { account, number, request, sign, isSaved: true }, { key }).then(withId);
     });
   } catch (error) {
     if (!(error instanceof LostRace)) throw error;

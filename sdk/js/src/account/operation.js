@@ -11,6 +11,7 @@ import { check, FeeTooHigh, LostRace, NotPossible, Refused, Unavailable } from "
 import { handled } from "../foundation/overlap.js";
 import { ownerSigning, signFastOrder, textOf } from "../protocol/attempts.js";
 import { groupKey } from "../protocol/group.js";
+import { withId } from "../protocol/payment_ids.js";
 import { costOf, creatorOf, newOwnerOf, priceOf } from "../protocol/rules.js";
 import { unreferencedTag, withTag } from "../protocol/tags.js";
 import { Request } from "../protocol/types.js";
@@ -255,8 +256,8 @@ export class Operation {
     );
   }
 
-  /** An earlier request as the result of this call. @param {import("../quorum/reader.js").Certified} found @returns {Promise<Done>} */
-  async #repeated({ request, proof }) {
+  /** An earlier request as the result of this call. @param {import("../quorum/reader.js").Certified & { id?: string }} found @returns {Promise<Done>} */
+  async #repeated({ request, proof, id }) {
     const { client, wish } = this;
     if (!wish.dryRun) await client.executeVerified(proof);
     return {
@@ -265,6 +266,7 @@ export class Operation {
       proof: wish.dryRun ? null : proof,
       lock: null,
       repeated: true,
+      ...(id && { id }),
     };
   }
 
@@ -356,7 +358,7 @@ export class Operation {
       const available = position.available - costOf(network, request);
       client.positions.observe({ account, owner, next: number + 1n, head, available });
     }
-    return { ...draft, ...finished };
+    return withId({ ...draft, ...finished });
   }
 
   /** The error for a request that was never released. @param {unknown} error @param {bigint} cost */

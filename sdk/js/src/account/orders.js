@@ -2,6 +2,7 @@
 
 import { check, LostRace, NotPossible, Refused, Unavailable } from "../foundation/errors.js";
 import { certifiedRequest, isSameRequest, memberSigning, orderIn, ownerSigning } from "../protocol/attempts.js";
+import { withId } from "../protocol/payment_ids.js";
 import { creatorOf, newOwnerOf, outcomesOfLock, sum } from "../protocol/rules.js";
 import { readCommitments } from "../quorum/commitments.js";
 import { Instance } from "../quorum/instance.js";
@@ -96,7 +97,7 @@ export async function finishOrder(client, given, key, state) {
   await client.meet(request.epoch > client.network.epoch);
   const isLate = request.epoch < client.network.epoch;
   if (isLate) state ??= await client.latest(account);
-  if (state && state.next > number) return finishUsed(client, request);
+  if (state && state.next > number) return withId(await finishUsed(client, request));
   if (isLate && !request.operation.LockInto) await client.move(account);
 
   const group = approved?.group;
@@ -111,7 +112,7 @@ export async function finishOrder(client, given, key, state) {
         saved: /** @type {import("../protocol/attempts.js").SavedOrder} */ (given),
         sign: signer && signingOf(client, signer),
       };
-  return decide(client, { account, number, request, start, reports, ...own }, { key: signer?.key });
+  return withId(await decide(client, { account, number, request, start, reports, ...own }, { key: signer?.key }));
 }
 
 /**

@@ -14,6 +14,7 @@ import { fromHex, join, toHex, utf8 } from "../foundation/bytes.js";
 import { NotPossible } from "../foundation/errors.js";
 import { RecentMap } from "../foundation/recent_map.js";
 import { sha256 } from "../protocol/network.js";
+import { paymentId } from "../protocol/payment_ids.js";
 import { readTransfer, tagBytes } from "../protocol/tags.js";
 import { Uid } from "../protocol/types.js";
 import { wholePagesOf } from "../quorum/history.js";
@@ -69,7 +70,7 @@ export class References {
    * The certified request that has made this payment, or null if none below `next` has its reference. Throws NotPossible
    * if the reference belongs to another payment, and Unavailable if the history has a gap.
    * @param {{ account: string, next: bigint }} state @param {string} reference @param {any} payment to an account
-   * @returns {Promise<{ request: any, proof: any } | null>}
+   * @returns {Promise<{ request: any, proof: any, id: string } | null>}
    */
   async find({ account, next }, reference, payment) {
     const { client } = this;
@@ -94,7 +95,8 @@ export class References {
       paid?.recipient.Account?.uid === payment.recipient.Account.uid &&
       paid.amount === payment.amount &&
       paid.memo === payment.memo.toLowerCase();
-    if (isEqual) return found;
+    if (isEqual)
+      return { ...found, id: paymentId(found.request, found.request.operation.Transfer.payments.indexOf(paid)) };
     throw new NotPossible(
       `the reference '${reference}' belongs to another payment, operation ${number} of account ${account}; ` +
         "use a new reference for a new payment",

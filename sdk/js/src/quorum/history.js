@@ -2,8 +2,10 @@
 
 import { Unavailable } from "../foundation/errors.js";
 import { readAddress } from "../protocol/address.js";
+import { readPayment } from "../protocol/payees.js";
+import { identifiedPayments } from "../protocol/payment_ids.js";
 import { creditsTo, sum } from "../protocol/rules.js";
-import { timeOf, withoutTag } from "../protocol/tags.js";
+import { timeOf } from "../protocol/tags.js";
 import { listCredits } from "./catch_up.js";
 import { establish, fetchProof } from "./hints.js";
 import { hintWaitMs } from "./sources.js";
@@ -73,9 +75,12 @@ export async function credits(client, account, limit) {
     const isHeld = client.weigh([...client.gateways.keys()], (it) => listedBy.has(it)) >= client.network.quorum;
     const found = (!isHeld && (await executeListed(client, account, hint))) || (hint.backed && (await client.executed(sender, number)));
     if (!found) return [];
-    const { Transfer } = found.request.operation;
-    const operation = Transfer ? { Transfer: { payments: withoutTag(Transfer.payments, sender) } } : found.request.operation;
-    const payments = creditsTo({ operation }, account);
+    const payments = identifiedPayments(found.request)
+      .filter((it) => it.recipient.Account?.uid === account)
+      .map((it) => {
+        const { customer, memo } = readPayment(it);
+        return { ...it, customer, memo };
+      });
     const amount = sum(payments.map((it) => it.amount));
     return amount > 0n ? [{ sender, number, amount, payments, time: timeOf(found.request) }] : [];
   };
