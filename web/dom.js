@@ -1,7 +1,7 @@
 // @ts-check
 // What all views are made of. Texts of others stay text: nothing here takes HTML.
 
-import { textOfMemo, withoutTag } from "../sdk/index.js";
+import { readPayment, textOfMemo, withoutTag } from "../sdk/index.js";
 import { money } from "./money.js";
 
 /**
@@ -192,6 +192,12 @@ export function memoText(hex) {
 /** Apart from what stands around it, whatever it says and in whatever direction. @param {string} hex */
 export const quoted = (hex) => make("bdi", { class: "memo" }, `“${memoText(hex).replace(/[“”\\]/g, "\\$&")}”`);
 
+/** A payment's customer and memo, as far as it has them. @param {{ customer?: bigint | null, memo: string }} payment */
+export const remarks = ({ customer = null, memo }) => [
+  ...(customer === null ? [] : [`for customer ${customer}`]),
+  ...(memo ? [quoted(memo)] : []),
+];
+
 /** What a request does, in words and links. @param {any} request @returns {(Node | string)[]} */
 export function describe({ account, operation }) {
   const [kind] = Object.keys(operation);
@@ -202,7 +208,7 @@ export function describe({ account, operation }) {
       money(payment.amount),
       " to ",
       payment.recipient.Account ? link(payment.recipient.Account.uid) : "the burn address",
-      ...(payment.memo ? [", ", quoted(payment.memo)] : []),
+      ...remarks(readPayment(payment)).flatMap((remark) => [", ", remark]),
     ]);
   }
   if (kind === "OpenAccount") return ["opens ", link(it.new_id), " with ", money(it.funding)];

@@ -26,6 +26,7 @@ zef_script_test(e2e/bad_input/Verification bad_input.py ARGUMENTS Verification L
   ENVIRONMENT "ZEF_LENIENT_SODIUM=$<TARGET_FILE:zef_lenient_sodium>")
 
 zef_script_test(e2e/wallet wallet.py LABELS e2e TIMEOUT 600)
+zef_script_test(e2e/deposits deposits.py LABELS e2e TIMEOUT 600)
 zef_script_test(e2e/wallet_recovery wallet_recovery.py LABELS e2e TIMEOUT 600)
 zef_script_test(e2e/repeated/Alone repeated.py ARGUMENTS Alone LABELS e2e long TIMEOUT 900)
 zef_script_test(e2e/repeated/Shared repeated.py ARGUMENTS Shared LABELS e2e long TIMEOUT 900)
@@ -65,6 +66,7 @@ zef_script_test(e2e/page/Everyday page.py ARGUMENTS Everyday LABELS e2e TIMEOUT 
 zef_script_test(e2e/page/Occasional page.py ARGUMENTS Occasional LABELS e2e long TIMEOUT 600)
 zef_script_test(e2e/page/Accidents page.py ARGUMENTS Accidents LABELS e2e long TIMEOUT 600)
 zef_script_test(e2e/page/Accounts page.py ARGUMENTS Accounts LABELS e2e long TIMEOUT 600)
+zef_script_test(e2e/page/Deposits page.py ARGUMENTS Deposits LABELS e2e long TIMEOUT 600)
 zef_script_test(e2e/page/Protection page.py ARGUMENTS Protection LABELS e2e long TIMEOUT 600)
 zef_script_test(e2e/page/Storefront page.py ARGUMENTS Storefront LABELS e2e long TIMEOUT 600)
 zef_script_test(e2e/both_clients/Tables both_clients.py ARGUMENTS Tables LABELS e2e TIMEOUT 600)

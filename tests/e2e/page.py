@@ -1,5 +1,6 @@
 """The web wallet in Chromium: page.mjs has the everyday flows, page_occasional.mjs the rarer ones,
 page_accidents.mjs what can go wrong, page_accounts.mjs addresses, cheques and shared accounts,
+page_deposits.mjs deposit addresses and payment IDs,
 page_protection.mjs the rules of a public site, and page_storefront.mjs the example shop. The first and the last run
 on a network with a currency."""
 
@@ -60,6 +61,11 @@ class Accounts(WalletTest):
         net = self.network()
         self.use_wallet("sdk_cheques.mjs", net)
         self.use_wallet("page_accounts.mjs", net)
+
+
+class Deposits(WalletTest):
+    def test_deposit_addresses_and_payment_ids(self):
+        self.use_wallet("page_deposits.mjs", self.network())
 
 
 class Protection(WalletTest):

@@ -2,6 +2,7 @@
 // Watches the recipient's credits for payments of an invoice. Each is verified once, against its sender's certificate.
 
 import { listCredits } from "../../sdk/quorum/catch_up.js";
+import { payeeIn, paymentFor } from "../../sdk/protocol/payees.js";
 import { creditsTo, sum } from "../../sdk/protocol/rules.js";
 import { fingerprint } from "../dom.js";
 import { tabStorage } from "../storage.js";
@@ -55,12 +56,14 @@ async function ownPayments({ wallet }, { link, to, amount, memo }) {
  */
 export function watchPayments(app, invoice, stay, onRead) {
   const { client } = app;
-  const { link, to, memo } = invoice;
+  const { link, memo } = invoice;
+  const payee = payeeIn(invoice.to);
+  const [to, field] = [payee.account, paymentFor(payee, 0n, memoBytes(memo)).memo];
   // Nothing would tell a payment without a memo from others.
   if (memo === "") return onRead({ own: [], untimed: [], punctual: [], late: [], isReachable: true });
   const checks = new CreditChecks(async ({ sender, number }) => {
     const payments = creditsTo((await client.certified(sender, number)).request, to);
-    return sum(payments.filter((it) => it.memo === memoBytes(memo)).map((it) => it.amount));
+    return sum(payments.filter((it) => it.memo === field).map((it) => it.amount));
   });
   const read = async () => {
     await client.meet();

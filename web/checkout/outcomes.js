@@ -1,6 +1,7 @@
 // @ts-check
 // What the checkout reports: that it is paid or has expired, and payments that do not settle it.
 
+import { payeeWords } from "../addresses.js";
 import { buttonLink, card } from "../components.js";
 import { link as linkTo, make, note } from "../dom.js";
 import { timeText } from "../format.js";
@@ -17,7 +18,7 @@ import { totalOf } from "./state.js";
 /** @param {Invoice} invoice @param {Arrival[]} payments @param {boolean} mayBeLate */
 export function paidCard(invoice, payments, mayBeLate) {
   const { link, amount } = invoice;
-  const words = `${money(totalOf(payments))} went to account ${invoice.to}. The payment is final. `;
+  const words = `${money(totalOf(payments))} went to ${payeeWords(invoice.to)}. The payment is final. `;
   const excess = link.isInvoice && amount ? totalOf(payments) - amount : 0n;
   const advice = "more than this link asked for. Only the shop knows what it has sent back.";
   return card(

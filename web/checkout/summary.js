@@ -1,6 +1,7 @@
 // @ts-check
 // What a checkout is for: the claims of its link, set apart from what this browser has verified.
 
+import { payeeIn } from "../../sdk/protocol/payees.js";
 import { addressLink } from "../addresses.js";
 import { avatar, badge, largeMoney, verified } from "../components.js";
 import { facts, make, quoted } from "../dom.js";
@@ -45,6 +46,8 @@ export function summary(app, { link, to, address, amount, memo }) {
   );
   /** @type {[string, Node | string][]} */
   const lines = [["To", make("span", {}, addressLink(address), " ", state)]];
+  const { customer } = payeeIn(to);
+  if (customer !== null) lines.push(["Customer", String(customer)]);
   if (memo) lines.push(["Reference", quoted(memoBytes(memo))]);
   const caution = hint(
     "Validators confirm the account and the payment, not who the seller is. A payment cannot be reversed.",
@@ -55,7 +58,7 @@ export function summary(app, { link, to, address, amount, memo }) {
 
 /** @param {import("../page.js").App} app @param {string} to @param {() => void} onNotOpen */
 async function recipientState({ client, wallet }, to, onNotOpen) {
-  const state = await client.recipient(to);
+  const state = await client.recipient(payeeIn(to).account);
   if (!state?.owner || state.closed) {
     onNotOpen();
     return badge("bad", state?.closed ? "Closed: do not pay" : "Not open", "alert");

@@ -6,8 +6,7 @@
 // shop opened it in a new window, or the wallet's phrase is not saved yet.
 
 import { sleep } from "../../sdk/quorum/gateways.js";
-import { addressOf } from "../../sdk/index.js";
-import { accountOf } from "../addresses.js";
+import { payeeAddress, payeeOf } from "../addresses.js";
 import { redraw } from "../components.js";
 import { link as linkTo, make, note } from "../dom.js";
 import { icon } from "../icons.js";
@@ -24,7 +23,7 @@ import { distinct, stateOf } from "./state.js";
 import { summary } from "./summary.js";
 
 /**
- * A payment link whose values are validated.
+ * A payment link whose values are validated. `to` is a payee (addresses.js).
  * @typedef {{ link: import("../wallet/links.js").PaymentLink, to: string, address: string, amount: bigint | null,
  *             memo: string }} Invoice
  */
@@ -42,9 +41,9 @@ export function checkoutReminder() {
 /** @param {{ id: string }} network @param {URLSearchParams} params @returns {Promise<Invoice>} */
 async function invoiceOf(network, params) {
   const link = readLink(params);
-  const to = await accountOf(network, link.to);
+  const to = await payeeOf(network, link.to);
   if (link.amount === 0n) throw new RangeError("the link asks for an amount of 0; ask the seller for a new link");
-  return { link, to, address: await addressOf(network, to), amount: link.amount, memo: checkMemo(link.memo) };
+  return { link, to, address: await payeeAddress(network, to), amount: link.amount, memo: checkMemo(link.memo, to) };
 }
 
 /** @type {import("../page.js").View} */

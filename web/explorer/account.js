@@ -15,7 +15,7 @@ import {
   redraw,
   verified,
 } from "../components.js";
-import { describe, errorNote, facts, fingerprint, grouped, link, make, note, quietButton, quoted } from "../dom.js";
+import { describe, errorNote, facts, fingerprint, grouped, link, make, note, quietButton, remarks } from "../dom.js";
 import { icon } from "../icons.js";
 import { cards, small, stack } from "../layout.js";
 import { currency, money } from "../money.js";
@@ -123,7 +123,7 @@ async function history(client, { state: { account, next } }, rows, showMore) {
     return listRow(icon(request.operation.Transfer ? "send" : "layers"), make("span", {}, ...describe(request)), id);
   });
   const receivedRows = received.map(({ sender, number, amount, payments }) => {
-    const memos = payments.filter((it) => it.memo).flatMap((it) => [", ", quoted(it.memo)]);
+    const memos = payments.flatMap(remarks).flatMap((it) => [", ", it]);
     const sum = make("strong", { class: "good" }, `+${money(amount)}`);
     return listRow(
       icon("receive"),

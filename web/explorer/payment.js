@@ -1,8 +1,9 @@
 // @ts-check
 // One operation of an account, with the certificate that makes it final.
 
-import { timeOf, withoutTag } from "../../sdk/index.js";
+import { readPayment, timeOf } from "../../sdk/index.js";
 import { epochOf } from "../../sdk/protocol/network.js";
+import { identifiedPayments } from "../../sdk/protocol/payment_ids.js";
 import {
   avatar,
   badge,
@@ -23,8 +24,8 @@ import { icon } from "../icons.js";
 import { cards, cluster, small, strong } from "../layout.js";
 import { moneyWithUnit } from "../money.js";
 
-/** @param {import("../page.js").App} app @param {string} account @param {bigint} number */
-export async function showPayment({ client, network }, account, number) {
+/** @param {import("../page.js").App} app @param {string} account @param {bigint} number @param {string} [id] of one of its payments */
+export async function showPayment({ client, network }, account, number, id) {
   const title = `Operation ${number} of account ${account}`;
   const found = await client.executed(account, number);
   if (!found) {
@@ -32,11 +33,18 @@ export async function showPayment({ client, network }, account, number) {
     return [pageHead(title), card("", empty("clock", heading, link(account, `View account ${account}`)))];
   }
   const { request, proof } = found;
+  const payments = identifiedPayments(request).filter((it) => !id || it.id === id);
+  if (id && payments.length === 0)
+    return [
+      pageHead("Not found"),
+      card("", empty("search", `There is no payment ${id}.`, link(`${account}:${number}`, title))),
+    ];
   const { votes, value } = proof.certificate;
   const checked = verified(`Final: certified by ${votes.length} ${votes.length === 1 ? "validator" : "validators"}`);
   checked.id = "checked";
   const details = facts([
     ["Account", link(account, `Account ${account}`)],
+    ...paymentFacts(payments),
     ["Fee", moneyWithUnit(feeWithTags(network, request))],
     ...statedTime("Time", timeOf(request)),
     ["Epoch", grouped(request.epoch)],
@@ -45,15 +53,30 @@ export async function showPayment({ client, network }, account, number) {
   return [
     pageHead(title, "", copyButton(location.href, "Copy link")),
     cards(
-      card("", checked, ...flow(request), text(`Account ${account} `, ...describe(request)), details),
+      card(
+        "",
+        checked,
+        ...(request.operation.Transfer ? flow(account, payments) : []),
+        text(`Account ${account} `, ...describe(request)),
+        details,
+      ),
       certificateCard(network.at(epochOf(value)), votes),
     ),
   ];
 }
 
-/** Sender, amount and recipient of a transfer with a single payment. @param {any} request */
-function flow({ account, operation }) {
-  const payments = withoutTag(operation.Transfer?.payments ?? []);
+/** @param {ReturnType<typeof identifiedPayments>} payments @returns {[string, Node | string][]} */
+function paymentFacts(payments) {
+  if (payments.length === 0) return [];
+  if (payments.length > 1) return [["Payment IDs", cluster(...payments.map((it) => link(it.id)))]];
+  const { customer } = readPayment(payments[0]);
+  /** @type {[string, Node | string][]} */
+  const lines = [["Payment ID", make("code", {}, payments[0].id)]];
+  return customer === null ? lines : [...lines, ["Customer", String(customer)]];
+}
+
+/** Sender, amount and recipient of a single payment. @param {string} account @param {ReturnType<typeof identifiedPayments>} payments */
+function flow(account, payments) {
   const recipient = payments[0]?.recipient.Account?.uid;
   if (payments.length !== 1 || !recipient) return [];
   const party = (/** @type {string} */ uid) => make("span", { class: "named" }, avatar(uid, "user"), strong(uid));

@@ -3,7 +3,8 @@
 
 /**
  * @typedef {{ kind: "network" | "invalid" } | { kind: "key", key: string } | { kind: "uid", uid: string }
- *   | { kind: "operation", account: string, number: bigint }} Query
+ *   | { kind: "operation", account: string, number: bigint } | { kind: "payment", id: string }
+ *   | { kind: "deposit", address: string }} Query
  */
 
 const phraseWordsMin = 12;
@@ -27,6 +28,8 @@ export function fragmentFor(text) {
  */
 export function parseQuery(text) {
   if (text === "") return { kind: "network" };
+  if (text.startsWith("pay_")) return { kind: "payment", id: text };
+  if (/^[0-9/]+\.[0-9]+\p{Pd}\w*$/u.test(text)) return { kind: "deposit", address: text };
   const key = /^(?:0x)?([0-9a-f]{64}|\w{48,}\p{Pd}\w*|\w{66,})$/iu.exec(text);
   if (key) return { kind: "key", key: key[1].toLowerCase() };
   const [, uid, number] = /^([0-9]+(?:\/[0-9]+)*(?:\p{Pd}\w*)?)(?: ?[:#] ?([0-9]+))?$/u.exec(text) ?? [];

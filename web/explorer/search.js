@@ -1,12 +1,13 @@
 // @ts-check
 // The search box, and the view that shows whatever the URL's fragment refers to.
 
-import { readKey } from "../../sdk/index.js";
+import { readKey, readPaymentId } from "../../sdk/index.js";
+import { payeeIn } from "../../sdk/protocol/payees.js";
 import { creatorOf } from "../../sdk/protocol/rules.js";
-import { accountOf } from "../addresses.js";
+import { accountOf, addressText, payeeAddress, payeeOf } from "../addresses.js";
 import { isChequeLink, keepLink } from "../cheque_handover.js";
-import { card, empty, pageHead } from "../components.js";
-import { cleanText, facts, make, note, place, showAgain } from "../dom.js";
+import { buttonLink, card, empty, pageHead } from "../components.js";
+import { cleanText, facts, link, make, note, place, showAgain } from "../dom.js";
 import { narrow } from "../layout.js";
 import { readAccount, showAccount } from "./account.js";
 import { showNetwork } from "./network.js";
@@ -52,6 +53,12 @@ export async function lookUp(app, params, stay) {
       return showOwner(app, await readKey(query.key, "the key"));
     case "operation":
       return showPayment(app, await accountOf(app.network, query.account), query.number);
+    case "payment": {
+      const payment = readPaymentId(query.id);
+      return payment ? showPayment(app, payment.account, payment.number, query.id) : invalid(text);
+    }
+    case "deposit":
+      return showDeposit(app.network, await payeeOf(app.network, query.address));
     case "uid":
       return showUid(app.client, await accountOf(app.network, query.uid), stay);
     case "invalid":
@@ -76,13 +83,27 @@ async function showUid(client, uid, stay) {
   ];
 }
 
+/** Not the account's page, whose address lacks the customer. @param {{ id: string }} network @param {string} payee */
+async function showDeposit(network, payee) {
+  const { account, customer } = payeeIn(payee);
+  const address = await payeeAddress(network, payee);
+  const details = facts([
+    ["Address", addressText(address)],
+    ["Account", link(account, `Account ${account}`)],
+    ["Customer", String(customer)],
+  ]);
+  return [narrow(pageHead("Deposit address", "", buttonLink(`pay=${address}`, "Pay", "send")), card("", details))];
+}
+
 /** @param {string} text */
 function invalid(text) {
   const shown = text.length > echoedLengthMax ? `${text.slice(0, echoedLengthMax)}…` : text;
   const examples = facts([
     ["Checked address", make("code", {}, "3/0/17-k7qm")],
     ["Account or swap", make("code", {}, "3/0/17")],
-    ["Payment: sender and operation number", make("code", {}, "3/0/17:4")],
+    ["Deposit address", make("code", {}, "3/0/17.42-5zz7")],
+    ["Payment ID", make("code", {}, "pay_3/0/17_4_0")],
+    ["Operation: sender and number", make("code", {}, "3/0/17:4")],
     ["Public key", "64 hexadecimal digits, with or without check characters"],
   ]);
   const message = note("bad", "“", make("bdi", {}, shown), "” is not a valid ID.");

@@ -2,11 +2,12 @@
 // The activity list: certified operations and credits with their fees, and orders that are pending or have failed.
 
 import { card, empty, listRow, redraw } from "../components.js";
-import { link, make, note, quietButton, quoted } from "../dom.js";
+import { link, make, note, quietButton, remarks } from "../dom.js";
 import { timeText } from "../format.js";
 import { icon } from "../icons.js";
 import { orderOf } from "../../sdk/protocol/attempts.js";
-import { checkedKey, textOfMemo } from "../../sdk/index.js";
+import { checkedKey, depositAddress, textOfMemo } from "../../sdk/index.js";
+import { payeeText } from "../../sdk/protocol/payees.js";
 import { actionRow, entryList, hint, small, stack } from "../layout.js";
 import { money } from "../money.js";
 import { nameOf } from "./contacts.js";
@@ -19,7 +20,7 @@ import { accountName, describeOrder, live, shortTimeText, tabbedHead } from "./p
 /**
  * @typedef {import("./wallet.js").Wallet} Wallet
  * @typedef {import("./entries.js").Entry & { seenMs?: number }} Entry
- * @typedef {import("./wallet.js").Undone & { key?: string }} Failure `key`: the recipient of a payment to a key
+ * @typedef {import("./wallet.js").Undone & { key?: string, to: string }} Failure `key`: the recipient of a payment to a key. `to`: that of another payment
  * @typedef {{ contacts: import("./contacts.js").Contact[], cheques: string[], cancelled: string[], stubKeys: string[], own: string[],
  *             labels: import("./labels.js").Labels }} Names `cheques`: those that the wallet wrote
  */
@@ -97,9 +98,12 @@ function entryRow(entry, names, namesAccount) {
   const source = statedMs === undefined ? "when this browser first saw it" : "as stated by the payer";
   const isCredit = kind === "Credit" || kind === "Claim";
   const [iconName, words] = headline(entry, names);
-  const memos = payments.filter((it) => it.memo).slice(0, 3);
   const details = [
-    ...memos.map((it) => quoted(it.memo)),
+    ...payments
+      .map(remarks)
+      .filter((it) => it.length > 0)
+      .slice(0, 3)
+      .flat(),
     ...(namesAccount ? [`${isCredit ? "into" : "from"} account ${account}`] : []),
     ...(ms ? [make("span", { class: "when", title: `${timeText(ms)}, ${source}` }, shortTimeText(ms))] : []),
   ];
@@ -135,8 +139,9 @@ function headline(entry, { contacts, cheques, cancelled, stubKeys, own, labels }
   if (rest.length > 0) return ["send", [`Sent to ${rest.length + 1} recipients`]];
   if (first !== null && own.includes(first)) return ["swap", [`Moved to your account ${first}`]];
   if (first === null) return ["send", ["Burned"]];
-  const label = nameOf(contacts, first) ? "" : labelOf(labels, idOf(entry), first);
-  if (!label) return ["send", ["Sent to ", accountName(contacts, first)]];
+  const customer = payments.length === 1 ? (payments[0].customer ?? null) : null;
+  const label = nameOf(contacts, payeeText({ account: first, customer })) ? "" : labelOf(labels, idOf(entry), first);
+  if (!label) return ["send", ["Sent to ", accountName(contacts, first, customer)]];
   const claim = make("bdi", { title: "The name in the payment link, not verified" }, `“${label}”`);
   return ["receipt", ["Paid ", claim, ` (account\u00a0${first})`]];
 }
@@ -158,7 +163,7 @@ export async function drawOrders(box, wallet) {
     const key = keyPaidBy(order);
     if (repeat)
       await wallet.dismiss(order); // the payment has been made since
-    else failed.push({ order, why, terms, key: key && (await checkedKey(key)) });
+    else failed.push({ order, why, terms, key: key && (await checkedKey(key)), to: await recipientIn(wallet, entry) });
   }
   redraw(box, [orders, failed], () => [
     ...orders.map(({ order, isFinal }) =>
@@ -170,6 +175,12 @@ export async function drawOrders(box, wallet) {
   ]);
 }
 
+/** The account or deposit address that an entry pays first, or "". @param {Wallet} wallet @param {Entry} entry */
+async function recipientIn({ client }, { payments }) {
+  const { other = null, customer = null } = payments.at(0) ?? {};
+  return other === null || customer === null ? (other ?? "") : depositAddress(client.network, other, customer);
+}
+
 /** What completes a pending order. Only a cheque's is signed with another key. @param {Wallet} wallet @param {string} order */
 const adviceOn = (wallet, order) =>
   wallet.keyring.has(orderOf(order).owner)
@@ -177,7 +188,7 @@ const adviceOn = (wallet, order) =>
     : "If it stays pending, open the cheque’s link again. The wallet may need the key in that link to finish.";
 
 /** @param {Wallet} wallet @param {Failure} failed @param {string[]} own */
-function failure(wallet, { order, why, key, terms }, own) {
+function failure(wallet, { order, why, key, terms, to }, own) {
   const dismiss = quietButton("Dismiss", async () => {
     await wallet.dismiss(order);
     notice.remove();
@@ -185,7 +196,7 @@ function failure(wallet, { order, why, key, terms }, own) {
   const { account, kind, payments } = wallet.history.entryOf(requestOf(order));
   const [{ other = null, amount = 0n, memo = "" } = {}] = payments;
   const isPayment = kind === "Transfer" && other !== null && own.includes(account); // not the refund of a cheque
-  const payment = { to: key ? `key:${key}` : (other ?? ""), amount, memo: textOfMemo(memo) ?? "", from: account };
+  const payment = { to: key ? `key:${key}` : to, amount, memo: textOfMemo(memo) ?? "", from: account };
   const again = link(writeLink({ ...payment, ...terms }), "Send again");
   if (key) again.addEventListener("click", () => wallet.dismiss(order)); // its repetition pays another account
   const words = ["Failed and will not be retried: ", ...describeOrder(order), `. Reason: ${why}.`];

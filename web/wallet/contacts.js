@@ -1,7 +1,7 @@
 // @ts-check
-// The address book: names that the user gave to accounts. Pure. A name and an account each occur once.
+// The address book: names that the user gave to accounts and deposit addresses. Pure. A name and a payee each occur once.
 
-/** @typedef {{ name: string, account: string }} Contact */
+/** @typedef {{ name: string, account: string }} Contact `account` is a payee (addresses.js) */
 
 const contactsMax = 500;
 export const nameLengthMax = 40;
@@ -10,7 +10,7 @@ export const nameLengthMax = 40;
 const isSameName = (a, b) => a.normalize("NFC").toLowerCase() === b.normalize("NFC").toLowerCase();
 
 /** Whether a text has the form of a checked address or of a key, which no name may hide. @param {string} text */
-const isRecipient = (text) => /^([0-9/]+\p{Pd}[0-9a-z]{4}|key:.*)$/iu.test(text);
+const isRecipient = (text) => /^([0-9/]+(\.[0-9]+)?\p{Pd}[0-9a-z]{4}|key:.*)$/iu.test(text);
 
 /** Adds a contact, or renames the one of that account. @param {Contact[]} contacts @param {Contact} contact */
 export function withContact(contacts, { name, account }) {

@@ -1,8 +1,8 @@
 // @ts-check
 // The address book. `#contacts=ACCOUNT` fills in the account of a new contact.
 
-import { addressOf } from "../../sdk/index.js";
-import { accountOf, addressLink } from "../addresses.js";
+import { payeeIn } from "../../sdk/protocol/payees.js";
+import { addressLink, payeeAddress, payeeOf } from "../addresses.js";
 import { avatar, buttonLink, card, empty, listRow } from "../components.js";
 import { cleanText, field, form, make, showAgain } from "../dom.js";
 import { icon } from "../icons.js";
@@ -20,10 +20,11 @@ export async function showContacts({ wallet, client }, params) {
     addressField("Address", { name: "account", value: params.get("contacts") ?? "" }),
   ];
   const add = form(fields, "Save contact", async (values) => {
-    const contact = { name: cleanText(values.name), account: await accountOf(client.network, values.account) };
+    const contact = { name: cleanText(values.name), account: await payeeOf(client.network, values.account) };
     withContact(contacts, contact); // reports a bad name without a query
-    if (!(await client.recipient(contact.account))?.owner)
-      throw new RangeError(`account ${contact.account} is not open; check the address`);
+    const { account } = payeeIn(contact.account);
+    if (!(await client.recipient(account))?.owner)
+      throw new RangeError(`account ${account} is not open; check the address`);
     await wallet.store.change("contacts", (all = []) => withContact(all, contact));
     return location.hash === "#contacts" ? "" : "contacts";
   });
@@ -37,7 +38,7 @@ export async function showContacts({ wallet, client }, params) {
 
 /** @param {Wallet} wallet @param {import("./contacts.js").Contact} contact */
 async function row(wallet, { name, account }) {
-  const address = await addressOf(wallet.client.network, account);
+  const address = await payeeAddress(wallet.client.network, account);
   const remove = make("button", { type: "button", class: "bare", "aria-label": `Remove ${name}` }, icon("trash"));
   remove.addEventListener("click", async () => {
     await wallet.store.change("contacts", (all = []) => withoutContact(all, account));

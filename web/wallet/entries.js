@@ -4,9 +4,9 @@
 /**
  * An operation of one of the wallet's accounts, or a credit to one. `sender` and `number` identify the certified request.
  * `kind`: "Credit", "Claim" of a cheque, or the protocol's name of the operation. `other` in a payment is the recipient (null: burned), or the
- * sender of a credit. `memo` is hexadecimal. `fee` includes the units that tags and stamps burn. `statedMs`: the
+ * sender of a credit. `memo` is hexadecimal, and without the `customer`. `fee` includes the units that tags and stamps burn. `statedMs`: the
  * time of a transfer, as its payer states it. `tag`: of an own transfer. `owner`: of an account that was opened.
- * @typedef {{ other: string | null, amount: bigint, memo: string }} Payment
+ * @typedef {{ other: string | null, amount: bigint, memo: string, customer?: bigint | null }} Payment
  * @typedef {{ account: string, sender: string, number: bigint, kind: string, payments: Payment[], fee: bigint,
  *             statedMs?: number, tag?: string, owner?: string }} Entry
  *
@@ -94,7 +94,8 @@ export function merged(lists, seen, nowMs) {
  * @param {Entry} failed @param {Entry[]} executed
  */
 export function repeatOf(failed, executed) {
-  const text = (/** @type {Entry} */ it) => JSON.stringify(it.payments.map((p) => [p.other, String(p.amount), p.memo]));
+  const text = (/** @type {Entry} */ it) =>
+    JSON.stringify(it.payments.map((p) => [p.other, String(p.amount), p.memo, String(p.customer)]));
   const isRepeat = (/** @type {Entry} */ it) =>
     it.account === failed.account &&
     it.kind === failed.kind &&

@@ -4,9 +4,10 @@
 import { orderIn, orderOf, savedOrderOf } from "../../sdk/protocol/attempts.js";
 import { wholeHistory } from "../../sdk/quorum/history.js";
 import { memoOf } from "../../sdk/protocol/memos.js";
-import { credits, NotPossible, timeOf, withoutTag } from "../../sdk/index.js";
+import { credits, NotPossible, readPayment, timeOf, withoutTag } from "../../sdk/index.js";
 import { referenceTag } from "../../sdk/account/references.js";
-import { creatorOf, paymentTo } from "../../sdk/protocol/rules.js";
+import { payeeIn, paymentFor } from "../../sdk/protocol/payees.js";
+import { creatorOf } from "../../sdk/protocol/rules.js";
 import { readTransfer } from "../../sdk/protocol/tags.js";
 import { feeWithTags } from "../fees.js";
 import { inBatches } from "./batches.js";
@@ -43,7 +44,7 @@ export const proofOf = ({ orders, certified }, account) =>
  */
 export async function creditEntries(client, account, count) {
   return (await credits(client, account, count)).map(({ sender, number, payments, time }) => {
-    const received = payments.map(({ amount, memo }) => ({ other: sender, amount, memo }));
+    const received = payments.map(({ amount, memo, customer }) => ({ other: sender, amount, memo, customer }));
     return { account, sender, number, kind: "Credit", payments: received, fee: 0n, statedMs: msOf(time) };
   });
 }
@@ -69,7 +70,7 @@ export class History {
     const transfers = Transfer ? withoutTag(Transfer.payments, account) : [];
     const payments = OpenAccount
       ? [{ other: OpenAccount.new_id, amount: OpenAccount.funding, memo: "" }]
-      : transfers.map(({ recipient, amount, memo }) => ({ other: recipient.Account?.uid ?? null, amount, memo }));
+      : transfers.map(readPayment).map(({ account: other, ...rest }) => ({ other, ...rest }));
     const { tag } = readTransfer(Transfer?.payments ?? []).parts[0];
     const marks = { statedMs: msOf(timeOf(request)), tag, owner: OpenAccount?.new_owner };
     const fee = feeWithTags(this.client.network, request);
@@ -154,7 +155,7 @@ export class History {
     const { client } = this;
     const [reference, payment] = [
       invoiceReference(to, amount, memo),
-      paymentTo(to, amount, memoOf({ memoText: memo })),
+      paymentFor(payeeIn(to), amount, memoOf({ memoText: memo })),
     ];
     const state = await this.wallet.state();
     const found = await inBatches(state.accounts, async (account) => {

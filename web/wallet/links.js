@@ -1,12 +1,13 @@
 // @ts-check
 // Payment links. Pure. Anyone can write a link, so nothing in one is verified.
 //
-// RECIPIENT is a checked address, a bare account ID, or "key:" and a public key. UNITS are base units on every network.
+// RECIPIENT is a checked or deposit address, a bare account ID, or "key:" and a public key. UNITS are base units on every network.
 //
 //   #pay=RECIPIENT[&amount=UNITS][&memo=TEXT][&from=ACCOUNT][&invoice=ID][&expires=UNIX_SECONDS][&label=TEXT][&description=TEXT]
 //       [&return=URL]
 
 import { parseAmount, readKey } from "../../sdk/index.js";
+import { depositMemoBytesMax } from "../../sdk/protocol/payees.js";
 
 /**
  * `to` and `memo` are the link's exact text; the payment form validates them.
@@ -103,14 +104,15 @@ export const isExpired = ({ expiresMs }, nowMs) => expiresMs !== null && nowMs >
 
 /**
  * The reference with which an invoice is paid, as in `zef wallet`.
- * @param {string} to an account ID @param {bigint} amount @param {string} memo
+ * @param {string} to a payee (addresses.js) @param {bigint} amount @param {string} memo
  */
 export const invoiceReference = (to, amount, memo) => `invoice:${to}:${amount}:${memo}`;
 
-/** Returns the memo, or throws RangeError if it does not fit into a payment. @param {string} memo */
-export function checkMemo(memo) {
+/** Returns the memo, or throws RangeError if it does not fit into a payment. @param {string} memo @param {string} [payee] */
+export function checkMemo(memo, payee = "") {
+  const limit = payee.includes(".") ? depositMemoBytesMax : memoBytesMax;
   const { length } = new TextEncoder().encode(memo);
-  if (length > memoBytesMax) throw new RangeError(`the memo has ${length} bytes; shorten it to ${memoBytesMax}`);
+  if (length > limit) throw new RangeError(`the memo has ${length} bytes; shorten it to ${limit}`);
   return memo;
 }
 

@@ -2,7 +2,8 @@
 // Merging: a payment leaves one account, but each claimed cheque is an account of its own. A merge transfers whole balances
 // into one of them. It can stop at any point, because the money never leaves the wallet.
 
-import { costOf, paymentTo, sampleRequest, sum } from "../../sdk/protocol/rules.js";
+import { payeeIn, paymentFor } from "../../sdk/protocol/payees.js";
+import { costOf, sampleRequest, sum } from "../../sdk/protocol/rules.js";
 import { withTag } from "../../sdk/protocol/tags.js";
 import { ask, note, sentence, showAgain, quietButton, text } from "../dom.js";
 import { counted } from "../format.js";
@@ -13,9 +14,9 @@ import { money } from "../money.js";
  * @typedef {import("./wallet.js").Account} Account
  */
 
-/** The fee of a payment, with its tag. @param {Wallet} wallet @param {string} from @param {string} to @param {string} memo hexadecimal */
+/** The fee of a payment, with its tag. @param {Wallet} wallet @param {string} from @param {string} to a payee @param {string} memo hexadecimal */
 export function paymentFee({ client: { network } }, from, to, memo = "") {
-  const operation = withTag({ Transfer: { payments: [paymentTo(to, 0n, memo)] } });
+  const operation = withTag({ Transfer: { payments: [paymentFor(payeeIn(to), 0n, memo)] } });
   return costOf(network, sampleRequest(network.epoch, from, operation));
 }
 

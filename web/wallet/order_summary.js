@@ -2,7 +2,8 @@
 // What an order of a shared account does. Everything here is decoded from the request that an approval signs, or verified
 // with the validators: an order file has no text of its own.
 
-import { timeOf } from "../../sdk/index.js";
+import { readPayment, timeOf } from "../../sdk/index.js";
+import { payeeText } from "../../sdk/protocol/payees.js";
 import { sum } from "../../sdk/protocol/rules.js";
 import { accountLink } from "../addresses.js";
 import { badge, cardWith, listRow, verified } from "../components.js";
@@ -85,10 +86,12 @@ async function effects(wallet, { request, payments, describes, newOwner, settlem
 /** @param {Wallet} wallet @param {Review["payments"]} payments */
 async function paymentList(wallet, payments) {
   const contacts = await wallet.contacts();
-  const rows = payments.map(async (/** @type {any} */ { recipient, amount, memo }) => {
-    const uid = recipient.Account?.uid;
-    const name = uid && nameOf(contacts, uid);
-    const to = uid ? ["To ", await accountLink(wallet.client.network, uid)] : ["Burned"];
+  const rows = payments.map(readPayment).map(async ({ account, customer, amount, memo }) => {
+    const payee = account && payeeText({ account, customer });
+    const name = payee && nameOf(contacts, payee);
+    const to = payee
+      ? [customer === null ? "To " : `To customer ${customer}, `, await accountLink(wallet.client.network, payee)]
+      : ["Burned"];
     const heading = make("span", {}, ...to, name ? make("bdi", {}, ` (${name})`) : "");
     return listRow(icon("send"), heading, memo ? quoted(memo) : "", strong(money(amount)));
   });

@@ -1,6 +1,7 @@
 // @ts-check
 // Parts that several of the wallet's views share.
 
+import { payeeText } from "../../sdk/protocol/payees.js";
 import { within } from "../../sdk/quorum/gateways.js";
 import { buttonLink, pageHead } from "../components.js";
 import { choice, describe, field, labelled, link, make, note, quietButton, sentence } from "../dom.js";
@@ -77,9 +78,9 @@ export function shortTimeText(ms) {
   return date.toLocaleString("en-GB", isToday ? { timeStyle: "short" } : { dateStyle: "medium" });
 }
 
-/** "Bob (3/0)" or "account 3/0". @param {import("./contacts.js").Contact[]} contacts @param {string} account */
-export function accountName(contacts, account) {
-  const name = nameOf(contacts, account);
+/** "Bob (3/0)" or "account 3/0". @param {import("./contacts.js").Contact[]} contacts @param {string} account @param {bigint | null} [customer] */
+export function accountName(contacts, account, customer = null) {
+  const name = nameOf(contacts, payeeText({ account, customer }));
   return name ? make("span", {}, make("bdi", {}, name), ` (${account})`) : `account ${account}`;
 }
 

@@ -2,9 +2,10 @@
 // The review of a payment: its cost, the warnings that apply, and the checks that are repeated at signing.
 
 import { toHex, utf8 } from "../../sdk/foundation/bytes.js";
-import { addressOf, NotPossible } from "../../sdk/index.js";
-import { addressText } from "../addresses.js";
-import { facts, link, make, note, quoted, text } from "../dom.js";
+import { NotPossible } from "../../sdk/index.js";
+import { payeeIn } from "../../sdk/protocol/payees.js";
+import { addressText, payeeAddress, payeeWords } from "../addresses.js";
+import { facts, link, make, note, remarks, text } from "../dom.js";
 import { timeText } from "../format.js";
 import { actionRow, strong } from "../layout.js";
 import { money } from "../money.js";
@@ -16,7 +17,7 @@ import { invoiceReference, isExpired } from "./links.js";
 import { describeOrder, paidNote } from "./parts.js";
 
 /**
- * `to` is an account, or "key:KEY" for key_payment.js. `amount` "max": all that the account can pay. `memo` is text. `link`: the link that the payment follows, if any.
+ * `to` is a payee (addresses.js), or "key:KEY" for key_payment.js. `amount` "max": all that the account can pay. `memo` is text. `link`: the link that the payment follows, if any.
  * @typedef {{ from: string, to: string, amount: bigint | "max", memo: string,
  *             link: import("./links.js").PaymentLink | null }} Draft
  * @typedef {import("./wallet.js").Wallet} Wallet
@@ -30,7 +31,7 @@ export async function amountMax(wallet, { from, to, memo }) {
   const { client } = wallet;
   await client.meet(true);
   const least = BigInt(client.network.newest.fees.min_credit) || 1n;
-  const probe = { from, to, amount: least, memoText: memo };
+  const probe = { from, to: await payeeAddress(client.network, to), amount: least, memoText: memo };
   const { cost } = await wallet.check(from, (signing) => client.pay({ ...probe, ...signing }));
   const amount = ((await client.account(from))?.balance ?? 0n) - (cost - least);
   if (amount < least) throw new NotPossible(`account ${from} cannot pay the fee of ${money(cost - least)}`);
@@ -76,7 +77,9 @@ export async function reviewPayment(wallet, draft, onPaid) {
     reference && refusePaid(wallet, { ...draft, amount }),
   ]);
   refuseExpired(origin);
-  const payment = { from, to, amount, memo, reference };
+  const { account, customer } = payeeIn(to);
+  const address = await payeeAddress(client.network, to);
+  const payment = { from, to: address, amount, memo, reference };
   const key = () => wallet.keyring.get(publicKey); // not kept, because the wallet may lock
   const newQuote = () => client.pay({ ...payment, key: key(), dryRun: true });
   let quote = await newQuote();
@@ -86,11 +89,10 @@ export async function reviewPayment(wallet, draft, onPaid) {
 
   const guard = async (/** @type {any} */ request) => {
     if (origin && isExpired(origin, Date.now())) throw new Outdated("the invoice has just expired");
-    if (origin?.label) await rememberLabel(wallet, request, to, origin.label);
+    if (origin?.label) await rememberLabel(wallet, request, account, origin.label);
   };
 
   const name = nameOf(await wallet.contacts(), to);
-  const address = await addressOf(client.network, to);
   /** @type {[string, Node | string][]} */
   const costs = [
     ["Fee", money(cost - amount)],
@@ -104,11 +106,11 @@ export async function reviewPayment(wallet, draft, onPaid) {
           `Account ${from} pays `,
           strong(money(amount)),
           " to account ",
-          strong(to),
-          ...(memo ? [", ", quoted(memo)] : []),
+          strong(account),
+          ...remarks({ customer, memo }).flatMap((it) => [", ", it]),
           ".",
         ),
-        facts([["Address", addressText(address)], ["Recipient", await recipientText(wallet, to, name)], ...costs]),
+        facts([["Address", addressText(address)], ["Recipient", await recipientText(wallet, account, name)], ...costs]),
       ];
   const parts = [...terms, ...(await pendingWarning(wallet, from))];
   /** @type {import("./confirm.js").Review["done"]} */
@@ -118,7 +120,7 @@ export async function reviewPayment(wallet, draft, onPaid) {
       link(`${from}:${request.sequence_number}`, "View payment"),
       name ? "" : link(`contacts=${address}`, "Save as contact"),
     ];
-    return [paidNote(amount, `account ${to}. The payment is final.`, actionRow(...next))];
+    return [paidNote(amount, `${payeeWords(to)}. The payment is final.`, actionRow(...next))];
   };
   const label = origin?.isInvoice ? `Pay ${money(amount)}` : "Sign and send";
   const sign = async () => wallet.sign(from, operation, { feeMax: fee, origin, guard, key: key() });

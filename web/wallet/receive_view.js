@@ -5,7 +5,7 @@ import { addressOf, checkedKey } from "../../sdk/index.js";
 import { accountOf, addressText } from "../addresses.js";
 import { checkoutReminder } from "../checkout/view.js";
 import { card, copyButton, redraw } from "../components.js";
-import { accountChoice, cleanText, errorNote, field, link, make, note, quoted, siteUrl } from "../dom.js";
+import { accountChoice, cleanText, errorNote, field, link, make, note, remarks, siteUrl } from "../dom.js";
 import { actionRow, emblem, halves, hint, stack, strong } from "../layout.js";
 import { money } from "../money.js";
 import { watchAccount } from "../watch.js";
@@ -162,9 +162,11 @@ function arrival(credit, wanted, contacts) {
   if (matching.length === 0) mismatch = " It does not have the memo that you asked for.";
   else if (totalOf(matching) < (wanted.amount ?? 0n)) mismatch = ` You asked for ${money(wanted.amount ?? 0n)}.`;
   const memos = payments
-    .filter((it) => it.memo)
+    .map(remarks)
+    .filter((it) => it.length > 0)
     .slice(0, 3)
-    .flatMap((it) => [", ", quoted(it.memo)]);
+    .flat()
+    .flatMap((it) => [", ", it]);
   const received = strong(`${mismatch ? "" : "✓ "}Received ${money(totalOf(payments))}`);
   return note(
     mismatch ? "warn" : "good",

@@ -1,8 +1,9 @@
 // @ts-check
 // The payment form. A link fills in the form and never signs.
 
-import { addressOf, NotPossible } from "../../sdk/index.js";
-import { accountOf } from "../addresses.js";
+import { NotPossible } from "../../sdk/index.js";
+import { payeeIn } from "../../sdk/protocol/payees.js";
+import { accountOf, payeeAddress, payeeOf } from "../addresses.js";
 import { avatar, buttonLink, card, empty } from "../components.js";
 import {
   cleanText,
@@ -73,7 +74,11 @@ async function sendForm(wallet, link, payer) {
       noAccount,
     ),
     amount: amountField({ value: link.amount === null ? "" : fieldText(link.amount), placeholder: "0", required: "" }),
-    memo: field("Memo", { name: "memo", value: link.memo }, "Optional and public. Up to 64 bytes."),
+    memo: field(
+      "Memo",
+      { name: "memo", value: link.memo },
+      "Optional and public. Up to 64 bytes, or 52 for a deposit address.",
+    ),
   };
   /** @type {HTMLInputElement[]} */
   const [to, amount, memo] = Object.values(fields).map((it) => it.querySelector("input"));
@@ -83,11 +88,11 @@ async function sendForm(wallet, link, payer) {
   let isMax = false;
   amount.addEventListener("input", () => (isMax = false));
 
-  /** An account, or the text of a valid key. @param {string} text */
+  /** A payee, or the text of a valid key. @param {string} text */
   const recipientOf = async (text) => {
     const clean = cleanText(text);
     if (isKey(clean)) return keyIn(clean).then(() => clean);
-    return contactNamed(contacts, clean)?.account ?? accountOf(network, text);
+    return contactNamed(contacts, clean)?.account ?? payeeOf(network, text);
   };
   const problem = stack();
   const report = (/** @type {Error} */ error) => problem.replaceChildren(errorNote(error));
@@ -99,7 +104,7 @@ async function sendForm(wallet, link, payer) {
   const draftOf = async (recipient, sum) => {
     const account = await recipientOf(recipient);
     // The recipient matches a link's memo byte for byte. Stray spaces in a pasted one are accidents.
-    const text = checkMemo(memo.value === linkMemo ? link.memo : cleanText(memo.value));
+    const text = checkMemo(memo.value === linkMemo ? link.memo : cleanText(memo.value), account);
     const followsLink = account === linkRecipient && text === link.memo;
     return { from: fromOf(payer.element), to: account, amount: sum, memo: text, link: followsLink ? link : null };
   };
@@ -135,7 +140,7 @@ async function sendForm(wallet, link, payer) {
     return confirm().catch(async (error) => {
       if (!(error instanceof NotPossible) || draft.amount === "max" || isKey(draft.to)) throw error;
       const needed = draft.amount + paymentFee(wallet, draft.from, draft.to, memoBytes(draft.memo));
-      const others = (await wallet.owned()).filter((it) => it.account !== draft.to);
+      const others = (await wallet.owned()).filter((it) => it.account !== payeeIn(draft.to).account);
       const offer = mergeOffer(wallet, others, draft.from, needed, () => payer.update().then(confirm));
       return offer ? [note("warn", sentence(error.message)), offer] : Promise.reject(error);
     });
@@ -175,7 +180,7 @@ function enter(input, value) {
 
 /** Completions and buttons for the user's contacts. @param {{ id: string }} network @param {Contact[]} contacts @param {HTMLInputElement} to */
 async function shortcuts(network, contacts, to) {
-  const addresses = await Promise.all(contacts.map((it) => addressOf(network, it.account)));
+  const addresses = await Promise.all(contacts.map((it) => payeeAddress(network, it.account)));
   const names = make(
     "datalist",
     { id: "contact-names" },

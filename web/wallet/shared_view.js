@@ -2,7 +2,7 @@
 // A shared account (`#shared=UID`): its balance, its orders, its members, and the form that proposes a payment.
 
 import { InvalidOrder, NeedsApprovals, NotPossible } from "../../sdk/index.js";
-import { accountOf, addressText } from "../addresses.js";
+import { accountOf, addressText, payeeAddress, payeeOf } from "../addresses.js";
 import { avatar, badge, card, cardWith, empty, largeMoney, listRow, redraw } from "../components.js";
 import { ask, cleanText, describe, field, form, link, make, more, note, sentence } from "../dom.js";
 import { icon } from "../icons.js";
@@ -156,14 +156,19 @@ function proposalCard(wallet, { account, group }) {
   const fields = [
     addressField("To account", { name: "to" }),
     amountField(),
-    field("Memo", { name: "memo" }, "Optional and public. Up to 64 bytes."),
+    field("Memo", { name: "memo" }, "Optional and public. Up to 64 bytes, or 52 for a deposit address."),
   ];
   const proposing = form(fields, "Review", async (values) => {
     const { client } = wallet;
     const to =
       contactNamed(await wallet.contacts(), cleanText(values.to))?.account ??
-      (await accountOf(client.network, values.to));
-    const payment = { from: account, to, amount: amountOf(values.amount), memoText: checkMemo(cleanText(values.memo)) };
+      (await payeeOf(client.network, values.to));
+    const payment = {
+      from: account,
+      to: await payeeAddress(client.network, to),
+      amount: amountOf(values.amount),
+      memoText: checkMemo(cleanText(values.memo), to),
+    };
     // An earlier order may be this very payment. One that can never execute is no obstacle.
     const earlier = await finish(wallet, { account, group }).catch((error) =>
       error instanceof NotPossible ? [] : Promise.reject(error),
