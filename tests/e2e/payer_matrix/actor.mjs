@@ -47,7 +47,7 @@ class Actor {
   }
 
   /** Records what a call has reported. The SDK's `fee` omits the units that tags and stamps burn. */
-  async record({ request, fee, cost, repeated, payment }) {
+  async record({ id, request, fee, cost, repeated, payment }) {
     const payments = request.operation.Transfer?.payments ?? [];
     const tags = BigInt(payments.length - zef.withoutTag(payments).length);
     const { operation, amount, dryRun } = this.command;
@@ -56,7 +56,7 @@ class Actor {
     const own = fee === undefined ? undefined : fee - (payment?.fee ?? 0n) + tags;
     this.claims.push({ number: request.sequence_number, fee: own, hash: await this.client.network.hashOf(request) });
     if (payment) await this.record(payment);
-    return { repeated, new_account: request.operation.OpenAccount?.new_id };
+    return { id, repeated, new_account: request.operation.OpenAccount?.new_id };
   }
 
   /** Completes a call. With `hold`, the last proposal of a command is only saved. */

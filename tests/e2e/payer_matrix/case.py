@@ -68,20 +68,19 @@ class Case:
         signer = "cold" if row.account == "cold" else "payer"
         key = stage.keys["alice"]
         # A search by key must not find the accounts of other rows.
-        is_restored = row.client == "cli" and row.scenario == "restore"
-        if row.client == "shop" or is_restored or row.scenario == "other-clients":
+        is_restored = row.client == "cli" and row.scenario.endswith("restore")
+        has_own_phrase = row.scenario.endswith(("other-clients", "in-browser"))
+        if row.client == "shop" or is_restored or has_own_phrase:
             key = people.member(signer)
         elif row.client == "cli":
             people.take(signer, "alice")
-        self.phrase = (
-            people.do(signer, "phrase")["phrase"] if row.scenario == "other-clients" else stage.phrases["alice"]
-        )
+        self.phrase = people.do(signer, "phrase")["phrase"] if has_own_phrase else stage.phrases["alice"]
         self.keys = [key, stage.keys["bob"], stage.keys["carol"]]
         owner = members(self.keys, 2) if row.account == "shared" else ("--owner", key)
         self.account = self.bank("open", self.parent, "--funding", FUNDING, *owner)["new_account"]
         if row.account == "cold":
             self.watch("payer")
-        elif row.client != "js" or row.scenario == "other-clients":
+        elif row.client != "js" or has_own_phrase:
             people.do("payer", "adopt", self.account)
         self.accounts = [self.account]  # of the wallet
         self.payer = PAYERS[row.client](self, "payer")

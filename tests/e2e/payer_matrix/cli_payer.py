@@ -50,7 +50,7 @@ class CliPayer(Payer):
         return None
 
     def words(self, action):
-        account, to, amount = self.case.account, action.to, action.amount
+        account, to, amount = self.case.account, action.address, action.amount
         if action.operation == "payouts":
             with open(self.case.people.path("payouts.csv"), "w", encoding="utf-8") as file:
                 file.writelines(f"{to},{amount},,{reference}\n" for to, amount, reference in action.payouts)

@@ -43,6 +43,7 @@ class JsPayer(Payer):
         gateways, retired = stage.gateways()
         command = {
             **dataclasses.asdict(action),
+            "to": action.address,
             "step": step,
             "genesis": stage.file("genesis.json"),
             "gateways": gateways,

@@ -24,12 +24,12 @@ def effects_of(request):
 def intended_by(action):
     """The check of the balance covers the amounts that are ANY, and the claim that of a cheque."""
     return {
-        "transfer": [("pay", action.to, action.amount, action.memo.encode())],
-        "reference": [("pay", action.to, action.amount, action.memo.encode())],
-        "payouts": [("pay", to, amount, b"") for to, amount, _ in action.payouts],
-        "everything": [("pay", action.to, ANY, b"")],
+        "transfer": [("pay", action.to, action.amount, action.memo_field)],
+        "reference": [("pay", action.to, action.amount, action.memo_field)],
+        "payouts": [("pay", action.to, amount, action.memo_field) for _, amount, _ in action.payouts],
+        "everything": [("pay", action.to, ANY, action.memo_field)],
         "open": [("open", action.amount)],
-        "close": [("pay", action.to, ANY, b"")],
+        "close": [("pay", action.to, ANY, action.memo_field)],
         "cheque": [("open", ANY)],
         "swap": [("StartInstance",), ("ChangeOwner",)],
         "settlement": [("StartInstance",), ("pay", action.to, action.amount, b"")],

@@ -3,6 +3,8 @@ import abc
 import contextlib
 import dataclasses
 
+from support import deposit_address
+
 INSTANCES = {"swap": "swap", "settlement": "settle"}  # the operations that lock accounts, and their commands
 
 
@@ -15,11 +17,23 @@ class Action:
     instance: str = ""  # of a swap or settlement
     memo: str = ""  # only the command line supports these two
     link: str = ""
+    customer: int | None = None  # whose deposit address is paid
+    network: str = ""  # the ID, for that address
+
+    @property
+    def address(self):
+        """What the client is told to pay."""
+        return self.to if self.customer is None else deposit_address(self.network, self.to, self.customer)
+
+    @property
+    def memo_field(self):
+        number = b"" if self.customer is None else b"\xffcus" + self.customer.to_bytes(8, "big")
+        return number + self.memo.encode()
 
     @property
     def payouts(self):
-        """The rows of a payout file: (recipient, amount, reference)."""
-        return [(self.to, self.amount, self.reference), (self.to, self.amount + 1, f"{self.reference} b")]
+        """The rows of a payout file: (address, amount, reference)."""
+        return [(self.address, self.amount, self.reference), (self.address, self.amount + 1, f"{self.reference} b")]
 
     def legs(self, account):
         """The payments of a settlement: (from, recipient, amount)."""

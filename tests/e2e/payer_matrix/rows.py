@@ -74,9 +74,16 @@ def pinned():
             for it in ACCOUNTS
             for epoch in ("genesis", "replaced")
         ),
+        *each("genesis", "deposit", "transfer", "reference", "payouts", "everything", "close"),
+        *each("genesis", "deposit-certificate", "transfer", "reference", "payouts", accounts=("plain",)),
+        *each("genesis", "deposit-restore", "reference", "payouts", accounts=("plain",)),
+        *each("genesis", "deposit-other-clients", "reference", accounts=("plain",)),
+        *before_the_sweep("deposit-old-votes", "reference", accounts=("plain",)),
+        *(Row("cli", it, "reference", "deposit-links", "genesis") for it in ACCOUNTS),
         *map(
             named,
             (
+                "js/plain/reference/deposit-in-browser/genesis",
                 "cli/plain/reference/after-order-file/genesis",
                 "cli/plain/payouts/after-order-file/genesis",
                 "cli/plain/transfer/during-order-file/genesis",
@@ -108,6 +115,7 @@ def quick():
         "cli/plain/reference/restore/genesis",
         "shop/plain/reference/other-clients/genesis",
         "js/plain/transfer/twice/genesis",
+        "js/plain/reference/deposit-other-clients/genesis",
         "cli/plain/close/none/replaced",
         "cli/plain/open/rival/replaced",
         "js/plain/open/rival/replaced",

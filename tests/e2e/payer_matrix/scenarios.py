@@ -4,8 +4,14 @@ A scenario is a generator with three parts: before the epoch changes, while the 
 the state "replaced"), and afterwards. All rows of a network finish one part before any starts the next.
 """
 import dataclasses
+import json
+import os
 import re
+import shutil
+import subprocess
 import time
+
+from support import patience
 
 from .cells import CELLS, Refused
 from .cli_payer import DRY_RUNS, CliPayer
@@ -491,6 +497,73 @@ def after_stub(scenario):
     return with_first_cheque
 
 
+def to_deposit_address(scenario):
+    """The row pays a customer of its recipient."""
+
+    def with_customer(case):
+        network = case.bank("show", case.parent, "--offline")["network"]
+        case.action = dataclasses.replace(case.action, customer=42, network=network)
+        yield from scenario(case)
+
+    return with_customer
+
+
+@ordinary
+def two_customers(case, payer, oracle, action):
+    """A payment for one customer is no repetition of an equal one for another customer, or for none."""
+    result = oracle.succeeds(action, payer.run, repeated=False)
+    if action.operation != "payouts":
+        assert result.fields["id"] == f"pay_{case.account}_0_0", f"the payment's ID is wrong: {result.fields}"
+    others = [dataclasses.replace(action, customer=it) for it in (43, None)]
+    for other in others if action.reference else ():
+        conflict = payer.run(other)
+        assert conflict.status in (1, 2, 422), f"a used reference was accepted for another customer: {conflict}"
+    if action.operation != "transfer":
+        return oracle.has_executed(action)
+    if case.row.account == "plain":
+        payer.run(others[0], kill_at="certificate")
+    else:
+        oracle.succeeds(others[0], payer.run, repeated=False)
+    oracle.succeeds(others[1], payer.run)
+    return oracle.has_executed(action, *others)
+
+
+def invoice_for(action, customer):
+    """The action that pays a link of this customer's."""
+    action = dataclasses.replace(action, customer=customer, memo="order-7")
+    return dataclasses.replace(action, link=f"#pay={action.address}&amount={action.amount}&memo=order-7&invoice=1")
+
+
+@ordinary
+def links_of_two_customers(case, payer, oracle, action):
+    """Links that differ only in the customer are two invoices, and each is paid once."""
+    invoices = [invoice_for(action, it) for it in (42, 43)]
+    for repeated in (False, True):
+        for invoice in invoices:
+            oracle.succeeds(invoice, payer.run, repeated=repeated)
+    oracle.has_executed(*invoices)
+
+
+@ordinary
+def in_browser(case, payer, oracle, action):
+    """The web wallet pays a link. The command line then finds it paid, and another customer's link unpaid."""
+    invoice, other = (invoice_for(action, it) for it in (42, 43))
+    given = {
+        "CHROMIUM": shutil.which("chromium"),
+        "ZEF_NETWORK": json.dumps(case.stage.net.line),
+        "ZEF_PHRASE": case.phrase,
+        "ZEF_LINK": invoice.link[1:],
+    }
+    assert given["CHROMIUM"], "chromium is missing; run scripts/setup test"
+    script = os.path.join(os.path.dirname(__file__), "web_payer.mjs")
+    subprocess.run(["node", script], env=os.environ | given, timeout=3 * patience, check=True)
+    oracle.has_executed(invoice)
+    terminal = CliPayer(case, "payer")
+    oracle.succeeds(invoice, terminal.run, repeated=True)
+    oracle.succeeds(other, terminal.run, repeated=False)
+    oracle.has_executed(invoice, other)
+
+
 SCENARIOS = {
     "none": uninterrupted,
     "votes": killed("votes"),
@@ -524,4 +597,11 @@ SCENARIOS = {
     "stub-then-copy": after_stub(second_copy),
     "stub-then-rival": after_stub(rival),
     "stub-then-old-votes": after_stub(killed_in_old_epoch("votes")),
+    "deposit": to_deposit_address(two_customers),
+    "deposit-certificate": to_deposit_address(killed("certificate")),
+    "deposit-restore": to_deposit_address(restored),
+    "deposit-other-clients": to_deposit_address(other_clients),
+    "deposit-old-votes": to_deposit_address(killed_in_old_epoch("votes")),
+    "deposit-links": to_deposit_address(links_of_two_customers),
+    "deposit-in-browser": to_deposit_address(in_browser),
 }

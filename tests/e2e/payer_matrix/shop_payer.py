@@ -90,7 +90,7 @@ class ShopPayer(Payer):
         return (
             "POST",
             "payments",
-            {"from": self.case.account, "to": action.to, "amount": action.amount},
+            {"from": self.case.account, "to": action.address, "amount": action.amount},
             action.reference,
         )
 
@@ -108,7 +108,8 @@ class ShopPayer(Payer):
         if action.operation == "invoice":
             wait_until(lambda: int(self.invoice()["refunded"]), "the invoice shows its refund")
             assert int(self.invoice()["refunded"]) == action.amount, f"the refunded invoice is {self.invoice()}"
-        return Result(0, claims=[Claim(int(body["sequence_number"]), int(body["fee"]), amount=int(body["amount"]))])
+        claim = Claim(int(body["sequence_number"]), int(body["fee"]), amount=int(body["amount"]))
+        return Result(0, claims=[claim], fields={"id": body.get("id")})
 
     def kill_during(self, request, moment):
         self.start()
