@@ -19,11 +19,7 @@ class RouterTest : public ::testing::Test {
         reply.send(json_page({{"name", name}, {"argument", request.argument}, {"parameters", request.parameters}}));
       };
     };
-    router_.add({.method = "GET",
-                 .path = "/things/{id}/parts",
-                 .summary = "",
-                 .parameters = {{"from", "", {}}},
-                 .strict = true},
+    router_.add({.method = "GET", .path = "/things/{id}/parts", .summary = "", .parameters = {{"from", "", {}}}},
                 echo("parts"));
     router_.add({.method = "GET", .path = "/things/{id}", .summary = ""}, echo("thing"));
     router_.add({.method = "POST", .path = "/things/{id}", .summary = "", .needs_token = true}, echo("change"));
@@ -36,7 +32,7 @@ class RouterTest : public ::testing::Test {
 TEST_F(RouterTest, the_longest_matching_path_gets_the_decoded_request) {
   EXPECT_EQ(dispatch(router_, get("/things/3%2F0/parts?from=%31&"))->json().dump(),
             R"({"name":"parts","argument":"3/0","parameters":{"from":"1"}})");
-  EXPECT_EQ(dispatch(router_, get("/things/3/0?any"))->json()["argument"], "3/0");
+  EXPECT_EQ(dispatch(router_, get("/things/3/0?"))->json()["argument"], "3/0");
   EXPECT_EQ(dispatch(router_, post("/things/3", ""))->json()["name"], "change");
   EXPECT_EQ(dispatch(router_, get("/things/3%2Fparts"))->json()["argument"], "3/parts");
   EXPECT_EQ(dispatch(router_, get("///things/3"))->json()["argument"], "3");
@@ -57,6 +53,13 @@ TEST_F(RouterTest, wrong_paths_methods_and_parameters_get_problem_details) {
   EXPECT_EQ(refused->header("Allow"), "GET, POST");
   EXPECT_EQ(router_.counts().requests, 5U);
   EXPECT_EQ(router_.counts().problems, 5U);
+}
+
+TEST_F(RouterTest, every_endpoint_refuses_an_unknown_parameter_but_a_file_ignores_it) {
+  for (const char* target : {"/things/3?from=1", "/healthz?x", "/v1/openapi.json?x=1"})
+    EXPECT_EQ(dispatch(router_, get(target))->status(), 400U) << target;
+  EXPECT_EQ(dispatch(router_, post("/things/3?id=3", ""))->status(), 400U);
+  EXPECT_EQ(dispatch(router_, get("/?campaign=1"))->page->body, "home");
 }
 
 TEST_F(RouterTest, a_problem_quotes_little_of_its_input_and_stays_valid_json) {
