@@ -56,6 +56,10 @@ struct Service {
   std::string version;
   std::string description;
   bool any_origin = false;  // pages of any origin may use it (CORS)
+  // The requests that the service sends. The path of each is its name.
+  std::vector<ApiOperation> webhooks{};
+  // Adds descriptions and examples to the named schemas, which those of codec::Schemas lack.
+  std::function<void(codec::Json& schemas)> describe{};
 };
 
 }  // namespace zef::rest

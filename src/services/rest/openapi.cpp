@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/text.h"
+#include "rest/examples.h"
 
 namespace zef::rest {
 namespace {
@@ -30,7 +31,44 @@ void name_schemas(Json& json, Json& named) {
   for (Json& member : json) name_schemas(member, named);
   if (!json.contains("properties") || !json.contains("title")) return;
   const auto title = json["title"].get<std::string>();
-  named[title] = std::exchange(json, {{"$ref", "#/components/schemas/" + title}});
+  Json reference{{"$ref", "#/components/schemas/" + title}};
+  if (json.contains("description")) reference["description"] = json["description"];  // of the member, not of its type
+  json.erase("description");
+  named[title] = std::exchange(json, std::move(reference));
+}
+
+// The alternative of a variant is a member with the name of a type, and gets that type's description.
+void inherit_descriptions(Json& json, const Json& named) {
+  if (!json.is_structured()) return;
+  for (Json& inner : json) inherit_descriptions(inner, named);
+  if (!json.contains("properties")) return;
+  for (const auto& [name, member] : json["properties"].items())
+    if (!member.contains("description") && named.contains(name) && named[name].contains("description"))
+      member["description"] = named[name]["description"];
+}
+
+// Gives each JSON body and each event an example.
+void add_examples(Json& json, const Json& named) {
+  if (!json.is_object()) return;
+  for (const auto& [name, member] : json.items()) {
+    if (name.ends_with("json") && member.contains("schema")) member["example"] = example_of(member["schema"], named);
+    if (name == "text/event-stream") member["example"] = example_of(member["schema"], named);
+    if (name != "schema" && name != "example") add_examples(member, named);
+  }
+}
+
+Json problem_schema() {
+  return codec::parse_json(R"({
+    "type": "object", "required": ["type", "title", "status", "detail"],
+    "properties": {
+      "type": {"type": "string", "description": "urn:zefchain:problem: and the title",
+               "examples": ["urn:zefchain:problem:BadRequest"]},
+      "title": {"type": "string", "description": "The problem's name, for programs", "examples": ["BadRequest"]},
+      "status": {"type": "integer", "description": "The HTTP status", "examples": [400]},
+      "detail": {"type": "string", "description": "The cause and the remedy, for people",
+                 "examples": ["there is no parameter 'form' here: /v1/openapi.json lists them"]},
+      "refusal": {"type": "object", "description": "A validator's reason, as in a Refused response"}}})")
+      .value();
 }
 
 Json content_of(const ApiOperation& endpoint, const SchemaOf& schema, codec::Schemas& schemas) {
@@ -76,21 +114,27 @@ std::string openapi(const Service& service, std::span<const ApiOperation> endpoi
   document["servers"][0] = {{"url", "/"}, {"description", "The server of this document"}};
   for (const ApiOperation& endpoint : endpoints)
     document["paths"][std::string(endpoint.path)][lower(endpoint.method)] = operation_of(endpoint, schemas);
+  for (const ApiOperation& webhook : service.webhooks) {
+    Json& operation = document["webhooks"][std::string(webhook.path)][lower(webhook.method)];
+    operation = operation_of(webhook, schemas);
+    operation["responses"] = {{"2XX", {{"description", "Delivered"}}},
+                              {"410", {{"description", "Disables webhooks until a replay"}}},
+                              {"default", {{"description", "The server retries"}}}};
+  }
   Json named = schemas.structs();
-  name_schemas(document["paths"], named);
+  if (service.describe) service.describe(named);
+  name_schemas(document, named);
   Json& components = document["components"];
   components["schemas"] = std::move(named);
-  components["schemas"]["Problem"] = codec::parse_json(R"({
-    "type": "object", "required": ["type", "title", "status", "detail"],
-    "properties": {"type": {"type": "string"}, "title": {"type": "string"}, "status": {"type": "integer"},
-                   "detail": {"type": "string"}, "refusal": {"type": "object"}}})")
-                                         .value();
+  components["schemas"]["Problem"] = problem_schema();
   Json& problem = components["responses"]["Problem"];
-  problem["description"] =
-      "Problem details. The type is urn:zefchain:problem: and a name; `refusal` holds a validator's reason";
+  problem["description"] = "Problem details, as in RFC 9457";
   problem["content"]["application/problem+json"]["schema"]["$ref"] = "#/components/schemas/Problem";
   if (std::ranges::any_of(endpoints, &ApiOperation::needs_token))
     components["securitySchemes"]["token"] = {{"type", "http"}, {"scheme", "bearer"}};
+  const Json all_named = components["schemas"];
+  inherit_descriptions(document, all_named);
+  add_examples(document, all_named);
   return document.dump() + "\n";
 }
 
