@@ -82,6 +82,8 @@ zef_script_test(e2e/web/Pages web.py ARGUMENTS Pages LABELS e2e TIMEOUT 600
 zef_script_test(e2e/web/Faults web.py ARGUMENTS Faults LABELS e2e long TIMEOUT 600)
 zef_script_test(e2e/web/Live web.py ARGUMENTS Live LABELS e2e long TIMEOUT 600)
 zef_script_test(e2e/shop shop.py LABELS e2e TIMEOUT 900)
+zef_script_test(e2e/shop_statements shop_statements.py LABELS e2e TIMEOUT 600)
+zef_script_test(e2e/shop_chores shop_chores.py LABELS e2e TIMEOUT 600)
 zef_script_test(e2e/surroundings surroundings.py LABELS e2e TIMEOUT 600)
 zef_script_test(e2e/shop_restores shop_restores.py LABELS e2e long TIMEOUT 900)
 zef_script_test(e2e/payouts payouts.py LABELS e2e long TIMEOUT 600)

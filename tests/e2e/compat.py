@@ -198,9 +198,17 @@ class WithShop(Stored):
         ask("/v1/invoices", {"reference": "order 8", "account": "10", "amount": 1000})
         self.assertEqual(pay(8), 1)
         wait_until(lambda: ask("/v1/invoices/order%208")["settled"], "the new invoice is settled")
-        *events, settled = ask("/v1/events?after=0")["events"]
+        *events, settled = [event for event in ask("/v1/events?after=0")["events"] if event["type"] != "payment.sent"]
         self.assertEqual((settled["type"], settled["data"]["invoice"]["reference"]), ("invoice.settled", "order 8"))
         self.compare_events([event["id"] for event in events], [event["data"]["payments"][0] for event in events])
+        for uid in "3", "9", "10":
+            wait_until(lambda: ask(f"/v1/transactions?account={uid}")["transactions"], f"account {uid} has a statement")
+            lines, balance = ask(f"/v1/transactions?account={uid}")["transactions"], int(self.accounts()[uid]["balance"])
+            for line in lines:
+                self.assertEqual(int(line["balance"]), balance, lines)
+                balance -= int(line["amount"]) - int(line["fee"])
+        old = ask("/v1/invoices/order%207")["payments"][0]
+        self.assertEqual(ask(f"/v1/transactions/{old['payment_id']}")["time"], events[0]["timestamp"])
         self.assertEqual(shop.stop(), 0)
 
     def published_requests(self):
@@ -272,7 +280,8 @@ class WithShop(Stored):
 
 class Version3(WithShop):
     def compare_events(self, ids, payments):
-        self.assertEqual((ids, [payment["memo"] for payment in payments]), ([1, 2], ["order 7", "order 8"]))
+        self.assertEqual((ids[0], [payment["memo"] for payment in payments]), (1, ["order 7", "order 8"]))
+        self.assertGreater(ids[1], ids[0])
 
     def test_an_audit_resumes_from_the_file_of_that_release(self):
         first, second = self.resume_audit(3)

@@ -138,9 +138,11 @@ class EventStreams(unittest.TestCase):
         reader.next("open")
         ask("/v1/invoices", {"reference": "r", "account": "3", "amount": 9})
         ask("/v1/payments", {"from": "2", "to": "3", "amount": 9, "memo": "r"})
-        event = reader.next("message")
-        self.assertEqual(event["data"]["amount"], "9")
-        check(event, "/v1/events", "get", "text/event-stream")
+        events = {event["type"]: event for event in [reader.next("message") for _ in range(3)]}
+        self.assertEqual(events["payment.received"]["data"]["amount"], "9")
+        self.assertEqual(events["payment.sent"]["data"]["transaction"]["amount"], "-9")
+        for event in events.values():
+            check(event, "/v1/events", "get", "text/event-stream")
         ask("/v1/events")
         ask("/v1/accounts")
         with urllib.request.urlopen(f"http://{shop['metrics']}/metrics", timeout=patience) as response:

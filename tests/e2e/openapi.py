@@ -69,6 +69,8 @@ class OpenApi(ShopCase):
             ("events", "EventList"),
             ("accounts", "AccountList"),
             ("payments/refund", "Payment"),
+            ("transactions", "TransactionList"),
+            ("deposit-address?account=1&customer=42", "DepositAddress"),
         ):
             schema = {"$ref": f"#/components/schemas/{name}", "components": documents["shop"]["components"]}
             jsonschema.validate(self.ask("GET", f"/v1/{target}")[1], schema)

@@ -75,11 +75,12 @@ def call(place, method, target, body=None, headers=None):
 
 class ShopCase(unittest.TestCase):
     accounts = 4
+    network_flags = ()
 
     def setUp(self):
         self.folder = temporary_folder()
         self.addCleanup(remove, self.folder)
-        self.net = Network(self.folder, "--accounts", str(self.accounts), "--workers", "1")
+        self.net = Network(self.folder, "--accounts", str(self.accounts), "--workers", "1", *self.network_flags)
         self.addCleanup(self.net.kill)
         self.tokens = {name: os.urandom(32).hex() for name in ("shop", "poor", "looks")}
         rights = [
@@ -345,10 +346,13 @@ class Shop(ShopCase):
 
     def test_a_rejected_webhook_blocks_nothing_and_can_be_replayed(self):
         scripts = {"bad": [400, 500], "busy": [(429, {"Retry-After": "2"})], "gone": [410]}
-        attempts, taken = {}, []
+        attempts, taken, ids = {}, [], {}
 
         def respond(event):
+            if event["type"] == "payment.sent":
+                return 204
             memo = event["data"]["payments"][0]["memo"]
+            ids[memo] = event["id"]
             attempts.setdefault(memo, []).append(time.monotonic())
             if scripts.get(memo):
                 return scripts[memo].pop(0)
@@ -363,6 +367,10 @@ class Shop(ShopCase):
         def listed(query=""):
             return self.ask("GET", "/v1/webhooks" + query)[1]
 
+        def undelivered_payments():
+            types = {event["id"]: event["type"] for event in self.ask("GET", "/v1/events")[1]["events"]}
+            return [types.get(delivery["id"]) for delivery in listed()["deliveries"]].count("payment.received")
+
         flags = (*self.receive_webhooks(respond), "--webhook-attempts", "2")
         self.serve(*flags)
         pay("bad", "good", "busy", "behind")
@@ -370,10 +378,10 @@ class Shop(ShopCase):
         self.assertEqual(taken, ["good", "busy", "behind"])
         self.assertGreaterEqual(attempts["busy"][1] - attempts["busy"][0], 1.9, "Retry-After")
         (failed,) = wait_until(lambda: listed("?status=failed")["deliveries"], "the bad event fails")
-        self.assertEqual((failed["id"], failed["attempts"], failed["error"]), (1, 2, "status 500"))
+        self.assertEqual((failed["id"], failed["attempts"], failed["error"]), (ids["bad"], 2, "status 500"))
 
         pay("gone", "waiting")
-        wait_until(lambda: listed()["receiver"] == "disabled" and len(listed()["deliveries"]) == 3, "410 disables it")
+        wait_until(lambda: listed()["receiver"] == "disabled" and undelivered_payments() == 3, "410 disables it")
         self.server.kill()
         self.serve(*flags)
         self.assertEqual((listed()["receiver"], len(attempts["gone"]), len(taken)), ("disabled", 1, 3))
@@ -382,7 +390,7 @@ class Shop(ShopCase):
         self.assertEqual(self.ask("POST", "/v1/webhooks/replay")[1], {"replayed": 1})
         wait_until(lambda: not listed()["deliveries"], "all events are delivered")
         self.assertEqual(sorted(taken[3:]), ["bad", "gone", "waiting"])
-        self.assertEqual(self.ask("POST", "/v1/webhooks/replay", {"id": 2})[1], {"replayed": 1})
+        self.assertEqual(self.ask("POST", "/v1/webhooks/replay", {"id": ids["good"]})[1], {"replayed": 1})
         wait_until(lambda: taken[6:] == ["good"], "a delivered event is sent again")
 
     def test_a_running_shop_has_its_sales_in_its_history_and_notices_an_outage(self):

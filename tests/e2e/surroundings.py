@@ -118,7 +118,8 @@ class Secrets(ShopCase):
         memo = "é\u2028\u0085\u009b"
         self.ask("POST", "/v1/payments", {**PAYMENT, "memo": memo}, Idempotency_Key="a")
 
-        headers, body = taken.get(timeout=patience)
+        requests = [taken.get(timeout=patience) for _ in ("sent", "received")]
+        ((headers, body),) = [request for request in requests if b"payment.received" in request[1]]
         signed = f"{headers['webhook-id']}.{headers['webhook-timestamp']}.".encode() + body
         expected = ["v1," + base64.b64encode(hmac.digest(it, signed, "sha256")).decode() for it in secrets]
         self.assertEqual(headers["webhook-signature"].split(" "), expected)

@@ -1,336 +1,203 @@
 #include "shop/endpoints.h"
 
-#include <initializer_list>
-
-#include "protocol/currency.h"
+#include "shop/schema.h"
 
 namespace zef::shop {
 namespace {
 
-using Schema = codec::Json;
+using rest::ApiOperation;
+using rest::Parameter;
+using schema::Schema;
 
-Schema of_type(std::string_view type) { return {{"type", type}}; }
-Schema text_like(std::string_view pattern) { return {{"type", "string"}, {"pattern", pattern}}; }
-Schema uid_schema() { return text_like("^[0-9]+(/[0-9]+){0,31}$"); }
-Schema decimal_schema() { return text_like("^-?[0-9]+$"); }
-Schema either(Schema one, Schema other) { return {{"oneOf", Schema::array({std::move(one), std::move(other)})}}; }
-// In base units, or in whole coins with the currency's code.
-Schema amount_schema() { return either(text_like("^-?[0-9]+$|^[0-9][0-9., ]*[A-Za-z]{3,8}$"), of_type("integer")); }
-Schema list_schema(Schema items) { return {{"type", "array"}, {"items", std::move(items)}}; }
-
-Schema nullable(Schema schema) { return either(std::move(schema), of_type("null")); }
-Schema one_of_texts(const std::vector<std::string_view>& texts) { return {{"type", "string"}, {"enum", texts}}; }
-Schema described(Schema schema, std::string_view text) {
-  schema["description"] = text;
-  return schema;
-}
-Schema address_schema() {
-  return described(text_like("^[0-9]+(/[0-9]+){0,31}-[0-9a-hjkmnp-tv-z]{4}$"), "The account's checked address");
-}
-Schema account_schema() {
-  return described(text_like("^[0-9]+(/[0-9]+){0,31}(-[0-9A-TV-Za-tv-z]{4})?$"), "A UID or a checked address");
-}
-Schema time_schema() { return described(of_type("integer"), "Unix time in seconds"); }
-Schema next_schema() { return described(nullable(of_type("integer")), "The cursor of the next page; null: none"); }
-Schema invoice_status_schema() { return one_of_texts({"open", "settled", "expired", "cancelled"}); }
-Schema delivery_status_schema() { return one_of_texts({"pending", "delivered", "retrying", "failed"}); }
-
-// The title names the type in generated clients. A member's name that ends in '?' is optional.
-Schema object_schema(std::string_view title, std::initializer_list<std::pair<std::string_view, Schema>> members) {
-  Schema schema{{"title", title}, {"type", "object"}, {"additionalProperties", false}};
-  for (const auto& [name, member] : members) {
-    const std::string bare(name.substr(0, name.find('?')));
-    schema["properties"][bare] = member;
-    if (!title.starts_with("New") && protocol::is_amount_member(bare))
-      schema["properties"][bare + "_display"] =
-          described(of_type("string"), "In the network's currency, if it has one");
-    if (!name.ends_with('?')) schema["required"].push_back(name);
-  }
-  return schema;
-}
-
-Schema order_schema() {
-  return object_schema("NewPayment",
-                       {{"from", account_schema()},
-                        {"to", account_schema()},
-                        {"amount", amount_schema()},
-                        {"memo?", of_type("string")},
-                        {"wait?", described(one_of_texts({"execution", "certificate"}),
-                                            "certificate: respond once the payment is final, with a receipt")}});
-}
-
-Schema payment_schema() {
-  return object_schema("Payment", {{"key", of_type("string")},
-                                   {"status", one_of_texts({"done", "pending", "final"})},
-                                   {"receipt?", of_type("string")},
-                                   {"from", uid_schema()},
-                                   {"sequence_number", decimal_schema()},
-                                   {"to?", uid_schema()},
-                                   {"amount?", decimal_schema()},
-                                   {"fee", decimal_schema()}});
-}
-
-Schema receipt_schema() {
-  return object_schema("Receipt", {{"format", of_type("string")},
-                                   {"network", of_type("string")},
-                                   {"sequence_number", of_type("integer")},
-                                   {"proof", of_type("string")},
-                                   {"epochs?", of_type("string")}});
-}
-
-Schema new_refund_schema() {
-  return object_schema(
-      "NewRefund",
-      {{"amount?", described(amount_schema(), "Default: all that is not refunded yet")},
-       {"to?", described(account_schema(),
-                         "A UID or a checked address. Default: the account that paid, unless its owner has changed")}});
-}
-
-Schema accounts_schema() {
-  const Schema account = object_schema(
-      "Account",
-      {{"account", uid_schema()},
-       {"address", address_schema()},
-       {"name", of_type("string")},
-       {"status", one_of_texts({"owned", "shared", "watched", "taken", "closed"})},
-       {"balance", described(nullable(decimal_schema()), "null: unknown, or the account is taken or closed")}});
-  return object_schema("AccountList", {{"accounts", list_schema(account)}});
-}
-
-Schema new_invoice_schema() {
-  return object_schema(
-      "NewInvoice",
-      {{"reference", described(of_type("string"), "The memo that pays the invoice, 1 to 64 bytes")},
-       {"account", account_schema()},
-       {"amount", amount_schema()},
-       {"description?", described(of_type("string"), "Shown to the customer; at most 200 bytes")},
-       {"return_url?", described(of_type("string"), "The page to which the checkout leads back; at most 500 bytes")},
-       {"expires_in?", described(of_type("integer"), "Seconds until the invoice expires")},
-       {"expires_at?", time_schema()},
-       {"count_earlier?", described(of_type("boolean"), "Assigns the unmatched payments that have this memo")}});
-}
-
-Schema incoming_schema() {
-  return object_schema("IncomingPayment",
-                       {{"id", of_type("string")},
-                        {"account", uid_schema()},
-                        {"from", uid_schema()},
-                        {"sequence_number", decimal_schema()},
-                        {"amount", decimal_schema()},
-                        {"refunded", described(decimal_schema(), "Its excess that has gone back, with the fee")},
-                        {"memo", of_type("string")},
-                        {"received_at", time_schema()},
-                        {"similar_invoice?", nullable(of_type("string"))}});
-}
-
-Schema invoice_schema() {
-  const Schema refund = object_schema(
-      "Refund", {{"sequence_number", decimal_schema()}, {"to", uid_schema()}, {"amount", decimal_schema()}});
-  return object_schema(
-      "Invoice",
-      {{"reference", of_type("string")},
-       {"account", uid_schema()},
-       {"address", address_schema()},
-       {"amount", decimal_schema()},
-       {"paid", decimal_schema()},
-       {"settled", of_type("boolean")},
-       {"status", invoice_status_schema()},
-       {"due", decimal_schema()},
-       {"overpaid", described(decimal_schema(), "The excess that the shop cannot send back by itself")},
-       {"refunded", described(decimal_schema(), "The refunds, and the excess that the shop sends back")},
-       {"paid_late", of_type("boolean")},
-       {"description", of_type("string")},
-       {"created_at", nullable(time_schema())},
-       {"expires_at", nullable(time_schema())},
-       {"link", described(nullable(of_type("string")), "The payment link; null unless the invoice can be paid")},
-       {"payments?", described(list_schema(incoming_schema()), "The newest 100; absent in lists")},
-       {"refunds?", described(list_schema(refund), "The newest 100; absent in lists")}});
-}
-
-Schema assignment_schema() {
-  return object_schema("Assignment",
-                       {{"payment", described(of_type("string"), "The id of an unmatched payment")},
-                        {"unrelated_refund?",
-                         described(of_type("string"), "A memo that starts with 'Refund: ' but refunded no invoice")}});
-}
-
-Schema event_schema() {
-  const Schema invoice = object_schema("EventInvoice", {{"reference", of_type("string")},
-                                                        {"amount", decimal_schema()},
-                                                        {"paid", decimal_schema()},
-                                                        {"settled", of_type("boolean")},
-                                                        {"settled_now", of_type("boolean")},
-                                                        {"status?", invoice_status_schema()}});
-  const Schema payment = object_schema(
-      "EventPayment",
-      {{"id?", of_type("string")}, {"amount", decimal_schema()}, {"memo", of_type("string")}, {"invoice?", invoice}});
-  const Schema withheld = object_schema("WithheldTransfer", {{"from", uid_schema()},
-                                                             {"sequence_number", decimal_schema()},
-                                                             {"amount", decimal_schema()},
-                                                             {"payments", list_schema(payment)}});
-  const Schema data = object_schema("EventData", {{"account", uid_schema()},
-                                                  {"from?", uid_schema()},
-                                                  {"sequence_number?", decimal_schema()},
-                                                  {"amount?", decimal_schema()},
-                                                  {"payments", list_schema(payment)},
-                                                  {"invoice?", invoice},
-                                                  {"withheld?", withheld}});
-  return object_schema(
-      "Event", {{"id", described(of_type("integer"), "The cursor: ascending, with gaps, and below 2^53")},
-                {"key", described(of_type("string"), "The event's identity, which survives a restore")},
-                {"type", one_of_texts({"payment.received", "payment.assigned", "payment.accepted", "payment.withheld",
-                                       "invoice.settled", "invoice.expired"})},
-                {"timestamp", of_type("string")},
-                {"data", data}});
-}
-
-Schema deliveries_schema() {
-  const Schema delivery = object_schema("Delivery", {{"id", of_type("integer")},
-                                                     {"key", of_type("string")},
-                                                     {"status", delivery_status_schema()},
-                                                     {"attempts", of_type("integer")},
-                                                     {"error", of_type("string")},
-                                                     {"next_attempt_at", nullable(time_schema())}});
-  return object_schema("DeliveryList", {{"deliveries", list_schema(delivery)},
-                                        {"next", next_schema()},
-                                        {"receiver", one_of_texts({"active", "paused", "disabled"})}});
-}
-
-Schema replay_schema() {
-  return object_schema("Replay", {{"id?", described(of_type("integer"), "Only this event")},
-                                  {"after?", described(of_type("integer"), "All events after this id")}});
-}
-
-Schema grant_request_schema() {
-  return object_schema("GrantRequest", {{"challenge", of_type("string")},
-                                        {"solution", of_type("string")},
-                                        {"account?", account_schema()},
-                                        {"public_key?", text_like("^[0-9a-f]{64}(-[0-9a-z]{4})?$")}});
-}
-
-Schema grant_schema() {
-  return object_schema("Grant", {{"account", uid_schema()},
-                                 {"address", address_schema()},
-                                 {"amount", decimal_schema()},
-                                 {"sequence_number", decimal_schema()},
-                                 {"repeated", of_type("boolean")}});
-}
-
-rest::SchemaOf fixed_schema(const Schema& schema) {
-  return schema.is_null() ? rest::SchemaOf() : [schema](codec::Schemas& /*schemas*/) { return schema; };
+rest::SchemaOf fixed_schema(const Schema& given) {
+  return given.is_null() ? rest::SchemaOf() : [given](codec::Schemas& /*schemas*/) { return given; };
 }
 
 // A null schema means that the body is absent, or is not JSON.
-rest::ApiOperation get_endpoint(std::string_view path, std::string_view id, std::string_view summary,
-                                const Schema& response, std::vector<rest::Parameter> parameters = {}) {
-  rest::ApiOperation endpoint{
+ApiOperation get_endpoint(std::string_view path, std::string_view id, std::string_view summary, const Schema& response,
+                          std::vector<Parameter> parameters = {}) {
+  ApiOperation endpoint{
       .method = "GET", .path = path, .summary = summary, .response = fixed_schema(response), .id = id};
   endpoint.parameters = std::move(parameters);
   return endpoint;
 }
 
-rest::ApiOperation post_endpoint(std::string_view path, std::string_view id, std::string_view summary,
-                                 const Schema& body, const Schema& response,
-                                 std::vector<rest::Parameter> parameters = {}) {
-  rest::ApiOperation endpoint = get_endpoint(path, id, summary, response, std::move(parameters));
+ApiOperation post_endpoint(std::string_view path, std::string_view id, std::string_view summary, const Schema& body,
+                           const Schema& response, std::vector<Parameter> parameters = {}) {
+  ApiOperation endpoint = get_endpoint(path, id, summary, response, std::move(parameters));
   endpoint.method = "POST";
   endpoint.body = fixed_schema(body);
   return endpoint;
 }
 
-rest::ApiOperation list_endpoint(std::string_view path, std::string_view id, std::string_view summary,
-                                 const Schema& response, Schema status = {}) {
-  rest::ApiOperation endpoint =
-      get_endpoint(path, id, summary, response,
-                   {{"cursor", "The `next` of the previous page", of_type("integer")},
-                    {"limit", "Items per page, from 1 to 1,000. Default: 100", of_type("integer")}});
-  endpoint.strict = true;
-  if (!status.is_null()) endpoint.parameters.push_back({"status", "Only items with this status", std::move(status)});
-  return endpoint;
+ApiOperation list_endpoint(std::string_view path, std::string_view id, std::string_view summary, const Schema& response,
+                           std::vector<Parameter> filters = {}) {
+  filters.push_back({"cursor", "The `next` of the previous page, with the same other parameters", schema::integer()});
+  filters.push_back({"limit", "Items per page, from 1 to 1,000. Default: 100", schema::integer()});
+  return get_endpoint(path, id, summary, response, std::move(filters));
+}
+
+Schema list_schema(std::string_view title, std::string_view name, Schema item) {
+  return schema::object(title, {{name, schema::list(std::move(item)), "Newest first"}, schema::next_page()});
+}
+
+Parameter from_parameter() {
+  return {"from", "Only items from this time on: an RFC 3339 time, a date (its midnight in UTC) or Unix seconds",
+          schema::text("2026-01-31")};
+}
+Parameter to_parameter() {
+  return {"to", "Only items before this time: an RFC 3339 time, a date (its midnight in UTC) or Unix seconds",
+          schema::text("2026-02-01")};
+}
+Parameter key_parameter() {
+  return {"Idempotency-Key", "Identifies the payment; a repeated request with this key does not pay again",
+          schema::text("withdrawal-7"), "header", true};
+}
+Parameter reference_parameter() { return {"reference", "The invoice's reference", schema::text("order-7"), "path"}; }
+
+void add_payment_endpoints(ShopEndpoints& all) {
+  all.pay = post_endpoint("/v1/payments", "createPayment", "Pays, and responds once a quorum has executed the payment",
+                          schema::new_payment(), schema::payment(), {key_parameter()});
+  all.quote = post_endpoint("/v1/quotes", "quotePayment", "What a payment would cost now; it signs nothing",
+                            schema::new_payment(), schema::quote());
+  all.payment =
+      get_endpoint("/v1/payments/{key}", "getPayment", "The payment or refund that was made with a key",
+                   schema::payment(), {{"key", "The payment's Idempotency-Key", schema::text("withdrawal-7"), "path"}});
+  all.refund = post_endpoint("/v1/invoices/{reference}/refunds", "refundInvoice",
+                             "Pays back all or part of what the invoice has received, and cancels it if it is open",
+                             schema::new_refund(), schema::payment(), {reference_parameter(), key_parameter()});
+  all.return_payment = post_endpoint(
+      "/v1/unmatched-payments/{id}/return", "returnPayment",
+      "Pays an unmatched payment back, after which no invoice can count it", schema::new_return(), schema::payment(),
+      {{"id", "The payment's `payment_id` or `id`", schema::text("pay_2_7_0"), "path"}, key_parameter()});
+  all.refund.optional_body = all.return_payment.optional_body = true;
+}
+
+void add_account_endpoints(ShopEndpoints& all) {
+  all.accounts = get_endpoint("/v1/accounts", "listAccounts", "The shop's accounts, with their status and balance",
+                              schema::accounts());
+  all.open_account = post_endpoint("/v1/accounts", "openAccount",
+                                   "Opens a child account with its parent's key, and pays into it, once per key",
+                                   schema::new_account(), schema::opened_account(), {key_parameter()});
+  all.deposit_address = get_endpoint(
+      "/v1/deposit-address", "getDepositAddress",
+      "The address at which a customer pays into an account. It costs nothing, and the server stores nothing",
+      schema::deposit_address(),
+      {{"account", "One of the server's accounts", schema::account("1"), "query", true},
+       {"customer", "Your number for the customer, from 0 to 2^64 - 1", schema::decimal("42"), "query", true}});
+  all.transactions =
+      list_endpoint("/v1/transactions", "listTransactions", "Money in and out, with running balances, newest first",
+                    list_schema("TransactionList", "transactions", schema::transaction()),
+                    {{"account", "Only this account's transactions", schema::account("1")},
+                     {"customer", "Only this customer's deposits", schema::decimal("42")},
+                     from_parameter(),
+                     to_parameter()});
+  all.transaction =
+      get_endpoint("/v1/transactions/{id}", "getTransaction", "The transaction of one payment", schema::transaction(),
+                   {{"id", "The payment's ID", schema::payment_id(), "path"},
+                    {"direction", "Which side of a payment between the server's accounts. Default: the receiving one",
+                     schema::one_of({"in", "out"})}});
+}
+
+void add_invoice_endpoints(ShopEndpoints& all) {
+  const Parameter reference = reference_parameter();
+  const Schema invoice = schema::invoice();
+  all.receipt = post_endpoint("/v1/receipts", "submitReceipt",
+                              "Verifies a customer's receipt, has it executed, and counts its payments to the shop",
+                              schema::receipt(), schema::counted_transfer());
+  all.add_invoice = post_endpoint("/v1/invoices", "createInvoice",
+                                  "Creates an invoice, which payments with its reference as memo settle",
+                                  schema::new_invoice(), invoice);
+  all.invoices = list_endpoint(
+      "/v1/invoices", "listInvoices", "Invoices, newest first; `from` and `to` select by their creation",
+      list_schema("InvoiceList", "invoices", invoice),
+      {{"status", "Only invoices with this status", schema::invoice_status()}, from_parameter(), to_parameter()});
+  all.invoice = get_endpoint("/v1/invoices/{reference}", "getInvoice", "An invoice, with its payments and refunds",
+                             invoice, {reference});
+  all.qr_code = get_endpoint("/v1/invoices/{reference}/qr.svg", "getInvoiceQrCode",
+                             "The payment link of an open invoice, as a QR code", nullptr, {reference});
+  all.qr_code.media = "image/svg+xml";
+  all.cancel =
+      post_endpoint("/v1/invoices/{reference}/cancel", "cancelInvoice",
+                    "Cancels an invoice that is not settled; later payments go back", nullptr, invoice, {reference});
+  all.accept = post_endpoint("/v1/invoices/{reference}/accept", "acceptInvoice",
+                             "Settles an invoice that was paid late or in part", nullptr, invoice, {reference});
+  all.assign =
+      post_endpoint("/v1/invoices/{reference}/assign", "assignPayment",
+                    "Counts an unmatched payment towards the invoice", schema::assignment(), invoice, {reference});
+  all.unmatched = list_endpoint("/v1/unmatched-payments", "listUnmatchedPayments",
+                                "Incoming payments that are no deposits and belong to no invoice, newest first",
+                                list_schema("UnmatchedList", "payments", schema::incoming_payment()));
+}
+
+void add_event_endpoints(ShopEndpoints& all) {
+  all.events = get_endpoint(
+      "/v1/events", "listEvents", "Events, oldest first: one page, or a stream with Accept: text/event-stream",
+      schema::object("EventList", {{"events", schema::list(schema::event()), "Up to 100, oldest first"},
+                                   {"next", schema::integer(17), "The `after` of the next request"}}),
+      rest::cursor_parameters());
+  all.events.event = fixed_schema(schema::event());
+  all.deliveries = list_endpoint(
+      "/v1/webhooks", "listWebhooks", "Webhook deliveries, newest first; by default, those that are not delivered",
+      schema::deliveries(), {{"status", "Only deliveries with this status", schema::delivery_status()}});
+  all.replay = post_endpoint(
+      "/v1/webhooks/replay", "replayWebhooks",
+      "Enables the receiver and sends events again; by default, the retrying and failed ones", schema::replay(),
+      schema::object("Replayed", {{"replayed", schema::integer(1), "How many events will be sent again"}}));
+  all.replay.optional_body = true;
 }
 
 }  // namespace
 
 ShopEndpoints shop_endpoints() {
-  const rest::Parameter key{"Idempotency-Key",
-                            "Identifies the payment; a repeated request with this key does not pay again",
-                            of_type("string"), "header", true};
-  const rest::Parameter reference{"reference", "The invoice's reference", of_type("string"), "path"};
-  ShopEndpoints all{
-      .pay = post_endpoint("/v1/payments", "createPayment", "Pays, and responds once a quorum has executed the payment",
-                           order_schema(), payment_schema(), {key}),
-      .payment = get_endpoint("/v1/payments/{key}", "getPayment", "The payment or refund that was made with a key",
-                              payment_schema(), {{"key", "The payment's Idempotency-Key", of_type("string"), "path"}}),
-      .refund = post_endpoint("/v1/invoices/{reference}/refunds", "refundInvoice",
-                              "Pays back all or part of what the invoice has received, and cancels it if it is open",
-                              new_refund_schema(), payment_schema(), {reference, key}),
-      .accounts = get_endpoint("/v1/accounts", "listAccounts", "The shop's accounts, with their status and balance",
-                               accounts_schema()),
-      .receipt = post_endpoint(
-          "/v1/receipts", "submitReceipt",
-          "Verifies a customer's receipt, has it executed, and counts its payments to the shop", receipt_schema(),
-          object_schema("CountedTransfer", {{"from", uid_schema()}, {"sequence_number", decimal_schema()}})),
-      .add_invoice = post_endpoint("/v1/invoices", "createInvoice",
-                                   "Creates an invoice, which payments with its reference as memo settle",
-                                   new_invoice_schema(), invoice_schema()),
-      .invoices = list_endpoint(
-          "/v1/invoices", "listInvoices", "Invoices, newest first",
-          object_schema("InvoiceList", {{"invoices", list_schema(invoice_schema())}, {"next", next_schema()}}),
-          invoice_status_schema()),
-      .invoice = get_endpoint("/v1/invoices/{reference}", "getInvoice", "An invoice, with its payments and refunds",
-                              invoice_schema(), {reference}),
-      .qr_code = get_endpoint("/v1/invoices/{reference}/qr.svg", "getInvoiceQrCode",
-                              "The payment link of an open invoice, as a QR code", nullptr, {reference}),
-      .cancel = post_endpoint("/v1/invoices/{reference}/cancel", "cancelInvoice",
-                              "Cancels an invoice that is not settled; later payments go back", nullptr,
-                              invoice_schema(), {reference}),
-      .accept =
-          post_endpoint("/v1/invoices/{reference}/accept", "acceptInvoice",
-                        "Settles an invoice that was paid late or in part", nullptr, invoice_schema(), {reference}),
-      .assign = post_endpoint("/v1/invoices/{reference}/assign", "assignPayment",
-                              "Counts an unmatched payment towards the invoice", assignment_schema(), invoice_schema(),
-                              {reference}),
-      .unmatched = list_endpoint(
-          "/v1/unmatched-payments", "listUnmatchedPayments",
-          "Incoming payments that belong to no invoice, newest first",
-          object_schema("UnmatchedList", {{"payments", list_schema(incoming_schema())}, {"next", next_schema()}})),
-      .return_payment = post_endpoint(
-          "/v1/unmatched-payments/{id}/return", "returnPayment",
-          "Pays an unmatched payment back, after which no invoice can count it",
-          object_schema(
-              "NewReturn",
-              {{"to?", described(account_schema(), "Default: the account that paid, unless its owner has changed")}}),
-          payment_schema(), {{"id", "The payment's id", of_type("string"), "path"}, key}),
-      .events = get_endpoint(
-          "/v1/events", "listEvents", "Events, oldest first: one page, or a stream with Accept: text/event-stream",
-          object_schema("EventList", {{"events", list_schema(event_schema())}, {"next", of_type("integer")}}),
-          rest::cursor_parameters()),
-      .deliveries = list_endpoint("/v1/webhooks", "listWebhooks",
-                                  "Webhook deliveries, newest first; by default, those that are not delivered",
-                                  deliveries_schema(), delivery_status_schema()),
-      .replay = post_endpoint("/v1/webhooks/replay", "replayWebhooks",
-                              "Enables the receiver and sends events again; by default, the retrying and failed ones",
-                              replay_schema(), object_schema("Replayed", {{"replayed", of_type("integer")}}))};
-  for (rest::ApiOperation* endpoint : {&all.refund, &all.return_payment, &all.replay}) endpoint->optional_body = true;
-  all.events.event = fixed_schema(event_schema());
-  all.qr_code.media = "image/svg+xml";
+  ShopEndpoints all;
+  add_payment_endpoints(all);
+  add_account_endpoints(all);
+  add_invoice_endpoints(all);
+  add_event_endpoints(all);
   return all;
 }
 
 rest::Service shop_service(std::string version) {
+  const ApiOperation webhook = post_endpoint(
+      "event", "receiveEvent", "The server posts each event to the URL of --webhook, signed as in Standard Webhooks",
+      schema::event(), nullptr,
+      {{"webhook-id", "The event's key", schema::text("evt_5c0e2b7d41a98f36c2d7e0b19a4f8c53"), "header", true},
+       {"webhook-timestamp", "The time of this attempt, in Unix seconds", schema::decimal("1769860800"), "header",
+        true},
+       {"webhook-signature",
+        "For each secret, 'v1,' and the Base64 of the HMAC-SHA256 of id.timestamp.body; separated by spaces",
+        schema::text(), "header", true}});
   return {.title = "Zefchain merchant API",
           .version = std::move(version),
-          .description = "Payments, invoices and events of one wallet. Amounts in responses are decimal strings."};
+          .description =
+              "Payments, deposits, statements, invoices and events of one wallet. Amounts in responses are decimal "
+              "strings.",
+          .webhooks = {webhook}};
 }
 
 FaucetEndpoints faucet_endpoints() {
-  return {.challenge = get_endpoint("/v1/challenge", "getChallenge", "A proof-of-work challenge, valid for ten minutes",
-                                    object_schema("Challenge", {{"challenge", of_type("string")},
-                                                                {"bits", of_type("integer")},
-                                                                {"gives", decimal_schema()}})),
+  const schema::Member challenge{"challenge", schema::text("1769860800.8f3a"), "The text that a solution belongs to"};
+  const Schema request = schema::object(
+      "GrantRequest", {challenge,
+                       {"solution", schema::text("51234"), "The proof of work"},
+                       {"account?", schema::account("1"), "The open account to pay: a UID or a checked address"},
+                       {"public_key?", schema::text_like("^[0-9a-f]{64}(-[0-9a-z]{4})?$"),
+                        "In place of `account`, the owner of an account that the faucet opens"}});
+  const Schema grant =
+      schema::object("Grant", {{"account", schema::uid("1"), "The account that was paid"},
+                               {"address", schema::address(), "The account's checked address"},
+                               {"amount", schema::decimal("1000000"), "In base units"},
+                               {"sequence_number", schema::decimal("7"), "The number of the faucet's operation"},
+                               {"repeated", schema::boolean(false), "Whether an earlier request has made this grant"}});
+  return {.challenge = get_endpoint(
+              "/v1/challenge", "getChallenge", "A proof-of-work challenge, valid for ten minutes",
+              schema::object("Challenge",
+                             {challenge,
+                              {"bits", schema::integer(18), "How many zero bits a solution's hash starts with"},
+                              {"gives", schema::decimal("1000000"), "The amount of a grant, in base units"}})),
           .grant = post_endpoint("/v1/grants", "createGrant",
-                                 "Pays an account, or opens one for a public key, once in 24 hours",
-                                 grant_request_schema(), grant_schema())};
+                                 "Pays an account, or opens one for a public key, once in 24 hours", request, grant)};
 }
 
 rest::Service faucet_service(std::string version) {

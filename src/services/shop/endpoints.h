@@ -6,7 +6,8 @@
 namespace zef::shop {
 
 struct ShopEndpoints {
-  rest::ApiOperation pay, payment, refund, accounts, receipt;
+  rest::ApiOperation pay, quote, payment, refund, receipt;
+  rest::ApiOperation accounts, open_account, deposit_address, transactions, transaction;
   rest::ApiOperation add_invoice, invoices, invoice, qr_code, cancel, accept, assign, unmatched, return_payment;
   rest::ApiOperation events, deliveries, replay;
 };

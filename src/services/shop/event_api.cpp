@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 
+#include "shop/queries.h"
 #include "shop/requests.h"
 
 namespace zef::shop {
@@ -50,6 +51,10 @@ void EventApi::publish() {
   for (Reader& reader : readers_) feed(reader);
 }
 
+void EventApi::end_revoked_streams(const Rights& rights) {
+  std::erase_if(readers_, [&](const Reader& reader) { return rights.find(reader.authorization) == nullptr; });
+}
+
 void EventApi::feed(Reader& reader) {
   if (const auto found = file_.events(reader.after, events_per_feed)) {
     for (const ShopEvent& event : *found) {
@@ -75,7 +80,9 @@ void EventApi::events(const rest::Request& request, rest::Reply reply) {
   if (!cursor) return reply.send(std::unexpected(cursor.error()));
   const std::uint64_t after = cursor->value_or(0);
   if (const auto known = check_cursor(after); !known) return reply.send(std::unexpected(known.error()));
-  if (stream) return feed(readers_.emplace_back(Reader{{executor_, reply.begin_events()}, after}));
+  if (stream)
+    return feed(
+        readers_.emplace_back(Reader{{executor_, reply.begin_events()}, after, request.header("authorization")}));
   reply.send(page_after(after));
 }
 

@@ -8,6 +8,7 @@
 
 #include "rest/event_stream.h"
 #include "rest/router.h"
+#include "shop/rights.h"
 #include "shop/webhooks.h"
 
 namespace zef::shop {
@@ -19,6 +20,8 @@ class EventApi {
   [[nodiscard]] Result<void> start_webhooks(Rng& rng, Webhooks::Options options);
   // Sends new events. Call it regularly, as it also keeps streams alive.
   void publish();
+  // Ends the streams whose token has been removed.
+  void end_revoked_streams(const Rights& rights);
   // nullptr: no receiver is configured.
   [[nodiscard]] const Webhooks* webhooks() const { return webhooks_.get(); }
 
@@ -30,6 +33,7 @@ class EventApi {
   struct Reader {
     rest::EventStream stream;
     std::uint64_t after = 0;
+    std::string authorization;
   };
   void feed(Reader& reader);
   std::expected<void, rest::Problem> check_cursor(std::uint64_t after);

@@ -34,7 +34,7 @@ Health health_of(const ShopStatus& status) {
        gauge("zef_shop_open_invoices", "Invoices that await payment", counts.open_invoices),
        gauge("zef_shop_unmatched_payments", "Incoming payments that belong to no invoice", counts.unmatched_payments),
        gauge("zef_shop_webhooks_pending", "Events queued for the webhook receiver; 0 without --webhook",
-             status.has_webhooks ? counts.pending_webhooks : 0),
+             counts.pending_webhooks),
        gauge("zef_shop_webhooks_retrying", "Events whose webhook was rejected and will be retried",
              counts.retrying_webhooks),
        gauge("zef_shop_webhooks_failed", "Events whose webhook used up its attempts and needs a replay",

@@ -25,7 +25,6 @@ struct ShopStatus {
   bool storage_works = true;
   Duration lag{};  // since the last complete read of incoming payments started
   std::size_t payments_in_flight = 0;
-  bool has_webhooks = false;
   bool webhooks_disabled = false;
   ShopCounts counts{};
   std::size_t accounts_lost = 0;

@@ -35,7 +35,9 @@ Task<Result<void>> Incoming::start() {
   } else {
     co_await read(false);
   }
+  ZEF_CO_TRY(statements_.start());
   if (arrivals_->complete()) co_await accounts_.check_all();
+  open_statements();
   scope_.spawn(follow());
   scope_.spawn(watch_owners());
   scope_.spawn(keep_history());
@@ -104,7 +106,7 @@ bool Incoming::network_reachable() const {
 
 void Incoming::expect_invoiced() {
   if (!has_many_accounts()) return;
-  if (auto accounts = file_.invoiced_accounts()) arrivals_->expect(std::move(*accounts));  // it only saves time
+  if (auto accounts = file_.likely_recipients()) arrivals_->expect(std::move(*accounts));  // it only saves time
 }
 
 // In the ledger's order, so that the same payment settles an invoice before and after a restore.
@@ -160,6 +162,7 @@ Task<> Incoming::read(bool may_scan) {
   if (const auto followed = follow_served_accounts(); !followed)
     digest_.warning("cannot follow the wallet's new accounts; retrying", {{"why", followed.error().message}});
   const auto positions = file_.refund_positions();
+  ServedAccounts::Operations operations = accounts_.operations();
   if (may_scan && has_many_accounts() && !co_await scan()) {
     digest_.warning("incoming payments will be reported later",
                     {{"why", "no quorum responds, or the epoch has changed"}});
@@ -176,7 +179,10 @@ Task<> Incoming::read(bool may_scan) {
   if (stored && complete_) stored = file_.finish_reading();
   incomplete_reads_ = complete_ ? 0 : incomplete_reads_ + 1;
   note_stored(stored);
-  if (stored && complete_) read_until_ = started;
+  if (stored && complete_) {
+    read_until_ = started;
+    statements_.note_complete_read(std::move(operations));
+  }
   on_read_();
 }
 
@@ -271,16 +277,31 @@ Task<> Incoming::verify(Uid account, Clearance& clearance) {
                     {{"account", account.text()}, {"why", custody.error().message}});
 }
 
+// The state has an entry for every account that has ever paid, so with many payers it is saved less often than the payments.
+// After a crash, the payments since are read again, and the state file knows them.
+bool Incoming::may_postpone_state() const {
+  constexpr std::size_t prompt_bytes_max = 64U << 10;
+  constexpr std::size_t bytes_per_second = 32U << 10;
+  const std::size_t bytes = may_save_changes_ && has_many_accounts() ? saved_changes_.size() : saved_state_.size();
+  return may_save_changes_ && bytes > prompt_bytes_max &&
+         session_.loop.now() < state_compared_at_ + std::chrono::seconds(bytes / bytes_per_second);
+}
+
 Result<void> Incoming::store(const Clearances& clearances) {
   // Payments from before the start look the same whether the shop was down or a lost state file has numbered them.
   if (!caught_up_ && !clearances.empty()) ZEF_TRY(file_.skip_event_ids());
-  std::string changes = may_save_changes_ && has_many_accounts() ? arrivals_->changes().value_or("") : "";
-  std::string state = changes.empty() ? arrivals_->state() : "";
-  if (changes != saved_changes_ || (changes.empty() && state != saved_state_) || !clearances.empty()) {
+  const auto save = [&](const std::string& state, const std::string& changes) -> Result<void> {
     ZEF_TRY(file_.add(unsaved_, state, session_.loop.wall_now(), clearances, changes, excess_min_));
     for (const client::Arrival& arrival : std::exchange(unsaved_, {})) stale_history_.insert(arrival.account);
     history_changed_.set();
-  }
+    return {};
+  };
+  if (may_postpone_state()) return clearances.empty() ? Result<void>() : save({}, {});
+  std::string changes = may_save_changes_ && has_many_accounts() ? arrivals_->changes().value_or("") : "";
+  std::string state = changes.empty() ? arrivals_->state() : "";
+  if (changes != saved_changes_ || (changes.empty() && state != saved_state_) || !clearances.empty())
+    ZEF_TRY(save(state, changes));
+  state_compared_at_ = session_.loop.now();
   saved_changes_ = std::move(changes);
   if (state.empty()) return {};
   saved_state_ = std::move(state);
@@ -289,20 +310,52 @@ Result<void> Incoming::store(const Clearances& clearances) {
   return {};
 }
 
+// For n accounts, each validator gets n / 4 long polls per second, and 1.5 n reads and owner checks per period. The period
+// keeps their sum at 3.5 per second, which leaves room for the epochs and the search for new accounts.
+Duration Incoming::idle_period() const {
+  constexpr int intervals_max = 30;  // half of `incoming_lag_max`
+  if (has_many_accounts()) return interval_;
+  const auto accounts = static_cast<int>(followed_);
+  const int spare = std::max(14 - accounts, 1);
+  return interval_ * std::clamp((6 * accounts + spare - 1) / spare, 1, intervals_max);
+}
+
+// Without an announced credit.
+Task<bool> Incoming::has_reason_to_read() {
+  constexpr int intervals_per_probe = 5;
+  if (!complete_ || !storage_works_ || lag() >= idle_period() || statements_.awaits_credits()) co_return true;
+  if (!accounts_.add_found() || accounts_.all().size() != followed_) co_return true;
+  if (file_.refund_positions() != watermarks_ || file_.has_overdue(session_.loop.wall_now()).value_or(true))
+    co_return true;
+  if (session_.loop.now() < std::max(probed_at_, read_until_) + intervals_per_probe * interval_) co_return false;
+  probed_at_ = session_.loop.now();
+  co_return !co_await session_.quorum->learn_epochs(client::credit_answer_time_max);
+}
+
 Task<> Incoming::watch_owners() {
   while (true) {
-    co_await sleep_for(session_.loop, reads_per_owner_check * interval_);
+    co_await sleep_for(session_.loop, reads_per_owner_check * idle_period());
     co_await (has_many_accounts() ? accounts_.check_changed() : accounts_.check_all());
   }
 }
 
 Task<> Incoming::follow() {
   while (true) {
-    if (has_many_accounts())
-      co_await read_due_for(interval_);
-    else
-      static_cast<void>(co_await arrivals_->wait(interval_));
-    co_await read(true);
+    if (has_many_accounts()) co_await read_due_for(interval_);
+    if (has_many_accounts() || co_await arrivals_->wait(interval_) || co_await has_reason_to_read()) {
+      co_await read(true);
+    } else {
+      co_await read_due();  // which looks for a new committee now, and not while a payment waits
+      on_read_();
+    }
+    open_statements();
+  }
+}
+
+void Incoming::open_statements() {
+  for (const Uid& account : statements_.take_unopened()) {
+    stale_history_.insert(account);
+    history_changed_.set();
   }
 }
 
@@ -322,20 +375,23 @@ Task<> Incoming::keep_history() {
 
 Task<> Incoming::update_history(Uid account) {
   client::Outcome<void> done;
+  bool has_credits = false;
   if (never_synchronised_.contains(account)) {
     const auto synced = co_await session_.wallet->accounts().sync(account);
     if (synced)
       done = co_await refunds_.update(account);
     else
       done = std::unexpected(synced.error());
-    if (done) {
-      never_synchronised_.erase(account);
-      co_return;
-    }
+    has_credits = done.has_value();
+    if (done) never_synchronised_.erase(account);
   }
-  // Also after that failure: an account that cannot sign still sells.
-  if (const auto received = co_await session_.wallet->accounts().sync_received(account); !received)
-    done = std::unexpected(received.error());
+  if (!has_credits) {  // also after that failure: an account that cannot sign still sells
+    const auto received = co_await session_.wallet->accounts().sync_received(account);
+    has_credits = received.has_value();
+    if (!received) done = std::unexpected(received.error());
+  }
+  if (has_credits)
+    if (auto opened = co_await statements_.open(account); !opened) done = std::move(opened);
   if (done) co_return;
   stale_history_.insert(account);
   digest_.warning("the wallet's history is incomplete; retrying",

@@ -4,7 +4,9 @@
 // A payment counts only if its account is verified after the payment was read (ServedAccounts::verify). Until then the
 // state file holds it, so that one account does not delay the others, and a lost account settles no invoice.
 //
-// Many accounts are scanned for changes, and only those that changed are read. Those with open invoices come first.
+// Few accounts have long polls, and an idle shop reads them only so often that each validator gets under five queries per
+// second. Many accounts are scanned for changes, and only those that changed are read. Those with recent deposits or open
+// invoices come first.
 //
 // The ledger has no timestamps. So an invoice expires only after a complete read that started after its deadline, and a
 // payment that was made in time is never late because the shop or the network was unavailable.
@@ -18,19 +20,20 @@
 #include "base/concurrent.h"
 #include "base/log_digest.h"
 #include "shop/excess_returns.h"
-#include "shop/served_accounts.h"
+#include "shop/statements.h"
 
 namespace zef::shop {
 
 class Incoming {
  public:
-  // `on_read` is called after each read, when there may be new events.
-  Incoming(wallet::Session& session, ShopFile& file, ServedAccounts& accounts, RefundIndex& refunds, Duration interval,
-           std::function<void()> on_read)
+  // `on_read` is called after each read and at least once per `interval`, when there may be new events.
+  Incoming(wallet::Session& session, ShopFile& file, ServedAccounts& accounts, RefundIndex& refunds,
+           Statements& statements, Duration interval, std::function<void()> on_read)
       : session_(session),
         file_(file),
         accounts_(accounts),
         refunds_(refunds),
+        statements_(statements),
         interval_(interval),
         on_read_(std::move(on_read)) {}
 
@@ -72,9 +75,13 @@ class Incoming {
   // `started`: when the read of all accounts began; nothing if only some were read.
   Task<Result<void>> verify_and_store(std::optional<WallTime> started);
   Task<> verify(protocol::Uid account, Clearance& clearance);
+  [[nodiscard]] bool may_postpone_state() const;
   Result<void> store(const Clearances& clearances);
+  [[nodiscard]] Duration idle_period() const;
+  Task<bool> has_reason_to_read();
   Task<> follow();
   Task<> watch_owners();
+  void open_statements();
   Task<> keep_history();
   Task<> update_history(protocol::Uid account);
 
@@ -82,6 +89,7 @@ class Incoming {
   ShopFile& file_;
   ServedAccounts& accounts_;
   RefundIndex& refunds_;
+  Statements& statements_;
   Duration interval_;
   std::function<void()> on_read_;
   const ExcessMinimum excess_min_ = std::bind_front(smallest_return, std::ref(session_));
@@ -89,14 +97,16 @@ class Incoming {
   std::size_t followed_ = 0;  // accounts
   std::string saved_state_;
   std::string saved_changes_;
-  bool may_save_changes_ = false;         // arrivals_ counts its changes from saved_state_
-  ShopFile::Positions watermarks_;        // as last saved
-  std::vector<client::Arrival> unsaved_;  // as on a full disk
-  bool complete_ = false;                 // the last read missed no payment, and left none unverified
+  MonotonicTime state_compared_at_ = MonotonicTime::min();  // with the saved one
+  bool may_save_changes_ = false;                           // arrivals_ counts its changes from saved_state_
+  ShopFile::Positions watermarks_;                          // as last saved
+  std::vector<client::Arrival> unsaved_;                    // as on a full disk
+  bool complete_ = false;                                   // the last read missed no payment, and left none unverified
   bool caught_up_ = false;
   bool storage_works_ = true;
   std::uint64_t incomplete_reads_ = 0;  // in a row
   MonotonicTime read_until_ = session_.loop.now();
+  MonotonicTime probed_at_ = read_until_;       // whether a quorum responds
   std::set<protocol::Uid> never_synchronised_;  // since the start
   std::set<protocol::Uid> stale_history_;
   std::map<protocol::Uid, EarlyCheck> early_checks_;

@@ -25,6 +25,8 @@ inline constexpr std::size_t return_url_bytes_max = 500;
 inline constexpr std::string_view refund_memo_prefix = "Refund: ";
 inline constexpr std::string_view return_memo_prefix = "Return: ";
 inline constexpr std::string_view excess_memo_prefix = "Excess: ";
+// Of the payment with which the server funds an account that it has opened.
+inline constexpr std::string_view opening_memo = "Opening";
 
 enum class InvoiceStatus { open, settled, expired, cancelled };
 [[nodiscard]] std::string_view name_of(InvoiceStatus status);

@@ -2,7 +2,9 @@
 
 #include <fmt/format.h>
 
+#include "protocol/address.h"
 #include "shop/qr_code.h"
+#include "shop/queries.h"
 #include "shop/requests.h"
 
 namespace zef::shop {
@@ -20,23 +22,23 @@ std::unexpected<Problem> account_lost(const protocol::Uid& account, Custody cust
 }
 
 Json incoming_json(const IncomingPayment& payment) {
-  return {{"id", payment.id},
-          {"account", payment.account},
-          {"from", payment.sender},
-          {"sequence_number", payment.sequence_number},
-          {"amount", std::to_string(payment.amount.value())},
-          {"refunded", std::to_string(payment.excess_sent.value())},
-          {"memo", payment.memo},
-          {"received_at", payment.received_at}};
+  Json json{{"id", payment.id},
+            {"account", payment.account},
+            {"from", payment.sender},
+            {"sequence_number", payment.sequence_number},
+            {"amount", std::to_string(payment.amount.value())},
+            {"refunded", std::to_string(payment.excess_sent.value())},
+            {"memo", payment.memo},
+            {"received_at", payment.received_at}};
+  if (!payment.payment_id.empty()) json["payment_id"] = payment.payment_id;
+  return json;
 }
 
 }  // namespace
 
 std::expected<void, Problem> InvoiceApi::check_payable(const protocol::Uid& account) const {
   const auto custody = accounts_.custody(account);
-  if (!custody)
-    return problem(404, "NotFound",
-                   fmt::format("account {} is closed, is ignored, or does not belong to this wallet", account.text()));
+  if (!custody) return not_served(account);
   if (is_lost(*custody)) return account_lost(account, *custody);
   return {};
 }
@@ -101,6 +103,15 @@ void InvoiceApi::create(const rest::Request& request, rest::Reply reply) {
   scope_.spawn(settle(account, std::move(add), std::move(reply)));
 }
 
+Response InvoiceApi::deposit_address(const rest::Request& request, bool may_serve) {
+  ZEF_TRY_ASSIGN(const auto& payee, depositor_in(request, session_.network.id));
+  if (may_serve && !accounts_.custody(payee.account)) ZEF_TRY(or_problem(accounts_.add_found(payee.account)));
+  ZEF_TRY(check_payable(payee.account));
+  return rest::json_page({{"address", protocol::format_address(session_.network.id, payee)},
+                          {"account", payee.account.text()},
+                          {"customer", std::to_string(payee.customer.value())}});
+}
+
 Response InvoiceApi::list(const rest::Request& request) {
   ZEF_TRY_ASSIGN(const Paging page, paging_in(request));
   std::optional<InvoiceStatus> status;
@@ -109,7 +120,8 @@ Response InvoiceApi::list(const rest::Request& request) {
     if (!status)
       return rest::bad_request(fmt::format("status is '{}': give open, settled, expired or cancelled", given->second));
   }
-  ZEF_TRY_ASSIGN(const auto& invoices, or_problem(file_.invoices(status, page)));
+  ZEF_TRY_ASSIGN(const TimeRange created, range_in(request));
+  ZEF_TRY_ASSIGN(const auto& invoices, or_problem(file_.invoices(status, page, created)));
   Json items = Json::array();
   for (const Invoice& invoice : invoices) items.push_back(present(invoice));
   return page_of(list_json("invoices", std::move(items), page, invoices.empty() ? 0 : invoices.back().number));

@@ -1,4 +1,6 @@
-// The handlers of invoices and unmatched payments. The caller has checked the token. Thread rule: the loop's thread.
+// The handlers of invoices, deposit addresses and unmatched payments. The caller has checked the token.
+//
+// Thread rule: the loop's thread.
 #pragma once
 
 #include <functional>
@@ -20,6 +22,8 @@ class InvoiceApi {
   void accept(const rest::Request& request, rest::Reply reply);
   void assign(const rest::Request& request, rest::Reply reply);
 
+  // With `may_serve`, a watch-only account is served from now on.
+  [[nodiscard]] rest::Response deposit_address(const rest::Request& request, bool may_serve);
   [[nodiscard]] rest::Response list(const rest::Request& request);
   [[nodiscard]] rest::Response get(const rest::Request& request);
   [[nodiscard]] rest::Response qr_code(const rest::Request& request);

@@ -6,6 +6,7 @@
 
 #include "base/parallel.h"
 #include "wallet/file/storage_failure.h"
+#include "wallet/file/wallet_file.h"
 
 namespace zef::shop {
 
@@ -27,13 +28,30 @@ std::unexpected<Problem> key_unchecked(std::string_view why) {
 }  // namespace
 
 Result<void> KeyLookup::start() {
-  for (const Token& token : rights_.tokens()) {
-    ZEF_TRY(file_.add_spender(token.name));
-    unread_.insert(token.pay_from.begin(), token.pay_from.end());
-  }
   ZEF_TRY_ASSIGN(const auto& spenders, file_.spenders());
   token_names_.insert(spenders.begin(), spenders.end());
+  ZEF_TRY(track_accounts());
   scope_.spawn(read_histories());
+  return {};
+}
+
+Result<void> KeyLookup::track_accounts() {
+  if (std::ranges::any_of(rights_.tokens(), [](const Token& token) { return !token.subtrees.empty(); })) {
+    ZEF_TRY_ASSIGN(const auto& stored, session_.wallet->file().accounts());
+    in_wallet_.clear();
+    for (const wallet::StoredAccount& one : stored)
+      if (one.announced) in_wallet_.push_back(one.chain.account);
+  }
+  for (const Token& token : rights_.tokens()) {
+    if (!token_names_.contains(token.name)) ZEF_TRY(file_.add_spender(token.name));
+    token_names_.insert(token.name);
+    for (const Uid& account : accounts_of(token.name)) {
+      if (!tracked_.insert(account).second) continue;
+      unread_.insert(account);
+      all_tried_.reset();
+      has_new_.set();
+    }
+  }
   return {};
 }
 
@@ -45,12 +63,14 @@ bool KeyLookup::is_in_wallet(const Uid& account) {
 // An account that the wallet lacks stays unread, because a restored wallet may still find it.
 Task<> KeyLookup::read_histories() {
   while (true) {
+    has_new_.reset();
     const std::vector<Uid> accounts(unread_.begin(), unread_.end());
     const ItemFlow flow = [&](std::size_t i) { return read_or_warn(accounts[i]); };
     co_await in_parallel(session_.loop, accounts.size(), key_histories_at_once, flow);
-    first_pass_done_.set();
-    if (unread_.empty()) co_return;
-    co_await sleep_for(session_.loop, key_history_interval);
+    static_cast<void>(track_accounts());  // search() reports a failure
+    if (has_new_.is_set()) continue;
+    all_tried_.set();
+    co_await (unread_.empty() ? has_new_.wait() : sleep_for(session_.loop, key_history_interval));
   }
 }
 
@@ -78,8 +98,12 @@ Task<client::Outcome<void>> KeyLookup::read_history(Uid account) {
 std::vector<Uid> KeyLookup::accounts_of(const std::string& name) const {
   const bool removed = std::ranges::count(rights_.tokens(), name, &Token::name) == 0;
   std::set<Uid> accounts;
-  for (const Token& token : rights_.tokens())
-    if (removed || token.name == name) accounts.insert(token.pay_from.begin(), token.pay_from.end());
+  for (const Token& token : rights_.tokens()) {
+    if (!removed && token.name != name) continue;
+    accounts.insert(token.pay_from.begin(), token.pay_from.end());
+    for (const Uid& account : in_wallet_)
+      if (token.has_in_subtree(account)) accounts.insert(account);
+  }
   return {accounts.begin(), accounts.end()};
 }
 
@@ -125,9 +149,13 @@ Task<std::expected<std::optional<wallet::ReferencedPayment>, Problem>> KeyLookup
 }
 
 Task<KeyLookup::Uses> KeyLookup::search(const std::string& key, const Token& token) {
-  const std::vector<Uid> accounts = accounts_of(token.name);
-  if (std::ranges::any_of(accounts, [&](const Uid& account) { return unread_.contains(account); }))
-    co_await first_pass_done_.wait_for(key_history_wait_max);
+  ZEF_CO_TRY(or_problem(track_accounts()));
+  std::vector<Uid> accounts = accounts_of(token.name);
+  if (std::ranges::any_of(accounts, [&](const Uid& account) { return unread_.contains(account); })) {
+    co_await all_tried_.wait_for(key_history_wait_max);
+    ZEF_CO_TRY(or_problem(track_accounts()));
+    accounts = accounts_of(token.name);
+  }
   std::vector<KeyUse> uses;
   std::size_t searched = 0;
   for (const Uid& account : accounts) {

@@ -10,8 +10,8 @@
 //
 // A reference pays once from one account, but a key must pay once among all of a token's `pay_from`. What the shop signs
 // from now on is in the wallet's table of references. To find what a restore has lost, the shop completes the locks that
-// validators show for those accounts and reads their histories, once per start. A new key waits for that. An
-// account that is locked, or that the wallet lacks, is searched at the validators for each key instead.
+// validators show for those accounts and reads their histories, once per start. A history may reveal further accounts of a
+// subtree, which are read in turn. A new key waits for all that. An account that is locked, or that the wallet lacks, is searched at the validators for each key instead.
 //
 // Thread rule: the loop's thread.
 #pragma once
@@ -53,6 +53,8 @@ class KeyLookup {
   [[nodiscard]] std::vector<protocol::Uid> accounts_of(const std::string& name) const;
 
  private:
+  // Takes in the names and accounts that are new since the last call: of reloaded tokens, or in a subtree.
+  Result<void> track_accounts();
   Task<> read_histories();
   Task<> read_or_warn(protocol::Uid account);
   Task<client::Outcome<void>> read_history(protocol::Uid account);
@@ -67,11 +69,14 @@ class KeyLookup {
   ShopFile& file_;
   RefundIndex& refunds_;
   const Rights& rights_;
-  std::set<std::string> token_names_;  // present and earlier ones
-  std::set<protocol::Uid> unread_;     // since the start
-  std::set<protocol::Uid> locked_;     // by an operation that the shop cannot complete, such as a swap
-  std::set<protocol::Uid> unused_;     // the accounts that had made no operation when they were read
-  Event first_pass_done_{session_.loop};
+  std::set<std::string> token_names_;     // present and earlier ones
+  std::vector<protocol::Uid> in_wallet_;  // the open accounts, if a token has a subtree
+  std::set<protocol::Uid> tracked_;
+  std::set<protocol::Uid> unread_;  // since the start
+  std::set<protocol::Uid> locked_;  // by an operation that the shop cannot complete, such as a swap
+  std::set<protocol::Uid> unused_;  // the accounts that had made no operation when they were read
+  Event has_new_{session_.loop};
+  Event all_tried_{session_.loop};  // each tracked account has been read, or has failed once
   log::Digest digest_{session_.loop, "shop"};
   TaskScope scope_;  // last: its tasks use all of the above
 };

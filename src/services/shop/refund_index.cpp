@@ -4,14 +4,11 @@
 
 #include "client/tags.h"
 #include "protocol/effects.h"
-#include "protocol/verification.h"
-#include "wallet/accounts/history_pages.h"
+#include "shop/operations.h"
 #include "wallet/file/storage_failure.h"
 
 namespace zef::shop {
 namespace {
-
-constexpr std::uint64_t operations_at_once = 256;
 
 // The payments of a transfer share its fee equally.
 protocol::Amount amount_with_fee(const protocol::Network& network, const protocol::Request& request,
@@ -30,7 +27,7 @@ void collect_refunds(const protocol::Network& network, const protocol::Request& 
   for (std::size_t i = 0; transfer != nullptr && i < transfer->payments.size(); ++i) {
     const protocol::Payment& payment = transfer->payments[i];
     const auto* recipient = std::get_if<protocol::Account>(&payment.recipient);
-    const std::string memo(as_text(payment.memo));
+    const std::string memo(as_text(protocol::memo_of(payment)));
     if (recipient == nullptr || !is_refund_memo(memo)) continue;
     const protocol::Amount amount =
         memo.starts_with(excess_memo_prefix) ? amount_with_fee(network, request, payment) : payment.amount;
@@ -40,25 +37,6 @@ void collect_refunds(const protocol::Network& network, const protocol::Request& 
 
 }  // namespace
 
-Task<client::Outcome<std::uint64_t>> RefundIndex::read_some(protocol::Uid account, std::uint64_t first,
-                                                            std::uint64_t end, std::vector<Refund>& refunds) {
-  using protocol::SequenceNumber;
-  std::uint64_t next = first;
-  while (next < std::min(end, first + operations_at_once)) {
-    const auto proof = session_.wallet->accounts().find_proof(account, SequenceNumber(next));
-    if (!proof) break;
-    const auto requests = protocol::form_of(*proof);
-    ZEF_CHECK(requests);  // the wallet stores verified proofs only
-    for (const auto& item : *requests) collect_refunds(session_.quorum->network(), *item.request, refunds);
-    next = std::max(next, requests->back().request->sequence_number.value()) + 1;
-  }
-  if (next > first) co_return next;
-  ZEF_CO_TRY_ASSIGN(const auto& fetched, co_await wallet::fetch_operations(*session_.quorum, account,
-                                                                           SequenceNumber(first), SequenceNumber(end)));
-  for (const protocol::Request& request : fetched) collect_refunds(session_.quorum->network(), request, refunds);
-  co_return first + fetched.size();
-}
-
 Task<client::Outcome<void>> RefundIndex::update(protocol::Uid account, protocol::SequenceNumber at_least) {
   ZEF_CO_TRY_ASSIGN(const auto& view, wallet::or_storage(session_.wallet->accounts().view(account)));
   const std::uint64_t end = std::max(view.chain.next, at_least).value();
@@ -67,8 +45,10 @@ Task<client::Outcome<void>> RefundIndex::update(protocol::Uid account, protocol:
     ZEF_CO_TRY_ASSIGN(const std::uint64_t saved, wallet::or_storage(file_.refunds_read_until(account)));
     read_until = std::max(read_until, saved);
     if (read_until >= end) break;
+    ZEF_CO_TRY_ASSIGN(const auto& requests, co_await read_operations(session_, account, read_until, end));
+    const std::uint64_t next = requests.back().sequence_number.value() + 1;
     std::vector<Refund> refunds;
-    ZEF_CO_TRY_ASSIGN(const std::uint64_t next, co_await read_some(account, read_until, end, refunds));
+    for (const protocol::Request& request : requests) collect_refunds(session_.quorum->network(), request, refunds);
     if (!refunds.empty() || next - saved >= operations_at_once)
       ZEF_CO_TRY(wallet::or_storage(file_.add_refunds(account, refunds, next)));
     read_until = std::max(read_until, next);

@@ -26,10 +26,6 @@ class RefundIndex {
   }
 
  private:
-  // Collects the refunds of a bounded number of operations from `first` on. Returns the number of the next one.
-  Task<client::Outcome<std::uint64_t>> read_some(protocol::Uid account, std::uint64_t first, std::uint64_t end,
-                                                 std::vector<Refund>& refunds);
-
   wallet::Session& session_;
   ShopFile& file_;
   std::map<protocol::Uid, std::uint64_t> read_until_;  // may be ahead of the file's, which is saved less often

@@ -9,6 +9,7 @@
 
 #include "base/result.h"
 #include "base/text.h"
+#include "client/tags.h"
 #include "codec/json_parser.h"
 #include "net/crowds.h"
 #include "protocol/address.h"
@@ -35,22 +36,26 @@ std::optional<Amount> amount_of(const Json& json) {
   return Amount(static_cast<std::uint64_t>(*value));
 }
 
-// The body, which has no other fields than these, without those that are null. A null amount or recipient is refused:
-// a failed calculation or lookup would otherwise refund everything, or refund the wrong account.
+// An object that has no other fields than these, without those that are null. A null amount, recipient or limit is refused:
+// a failed calculation or lookup would otherwise refund everything, refund the wrong account, or pay any fee.
+std::expected<Json, Problem> fields_of(const Json& json, std::initializer_list<std::string_view> names) {
+  Json object = Json::object();
+  for (const auto& [name, value] : json.items()) {
+    if (!is_one_of(name, names)) return bad_request(fmt::format("there is no field '{}' here", name));
+    if (value.is_null() && is_one_of(name, {"amount", "to", "max_fee"}))
+      return bad_request(fmt::format("'{}' is null: give it a value, or omit it if it is optional", name));
+    if (!value.is_null()) object[name] = value;
+  }
+  return object;
+}
+
 std::expected<Json, Problem> object_of(const net::HttpRequest& request, std::initializer_list<std::string_view> names) {
   if (request.body.empty()) return Json::object();
   ZEF_TRY(rest::check_json_size(request.body));
   auto json = codec::parse_json(request.body, codec::RepeatedNames::refuse_different);
   if (!json) return bad_request("the body: " + json.error());
   if (!json->is_object()) return bad_request("the body is not a JSON object");
-  Json object = Json::object();
-  for (const auto& [name, value] : json->items()) {
-    if (!is_one_of(name, names)) return bad_request(fmt::format("there is no field '{}' here", name));
-    if (value.is_null() && (name == "amount" || name == "to"))
-      return bad_request(fmt::format("'{}' is null: give it a value, or omit it from a refund", name));
-    if (!value.is_null()) object[name] = value;
-  }
-  return object;
+  return fields_of(*json, names);
 }
 
 std::expected<std::string, Problem> text_in(const Json& json, const char* name) {
@@ -59,24 +64,73 @@ std::expected<std::string, Problem> text_in(const Json& json, const char* name) 
     return bad_request(fmt::format("'{}' is missing or is not a string", name));
   return found->get<std::string>();
 }
+std::unexpected<Problem> address_problem(const char* name, const protocol::AddressError& error) {
+  if (error.kind == protocol::AddressError::Kind::malformed)
+    return bad_request(fmt::format("'{}' is not an account: {}", name, error.message));
+  return bad_request(fmt::format("{}: {}", name, error.message));
+}
 std::expected<Uid, Problem> account_in(const Json& json, const char* name, const protocol::NetworkId& network) {
   ZEF_TRY_ASSIGN(const auto& text, text_in(json, name));
   auto account = protocol::parse_address(network, text);
-  if (account) return std::move(*account);
-  if (account.error().kind == protocol::AddressError::Kind::malformed)
-    return bad_request(fmt::format("'{}' is not an account: {}", name, account.error().message));
-  return bad_request(fmt::format("{}: {}", name, account.error().message));
+  if (!account) return address_problem(name, account.error());
+  return std::move(*account);
+}
+std::expected<protocol::Payee, Problem> payee_in(const Json& json, const protocol::NetworkId& network) {
+  ZEF_TRY_ASSIGN(const auto& text, text_in(json, "to"));
+  auto payee = protocol::parse_payee(network, text);
+  if (!payee) return address_problem("to", payee.error());
+  return std::move(*payee);
+}
+std::expected<Amount, Problem> units_in(const Json& json, const char* name, const protocol::Currency& currency) {
+  const auto found = json.find(name);
+  if (const auto units = found == json.end() ? std::nullopt : amount_of(*found)) return *units;
+  if (!currency || found == json.end())
+    return bad_request(fmt::format("'{}' is missing or is not a positive whole number of the smallest unit", name));
+  const auto coins = currency.read(found->is_string() ? found->get<std::string>() : found->dump());
+  if (!coins) return bad_request(fmt::format("'{}': {}", name, coins.error().message));
+  return *coins;
 }
 std::expected<Amount, Problem> amount_in(const Json& json, const protocol::Currency& currency) {
-  const auto found = json.find("amount");
-  auto amount = found == json.end() ? std::nullopt : amount_of(*found);
-  if (!amount && currency && found != json.end()) {
-    const auto coins = currency.read(found->is_string() ? found->get<std::string>() : found->dump());
-    if (!coins) return bad_request("'amount': " + coins.error().message);
-    amount = *coins;
+  ZEF_TRY_ASSIGN(const Amount amount, units_in(json, "amount", currency));
+  if (amount.value() == 0) return bad_request("'amount' is 0: give a positive whole number of the smallest unit");
+  return amount;
+}
+
+std::expected<protocol::Payment, Problem> payment_in(const Json& json, const protocol::NetworkId& network,
+                                                     const protocol::Currency& currency) {
+  ZEF_TRY_ASSIGN(const auto& payee, payee_in(json, network));
+  ZEF_TRY_ASSIGN(const Amount amount, amount_in(json, currency));
+  std::string memo;
+  if (json.contains("memo")) ZEF_TRY_SET(memo, text_in(json, "memo"));
+  auto payment = protocol::payment_to(payee, amount, memo);
+  if (!payment) return bad_request(payment.error().message);
+  return std::move(*payment);
+}
+
+// The body's `payments`, or else the payment that its own fields describe.
+std::expected<std::vector<protocol::Payment>, Problem> payment_list_in(const Json& json,
+                                                                       const protocol::NetworkId& network,
+                                                                       const protocol::Currency& currency) {
+  std::vector<protocol::Payment> payments;
+  const auto list = json.find("payments");
+  if (list == json.end()) {
+    ZEF_TRY_SET(payments.emplace_back(), payment_in(json, network, currency));
+    return payments;
   }
-  if (amount && amount->value() > 0) return *amount;
-  return bad_request("'amount' is missing or is not a positive whole number of the smallest unit");
+  if (json.contains("to") || json.contains("amount") || json.contains("memo"))
+    return bad_request("with 'payments', give 'to', 'amount' and 'memo' only in its entries");
+  if (!list->is_array() || list->empty() || list->size() > client::tagged_payments_max ||
+      !std::ranges::all_of(*list, &Json::is_object))
+    return bad_request(fmt::format("'payments' must be a list of 1 to {} objects", client::tagged_payments_max));
+  Balance sum = 0;
+  for (const Json& entry : *list) {
+    const auto fields = fields_of(entry, {"to", "amount", "memo"});
+    auto payment = fields ? payment_in(*fields, network, currency) : std::unexpected(fields.error());
+    if (!payment) return bad_request(fmt::format("payment {}: {}", payments.size() + 1, payment.error().detail));
+    sum += payments.emplace_back(std::move(*payment)).amount.value();
+  }
+  if (sum > Amount::max) return bad_request("the amounts of 'payments' add up to more than any account can hold");
+  return payments;
 }
 
 std::expected<std::optional<std::uint64_t>, Problem> whole_number_in(const Json& json, const char* name,
@@ -123,26 +177,42 @@ std::string unquote_key(std::string_view text) {
 
 std::string quote_key(std::string_view key) { return (std::ostringstream() << std::quoted(key)).str(); }
 
-std::expected<PaymentOrder, Problem> order_in(const net::HttpRequest& request, const protocol::NetworkId& network,
+std::expected<PaymentOrder, Problem> terms_in(const net::HttpRequest& request, const protocol::NetworkId& network,
                                               const protocol::Currency& currency) {
-  ZEF_TRY_ASSIGN(auto& key, key_in(request));
-  ZEF_TRY_ASSIGN(const auto& json, object_of(request, {"from", "to", "amount", "memo", "new_account", "wait"}));
+  ZEF_TRY_ASSIGN(auto& json,
+                 object_of(request, {"from", "to", "amount", "memo", "payments", "max_fee", "new_account", "wait"}));
   if (json.contains("new_account"))
     return bad_request("only open accounts are paid: remove 'new_account', and have the account opened first");
-  PaymentOrder order{.key = std::move(key)};
+  PaymentOrder order;
   ZEF_TRY_SET(order.from, account_in(json, "from", network));
-  ZEF_TRY_SET(order.payment.recipient.emplace<protocol::Account>().uid, account_in(json, "to", network));
-  ZEF_TRY_SET(order.payment.amount, amount_in(json, currency));
+  order.everything = json.contains("amount") && json["amount"] == "everything";
+  if (order.everything) json["amount"] = 1U;  // the wallet replaces it
+  ZEF_TRY_SET(order.payments, payment_list_in(json, network, currency));
+  if (json.contains("max_fee")) ZEF_TRY_SET(order.fee_max, units_in(json, "max_fee", currency));
   if (const auto wait = json.find("wait"); wait != json.end()) {
     order.early = *wait == "certificate";
     if (!order.early && *wait != "execution") return bad_request(R"('wait' must be "execution" or "certificate")");
   }
-  if (json.contains("memo")) {
-    ZEF_TRY_ASSIGN(const auto& memo, text_in(json, "memo"));
-    if (memo.size() > memo_bytes_max)
-      return bad_request(fmt::format("the memo has {} bytes: at most {} are allowed", memo.size(), memo_bytes_max));
-    for (const char c : memo) order.payment.memo.push_back(static_cast<std::uint8_t>(c));
-  }
+  return order;
+}
+
+std::expected<PaymentOrder, Problem> order_in(const net::HttpRequest& request, const protocol::NetworkId& network,
+                                              const protocol::Currency& currency) {
+  ZEF_TRY_ASSIGN(auto& key, key_in(request));
+  ZEF_TRY_ASSIGN(auto& order, terms_in(request, network, currency));
+  order.key = std::move(key);
+  return std::move(order);
+}
+
+std::expected<PaymentOrder, Problem> opening_in(const net::HttpRequest& request, const protocol::Network& network,
+                                                const protocol::Currency& currency) {
+  ZEF_TRY_ASSIGN(auto& key, key_in(request));
+  ZEF_TRY_ASSIGN(const auto& json, object_of(request, {"from", "amount"}));
+  PaymentOrder order{.key = std::move(key), .is_least = !json.contains("amount"), .opens = true};
+  ZEF_TRY_SET(order.from, account_in(json, "from", network.id));
+  Amount amount = std::max(network.fees.min_credit, Amount(1));
+  if (!order.is_least) ZEF_TRY_SET(amount, amount_in(json, currency));
+  order.payments = {protocol::payment_to({order.from}, amount, opening_memo).value()};
   return order;
 }
 
@@ -152,7 +222,7 @@ std::expected<RefundOrder, Problem> refund_in(const rest::Request& request, cons
   ZEF_TRY_ASSIGN(const auto& json, is_return ? object_of(request, {"to"}) : object_of(request, {"amount", "to"}));
   RefundOrder order{.key = std::move(key), .subject = request.argument, .is_return = is_return};
   if (json.contains("amount")) ZEF_TRY_SET(order.amount, amount_in(json, currency));
-  if (json.contains("to")) ZEF_TRY_SET(order.to, account_in(json, "to", network));
+  if (json.contains("to")) ZEF_TRY_SET(order.to, payee_in(json, network));
   return order;
 }
 
@@ -202,20 +272,6 @@ std::expected<Replay, Problem> replay_in(const net::HttpRequest& request) {
   ZEF_TRY_SET(replay.after, whole_number_in(json, "after", 0, Paging::start));
   if (replay.id && replay.after) return bad_request("give 'id' (one event) or 'after' (all later events), not both");
   return replay;
-}
-
-std::expected<Paging, Problem> paging_in(const rest::Request& request) {
-  constexpr std::uint64_t limit_max = 1000;
-  Paging page;
-  ZEF_TRY_SET(page.below, rest::number_in(request, "cursor", page.below, Paging::start));
-  ZEF_TRY_SET(page.limit, rest::number_in(request, "limit", page.limit, limit_max));
-  if (page.limit == 0) return bad_request(fmt::format("limit is 0: give a number from 1 to {}", limit_max));
-  return page;
-}
-
-Json list_json(const char* name, Json items, Paging page, std::uint64_t last) {
-  const bool full = items.size() == page.limit;
-  return {{name, std::move(items)}, {"next", full ? Json(last) : Json(nullptr)}};
 }
 
 std::expected<GrantRequest, Problem> grant_request_in(const net::HttpRequest& request,

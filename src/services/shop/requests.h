@@ -1,6 +1,7 @@
 // The requests of the shop and the faucet, read from their JSON bodies, and the problem details of what can go wrong.
 //
-// An account is a UID or a checked address of `network`. An amount is base units, or a string such as "12.50 EUR".
+// An account is a UID or a checked address of `network`, and a recipient may also be a deposit address.
+// An amount is base units, or a string such as "12.50 EUR".
 // Values only, but for check_recipient().
 #pragma once
 
@@ -19,9 +20,22 @@ using rest::Problem;
 struct PaymentOrder {
   std::string key;  // Idempotency-Key
   protocol::Uid from;
-  protocol::Payment payment;
-  bool early = false;  // respond at the certificate
+  std::vector<protocol::Payment> payments;  // to accounts; at least one, and their sum is an Amount
+  bool early = false;                       // respond at the certificate
+  std::optional<protocol::Amount> fee_max{};
+  // These replace parts of the only payment.
+  bool everything = false;  // the amount is the balance less the fee
+  bool is_least = false;    // the amount is the network's smallest payment
+  bool opens = false;       // the recipient is a new child of `from`, with the same owner
 };
+// The body alone, without a key.
+[[nodiscard]] std::expected<PaymentOrder, Problem> terms_in(const net::HttpRequest& request,
+                                                            const protocol::NetworkId& network,
+                                                            const protocol::Currency& currency);
+// The order that opens an account. `network` is the newest epoch.
+[[nodiscard]] std::expected<PaymentOrder, Problem> opening_in(const net::HttpRequest& request,
+                                                              const protocol::Network& network,
+                                                              const protocol::Currency& currency);
 [[nodiscard]] std::expected<PaymentOrder, Problem> order_in(const net::HttpRequest& request,
                                                             const protocol::NetworkId& network,
                                                             const protocol::Currency& currency);
@@ -36,7 +50,7 @@ struct RefundOrder {
   std::string subject;  // an invoice's reference, or the id of the payment to return
   bool is_return = false;
   std::optional<protocol::Amount> amount;  // Empty if the refund covers all that is not refunded yet.
-  std::optional<protocol::Uid> to;         // Empty if the refund goes to the payer.
+  std::optional<protocol::Payee> to;       // Empty if the refund goes to the payer.
   [[nodiscard]] std::string memo() const { return is_return ? return_memo(subject) : refund_memo(subject); }
 };
 [[nodiscard]] std::expected<RefundOrder, Problem> refund_in(const rest::Request& request,
@@ -61,9 +75,6 @@ struct Replay {
   std::optional<std::uint64_t> after;  // all later events
 };
 [[nodiscard]] std::expected<Replay, Problem> replay_in(const net::HttpRequest& request);
-[[nodiscard]] std::expected<Paging, Problem> paging_in(const rest::Request& request);
-// {name: items, "next": cursor}. `last` is the position of the last item.
-[[nodiscard]] codec::Json list_json(const char* name, codec::Json items, Paging page, std::uint64_t last);
 
 struct GrantRequest {
   // The recipient: exactly one of the two.

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "codec/json_parser.h"
 #include "crypto/sha256.h"
 #include "files/files.h"
@@ -43,8 +45,10 @@ std::expected<std::vector<Token>, std::string> parse_tokens(std::string_view tex
   for (const TokenEntry& entry : entries) {
     Token& token = tokens.emplace_back(Token{entry.name, entry.token, entry.invoices, {}, entry.a_day});
     for (const std::string& written : entry.pay_from) {
-      auto account = protocol::parse_address(network, written);
+      const bool is_subtree = written.ends_with("/*");
+      auto account = protocol::parse_address(network, written.substr(0, written.size() - (is_subtree ? 2 : 0)));
       if (!account) return std::unexpected(fmt::format("pay_from of '{}': {}", entry.name, account.error().message));
+      if (is_subtree) token.subtrees.push_back(*account);
       token.pay_from.push_back(std::move(*account));
     }
   }
@@ -53,17 +57,38 @@ std::expected<std::vector<Token>, std::string> parse_tokens(std::string_view tex
 
 }  // namespace
 
+bool Token::has_in_subtree(const protocol::Uid& account) const {
+  return std::ranges::any_of(subtrees, [&](const protocol::Uid& root) {
+    return root.depth() <= account.depth() && std::ranges::equal(root.parts(), account.parts().first(root.depth()));
+  });
+}
+
+bool Token::may_pay_from(const protocol::Uid& account) const {
+  return std::ranges::find(pay_from, account) != pay_from.end() || has_in_subtree(account);
+}
+
 Result<Rights> Rights::read(const std::filesystem::path& path, const protocol::NetworkId& network,
                             const protocol::Currency& currency) {
-  ZEF_TRY(files::open_private_file(path));
-  ZEF_TRY_ASSIGN(const auto& text, files::read_file(path, file_bytes_max));
-  auto tokens = parse_tokens(as_text(text), network, currency);
+  Rights rights;
+  rights.path_ = path;
+  rights.network_ = network;
+  rights.currency_ = currency;
+  ZEF_TRY(rights.reload());
+  if (!rights.tokens_.empty()) return rights;
+  return fail(ErrorKind::invalid_input,
+              fmt::format("{}: the file has no tokens, so no request could be authorised", path.string()));
+}
+
+Result<bool> Rights::reload() {
+  ZEF_TRY(files::open_private_file(path_));
+  ZEF_TRY_ASSIGN(auto& text, files::read_file(path_, file_bytes_max));
+  if (text == text_) return false;
+  auto tokens = parse_tokens(as_text(text), network_, currency_);
   const auto wrong = [&](std::string_view what) {
-    return fail(ErrorKind::invalid_input, fmt::format("{}: {}", path.string(), what));
+    return fail(ErrorKind::invalid_input, fmt::format("{}: {}", path_.string(), what));
   };
   if (!tokens) return wrong(tokens.error());
-  if (tokens->empty()) return wrong("the file has no tokens, so no request could be authorised");
-  Rights rights;
+  std::vector<protocol::Hash> hashes;
   for (const Token& token : *tokens) {
     const bool plain = !token.name.empty() && std::ranges::all_of(token.name, [](char c) {
       return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' || c == '_';
@@ -75,10 +100,12 @@ Result<Rights> Rights::read(const std::filesystem::path& path, const protocol::N
     if (token.token.size() < token_length_min)
       return wrong(fmt::format(
           "the token of '{}' is short enough to be guessed: generate one with 'openssl rand -hex 32'", token.name));
-    rights.hashes_.push_back(crypto::sha256(as_bytes(token.token)));
+    hashes.push_back(crypto::sha256(as_bytes(token.token)));
   }
-  rights.tokens_ = std::move(*tokens);
-  return rights;
+  tokens_ = std::move(*tokens);
+  hashes_ = std::move(hashes);
+  text_ = std::move(text);
+  return true;
 }
 
 const Token* Rights::find(std::string_view authorization) const {

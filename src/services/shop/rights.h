@@ -3,11 +3,11 @@
 //
 //   [{"name": "shop", "token": "<at least 32 characters>", "invoices": true, "pay_from": ["0"], "a_day": 1000000}]
 //
-// Every token may read. Its other permissions default to none. Values only; reading blocks.
+// "0/*" in `pay_from` names account 0 and all its descendants. Every token may read. Its other permissions default to none. Values only; reading blocks.
 #pragma once
 
-#include <algorithm>
 #include <filesystem>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -23,9 +23,9 @@ struct Token {
   bool invoices = false;
   std::vector<protocol::Uid> pay_from;
   protocol::Amount a_day;
-  [[nodiscard]] bool may_pay_from(const protocol::Uid& account) const {
-    return std::ranges::find(pay_from, account) != pay_from.end();
-  }
+  std::vector<protocol::Uid> subtrees{};  // those of `pay_from` whose descendants may pay too
+  [[nodiscard]] bool may_pay_from(const protocol::Uid& account) const;
+  [[nodiscard]] bool has_in_subtree(const protocol::Uid& account) const;
 };
 
 class Rights {
@@ -33,12 +33,19 @@ class Rights {
   // refused: others may read the file; invalid_input, with the place. Checked addresses must be of `network`.
   [[nodiscard]] static Result<Rights> read(const std::filesystem::path& path, const protocol::NetworkId& network,
                                            const protocol::Currency& currency = {});
+  // Reads the file again, and returns whether it has changed. That invalidates all references to tokens. A file without
+  // tokens revokes them all, and any failure of read() keeps them all.
+  [[nodiscard]] Result<bool> reload();
   // Of "Authorization: Bearer <token>"; nullptr: it is none. Takes the same time whatever is wrong.
   [[nodiscard]] const Token* find(std::string_view authorization) const;
   // A name may occur several times, as while its secret is being replaced.
   [[nodiscard]] const std::vector<Token>& tokens() const { return tokens_; }
 
  private:
+  std::filesystem::path path_;
+  protocol::NetworkId network_;
+  protocol::Currency currency_;
+  std::optional<Bytes> text_;  // of the file that `tokens_` are from
   std::vector<Token> tokens_;
   std::vector<protocol::Hash> hashes_;  // of the tokens: comparing hashes leaks nothing about them
 };

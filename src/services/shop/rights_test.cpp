@@ -65,6 +65,32 @@ TEST_F(RightsTest, verifies_checked_addresses_and_refuses_ambiguous_keys) {
   EXPECT_THAT(paying_from(R"(3"], "pay_from": ["4)").error().message, HasSubstr("repeated"));
 }
 
+TEST_F(RightsTest, a_subtree_has_its_root_and_all_descendants_and_no_other_account) {
+  const Token token =
+      read(R"([{"name": "shop", "token": ")" + secret + R"(", "pay_from": ["1/2/*", "3"]}])").value().tokens().at(0);
+  for (const char* account : {"1/2", "1/2/0", "1/2/7/9", "3"})
+    EXPECT_TRUE(token.may_pay_from(protocol::Uid::parse(account).value())) << account;
+  for (const char* account : {"1", "1/20", "1/3/2", "3/0"})
+    EXPECT_FALSE(token.may_pay_from(protocol::Uid::parse(account).value())) << account;
+  for (const std::string pattern : {"*", "/*", "1*", "1/*/2"})
+    EXPECT_FALSE(read(R"([{"name": "shop", "token": ")" + secret + R"(", "pay_from": [")" + pattern + "\"]}]"));
+}
+
+TEST_F(RightsTest, a_reload_replaces_the_tokens_unless_the_file_is_wrong) {
+  const std::string next(32, 'y');
+  Rights rights = read("[" + entry("shop", secret) + "]").value();
+  EXPECT_FALSE(rights.reload().value());
+  ASSERT_FALSE(read("[" + entry("shop", next) + "," + entry("till", "short") + "]"));
+  EXPECT_THAT(rights.reload().error().message, HasSubstr("guessed"));
+  EXPECT_TRUE(rights.find("Bearer " + secret) != nullptr && rights.find("Bearer " + next) == nullptr);
+  ASSERT_TRUE(read("[" + entry("shop", next) + "]"));
+  EXPECT_TRUE(rights.reload().value());
+  EXPECT_TRUE(rights.find("Bearer " + secret) == nullptr && rights.find("Bearer " + next) != nullptr);
+  ASSERT_FALSE(read("[]"));
+  EXPECT_TRUE(rights.reload().value());
+  EXPECT_EQ(rights.find("Bearer " + next), nullptr);
+}
+
 TEST_F(RightsTest, refuses_what_protects_nothing) {
   EXPECT_EQ(read("[" + entry("shop", secret) + "]", 0644).error().kind, ErrorKind::refused);
   EXPECT_THAT(read("[" + entry("shop", "short") + "]").error().message, HasSubstr("guessed"));

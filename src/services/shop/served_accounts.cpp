@@ -16,6 +16,12 @@ constexpr std::string_view served_setting = "accounts";  // each UID between spa
 
 }  // namespace
 
+std::unexpected<rest::Problem> not_served(const Uid& account) {
+  return rest::problem(
+      404, "NotFound",
+      fmt::format("account {} is closed, is ignored, or does not belong to this wallet", account.text()));
+}
+
 std::string loss_message(const std::map<Uid, Custody>& accounts) {
   constexpr std::size_t named_max = 32;
   std::string losses;
@@ -53,7 +59,14 @@ Result<void> ServedAccounts::add_found(const std::optional<Uid>& invoiced) {
     if (!view.watched || only_watches || view.uid == invoiced || was_served(view.uid))
       accounts_.emplace(view.uid, custody_of(view));
   }
+  for (const wallet::AccountView& view : views) note(view);
   return save();
+}
+
+void ServedAccounts::note(const wallet::AccountView& view) {
+  if (!view.announced || is_lost(custody_of(view)) || !accounts_.contains(view.uid)) return;
+  std::uint64_t& known = operations_[view.uid];
+  known = std::max(known, view.chain.next.value());
 }
 
 Result<void> ServedAccounts::save() {
@@ -81,10 +94,16 @@ void ServedAccounts::record(const Uid& account, Custody custody) {
                                                : "this wallet's again");
 }
 
+void ServedAccounts::record(const Uid& account, const Holding& holding) {
+  record(account, holding.custody);
+  if (const auto known = operations_.find(account); known != operations_.end() && !is_lost(holding.custody))
+    known->second = std::max(known->second, holding.next.value());
+}
+
 Task<> ServedAccounts::check(Uid account) {
   const auto holding = co_await check_.read(account);
   if (!holding) co_return;
-  record(account, holding->custody);
+  record(account, *holding);
   // Other wallets make the refunds of such an account. The next check retries a failure.
   const bool others_sign = holding->custody == Custody::shared || holding->custody == Custody::watched;
   if (others_sign && !co_await refunds_.update(account, holding->next)) co_return;
@@ -114,7 +133,7 @@ Task<> ServedAccounts::check_changed() {
 
 Task<client::Outcome<Custody>> ServedAccounts::verify(Uid account) {
   ZEF_CO_TRY_ASSIGN(const Holding holding, co_await check_.read_settled(account));
-  record(account, holding.custody);
+  record(account, holding);
   if (!is_lost(holding.custody)) ZEF_CO_TRY(co_await refunds_.update(account, holding.next));
   co_return accounts_.at(account);
 }

@@ -10,6 +10,7 @@
 #include <map>
 #include <set>
 
+#include "rest/problem.h"
 #include "shop/custody.h"
 #include "shop/refund_index.h"
 
@@ -29,6 +30,12 @@ class ServedAccounts {
   // Empty if the account is not served.
   [[nodiscard]] std::optional<Custody> custody(const protocol::Uid& account) const;
 
+  // How many operations each open account is known to have made before any loss.
+  using Operations = std::map<protocol::Uid, std::uint64_t>;
+  [[nodiscard]] const Operations& operations() const { return operations_; }
+  // Takes in the operations that the wallet has made or found.
+  void note(const wallet::AccountView& view);
+
   // An account whose check fails keeps its last custody.
   [[nodiscard]] Task<> check(protocol::Uid account);
   [[nodiscard]] Task<> check_all();
@@ -42,6 +49,7 @@ class ServedAccounts {
  private:
   [[nodiscard]] bool was_served(const protocol::Uid& account) const;
   void record(const protocol::Uid& account, Custody custody);
+  void record(const protocol::Uid& account, const Holding& holding);
   Result<void> save();
   Task<> check_each(std::vector<protocol::Uid> accounts);
 
@@ -52,10 +60,13 @@ class ServedAccounts {
   CustodyCheck check_{session_};
   std::map<protocol::Uid, Custody> accounts_;
   std::map<protocol::Uid, protocol::SequenceNumber> checked_at_;
+  Operations operations_;
   std::set<protocol::Uid> changed_;
   std::string saved_;  // the list as the state file has it
 };
 
+// Status 404 for an account that ServedAccounts lacks.
+[[nodiscard]] std::unexpected<rest::Problem> not_served(const protocol::Uid& account);
 // What happened to those of `accounts` that are lost, and what the operator can do. Empty if none is lost.
 [[nodiscard]] std::string loss_message(const std::map<protocol::Uid, Custody>& accounts);
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/log.h"
 #include "base/parallel.h"
 #include "protocol/address.h"
 #include "shop/endpoints.h"
@@ -9,6 +10,7 @@
 #include "shop/incoming.h"
 #include "shop/invoice_api.h"
 #include "shop/payer.h"
+#include "shop/transaction_api.h"
 
 namespace zef::shop {
 
@@ -29,11 +31,18 @@ class Shop final : public WalletService {
     file_.set_currency(protocol::Currency::of_network(session.genesis.network_name));
     const ShopEndpoints endpoints = shop_endpoints();
     add(endpoints.pay, std::bind_front(&Payer::pay, &payer_));
+    add(endpoints.quote, std::bind_front(&Payer::quote, &payer_));
+    add(endpoints.open_account, std::bind_front(&Payer::open_account, &payer_));
     add(endpoints.payment, std::bind_front(&Payer::find, &payer_));
     add(endpoints.refund, std::bind_front(&Shop::refund, this, false));
     add(endpoints.return_payment, std::bind_front(&Shop::refund, this, true));
     add(endpoints.accounts,
         [this](const rest::Request&, const Token&, Reply reply) { scope_.spawn(list_accounts(std::move(reply))); });
+    add(endpoints.deposit_address, [this](const rest::Request& request, const Token& token, Reply reply) {
+      reply.send(invoices_.deposit_address(request, token.invoices));
+    });
+    add_deferred_query(endpoints.transactions, std::bind_front(&TransactionApi::list, &transactions_));
+    add_deferred_query(endpoints.transaction, std::bind_front(&TransactionApi::get, &transactions_));
     add_deferred_change(endpoints.receipt, [this](const rest::Request& request, Reply reply) {
       scope_.spawn(accept_receipt(request.body, std::move(reply)));
     });
@@ -61,6 +70,8 @@ class Shop final : public WalletService {
     ZEF_CO_TRY(co_await incoming_.start());
     if (options_.webhooks) ZEF_CO_TRY(events_.start_webhooks(session_.rng, *options_.webhooks));
     ZEF_CO_TRY(payer_.start());
+    scope_.spawn(reload_tokens());
+    if (session_.wallet->keys().is_unlocked()) scope_.spawn(find_accounts());
     ZEF_CO_TRY_SET(server_, net::HttpServer::serve(session_.loop, options_.address, routes_.handler(),
                                                    {.connections_max = 1024,
                                                     .body_bytes_max = body_bytes_max,
@@ -70,15 +81,14 @@ class Shop final : public WalletService {
   }
 
   Health health() override {
-    const auto counts = file_.counts();
     const Webhooks* webhooks = events_.webhooks();
+    const auto counts = file_.counts(webhooks != nullptr);
     const auto lost = std::ranges::count_if(accounts_.all(), [](const auto& one) { return is_lost(one.second); });
     return health_of(
         ShopStatus{.network_reachable = incoming_.network_reachable(),
                    .storage_works = incoming_.storage_works() && counts,
                    .lag = incoming_.lag(),
                    .payments_in_flight = payer_.in_flight(),
-                   .has_webhooks = webhooks != nullptr,
                    .webhooks_disabled = webhooks != nullptr && webhooks->state() == Webhooks::State::disabled,
                    .counts = counts.value_or(ShopCounts{}),
                    .accounts_lost = static_cast<std::size_t>(lost),
@@ -90,10 +100,9 @@ class Shop final : public WalletService {
   using Deferred = std::function<void(const rest::Request&, Reply)>;
   using Immediate = std::function<Response(const rest::Request&)>;
 
-  // No handler runs without a known token. A change refuses query parameters, which may be misplaced fields of its body.
+  // No handler runs without a known token.
   void add(rest::ApiOperation endpoint, Handler handler) {
     endpoint.needs_token = true;
-    if (endpoint.method == "POST") endpoint.strict = true;
     routes_.add(std::move(endpoint), [this, handler = std::move(handler)](const rest::Request& request, Reply reply) {
       const Token* token = rights_.find(request.header("authorization"));
       if (token != nullptr) return handler(request, *token, std::move(reply));
@@ -101,8 +110,13 @@ class Shop final : public WalletService {
                          "send the header 'Authorization: Bearer <token>' with a token that this wallet knows"));
     });
   }
-  void add_query(const rest::ApiOperation& endpoint, Immediate query) {
+  void add_deferred_query(const rest::ApiOperation& endpoint, Deferred query) {
     add(endpoint, [query = std::move(query)](const rest::Request& request, const Token&, Reply reply) {
+      query(request, std::move(reply));
+    });
+  }
+  void add_query(const rest::ApiOperation& endpoint, Immediate query) {
+    add_deferred_query(endpoint, [query = std::move(query)](const rest::Request& request, Reply reply) {
       reply.send(query(request));
     });
   }
@@ -118,8 +132,34 @@ class Shop final : public WalletService {
     });
   }
 
+  Task<> reload_tokens() {
+    log::Digest digest(session_.loop, "shop");
+    while (true) {
+      co_await sleep_for(session_.loop, options_.poll_period);
+      const auto changed = rights_.reload();
+      if (!changed)
+        digest.warning("cannot reload the tokens; the old ones stay valid", {{"why", changed.error().message}});
+      if (!changed.value_or(false)) continue;
+      log::info("shop", "reloaded {} tokens", rights_.tokens().size());
+      events_.end_revoked_streams(rights_);
+    }
+  }
+
+  // Adds the accounts that others have opened for the wallet's keys, which Incoming then follows. A search reads each
+  // account that it knows already, so it is rarer with more of them.
+  Task<> find_accounts() {
+    log::Digest digest(session_.loop, "shop");
+    while (true) {
+      const auto periods = std::clamp<int>(3 * static_cast<int>(accounts_.all().size()), 10, 60);
+      co_await sleep_for(session_.loop, periods * options_.poll_period);
+      const auto found = co_await session_.wallet->accounts().discover();
+      if (!found) digest.warning("cannot search for new accounts; retrying", {{"why", found.error().message}});
+    }
+  }
+
   void on_read() {
     events_.publish();
+    statements_.wake();
     if (incoming_.caught_up()) returns_.wake();
   }
 
@@ -172,8 +212,11 @@ class Shop final : public WalletService {
   InvoiceApi invoices_{session_, file_, accounts_, options_.checkout};
   EventApi events_{session_.loop, file_};
   ExcessReturns returns_{session_, file_, refunds_};
-  Incoming incoming_{session_, file_, accounts_, refunds_, options_.poll_period, std::bind_front(&Shop::on_read, this)};
-  Payer payer_{session_, file_, refunds_, returns_, rights_, options_.batch};
+  Statements statements_{session_, file_, accounts_, std::bind_front(&EventApi::publish, &events_)};
+  TransactionApi transactions_{session_, file_, accounts_, statements_};
+  Incoming incoming_{
+      session_, file_, accounts_, refunds_, statements_, options_.poll_period, std::bind_front(&Shop::on_read, this)};
+  Payer payer_{session_, file_, refunds_, returns_, accounts_, statements_, rights_, options_.batch};
   TaskScope scope_;  // last: its tasks use all of the above
 };
 

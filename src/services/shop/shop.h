@@ -4,7 +4,9 @@
 //   incoming.h         follows incoming payments, expires invoices and keeps the wallet's history current
 //   payer.h            makes payments and refunds, once per idempotency key
 //   excess_returns.h   sends back what an invoice receives beyond its amount
-//   invoice_api.h      invoices and unmatched payments
+//   statements.h       completes each account's statement with its history and its operations
+//   transaction_api.h  statements
+//   invoice_api.h      invoices, deposit addresses and unmatched payments
 //   event_api.h        events as a list, as a stream and as webhooks
 //
 // Thread rule: the loop's thread; its writes block it. The session is unlocked and connected, and outlives the shop.

@@ -12,10 +12,10 @@ using sqlite::Statement;
 namespace {
 
 constexpr std::int64_t application_id = 0x5A454653;  // "ZEFS"
-constexpr std::int64_t format_version = 3;
+constexpr std::int64_t format_version = 4;
 
 // Format 2, which migrate_format_2() extends. Format 1 has `settings` and `spent` in this form already.
-constexpr const char* schema = R"(
+constexpr const char* tables_of_format_2 = R"(
 CREATE TABLE IF NOT EXISTS settings(name TEXT PRIMARY KEY, value TEXT NOT NULL) WITHOUT ROWID;
 CREATE TABLE IF NOT EXISTS spent(reference TEXT PRIMARY KEY, token TEXT NOT NULL, day INTEGER NOT NULL,
   amount TEXT NOT NULL) WITHOUT ROWID;
@@ -75,6 +75,25 @@ CREATE INDEX invoices_owing_excess ON invoices(number) WHERE owes_excess = 1;
 CREATE INDEX invoices_paid_in_part ON invoices(number) WHERE status = 'open' AND paid != '0';
 )";
 
+// `customer`, `stated_at` and `balance` are empty if there is none. A statement's columns are those of StatementState.
+// `progress` has values of megabytes, which SQLite would read at each search of a table without rowids.
+constexpr const char* tables_of_format_4 = R"(
+CREATE TABLE progress(name TEXT PRIMARY KEY, value TEXT NOT NULL);
+INSERT INTO progress SELECT name, value FROM settings WHERE name IN ('arrivals', 'arrivals changes');
+DELETE FROM settings WHERE name IN (SELECT name FROM progress);
+ALTER TABLE payments ADD COLUMN payment_id TEXT NOT NULL DEFAULT '';
+CREATE INDEX payments_by_payment_id ON payments(payment_id);
+CREATE INDEX invoices_by_creation ON invoices(created_at);
+CREATE TABLE transactions(time INTEGER PRIMARY KEY, id TEXT NOT NULL, direction INTEGER NOT NULL, kind INTEGER NOT NULL,
+  account TEXT NOT NULL, other TEXT NOT NULL, customer TEXT NOT NULL, amount TEXT NOT NULL, fee TEXT NOT NULL,
+  memo TEXT NOT NULL, stated_at TEXT NOT NULL, balance TEXT NOT NULL, UNIQUE(id, direction));
+CREATE INDEX transactions_by_account ON transactions(account);
+CREATE INDEX deposits_by_customer ON transactions(customer) WHERE direction = 1 AND customer != '';
+CREATE INDEX deposits_by_account ON transactions(account, customer) WHERE direction = 1 AND customer != '';
+CREATE TABLE statements(account TEXT PRIMARY KEY, open INTEGER NOT NULL, backdated INTEGER NOT NULL,
+  events_from INTEGER NOT NULL, operations INTEGER NOT NULL, newest INTEGER NOT NULL, balance TEXT NOT NULL) WITHOUT ROWID;
+)";
+
 // Events keep their ids, and the webhook-id under which a receiver may know them.
 constexpr const char* rows_of_format_1 = R"(
 INSERT INTO events(id, key, type, subject, account, json, delivery)
@@ -116,23 +135,26 @@ Result<std::unique_ptr<ShopFile>> ShopFile::open(const std::filesystem::path& pa
   ZEF_TRY(in_transaction(*file->database_, [&]() -> Result<void> {
     if (is_new) ZEF_TRY(file->create_tables());
     if (version == 1) ZEF_TRY(file->migrate_format_1());
-    ZEF_TRY(file->migrate_format_2());
-    if (!is_new) ZEF_TRY(file->set(just_upgraded, "1"));
+    if (version < 3) ZEF_TRY(file->migrate_format_2());
+    ZEF_TRY(file->database_->run(tables_of_format_4));
+    if (!is_new && version < 3) {
+      ZEF_TRY(file->unmatch_returned());
+      ZEF_TRY(file->set(just_upgraded, "1"));
+    }
     return file->database_->run(
         fmt::format("PRAGMA application_id = {}; PRAGMA user_version = {}", application_id, format_version));
   }));
   return file;
 }
 
-Result<void> ShopFile::create_tables() { return database_->run(schema); }
+Result<void> ShopFile::create_tables() { return database_->run(tables_of_format_2); }
 
 Result<void> ShopFile::migrate_format_2() {
   ZEF_TRY(database_->run(added_tables));
   ZEF_TRY_ASSIGN(const bool added,
                  has_row(*database_, "SELECT 1 FROM pragma_table_info('invoices') WHERE name = 'return_url'"));
   if (!added) ZEF_TRY(database_->run(added_columns));
-  ZEF_TRY(database_->run(columns_of_format_3));
-  return unmatch_returned();
+  return database_->run(columns_of_format_3);
 }
 
 Result<void> ShopFile::migrate_format_1() {
@@ -159,7 +181,16 @@ Result<void> ShopFile::set(std::string_view name, std::string_view value) {
   return database_->run("INSERT OR REPLACE INTO settings(name, value) VALUES(?, ?)", name, value);
 }
 
-Result<ShopCounts> ShopFile::counts() {
+Result<std::string> ShopFile::progress(std::string_view name) {
+  ZEF_TRY_ASSIGN(const auto& found, database_->first("SELECT value FROM progress WHERE name = ?", first_text, name));
+  return found.value_or("");
+}
+
+Result<void> ShopFile::set_progress(std::string_view name, std::string_view value) {
+  return database_->run("INSERT OR REPLACE INTO progress(name, value) VALUES(?, ?)", name, value);
+}
+
+Result<ShopCounts> ShopFile::counts(bool has_webhooks) {
   const auto read = [](const Statement& row) -> Result<ShopCounts> {
     return ShopCounts{number_at(row, 0), number_at(row, 1), number_at(row, 2),
                       number_at(row, 3), number_at(row, 4), number_at(row, 5)};
@@ -168,11 +199,11 @@ Result<ShopCounts> ShopFile::counts() {
                  database_->first("SELECT (SELECT count(*) FROM invoices WHERE status = 'open'),"
                                   " (SELECT count(*) FROM payments WHERE invoice = '' AND returned < 2"
                                   " AND excess_sent != amount),"
-                                  " (SELECT count(*) FROM events WHERE delivery = 0),"
+                                  " CASE WHEN ? THEN (SELECT count(*) FROM events WHERE delivery = 0) ELSE 0 END,"
                                   " (SELECT count(*) FROM events WHERE delivery = 2),"
                                   " (SELECT count(*) FROM events WHERE delivery = 3),"
                                   " (SELECT count(*) FROM held)",
-                                  read));
+                                  read, has_webhooks));
   return found.value_or(ShopCounts{});
 }
 

@@ -1,12 +1,13 @@
 // The shop's state file: one SQLite database beside the wallet. Each method is one transaction, on disk when it returns.
 //
-//   shop_file.cpp           the schema, its migration, and settings
-//   shop_file_invoices.cpp  invoices and incoming payments
-//   shop_file_held.cpp      incoming transfers that do not count yet
-//   shop_file_events.cpp    events and their webhook deliveries
-//   shop_file_spending.cpp  daily spending totals
-//   shop_file_refunds.cpp   the index of refunds, and the payments that they pay back
-//   shop_file_excess.cpp    the excess of invoices that has gone back, or must
+//   shop_file.cpp             the schema, its migration, and settings
+//   shop_file_invoices.cpp    invoices and incoming payments
+//   shop_file_statements.cpp  transactions and running balances
+//   shop_file_held.cpp        incoming transfers that do not count yet
+//   shop_file_events.cpp      events and their webhook deliveries
+//   shop_file_spending.cpp    daily spending totals
+//   shop_file_refunds.cpp     the index of refunds, and the payments that they pay back
+//   shop_file_excess.cpp      the excess of invoices that has gone back, or must
 //
 // An older copy may replace the file at any time while the shop is stopped, so nothing here is the only record of money:
 // incoming payments and refunds are read from the ledger again, and an event's key follows from what the event reports.
@@ -22,12 +23,14 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "client/arrivals.h"
 #include "protocol/currency.h"
 #include "shop/invoice.h"
+#include "shop/transaction.h"
 #include "sqlite/database.h"
 
 namespace zef::shop {
@@ -53,6 +56,30 @@ using Clearances = std::map<protocol::Uid, Clearance>;
 struct HeldAccount {
   protocol::Uid account;
   bool withheld = false;  // all of its held transfers are reported as such
+};
+
+// How far an account's statement has come.
+struct StatementState {
+  bool is_open = false;           // it has the account's earlier history, and so its balances are true
+  bool is_backdated = false;      // that history keeps its times, because the account was served at the first start
+  std::uint64_t events_from = 0;  // the first operation that causes an event
+  std::uint64_t operations = 0;   // how many it has
+  Microseconds newest = 0;        // the time of its last transaction
+  protocol::Balance balance = 0;
+};
+
+// What the wallet knows of an account, oldest first.
+struct AccountHistory {
+  protocol::Uid account;
+  protocol::Balance opening = 0;  // in the genesis
+  std::vector<std::pair<client::Arrival, Microseconds>> credits{};
+  std::vector<Debits> operations{};  // from number 0 on, without a gap
+};
+
+struct TransactionFilter {
+  std::optional<protocol::Uid> account{};
+  std::optional<protocol::Customer> customer{};  // selects deposits
+  TimeRange range{};
 };
 
 struct ShopEvent {
@@ -96,14 +123,15 @@ class ShopFile {
   // Empty: never set.
   [[nodiscard]] Result<std::string> setting(std::string_view name);
   [[nodiscard]] Result<void> set(std::string_view name, std::string_view value);
-  [[nodiscard]] Result<ShopCounts> counts();
+  // Without a webhook receiver, every event is pending, and counting them would take long.
+  [[nodiscard]] Result<ShopCounts> counts(bool has_webhooks = true);
 
   // ---- incoming payments
   // Where client::Arrivals resumes; empty at first.
-  [[nodiscard]] Result<std::string> arrivals_state() { return setting("arrivals"); }
-  [[nodiscard]] Result<std::string> arrivals_changes() { return setting("arrivals changes"); }  // since that state
-  // The accounts of the newest open invoices, each once.
-  [[nodiscard]] Result<std::vector<protocol::Uid>> invoiced_accounts();
+  [[nodiscard]] Result<std::string> arrivals_state() { return progress("arrivals"); }
+  [[nodiscard]] Result<std::string> arrivals_changes() { return progress("arrivals changes"); }  // since that state
+  // The accounts of the newest deposits and open invoices, each once.
+  [[nodiscard]] Result<std::vector<protocol::Uid>> likely_recipients();
   // Each transfer becomes one payment.received, however often it is added. `clearances` also applies to the transfers
   // that are held already. Arrivals of an account that it lacks count at once. An empty `state` keeps the saved one.
   // Without `excess_min`, excess stays in `overpaid`.
@@ -111,6 +139,7 @@ class ShopFile {
                                  const Clearances& clearances = {}, const std::string& changes = {},
                                  const ExcessMinimum& excess_min = {});
   [[nodiscard]] Result<std::vector<HeldAccount>> held_accounts();
+  // By its `id` or its `payment_id`. Deposits are only transactions, so no invoice can count one and none is returned.
   [[nodiscard]] Result<IncomingPayment> payment(const std::string& id);
   // Those that `count_earlier` would assign to the invoice, oldest first.
   [[nodiscard]] Result<std::vector<IncomingPayment>> earlier_payments(const Invoice& invoice);
@@ -125,17 +154,37 @@ class ShopFile {
   // `count_earlier`: unmatched payments whose memo is the reference are assigned to the invoice.
   [[nodiscard]] Result<Invoice> add_invoice(const Invoice& wanted, bool count_earlier, WallTime now);
   [[nodiscard]] Result<Invoice> invoice(const std::string& reference);
-  [[nodiscard]] Result<std::vector<Invoice>> invoices(std::optional<InvoiceStatus> status, Paging page);
+  [[nodiscard]] Result<std::vector<Invoice>> invoices(std::optional<InvoiceStatus> status, Paging page,
+                                                      TimeRange created = {});
   [[nodiscard]] Result<Invoice> cancel(const std::string& reference);
   [[nodiscard]] Result<Invoice> assign(const std::string& reference, const std::string& payment_id, WallTime now);
   // Settles an invoice that was paid late or in part.
   [[nodiscard]] Result<Invoice> accept(const std::string& reference, WallTime now);
+  [[nodiscard]] Result<bool> has_overdue(WallTime now);  // whether an open invoice is past its deadline
   // Expires up to 1,000 open invoices. All payments made before `read_until` must have been added. An invoice
   // waits while a transfer to its account is unverified.
   [[nodiscard]] Result<void> expire(WallTime read_until, WallTime now);
   // After a complete read: cancels the open invoices that have a refund or a returned payment below their account's watermark.
   // All payments that may have preceded such a transfer have been added, so none of them can still settle the invoice.
   [[nodiscard]] Result<void> finish_reading();
+
+  // ---- statements
+  // A sequence number for each account, by its ID.
+  using Positions = std::map<std::string, std::uint64_t>;
+  // Only the file's first call counts. It makes these accounts backdated, and their operations so far cause no events.
+  [[nodiscard]] Result<void> begin_statements(const Positions& operations);
+  [[nodiscard]] Result<StatementState> statement(const std::string& account);
+  // Skips the statements that are open. The history of an account that is not backdated gets the time `now`.
+  [[nodiscard]] Result<void> open_statements(const std::vector<AccountHistory>& histories, WallTime now);
+  // Adds those of the operations from number `first` on that the statement lacks, and returns how many it then has. It stops
+  // before one that would overdraw the account, unless its number is below `funded_below`.
+  [[nodiscard]] Result<std::uint64_t> add_operations(const protocol::Uid& account, std::uint64_t first,
+                                                     std::vector<Debits> operations, std::uint64_t funded_below,
+                                                     WallTime now);
+  [[nodiscard]] Result<std::vector<Transaction>> transactions(const TransactionFilter& filter, Paging page);
+  [[nodiscard]] Result<std::optional<Transaction>> transaction(const std::string& id, Direction direction);
+  // Their transactions show no balance, because no payment brings their income from fees.
+  void set_reward_accounts(std::set<std::string> accounts) { reward_accounts_ = std::move(accounts); }
 
   // ---- events
   // A lost copy of the file may have issued the next ids: all further ids come from the clock.
@@ -178,8 +227,6 @@ class ShopFile {
                                          std::uint64_t read_until);
   // Newest first, and only as far as they pay back the invoice's payments.
   [[nodiscard]] Result<std::vector<Refund>> refunds_of(const Invoice& invoice);
-  // A sequence number for each account, by its ID.
-  using Positions = std::map<std::string, std::uint64_t>;
   [[nodiscard]] Result<Positions> refund_positions();  // each refunds_read_until()
   // Declares that all payments that are added from now on followed the operations below these numbers.
   [[nodiscard]] Result<void> raise_refund_watermarks(const Positions& positions);
@@ -214,6 +261,8 @@ class ShopFile {
   Result<void> create_tables();
   Result<void> migrate_format_1();
   Result<void> migrate_format_2();
+  Result<std::string> progress(std::string_view name);
+  Result<void> set_progress(std::string_view name, std::string_view value);
   // Loads the invoice, applies the change and saves the invoice, in one transaction.
   Result<Invoice> change_invoice(const std::string& reference, const std::function<Result<void>(Invoice&)>& change);
 
@@ -242,6 +291,13 @@ class ShopFile {
   Result<void> add_transfer(const client::Arrival& arrival, const ExcessMinimum& excess_min, WallTime now);
   // Completes and stores the payment's row. Returns the invoice that it pays, which has not counted it yet.
   Result<std::optional<Invoice>> add_payment(IncomingPayment& payment, const ExcessMinimum& excess_min);
+  Result<void> add_credits(const client::Arrival& arrival, WallTime now);
+  // Completes and stores the transaction, unless the file has it. The caller saves `state`.
+  Result<void> append(StatementState& state, Transaction& transaction);
+  Result<void> save(const std::string& account, const StatementState& state);
+  Result<std::vector<Transaction>> take_credits(const AccountHistory& history);
+  [[nodiscard]] Transaction as_shown(Transaction transaction) const;
+  [[nodiscard]] Result<Transaction> shown_transaction(const sqlite::Statement& row) const;
   Result<void> hold(const client::Arrival& arrival);
   Result<void> release_held(const protocol::Uid& account, const ExcessMinimum& excess_min, WallTime now);
   Result<void> withhold(const protocol::Uid& account, WallTime now);
@@ -253,6 +309,7 @@ class ShopFile {
   std::unique_ptr<sqlite::Database> database_;
   protocol::NetworkId network_;
   protocol::Currency currency_;
+  std::set<std::string> reward_accounts_;
   std::map<std::pair<std::int64_t, std::string>, protocol::Balance> spent_;  // cached totals, by day and token
 };
 

@@ -1,5 +1,4 @@
 // The part of ShopFile that stores events and the state of their webhook deliveries.
-#include <fmt/chrono.h>
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -43,8 +42,8 @@ Result<bool> ShopFile::has_event(std::string_view type, const std::string& subje
 
 Result<void> ShopFile::add_event(std::string_view type, const std::string& subject, Json data, WallTime now) {
   constexpr std::size_t key_digits = 32;
-  // The ledger has no trace of the other types, so a restored file cannot notice that it lacks some. A
-  // settlement only follows another event.
+  // A restored file notices that it lacks incoming payments before it issues an id, and a settlement only follows another
+  // event. It cannot do so for the other types.
   if (type != payment_received && type != invoice_settled) ZEF_TRY(skip_event_ids());
   ZEF_TRY_ASSIGN(const auto& clock_ids, setting("clock_ids"));
   ZEF_TRY_ASSIGN(const auto& newest, database_->first("SELECT coalesce(max(id), 0) FROM events", first_number));
@@ -56,7 +55,7 @@ Result<void> ShopFile::add_event(std::string_view type, const std::string& subje
   const auto account = data.at("account").get<std::string>();
   currency_.add_displays(data);
   const Json event{{"type", type},
-                   {"timestamp", fmt::format("{:%Y-%m-%dT%H:%M:%S}Z", fmt::gmtime(unix_seconds(now)))},
+                   {"timestamp", rfc3339(microseconds_of(now) / microseconds_per_second)},
                    {"data", std::move(data)}};
   // A memo may hold any bytes.
   return database_->run("INSERT INTO events(id, key, type, subject, account, json) VALUES(?,?,?,?,?,?)", id, key, type,

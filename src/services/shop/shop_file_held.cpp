@@ -10,7 +10,7 @@ using sqlite::Statement;
 
 namespace {
 
-// Stored as BCS.
+// Stored as BCS. Formats 2 and 3 have only the HeldTransfer, so the payments get their IDs when the statement opens.
 struct HeldTransfer {
   protocol::Uid account;
   protocol::ReceivedCredit credit;
@@ -18,17 +18,34 @@ struct HeldTransfer {
   static constexpr auto fields = codec::fields<&HeldTransfer::account, &HeldTransfer::credit, &HeldTransfer::payments>;
 };
 
+struct HeldArrival {
+  HeldTransfer transfer;
+  Bytes indexes;  // of the payments' IDs
+  std::optional<std::uint64_t> stated_at;
+  static constexpr auto fields = codec::fields<&HeldArrival::transfer, &HeldArrival::indexes, &HeldArrival::stated_at>;
+};
+
 Result<client::Arrival> held_arrival(const Statement& row) {
-  auto held = codec::decode<HeldTransfer>(row.bytes(0));
-  if (!held) return damaged_row("transfer");
-  return client::Arrival{held->account, held->credit, std::move(held->payments)};
+  if (auto old = codec::decode<HeldTransfer>(row.bytes(0)))
+    return client::Arrival{old->account, old->credit, std::move(old->payments)};
+  auto held = codec::decode<HeldArrival>(row.bytes(0));
+  if (!held || held->indexes.size() != held->transfer.payments.size()) return damaged_row("transfer");
+  client::Arrival arrival{held->transfer.account, held->transfer.credit, std::move(held->transfer.payments)};
+  for (const std::uint8_t index : held->indexes)
+    arrival.ids.push_back({arrival.credit.sender, arrival.credit.sequence_number, index});
+  arrival.stated_at = held->stated_at;
+  return arrival;
 }
 
 // `payments` is empty and there is no `amount`, so that a handler which ignores the type neither ships nor credits.
 Json withheld_data(const client::Arrival& arrival) {
   Json payments = Json::array();
-  for (const protocol::Payment& payment : arrival.payments)
-    payments.push_back({{"amount", std::to_string(payment.amount.value())}, {"memo", as_text(payment.memo)}});
+  for (const protocol::Payment& payment : arrival.payments) {
+    Json entry{{"amount", std::to_string(payment.amount.value())}, {"memo", as_text(protocol::memo_of(payment))}};
+    if (!arrival.ids.empty()) entry["payment_id"] = arrival.ids.at(payments.size()).text();
+    if (const auto customer = protocol::customer_of(payment)) entry["customer"] = std::to_string(*customer);
+    payments.push_back(std::move(entry));
+  }
   return {{"account", arrival.account.text()},
           {"payments", Json::array()},
           {"withheld",
@@ -53,13 +70,14 @@ Result<void> ShopFile::add(const std::vector<client::Arrival>& arrivals, const s
     }
     for (const auto& [account, clearance] : clearances)
       if (clearance == Clearance::lost) ZEF_TRY(withhold(account, now));
-    if (!state.empty()) ZEF_TRY(set("arrivals", state));
-    return state.empty() && changes.empty() ? Result<void>() : set("arrivals changes", changes);
+    if (!state.empty()) ZEF_TRY(set_progress("arrivals", state));
+    return state.empty() && changes.empty() ? Result<void>() : set_progress("arrivals changes", changes);
   });
 }
 
 Result<void> ShopFile::hold(const client::Arrival& arrival) {
-  const HeldTransfer held{arrival.account, arrival.credit, arrival.payments};
+  HeldArrival held{{arrival.account, arrival.credit, arrival.payments}, {}, arrival.stated_at};
+  for (const protocol::PaymentId& id : arrival.ids) held.indexes.push_back(id.index);
   return database_->run("INSERT OR IGNORE INTO held(subject, account, transfer) VALUES(?,?,?)", subject_of(arrival),
                         arrival.account.text(), codec::encode(held));
 }

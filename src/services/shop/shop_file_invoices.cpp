@@ -19,11 +19,12 @@ constexpr std::string_view select_invoices =
     " return_url, refunds_from FROM invoices";
 constexpr std::string_view select_payments =
     "SELECT number, id, account, sender, sequence_number, amount, memo, received_at, invoice, returned, refunds_from,"
-    " excess_sent, unwanted, excess_min FROM payments";
+    " excess_sent, unwanted, excess_min, payment_id FROM payments";
 
 Result<IncomingPayment> payment_of(const Statement& row) {
   IncomingPayment payment{.number = number_at(row, 0),
                           .id = row.text(1),
+                          .payment_id = row.text(14),
                           .account = row.text(2),
                           .sender = row.text(3),
                           .sequence_number = row.text(4),
@@ -43,7 +44,9 @@ Result<IncomingPayment> payment_of(const Statement& row) {
 
 // An entry of an event's `payments`.
 Json event_entry(const IncomingPayment& payment) {
-  return {{"id", payment.id}, {"amount", std::to_string(payment.amount.value())}, {"memo", payment.memo}};
+  Json entry{{"id", payment.id}, {"amount", std::to_string(payment.amount.value())}, {"memo", payment.memo}};
+  if (!payment.payment_id.empty()) entry["payment_id"] = payment.payment_id;
+  return entry;
 }
 
 Json transfer_data(const IncomingPayment& payment, protocol::Amount total, Json entries) {
@@ -81,9 +84,15 @@ Result<void> ShopFile::add_transfer(const client::Arrival& arrival, const Excess
   for (const protocol::Payment& payment : arrival.payments) {
     IncomingPayment incoming = shared;
     incoming.id = fmt::format("{}:{}", subject, entries.size());
+    if (!arrival.ids.empty()) incoming.payment_id = arrival.ids.at(entries.size()).text();
     incoming.amount = payment.amount;
-    incoming.memo = as_text(payment.memo);
+    incoming.memo = as_text(protocol::memo_of(payment));
     entries.push_back(event_entry(incoming));
+    if (const auto customer = protocol::customer_of(payment)) {
+      entries.back()["customer"] = std::to_string(*customer);
+      continue;
+    }
+    if (incoming.memo == opening_memo && arrival.account.parent() == arrival.credit.sender) continue;
     ZEF_TRY_ASSIGN(auto& paid, add_payment(incoming, excess_min));
     if (!paid) continue;
     ZEF_TRY_ASSIGN(const bool settled_now, receive(*paid, incoming, now));
@@ -91,6 +100,7 @@ Result<void> ShopFile::add_transfer(const client::Arrival& arrival, const Excess
     ZEF_TRY(save(*paid));
     if (settled_now) settled.push_back(std::move(*paid));
   }
+  ZEF_TRY(add_credits(arrival, now));
   ZEF_TRY(add_event(payment_received, subject, transfer_data(shared, arrival.credit.amount, std::move(entries)), now));
   for (const Invoice& it : settled) ZEF_TRY(report_settled(it, now));
   return {};
@@ -114,11 +124,11 @@ Result<std::optional<Invoice>> ShopFile::add_payment(IncomingPayment& payment, c
   }
   ZEF_TRY(database_->run(
       "INSERT INTO payments(id, account, sender, sequence_number, amount, memo, received_at, invoice, refunds_from,"
-      " excess_sent, unwanted, excess_min) VALUES(?,?,?,?,?,?,?,?,?,?,?,?)",
+      " excess_sent, unwanted, excess_min, payment_id) VALUES(?,?,?,?,?,?,?,?,?,?,?,?,?)",
       payment.id, payment.account, payment.sender, payment.sequence_number, std::to_string(payment.amount.value()),
       payment.memo, payment.received_at, payment.invoice, payment.refunds_from,
       std::to_string(payment.excess_sent.value()), payment.unwanted,
-      std::to_string(payment.excess_min.value_or(protocol::Amount(0)).value())));
+      std::to_string(payment.excess_min.value_or(protocol::Amount(0)).value()), payment.payment_id));
   if (!returns.empty()) ZEF_TRY(mark_returned(payment.account, returns.front().memo));
   return matches ? std::optional(std::move(*found)) : std::nullopt;
 }
@@ -135,10 +145,13 @@ Result<void> ShopFile::report_settled(const Invoice& invoice, WallTime now) {
 }
 
 Result<IncomingPayment> ShopFile::payment(const std::string& id) {
-  ZEF_TRY_ASSIGN(auto& found, database_->first(fmt::format("{} WHERE id = ?", select_payments), payment_of, id));
+  const std::string_view column = protocol::PaymentId::parse(id) ? "payment_id" : "id";
+  ZEF_TRY_ASSIGN(auto& found,
+                 database_->first(fmt::format("{} WHERE {} = ?", select_payments, column), payment_of, id));
   if (found) return std::move(*found);
-  return fail(ErrorKind::not_found,
-              fmt::format("there is no incoming payment '{}': /v1/unmatched-payments lists the ids", id));
+  return fail(
+      ErrorKind::not_found,
+      fmt::format("there is no incoming payment '{}', or it is a deposit: /v1/unmatched-payments lists the ids", id));
 }
 
 Result<std::vector<IncomingPayment>> ShopFile::unmatched(Paging page) {
@@ -200,20 +213,27 @@ Result<Invoice> ShopFile::invoice(const std::string& reference) {
   return std::move(*found);
 }
 
-Result<std::vector<Invoice>> ShopFile::invoices(std::optional<InvoiceStatus> status, Paging page) {
-  return database_->all(fmt::format("{} WHERE number < ?{} ORDER BY number DESC LIMIT ?", select_invoices,
-                                    status ? fmt::format(" AND status = '{}'", name_of(*status)) : ""),
-                        std::bind_front(&ShopFile::invoice_of, this), page.below, page.limit);
+Result<std::vector<Invoice>> ShopFile::invoices(std::optional<InvoiceStatus> status, Paging page, TimeRange created) {
+  const auto seconds = [](Microseconds time) { return (time + microseconds_per_second - 1) / microseconds_per_second; };
+  // With both ends, the index bounds the work. Otherwise '+' keeps SQLite from sorting all invoices for each page.
+  const std::string_view column = created.from > 0 && created.to < TimeRange::end ? "created_at" : "+created_at";
+  return database_->all(
+      fmt::format("{0} WHERE number < ? AND {1} >= ? AND {1} < ?{2} ORDER BY number DESC LIMIT ?", select_invoices,
+                  column, status ? fmt::format(" AND status = '{}'", name_of(*status)) : ""),
+      std::bind_front(&ShopFile::invoice_of, this), page.below, seconds(created.from), seconds(created.to), page.limit);
 }
 
-Result<std::vector<protocol::Uid>> ShopFile::invoiced_accounts() {
+Result<std::vector<protocol::Uid>> ShopFile::likely_recipients() {
   const auto read = [](const Statement& row) -> Result<protocol::Uid> {
     if (auto account = protocol::Uid::parse(row.text(0))) return std::move(*account);
     return damaged_row("invoice");
   };
   return database_->all(
-      "SELECT account FROM (SELECT account, number FROM invoices WHERE status = 'open' ORDER BY number DESC LIMIT 256)"
-      " GROUP BY account ORDER BY max(number) DESC",
+      "SELECT account FROM (SELECT account, created_at * 1000000 AS time, number FROM"
+      " (SELECT account, created_at, number FROM invoices WHERE status = 'open' ORDER BY number DESC LIMIT 256)"
+      " UNION ALL SELECT account, time, 0 FROM"
+      " (SELECT account, time, direction, customer FROM transactions ORDER BY time DESC LIMIT 256)"
+      " WHERE direction = 1 AND customer != '') GROUP BY account ORDER BY max(time) DESC, max(number) DESC",
       read);
 }
 
@@ -309,6 +329,11 @@ Result<Invoice> ShopFile::accept(const std::string& reference, WallTime now) {
     ZEF_TRY(add_event("payment.accepted", reference, event_data(newest.front(), it, true), now));
     return report_settled(it, now);
   });
+}
+
+Result<bool> ShopFile::has_overdue(WallTime now) {
+  return has_row(*database_, "SELECT 1 FROM invoices WHERE status = 'open' AND expires_at BETWEEN 1 AND ?",
+                 unix_seconds(now));
 }
 
 Result<void> ShopFile::expire(WallTime read_until, WallTime now) {

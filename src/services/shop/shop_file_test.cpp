@@ -226,7 +226,7 @@ TEST_F(ShopFileTest, a_file_of_format_2_keeps_its_surplus_and_loses_no_refund) {
       till_, {{0, 0, refund_memo("again"), "1", Amount(40)}, {1, 0, refund_memo("open"), "1", Amount(40)}}, 2));
   ASSERT_TRUE(file_->raise_refund_watermarks(file_->refund_positions().value()));
   add({payment(till_, 1, 4, 100, "again")});  // format 2 made refunded money due again
-  file_.reset();
+  make_format_3();
   ASSERT_TRUE(sqlite::Database::open(directory_ / "w.shop").value()->run(R"(
     DROP INDEX invoices_owing_excess; DROP INDEX invoices_paid_in_part;
     ALTER TABLE payments DROP excess_sent; ALTER TABLE payments DROP excess_min; ALTER TABLE payments DROP unwanted;

@@ -12,7 +12,8 @@ namespace zef::shop {
 // One payment within an incoming transfer.
 struct IncomingPayment {
   std::uint64_t number = 0;  // in order of arrival
-  std::string id;            // account:sender:sequence number:index
+  std::string id;            // account:sender:sequence number:position among the payments to the account
+  std::string payment_id;    // empty for a payment of an earlier release, until its account's statement is open
   std::string account;
   std::string sender;
   std::string sequence_number;

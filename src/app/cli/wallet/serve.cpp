@@ -126,9 +126,12 @@ Exit run_shop(const ServeFlags& given) {
 
 void add_wallet_serve(Program& program, CLI::App& wallet) {
   auto [flags, add] = wallet_commands<ServeFlags>(program, wallet);
-  CLI::App* app = add("serve", "Serve the merchant API for this wallet: payments, invoices and events", run_shop);
-  app->add_option("--tokens", flags.tokens,
-                  "JSON file (mode 0600) with the API tokens and their permissions; see docs/develop/shop.md")
+  CLI::App* app =
+      add("serve", "Serve the merchant API for this wallet: payments, deposits, invoices and events", run_shop);
+  app->add_option(
+         "--tokens", flags.tokens,
+         "JSON file (mode 0600) with the API tokens and their permissions, which is reloaded when it changes; see "
+         "docs/develop/shop.md")
       ->required();
   flags.http.add_to(*app, "Address of the merchant API");
   app->add_flag("--private-network", flags.http.private_network,

@@ -16,7 +16,8 @@ inline client::Arrival payment(const protocol::Uid& account, std::uint64_t sende
           .credit = {.sender = protocol::Uid::genesis(sender),
                      .sequence_number = protocol::SequenceNumber(number),
                      .amount = protocol::Amount(amount)},
-          .payments = {paid}};
+          .payments = {paid},
+          .ids = {{protocol::Uid::genesis(sender), protocol::SequenceNumber(number)}}};
 }
 
 class ShopFileTest : public ::testing::Test {
@@ -27,6 +28,14 @@ class ShopFileTest : public ::testing::Test {
     auto opened = ShopFile::open(directory_ / "w.shop", {});
     ASSERT_TRUE(opened) << opened.error().message;
     file_ = std::move(*opened);
+  }
+  // Closes the file, and removes what format 4 has added.
+  void make_format_3() {
+    file_.reset();
+    ASSERT_TRUE(sqlite::Database::open(directory_ / "w.shop").value()->run(R"(
+      INSERT INTO settings SELECT * FROM progress; DROP TABLE progress; DROP TABLE transactions; DROP TABLE statements;
+      DROP INDEX payments_by_payment_id; DROP INDEX invoices_by_creation; ALTER TABLE payments DROP payment_id;
+      PRAGMA user_version = 3)"));
   }
   void add(const std::vector<client::Arrival>& arrivals, const std::string& state = "s") {
     const auto added = file_->add(arrivals, state, now_);
