@@ -1,0 +1,143 @@
+"""The example exchange: through kills and restored backups, its books equal the audit's export to the unit."""
+
+import collections
+import contextlib
+import datetime
+import json
+import os
+import shutil
+import sqlite3
+import subprocess
+import sys
+import unittest
+
+from shop_statements import StatementCase
+from support import done, patience, run, wait_until
+
+EXAMPLE = os.path.join(os.environ["ZEF_SOURCE"], "examples", "exchange", "exchange.py")
+CUSTOMERS = (0, 42, 2**64 - 1)
+
+
+class Exchange(StatementCase):
+    network_flags = ("--public",)
+
+    def start(self, *words):
+        settings = {"EXCHANGE_API": self.url, "EXCHANGE_TOKEN": self.tokens["shop"], "EXCHANGE_ACCOUNT": "1"}
+        command = [sys.executable, EXAMPLE, "--books", self.path("books"), *map(str, words)]
+        pipes = {"stdout": subprocess.PIPE, "stderr": subprocess.PIPE, "text": True}
+        process = subprocess.Popen(command, env={**os.environ, **settings}, **pipes)
+        self.addCleanup(process.kill)
+        return process
+
+    def attempt(self, *words):
+        """Returns the result in a list, which is empty after a failure."""
+        process = self.start(*words)
+        out, self.complaint = process.communicate(timeout=patience)
+        self.assertNotIn("Traceback", self.complaint)
+        return [json.loads(out)] if process.returncode == 0 else []
+
+    def exchange(self, *words):
+        return wait_until(lambda: self.attempt(*words), f"exchange.py {words} succeeds")[0]
+
+    def deposit_for_all(self, amount):
+        addresses = [self.exchange("address", customer)["address"] for customer in CUSTOMERS]
+        self.customers("transfer", 2, *(f"{address}:{amount}" for address in addresses))
+        for customer in CUSTOMERS:
+            self.expected[customer] += amount
+
+    def withdraw(self, customer, name, amount):
+        self.exchange("withdraw", customer, name, self.address(7, "3"), amount)
+        self.expected[customer] -= amount
+        self.withdrawn[f"Withdrawal {customer}/{name}"] = amount
+
+    def kill_while_paying(self, name, victim):
+        self.withdraw(42, name, 700)
+        syncing = self.start("sync")
+        wait_until(lambda: self.ask("GET", f"/v1/payments/Withdrawal%2042%2F{name}")[0] != 404, "it is being paid")
+        (self.server if victim == "server" else syncing).kill()
+        syncing.communicate(timeout=patience)
+        if victim == "server":
+            self.serve()
+
+    def await_balances(self):
+        def balances():
+            self.exchange("sync")
+            return {customer: self.exchange("balance", customer) for customer in CUSTOMERS}
+
+        wait_until(lambda: balances() == self.expected, "the customers have their balances")
+
+    def export(self):
+        requests = sum(int(account["next"]) for account in self.customers("show")["accounts"])
+        audit = ("audit", "--dir", self.net.dir, "--through", "newest", "--every", 1, "--json")
+        wait_until(lambda: run(*audit).json["ledger_requests"] == requests, "the payments are published")
+        buckets = [f"{self.net.dir}/validator-{i}/public" for i in range(4)]
+        done("audit", "export", self.path("export"), *buckets, "--genesis", f"{self.net.dir}/genesis.json")
+        return self.enterContext(contextlib.closing(sqlite3.connect(self.path("export"))))
+
+    def test_the_books_equal_the_audits_export_through_kills_and_restores(self):
+        self.expected, self.withdrawn = collections.Counter(), {}
+        first_day = datetime.datetime.now(datetime.timezone.utc).date()
+        self.serve()
+        self.deposit_for_all(10_000)
+        self.customers("transfer", 3, 1, 555, "--memo", "Withdrawal 42/forged")
+        self.await_balances()
+        self.assertEqual(self.attempt("withdraw", 42, "too-much", 3, 10_001), [])
+        self.assertIn("has less than", self.complaint)
+        self.exchange("withdraw", 42, "nowhere", "3/99", 100)
+        self.await_balances()  # it was refused
+        self.withdraw(0, "due-in-backup", 300)
+        done("wallet", "backup", self.path("backup"), "--dir", self.net.dir)
+        shutil.copy(self.path("books"), self.path("books.backup"))
+
+        for number, victim in enumerate(("example", "server") * 2):
+            self.deposit_for_all(1000 + number)
+            self.kill_while_paying(f"w{number}", victim)
+        self.await_balances()
+
+        # The server loses everything since the backup, and misses a deposit. The books are ahead of it.
+        address = self.address(42)
+        self.server.kill()
+        self.customers("transfer", 2, address, 77)
+        self.expected[42] += 77
+        self.serve("--wallet", self.path("backup"))
+        self.withdraw(CUSTOMERS[-1], "after-restore", 900)
+        self.await_balances()
+
+        # Then the books lose as much, and customers repeat their requests.
+        shutil.copy(self.path("books.backup"), self.path("books"))
+        self.exchange("reconcile")
+        self.exchange("withdraw", 42, "w0", self.address(7, "3"), 700)
+        self.await_balances()
+        sums = self.exchange("reconcile")
+
+        export = self.export()
+        movements = export.execute(
+            "SELECT id, sender, customer, amount, memo FROM movement"
+            " WHERE kind = 'payment' AND '1' IN (sender, recipient)"
+        ).fetchall()
+        with contextlib.closing(sqlite3.connect(self.path("books"))) as books:
+            entries = books.execute("SELECT id, direction, customer, amount FROM entries").fetchall()
+        self.assertCountEqual(
+            entries,
+            [
+                (name, "out", memo.split()[1].split("/")[0], str(-amount))
+                if sender == "1"
+                else (name, "in", customer, str(amount))
+                for name, sender, customer, amount, memo in movements
+            ],
+        )
+        paid = [(memo, amount) for _, sender, _, amount, memo in movements if sender == "1"]
+        self.assertCountEqual(paid, self.withdrawn.items())
+        opening, balance, fees = export.execute(
+            "SELECT opening, balance, fees_paid + burned FROM account WHERE uid = '1'"
+        ).fetchone()
+        self.assertEqual(sums, {"customers": self.expected.total(), "own": opening + 555 - fees, "held": balance})
+
+        days = [self.exchange("close", first_day + datetime.timedelta(days)) for days in (0, 1)]  # past midnight too
+        self.assertEqual(sum(day["fees"] for day in days), fees)
+        self.assertEqual(sum(day["out"] for day in days), sum(self.withdrawn.values()))
+        self.assertEqual([day["closing"] for day in days if day["closing"]][-1], balance)
+
+
+if __name__ == "__main__":
+    unittest.main()
