@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <array>
+#include <tuple>
 
 #include "base/text.h"
 #include "client/tags.h"
@@ -150,7 +151,9 @@ Debits debits_of(const protocol::Network& network, const protocol::Request& requ
 std::vector<Transaction> in_order_seen(std::vector<Transaction> credits, std::vector<Debits> operations,
                                        Balance opening) {
   std::erase_if(operations, [](const Debits& debits) { return debits.empty(); });
-  std::ranges::stable_sort(credits, {}, &Transaction::time);
+  std::ranges::sort(credits, {}, [](const Transaction& it) {  // a shorter ID of one payer has a lower number
+    return std::tuple(it.time, it.id.size(), std::string_view(it.id));
+  });
   // An opening states no time, so the wallet may have seen it long after the account's first payments.
   if (const auto funding = std::ranges::find(credits, TransactionKind::funding, &Transaction::kind);
       funding != credits.end()) {
