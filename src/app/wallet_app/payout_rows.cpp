@@ -100,9 +100,8 @@ Result<FilePayouts> read_payouts(const OperationFlags& flags) {
   for (const std::string& column : read.table.ignored_columns) print_err("ignoring the column '{}'\n", visible(column));
   CellAccounts accounts(flags);
   for (wallet::PayoutRow& row : std::exchange(read.table.rows, {})) {
-    auto payment = accounts.find_recipient(row.recipient).and_then([&](const Payee& to) {
-      return protocol::payment_to(to, protocol::Amount(row.amount), row.memo);
-    });
+    const Result<Payee> to = accounts.find_recipient(row.recipient);
+    auto payment = to ? protocol::payment_to(*to, protocol::Amount(row.amount), row.memo) : std::unexpected(to.error());
     const Result<void> from = check_payer(accounts, row.from, payer);
     if (!payment || !from) {
       read.table.problems.push_back({row.line, payment ? from.error().message : payment.error().message});

@@ -92,7 +92,10 @@ Result<std::vector<Uid>> parse_account_list(const std::vector<std::string>& text
 
 Result<Payee> parse_recipient(const std::string& text) {
   const auto numbers = Payee::parse(std::string_view(text).substr(0, text.find('-')));
-  if (!numbers || !numbers->customer) return parse_account(text).transform([](const Uid& uid) { return Payee{uid}; });
+  if (!numbers || !numbers->customer) {
+    ZEF_TRY_ASSIGN(auto& account, parse_account(text));
+    return Payee{std::move(account)};
+  }
   auto written = split_payee(text);
   if (!written) return fail(ErrorKind::invalid_input, written.error().message);
   return std::move(written->payee);
