@@ -50,7 +50,8 @@ class Chores(StatementCase):
         (account,) = wait_until(self.served, "the server finds the account")
         self.customers("transfer", 2, self.address(42, account), 500)
         wait_until(lambda: self.listed("customer=42"), "the deposit is listed")
-        self.assertEqual([(it["kind"], it["balance"]) for it in self.statement(account, 2, 0)][-1][1], "7500")
+        lines = [(it["kind"], it["balance"]) for it in self.listed(f"account={account}")]
+        self.assertEqual(lines, [("funding", "7000"), ("payment", "7500")])
 
     def test_tokens_are_reloaded_and_a_removed_one_loses_its_stream(self):
         self.serve()

@@ -70,8 +70,9 @@ TEST_F(Takeover, withholds_payments_until_the_account_is_given_back) {
   ASSERT_TRUE(net_.run(thief.refresh()));
   ASSERT_TRUE(net_.run(thief.run(protocol::ChangeOwner{net_.key(0).public_key()})));
   ASSERT_TRUE(eventually([&] { return is_settled(); }));
-  EXPECT_EQ(newest_event()["type"], "invoice.settled");
-  EXPECT_EQ(services_.file->events(0, 100).value().size(), 3U);
+  EXPECT_TRUE(eventually([&] { return events_of("payment.sent").size() == 2; })) << "both changes of owner cost a fee";
+  EXPECT_EQ(events_of("invoice.settled").size(), 1U);
+  EXPECT_EQ(services_.file->events(0, 100).value().size(), 5U);
   EXPECT_TRUE(is_ready());
 }
 

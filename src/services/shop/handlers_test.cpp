@@ -23,7 +23,7 @@ TEST_F(Handlers, every_endpoint_of_the_shop_needs_a_token) {
       ++protected_endpoints;
     }
   }
-  EXPECT_EQ(protected_endpoints, 17U);
+  EXPECT_EQ(protected_endpoints, 22U);
 }
 
 TEST_F(Handlers, the_shop_pays_once_for_a_key_and_within_the_tokens_limit) {
@@ -207,7 +207,7 @@ TEST_F(Handlers, a_late_payment_that_was_refunded_settles_nothing_after_a_restor
   customer_pays(4, 50, "r");
   EXPECT_EQ(refund("late").status(), 200U);
   restore();
-  EXPECT_EQ(newest_event()["data"]["payments"][0]["invoice"]["settled_now"], false);
+  EXPECT_EQ(events_of("payment.received").back()["data"]["payments"][0]["invoice"]["settled_now"], false);
   EXPECT_EQ(ask_shop(get("/v1/invoices/r")).json()["refunded"], "50");
   EXPECT_EQ(ask_shop(post("/v1/invoices/r/accept", "")).status(), 409U);
 }
@@ -308,7 +308,7 @@ TEST_F(Handlers, a_refund_with_its_amount_in_the_query_pays_nothing) {
   EXPECT_EQ(refused.status(), 400U);
   EXPECT_TRUE(refused.page->body.contains("no parameter 'amount'")) << refused.page->body;
   EXPECT_EQ(operations_of_the_shop(), 0U);
-  EXPECT_EQ(ask_shop(get("/v1/invoices/r?nocache=1")).status(), 200U);
+  EXPECT_EQ(ask_shop(get("/v1/invoices/r?nocache=1")).status(), 400U);
 }
 
 TEST_F(Handlers, null_omits_a_field_except_the_amount_and_recipient_of_a_refund) {

@@ -53,6 +53,12 @@ class Handlers : public ::testing::Test {
     ASSERT_TRUE(eventually([&] { return services_.file->events(0, 100).value().size() > before; }));
   }
   codec::Json newest_event() { return codec::Json::parse(services_.file->events(0, 100).value().back().json); }
+  std::vector<codec::Json> events_of(std::string_view type) {
+    std::vector<codec::Json> found;
+    for (const ShopEvent& event : services_.file->events(0, 100).value())
+      if (auto json = codec::Json::parse(event.json); json["type"] == type) found.push_back(std::move(json));
+    return found;
+  }
   bool eventually(const std::function<bool()>& holds) {
     const auto give_up = std::chrono::steady_clock::now() + std::chrono::minutes(1);
     while (!holds() && std::chrono::steady_clock::now() < give_up) services_.turn();
