@@ -20,6 +20,7 @@ CUSTOMERS = (0, 42, 2**64 - 1)
 
 class Exchange(StatementCase):
     network_flags = ("--public",)
+    maxDiff = None
 
     def start(self, *words):
         settings = {"EXCHANGE_API": self.url, "EXCHANGE_TOKEN": self.tokens["shop"], "EXCHANGE_ACCOUNT": "1"}
@@ -112,8 +113,8 @@ class Exchange(StatementCase):
 
         export = self.export()
         movements = export.execute(
-            "SELECT id, sender, customer, amount, memo FROM movement"
-            " WHERE kind = 'payment' AND '1' IN (sender, recipient)"
+            "SELECT id, sender = address, customer, amount, memo FROM movement, account"
+            " WHERE uid = '1' AND kind = 'payment' AND address IN (sender, recipient)"
         ).fetchall()
         with contextlib.closing(sqlite3.connect(self.path("books"))) as books:
             entries = books.execute("SELECT id, direction, customer, amount FROM entries").fetchall()
@@ -121,12 +122,12 @@ class Exchange(StatementCase):
             entries,
             [
                 (name, "out", memo.split()[1].split("/")[0], str(-amount))
-                if sender == "1"
+                if is_out
                 else (name, "in", customer, str(amount))
-                for name, sender, customer, amount, memo in movements
+                for name, is_out, customer, amount, memo in movements
             ],
         )
-        paid = [(memo, amount) for _, sender, _, amount, memo in movements if sender == "1"]
+        paid = [(memo, amount) for _, is_out, _, amount, memo in movements if is_out]
         self.assertCountEqual(paid, self.withdrawn.items())
         opening, balance, fees = export.execute(
             "SELECT opening, balance, fees_paid + burned FROM account WHERE uid = '1'"
