@@ -87,6 +87,7 @@ zef_script_test(e2e/shop_chores shop_chores.py LABELS e2e TIMEOUT 600)
 zef_script_test(e2e/exchange exchange.py LABELS e2e long TIMEOUT 900)
 zef_script_test(e2e/exchange_scale exchange_scale.py ARGUMENTS --transactions 20000 --customers 4000 --deposits 2 --idle-s 24
   LABELS e2e long TIMEOUT 600)
+zef_script_test(e2e/openapi_files openapi_files.py LABELS e2e TIMEOUT 300)
 zef_script_test(e2e/surroundings surroundings.py LABELS e2e TIMEOUT 600)
 zef_script_test(e2e/shop_restores shop_restores.py LABELS e2e long TIMEOUT 900)
 zef_script_test(e2e/payouts payouts.py LABELS e2e long TIMEOUT 600)
