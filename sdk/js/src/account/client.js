@@ -5,14 +5,14 @@ import { unitsOf } from "../foundation/amounts.js";
 import { NotPossible, Unavailable } from "../foundation/errors.js";
 import { checkOptions, onceOptions, signingOf, signingOptions } from "../foundation/options.js";
 import { handled } from "../foundation/overlap.js";
-import { readAddress } from "../protocol/address.js";
+import { readAddress, readPayee } from "../protocol/address.js";
 import { orderIn, savedOrderOf } from "../protocol/attempts.js";
 import { readKey } from "../protocol/checked_keys.js";
 import { memoOf } from "../protocol/memos.js";
 import { epochOf } from "../protocol/network.js";
+import { paymentFor } from "../protocol/payees.js";
 import { proves, requestsIn } from "../protocol/proofs.js";
 import { writeReceipt } from "../protocol/receipts.js";
-import { paymentTo } from "../protocol/rules.js";
 import { submitProof } from "../quorum/catch_up.js";
 import { acknowledges, submitWithPast } from "../quorum/execution.js";
 import { moveAccount } from "../quorum/migration.js";
@@ -65,8 +65,9 @@ export class Client extends Reader {
     const reference = referenceOf(payment.reference);
     if (typeof wait === "string" && wait !== "certificate" && wait !== "execution")
       throw new TypeError(`option 'wait' must be "certificate" or "execution", not "${wait}"`);
-    const uid = await readAddress(this.network, to);
-    const payments = [paymentTo(uid, unitsOf(amount), memoOf({ memo, memoText }))];
+    const payee = await readPayee(this.network, to);
+    const uid = payee.account;
+    const payments = [paymentFor(payee, unitsOf(amount), memoOf({ memo, memoText }))];
     const isEarly = wait === "certificate";
     const check = () => checkRecipients(this, [uid]);
     const terms = [uid, payments[0].amount, payments[0].memo, reference].join();
