@@ -4,6 +4,7 @@
 
 #include "base/log_digest.h"
 #include "gateway/batch_requests.h"
+#include "gateway/descriptions.h"
 #include "gateway/events.h"
 #include "gateway/routes.h"
 #include "gateway/upstream.h"
@@ -25,7 +26,8 @@ rest::Service service_of(const Options& options) {
               "The HTTP API of one validator. A client that needs certainty queries several validators and trusts only "
               "what a quorum signed. Numbers go up to 2^64 - 1: parse them without rounding, or use "
               "application/octet-stream.",
-          .any_origin = true};
+          .any_origin = true,
+          .describe = describe_schemas};
 }
 
 std::unexpected<Problem> no_answer() {
