@@ -35,6 +35,7 @@ class Clients:
         given = {"seed": settings.seed, "accounts": settings.accounts, "shop": str(SHOP)}
         given["names"] = [it.name for it in organisations]
         given["gateways"] = [f"http://127.0.0.1:{it.http['outer']}" for it in organisations]
+        given["earlierSdk"] = str(pathlib.Path(settings.earlier).parents[2] / "sdk/js/src/index.js")
         script = pathlib.Path(__file__).with_name("payers.mjs")
         self.javascript = Service(machine, "javascript", ["node", script, json.dumps(given)])
 
@@ -76,6 +77,7 @@ class Clients:
         self.shop.stop()
         self.program = self.shop.command[0] = program
         self.shop.start()
+        self.javascript.tell("upgrade")
 
     def stop(self):
         self.stopping.set()

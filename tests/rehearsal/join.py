@@ -1,5 +1,6 @@
 """Measures the healers' tasks among used accounts, in the rehearsal's conditions (make join)."""
 import argparse
+import contextlib
 import json
 import os
 import pathlib
@@ -17,7 +18,7 @@ from organisation import in_parallel
 from remote_organisation import RemoteOrganisation
 from support import zef
 
-NAMES = ("alpha", "beta", "gamma", "delta")
+NAMES, NEWCOMERS = ("alpha", "beta", "gamma", "delta"), ("epsilon", "zeta")
 LEVEL, SWEPT = "zef_healer_level_timestamp_seconds", "zef_healer_swept_epoch"
 TASKS = ("repair", "overhead", "bucket", "peers", "sweep", "fees")
 
@@ -79,8 +80,10 @@ class Joins:
     def __init__(self, machine, settings):
         self.machine, self.settings = machine, settings
         shape = settings.workers or "single"
-        self.members = [RemoteOrganisation(machine, settings, it, shape, zef) for it in NAMES]
-        self.newcomers = [RemoteOrganisation(machine, settings, it, shape, zef) for it in ("epsilon", "zeta")]
+        self.members = [RemoteOrganisation(machine, settings, it, shape, settings.earlier or zef) for it in NAMES]
+        self.newcomers = [RemoteOrganisation(machine, settings, it, shape, zef) for it in NEWCOMERS]
+        if settings.earlier:
+            self.newcomers.append(RemoteOrganisation(machine, settings, "earlier", shape, settings.earlier))
         self.publisher, self.payments = self.members[-1], []
         inner, outer = self.publisher.public.server_address[1], machine.free_port()
         self.public_url = self.publisher.public.web_url.replace(f":{inner}/", f":{outer}/")
@@ -90,8 +93,9 @@ class Joins:
         self.links = Service(machine, "links", ["node", script, json.dumps(links)])
         self.payers = self.payers_at(settings.rate)
 
-    def payers_at(self, rate):
-        command = [population.program(), "pay", "genesis.bcs", "network.json", self.settings.accounts, rate]
+    def payers_at(self, rate, program=None):
+        program = program or population.program()
+        command = [program, "pay", "genesis.bcs", "network.json", self.settings.accounts, rate]
         return Service(self.machine, "payers", command, on_line=self.payments.append)
 
     def start(self, organisation, *flags):
@@ -106,12 +110,41 @@ class Joins:
         self.links.start()
         workers = ("--workers", self.settings.workers) if self.settings.workers else ()
         in_parallel(lambda it: it.init("--anchor", it.anchor.url, *workers), self.members + self.newcomers)
-        self.machine.done("genesis", "create", *(f"{it}/descriptor.json" for it in NAMES), "--out", "genesis.json")
+        descriptors = [f"{it}/descriptor.json" for it in NAMES]
+        self.machine.done("genesis", "create", *descriptors, "--out", "genesis.json", program=self.publisher.program)
         population.add_parents(self.machine)
-        for member in self.members:  # a healer would bring it votes that were made with its key, but not by it
+        # A healer would bring a member votes that were made with its key, but not by it.
+        for member in () if self.settings.earlier else self.members:
             healer_of(member).command.append("--no-healing")
         in_parallel(self.start, self.members)
         population.open_accounts(self.machine, self.members, self.settings.accounts, self.settings.payments)
+
+    def join_earlier_release(self):
+        """In release 0.5.0, a command catches the newcomer up. The payers are those of its own build."""
+        for member in self.members:  # a clean stop publishes everything
+            member.stop()
+            member.start()
+        self.publisher.done("epoch", "status")  # which wakes them
+        in_parallel(RemoteOrganisation.await_health, self.members)
+        payers = self.payers_at(self.settings.rate, self.settings.earlier.parent / "tests/rehearsal/zef_used_accounts")
+        payers.start()
+        newcomer = self.newcomers.pop()
+        self.publisher.done("epoch", "draft", "--out", "earlier.json", "--replace", "alpha=earlier/descriptor.json")
+        self.start(newcomer, "--proposal", "earlier.json", "--network", f"{self.publisher.name}/network.json")
+        with self.measuring("the earlier release's catch-up from peers", [newcomer, *self.members]):
+            self.publisher.done("validator", "catch-up", "earlier.json")
+        payers.kill()
+        newcomer.kill()
+
+    def upgrade(self, member):
+        member.stop()
+        member.program = zef
+        for service in member.services:
+            service.command[0] = zef
+        member.done("store", "upgrade")
+        member.start()
+
+    def start_healers(self):
         for member in self.members:  # a clean stop publishes everything
             restart(member, heals=True)
         began = time.time()
@@ -177,10 +210,15 @@ class Joins:
 
     def measure(self, what, validators, is_done):
         """Until `is_done` holds for the status of the first validator."""
+        with self.measuring(what, validators):
+            while not is_done(validators[0].run("status", "--once", "--json").json):
+                time.sleep(2)
+
+    @contextlib.contextmanager
+    def measuring(self, what, validators):
         services = [service for it in validators for service in it.services]
         before, first, began = list(map(cpu_seconds, services)), len(self.payments), time.monotonic()
-        while not is_done(validators[0].run("status", "--once", "--json").json):
-            time.sleep(2)
+        yield
         print(f"{what}: {time.monotonic() - began:.0f} s")
         for service, earlier in zip(services, before):
             used = cpu_seconds(service) - earlier
@@ -206,12 +244,17 @@ class Joins:
     def run(self):
         tasks = self.settings.tasks
         self.set_up()
+        if self.settings.earlier:
+            self.join_earlier_release()
+            in_parallel(self.upgrade, self.members)
+        self.start_healers()
         if "repair" in tasks:
             self.repair()
+        first = len(self.payments)
         self.payers.start()
-        wait_for(lambda: len(self.payments) > 10 * self.settings.rate, "payments are made")
+        wait_for(lambda: len(self.payments) > first + 10 * self.settings.rate, "payments are made")
         print("before:")
-        self.report_payments(self.settings.rate)
+        self.report_payments(first + self.settings.rate)
         if "repair" in tasks:
             self.repair_under_load()
         if "overhead" in tasks:
@@ -239,6 +282,7 @@ def main():
     parser.add_argument("--rate", type=int, default=100, help="payments per second meanwhile")
     parser.add_argument("--workers", type=int, help="of each validator, instead of a single process")
     parser.add_argument("--worker-cpu", type=float, help="the share of a core to which each worker is limited")
+    parser.add_argument("--earlier", type=pathlib.Path, help="release 0.5.0, whose join is timed before an upgrade")
     parser.add_argument("--tasks", nargs="+", choices=TASKS, default=TASKS)
     parser.set_defaults(seed=1, minutes=12)  # for RemoteOrganisation: publish every minute
     settings = parser.parse_args()

@@ -18,7 +18,8 @@ import { epochOf } from "../../sdk/js/src/protocol/network.js";
 import { record } from "./history.mjs";
 
 const oneWayMs = 50;
-const [submitOrderTag, votedTag] = [0, 1];
+const orderTags = [0, 28]; // SubmitOrder and SubmitAttempt
+const voteTags = [1, 18]; // Voted and SignedRoundVote
 const partitioned = new Set();
 
 /** Each returns the id and the bounds of the body of the message at an offset, or null if its header is incomplete. */
@@ -42,8 +43,8 @@ function messagesIn({ id, head = "" }, body, exchange) {
   return /^(POST|HTTP\/1.1 200) /.test(head) ? decode(list(rawBytes), body).entries() : [];
 }
 
-/** Returns a function that takes the chunks of a stream, and reports its messages that start with the tag. */
-function tap(protocol, exchange, tag, report) {
+/** Returns a function that takes the chunks of a stream, and reports its messages. */
+function tap(protocol, exchange, report) {
   if (!protocol) return () => {};
   let rest = Buffer.alloc(0);
   return (chunk) => {
@@ -51,17 +52,22 @@ function tap(protocol, exchange, tag, report) {
     let at = 0;
     for (let it; (it = headerReaders[protocol](bytes, at)) && it.end <= bytes.length; at = it.end)
       for (const [id, message] of messagesIn(it, bytes.subarray(it.start, it.end), exchange))
-        if (message[0] === tag) report(id, message);
+        report(id, message);
     rest = bytes.subarray(at);
   };
 }
 
-function recordVote(validator, message, waited) {
-  const { value } = decode(types.Answer, new Uint8Array(message)).Voted.vote;
-  const [{ request }] = Object.values(value.kind);
-  const slot = `epoch ${epochOf(value)}, account ${request.account}, number ${request.sequence_number}`;
-  const hash = createHash("sha256").update(encode(types.Request, request)).digest("hex");
-  record("vote", { validator, slot, request: hash.slice(0, 16), waited });
+/** A validator has one fast vote in each slot, and one Prepare vote in each round. A release may replace a lock (P9). */
+function recordVote(validator, query, message) {
+  const { Voted, SignedRoundVote } = decode(types.Answer, new Uint8Array(message));
+  const { SubmitOrder, SubmitAttempt } = decode(types.Query, new Uint8Array(query.message));
+  const { account, sequence_number } = (SubmitOrder ?? SubmitAttempt.order).order.request;
+  const [epoch, round, signed] = Voted
+    ? [epochOf(Voted.vote.value), "none", encode(types.Request, Object.values(Voted.vote.value.kind)[0].request)]
+    : [SignedRoundVote.vote.epoch, SignedRoundVote.vote.attempt.round, SignedRoundVote.vote.attempt.request];
+  const slot = `epoch ${epoch}, account ${account}, number ${sequence_number}, round ${round}`;
+  const request = createHash("sha256").update(signed).digest("hex").slice(0, 16);
+  record("vote", { validator, slot, request, waited: (Date.now() - query.at) / 1000 });
 }
 
 /** Returns a function that runs actions in order, each after its trip. */
@@ -80,12 +86,15 @@ function delayLine(validator, opensAt) {
 function carry({ validator, protocol, inner }, client) {
   const inward = delayLine(validator, performance.now() + 2 * oneWayMs); // after TCP's handshake
   const outward = delayLine(validator, 0);
-  const arrivals = new Map();
+  const orders = new Map(); // that await their responses, by id
   const exchange = { isBatch: false };
-  const seeQueries = tap(protocol, exchange, submitOrderTag, (id) => arrivals.set(id, Date.now()));
-  const seeResponses = tap(protocol, exchange, votedTag, (id, message) => {
-    recordVote(validator, message, (Date.now() - arrivals.get(id)) / 1000);
-    arrivals.delete(id);
+  const seeQueries = tap(protocol, exchange, (id, message) => {
+    if (orderTags.includes(message[0])) orders.set(id, { message, at: Date.now() });
+    else orders.delete(id);
+  });
+  const seeResponses = tap(protocol, exchange, (id, message) => {
+    if (orders.has(id) && voteTags.includes(message[0])) recordVote(validator, orders.get(id), message);
+    orders.delete(id);
   });
   const server = new net.Socket();
   inward(() => server.connect(inner, "127.0.0.1").setNoDelay());

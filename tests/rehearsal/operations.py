@@ -23,6 +23,7 @@ def upgrade(deployment, organisation, _rng):
         service.command[0] = zef
         service.start()
         organisation.await_health()
+    organisation.done("store", "upgrade")
     if all(it.program == zef for it in deployment.members):
         deployment.clients.upgrade(zef)
 

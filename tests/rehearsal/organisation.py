@@ -3,6 +3,7 @@ import concurrent.futures
 import time
 
 from machine import Service, wait_for
+from support import zef
 
 
 def in_parallel(function, items):
@@ -72,7 +73,8 @@ class Organisation:
         self.done("validator", "join", self.name, "--genesis", self.genesis, *flags)
 
     def publish(self):
-        self.done("store", "publish", self.public.url)
+        parts = [f"--{it}={self.public.part(it)}" for it in ("certified", "states")]  # as release 0.5.0 takes them
+        self.done("store", "publish", *([self.public.url] if self.program == zef else parts))
 
     def having(self, *roles):
         return [it for it in self.services if it.command[1] in roles]

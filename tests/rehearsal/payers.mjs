@@ -1,31 +1,39 @@
 // The JavaScript clients: honest payers that each use a random account, and a dishonest owner.
 //
-//   node payers.mjs SETTINGS    JSON: { seed, names, gateways, accounts, shop }
+//   node payers.mjs SETTINGS    JSON: { seed, names, gateways, accounts, shop, earlierSdk }
 //
+// The honest payers use the earlier release's SDK until a line arrives on stdin.
 // SIGTERM lets each payment finish. Every account whose payment was interrupted then pays once more.
 import { Buffer } from "node:buffer";
 import { readFileSync } from "node:fs";
 import process from "node:process";
 import { setTimeout as sleep } from "node:timers/promises";
 
-import { Client, Network, NotPossible, Refused, Unavailable } from "../../sdk/js/src/index.js";
+import * as currentSdk from "../../sdk/js/src/index.js";
 import { record } from "./history.mjs";
-import { balance, keyOf, randomIntegers, uidOf } from "./population.mjs";
+import { balance, randomIntegers, seedOf, uidOf } from "./population.mjs";
 
 const payerCount = 4;
 const periodMs = 2000;
-const { seed, names, gateways, accounts, shop } = JSON.parse(process.argv[2]);
+const { seed, names, gateways, accounts, shop, earlierSdk } = JSON.parse(process.argv[2]);
 const firstDishonest = Math.floor(accounts * 0.9);
-const network = await Network.fromBytes(new Uint8Array(readFileSync("genesis.bcs")));
-const client = new Client(network, gateways);
+const [earlier, current] = await Promise.all([await import(earlierSdk), currentSdk].map(connect));
+const { client, network } = current;
+let release = earlier;
 const interrupted = new Set();
 let payments = 0;
 let stopping = false;
 
+async function connect(sdk) {
+  const network = await sdk.Network.fromBytes(new Uint8Array(readFileSync("genesis.bcs")));
+  return { ...sdk, network, client: new sdk.Client(network, gateways) };
+}
+
 /** Follows the SDK's manual: after any error but NotPossible, a saved order is finished. */
 async function pay(from, to, amount) {
   const id = `js-${payments++}`;
-  const key = await keyOf(from);
+  const { client, Key, NotPossible, Refused, Unavailable } = release;
+  const key = await Key.fromSeed(seedOf(from));
   const payment = { from: uidOf(from), to, amount };
   let saved;
   const save = (order) => void (saved = order);
@@ -73,7 +81,7 @@ async function keepCheating(validator) {
     }
     const read = await ask({ QueryAccount: { account: uidOf(account), nonce: "00".repeat(16) } });
     if (!read?.SignedAccountState) continue;
-    const key = await keyOf(account);
+    const key = await current.Key.fromSeed(seedOf(account));
     const [order, rival] = await Promise.all([1, 2].map((it) => signOrder(read.SignedAccountState.state, key, it)));
     if ((await ask({ SubmitOrder: { order } }))?.Voted) rivals.push(rival);
     account += gateways.length;
@@ -89,6 +97,7 @@ async function signOrder({ account, next, head }, key, amount) {
   return { request, owner: key.publicKey, signature: await network.sign(key, request), proof: null };
 }
 
+process.stdin.once("data", () => (release = current)).unref();
 process.on("SIGTERM", () => (stopping = true));
 console.log(JSON.stringify({ ready: true }));
 await Promise.all([
@@ -96,4 +105,4 @@ await Promise.all([
   ...gateways.map((_, validator) => keepCheating(validator)),
 ]);
 await Promise.all([...interrupted].map((account) => pay(account, shop, 1)));
-client.close();
+for (const it of [earlier, current]) it.client.close();

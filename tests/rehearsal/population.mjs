@@ -8,7 +8,8 @@ export const [firstParent, parentCount] = [16, 64]; // after the accounts of cli
 export const balance = 1_000_000_000; // at least
 
 export const uidOf = (account) => `${firstParent + (account % parentCount)}/${Math.floor(account / parentCount)}`;
-export const keyOf = (account) => Key.fromSeed(sha256(`key ${account % keyCount}`));
+export const seedOf = (account) => sha256(`key ${account % keyCount}`);
+export const keyOf = (account) => Key.fromSeed(seedOf(account));
 
 /** Returns a seeded function that draws integers from `low` up to, but excluding, `high`. */
 export function randomIntegers(seed) {

@@ -18,7 +18,7 @@ from machine import Machine
 def read_settings():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("directory", type=lambda it: pathlib.Path(it).resolve(), help="a new directory for all files")
-    parser.add_argument("--earlier", required=True, help="the program of the previous release")
+    parser.add_argument("--earlier", required=True, help="the previous release's program, from scripts/earlier")
     for name in ("--minutes", "--accounts", "--seed"):
         parser.add_argument(name, required=True, type=int)
     settings = parser.parse_args()
