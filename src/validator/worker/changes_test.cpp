@@ -3,6 +3,7 @@
 
 #include "base/unix_time.h"
 #include "ledger/formats.h"
+#include "store/forwarding_store.h"
 #include "worker/testing/two_workers.h"
 
 namespace zef::worker {
@@ -35,6 +36,12 @@ struct Changes : testing::TwoWorkers {
     }
     ASSERT_TRUE(validator.settle());
     for (Chain& it : neighbours) execute(it.proof(skip()));
+  }
+  void catch_up(std::size_t requests, const std::function<Request()>& next) {
+    QueryBatch batch{shard, {}};
+    while (batch.queries.size() < requests)
+      batch.queries.emplace_back(SubmitProof{net.chain_proof(std::vector{next()})});
+    ASSERT_TRUE(std::holds_alternative<BatchAnswers>(validator.ask(batch)));
   }
   ShardChanges page(std::uint64_t since, std::optional<Uid> after = {}, const std::string& worker = "") {
     const QueryChanges query{{}, {ShardCursor{shard, since, std::move(after)}}};
@@ -189,12 +196,58 @@ TEST_F(Changes, a_catch_up_waits_until_checkpoints_have_emptied_the_journals) {
   validator.start_all();
   const auto saved = validator.find(home)->metrics().checkpoints.objects;
   for (std::uint64_t round = 0; round < 4; ++round) {
-    QueryBatch batch{shard, {}};
-    while (batch.queries.size() < 100) batch.queries.emplace_back(SubmitProof{parent.proof(skip())});
-    ASSERT_TRUE(std::holds_alternative<BatchAnswers>(validator.ask(batch)));
+    catch_up(100, [&] { return parent.next(skip()); });
     EXPECT_GE(validator.find(home)->metrics().checkpoints.objects, saved + round);
   }
   EXPECT_EQ(validator.account(parent.account())->next, SequenceNumber(400));
+}
+
+// Each save takes a second, and the credits fill the journals of eight groups.
+TEST_F(Changes, a_catch_up_has_several_groups_saved_at_once) {
+  struct SlowCheckpoints : store::ForwardingStore {
+    SlowCheckpoints(std::unique_ptr<store::ObjectStore> inner, Executor& its)
+        : ForwardingStore(std::move(inner)), executor(its) {}
+    Task<store::StoreResult<store::PutIfAbsent>> put_if_absent(std::string key, store::Content bytes) override {
+      if (key.starts_with("checkpoints/")) co_await sleep_for(executor, 1s);
+      co_return co_await ForwardingStore::put_if_absent(key, bytes);
+    }
+    Executor& executor;
+  };
+  validator.wrap_stores([&](auto inner) { return std::make_unique<SlowCheckpoints>(std::move(inner), executor); });
+  validator.options().checkpoints = {.every = 1h, .journal_bytes_max = 100};
+  validator.start_all();
+  catch_up(100, [&] { return parent.open_child(parent.key(), Amount(5)); });
+  ASSERT_TRUE(validator.settle());
+  const MonotonicTime began = executor.now();
+  const QueryBatch batch{shard, {SubmitProof{parent.proof(skip())}}};
+  while (!std::holds_alternative<BatchAnswers>(validator.ask(batch))) ASSERT_LT(executor.now() - began, 3s);
+  EXPECT_GE(executor.now() - began, 2s);
+  EXPECT_LT(executor.now() - began, 3s);
+}
+
+TEST_F(Changes, a_catch_up_postpones_cooling_until_it_has_ended) {
+  enable_cooling();
+  validator.options().checkpoints.journal_bytes_max = 16U << 10;
+  validator.start_all();
+  catch_up(100, [&] { return parent.open_child(parent.key(), Amount(5)); });
+  catch_up(1, [&] { return parent.next(skip()); });
+  executor.advance(25s);
+  EXPECT_EQ(validator.find(home)->metrics().cooling.compactions, 0U);
+  executor.advance(5s);
+  cool();
+}
+
+TEST_F(Changes, a_catch_up_that_fills_the_memory_cools_its_accounts) {
+  enable_cooling();
+  validator.options().checkpoints.journal_bytes_max = 16U << 10;
+  validator.options().tables.memory_bytes = 200 * Cooler::bytes_per_row;
+  validator.start_all();
+  for (int batch = 0; batch < 8; ++batch) {
+    catch_up(100, [&] { return parent.open_child(parent.key(), Amount(5)); });
+    executor.advance(batch == 0 ? 0s : 3s);
+    EXPECT_LT(validator.find(home)->metrics().working_rows, 200U);
+  }
+  EXPECT_GT(validator.find(home)->metrics().cooling.compactions, 0U);
 }
 
 }  // namespace

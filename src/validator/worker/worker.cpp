@@ -103,7 +103,12 @@ RequestServer Worker::make_request_server() {
           {.on_command = std::bind_front(&Worker::on_command, this),
            .on_confirmed = [this] { health_.wrote(); },
            .is_full = [this](const shard::Shard& shard) { return cooler_->is_full(shard); },
-           .admits_proofs = [this] { return checkpointer_->admits_batch(); }},
+           .admits_proofs =
+               [this] {
+                 const bool admits = checkpointer_->admits_batch();
+                 if (checkpointer_->is_hurried()) cooler_->note_catch_up();
+                 return admits;
+               }},
           {.server = options_.server,
            .pacing = options_.pacing,
            .delivery = options_.delivery,

@@ -16,6 +16,7 @@ namespace zef::worker {
 namespace {
 
 constexpr Duration poll_period_max = std::chrono::milliseconds(100);
+constexpr Duration early_retry_delay = std::chrono::seconds(1);
 // Each concurrent save stalls the event loop and keeps a group in memory.
 constexpr std::size_t saves_at_a_time = 4;
 // Compressing a section takes milliseconds. Sections grow beyond `sections_max`, as a header lists those of 64 shards.
@@ -113,7 +114,6 @@ Task<> Checkpointer::run() {
     // The age of a group that arrives later counts from its arrival.
     for (std::size_t group = 0; group < ledger::group_count; ++group)
       if (!owns_any_of(group)) saved_at_[group] = parts_.executor.now();
-    if (std::exchange(is_hurried_, false)) co_await save_largest_journals();
     if (!due()) continue;
     last_ = parts_.executor.now();
     last_bytes_ = parts_.log.metrics().bytes;
@@ -129,30 +129,29 @@ Task<> Checkpointer::run() {
   }
 }
 
-std::array<std::size_t, ledger::group_count> Checkpointer::journal_bytes() const {
-  std::array<std::size_t, ledger::group_count> bytes{};
-  parts_.shards.for_each(
-      [&](protocol::ShardId id, const ServedShard& owned) { bytes[ledger::group_of(id)] += owned.journal.bytes(); });
-  return bytes;
-}
-
+// A save mostly waits for the store, so a catch-up is only as fast as the number of saves that overlap.
 bool Checkpointer::admits_batch() {
-  const auto groups = journal_bytes();
-  const std::size_t bytes = std::reduce(groups.begin(), groups.end());
-  is_hurried_ |= bytes > options_.journal_bytes_max / 2;
-  return bytes <= options_.journal_bytes_max || options_.every == Duration::zero();
+  if (scope_.running() == 0) return true;  // no save would free memory
+  std::array<std::size_t, ledger::group_count> unsaved{};
+  std::size_t bytes = 0;
+  parts_.shards.for_each([&](protocol::ShardId id, const ServedShard& owned) {
+    const std::size_t group = ledger::group_of(id);
+    bytes += owned.journal.bytes();
+    if (!saving_.test(group) && !hurried_.test(group)) unsaved[group] += owned.journal.bytes();
+  });
+  if (std::reduce(unsaved.begin(), unsaved.end()) > options_.journal_bytes_max / 2 &&
+      hurried_.count() < saves_at_a_time)
+    scope_.spawn(save_early(static_cast<std::size_t>(std::ranges::max_element(unsaved) - unsaved.begin())));
+  return bytes <= options_.journal_bytes_max;
 }
 
-// Two at a time, because a save mostly waits for the store.
-Task<> Checkpointer::save_largest_journals() {
-  auto bytes = journal_bytes();
-  std::vector<std::size_t> groups;
-  for (auto largest = std::ranges::max_element(bytes); groups.size() < 2 && *largest > options_.journal_bytes_max / 64;
-       largest = std::ranges::max_element(bytes)) {
-    groups.push_back(static_cast<std::size_t>(largest - bytes.begin()));
-    *largest = 0;
-  }
-  co_await save_some(std::move(groups));
+Task<> Checkpointer::save_early(std::size_t group) {
+  hurried_.set(group);
+  co_await next_iteration(parts_.executor);
+  const std::uint64_t failures = metrics_.failures;
+  co_await save_and_count(group);
+  if (metrics_.failures > failures) co_await sleep_for(parts_.executor, early_retry_delay);
+  hurried_.reset(group);
 }
 
 Task<> Checkpointer::save_and_count(std::size_t group) {

@@ -88,6 +88,7 @@ class Checkpointer {
   // Whether a batch of proofs may add to the journals. A catch-up is faster than any payments, so from half the limit on
   // this also has the largest journals saved ahead of the schedule.
   [[nodiscard]] bool admits_batch();
+  [[nodiscard]] bool is_hurried() const { return hurried_.any(); }  // such a save is in progress
 
   [[nodiscard]] const Metrics& metrics() const { return metrics_; }
   // The age of the oldest checkpoint of any group; zero before start().
@@ -123,8 +124,7 @@ class Checkpointer {
   Task<> save_and_count(std::size_t group);
   [[nodiscard]] bool owns_any_of(std::size_t group) const;
   [[nodiscard]] bool due() const;
-  [[nodiscard]] std::array<std::size_t, ledger::group_count> journal_bytes() const;
-  Task<> save_largest_journals();
+  Task<> save_early(std::size_t group);
   [[nodiscard]] bool is_changed(std::size_t group) const;
   void drop_sparse_objects(std::size_t group);
   [[nodiscard]] bool may_skip(std::size_t group) const;
@@ -149,12 +149,12 @@ class Checkpointer {
   std::array<ledger::Slot, ledger::group_count> saved_slots_{};   // confirmed when its last save began
   std::array<std::uint64_t, ledger::group_count> saved_bytes_{};  // logged by then
   std::bitset<ledger::group_count> saving_;                       // groups
+  std::bitset<ledger::group_count> hurried_;                      // groups in save_early()
   std::array<std::optional<InDoubt>, ledger::group_count> in_doubt_;
   std::array<std::map<ledger::CheckpointName, std::size_t>, ledger::group_count> sizes_;  // unpacked
   Event save_ended_;
   std::uint32_t next_number_ = 0;
   std::size_t next_group_ = 0;
-  bool is_hurried_ = false;
   MonotonicTime last_;
   std::uint64_t last_bytes_ = 0;
   ledger::Slot last_slots_ = 0;

@@ -14,6 +14,7 @@ using protocol::ShardId;
 constexpr std::size_t compactions_at_a_time = 8;
 constexpr Duration memory_check_period = std::chrono::seconds(1);
 constexpr std::uint64_t listings_waiting_max = 1U << 16;
+constexpr Duration catch_up_pause_max = std::chrono::seconds(30);  // as between two laps of a pass
 constexpr Duration listings_wait_max = std::chrono::seconds(1);
 
 }  // namespace
@@ -54,9 +55,11 @@ Task<> Cooler::watch_memory() {
       log::warning("worker",
                    "active accounts have reached --account-memory-mib, so some orders of cold accounts must retry");
     shard_rows_max_ = full ? options_.memory_bytes / bytes_per_row / parts_.shards.size() : SIZE_MAX;
-    if (bytes >= options_.memory_bytes / 2) wanted_.set();
+    if (bytes >= options_.memory_bytes / 4 * (is_catching_up() ? 3 : 2)) wanted_.set();
   }
 }
+
+void Cooler::note_catch_up() { catch_up_ends_ = parts_.executor.now() + catch_up_pause_max; }
 
 bool Cooler::delays_rest(std::uint64_t activity) {
   if (resting_ || scope_.running() == 0 || std::exchange(rested_at_, activity) == activity) return resting_;
@@ -71,16 +74,18 @@ Task<> Cooler::run() {
     wanted_.reset();
     if (!resting_) co_await wanted_.wait_for(pause);
     if (resting_) {
-      co_await prepare_rest();
+      co_await cool_active_rows_too();
       resting_ = false;
-      continue;
+    } else if (!is_catching_up()) {
+      co_await cool_all();
+      co_await begin_period();
+    } else if (wanted_.is_set()) {
+      co_await cool_active_rows_too();  // nearly all are active, and every round rewrites the tables
     }
-    co_await cool_all();
-    co_await begin_period();
   }
 }
 
-Task<> Cooler::prepare_rest() {
+Task<> Cooler::cool_active_rows_too() {
   co_await begin_period();
   co_await wait_for_effects(0);
   co_await cool_all();

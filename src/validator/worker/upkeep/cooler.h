@@ -40,6 +40,9 @@ class Cooler {
 
   // Whether working rows have reached their limit and this shard has its share, so that no order may add another.
   [[nodiscard]] bool is_full(const shard::Shard& shard) const { return shard.working_weight() >= shard_rows_max_; }
+  // Call while a catch-up runs at full speed. It credits accounts at random, and would fetch cooled rows again at once, so
+  // rounds then wait until it ends or memory is short.
+  void note_catch_up();
   // Before a rest: cools all rows, so that the next wake is short. Returns false once that is done. It is tried once
   // for each value of `activity`, and `activity` must change with each query.
   [[nodiscard]] bool delays_rest(std::uint64_t activity);
@@ -51,11 +54,12 @@ class Cooler {
  private:
   Task<> run();
   Task<> watch_memory();
-  Task<> prepare_rest();
+  Task<> cool_active_rows_too();
   Task<> begin_period();
   Task<> cool_all();
   Task<> cool(protocol::ShardId id);
   Task<> wait_for_effects(std::uint64_t waiting_max);
+  [[nodiscard]] bool is_catching_up() const { return parts_.executor.now() < catch_up_ends_; }
   [[nodiscard]] bool is_garbage(const tables::TableId& table) const;
   [[nodiscard]] std::vector<protocol::ShardId> candidates() const;
 
@@ -64,6 +68,7 @@ class Cooler {
   std::uint64_t next_number_ = 0;
   std::size_t shard_rows_max_ = SIZE_MAX;                       // no limit while there is memory
   std::vector<MonotonicTime> retry_at_{protocol::shard_count};  // after a failed compaction, even under pressure
+  MonotonicTime catch_up_ends_ = MonotonicTime::min();
   bool resting_ = false;
   std::optional<std::uint64_t> rested_at_;  // `activity`
   std::optional<Error> failure_;            // of this round
