@@ -197,6 +197,7 @@ class Joins:
             costs[heals].append((usage(self.members)[0] - before) / (len(self.payments) - first) / len(self.members))
         without, healed = (statistics.median(costs[it]) * 1e6 for it in (False, True))
         print(f"CPU time per payment and validator: {healed:.0f} us, and {without:.0f} us without healers", flush=True)
+        print("  each run, with and without:", *([round(it * 1e6) for it in costs[heals]] for heals in (True, False)))
 
     def change_fees(self):
         proposal = self.publisher.done("epoch", "propose", "--fees-by", 10, "--yes", "--json").json["id"]

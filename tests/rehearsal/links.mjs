@@ -51,8 +51,7 @@ function tap(protocol, exchange, report) {
     const bytes = rest.length ? Buffer.concat([rest, chunk]) : chunk;
     let at = 0;
     for (let it; (it = headerReaders[protocol](bytes, at)) && it.end <= bytes.length; at = it.end)
-      for (const [id, message] of messagesIn(it, bytes.subarray(it.start, it.end), exchange))
-        report(id, message);
+      for (const [id, message] of messagesIn(it, bytes.subarray(it.start, it.end), exchange)) report(id, message);
     rest = bytes.subarray(at);
   };
 }

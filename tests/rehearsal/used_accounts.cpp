@@ -29,7 +29,7 @@ constexpr std::size_t parent_count = 64, key_count = 1000;
 constexpr std::uint64_t funding = 2'000'000'000;
 constexpr std::size_t accounts_in_slice = 1U << 16;
 // A round's payments share a certificate, as they do in compacted books.
-constexpr std::size_t rounds_max = 3;
+constexpr std::size_t payments_in_round = 3;
 // The accounts of a batch are in different shards, so a catch-up has to verify nearly every signature.
 constexpr std::size_t votes_in_batch = 8;
 
@@ -48,7 +48,7 @@ class UsedAccounts {
   Task<Result<void>> open(std::vector<crypto::SigningKey> voters, std::size_t payments) {
     voters_ = std::move(voters);
     ZEF_CO_TRY(co_await open_children());
-    const std::size_t rounds = std::min(payments, rounds_max);
+    const std::size_t rounds = (payments + payments_in_round - 1) / payments_in_round;
     for (std::size_t round = 0; round < rounds; ++round) {
       for (std::size_t first = 0; first < count_; first += accounts_in_slice) {
         std::vector<Proof> proofs;
