@@ -152,6 +152,21 @@ TEST_F(Healing, a_request_between_two_pages_is_not_lost) {
   EXPECT_EQ(net[3].account(alice.account())->next, alice.sequence_number());
 }
 
+TEST_F(Healing, a_pass_that_has_yielded_a_shard_lists_only_that_one_again) {
+  execute(alice.next(skip()));
+  net[3].set_delays([] { return 10ms; });  // so that the three uploads overlap
+  std::array<std::size_t, 3> listed{};
+  for (std::size_t peer = 0; peer < listed.size(); ++peer)
+    net[peer].intercept([&listed, peer](const Query& query) -> std::optional<Answer> {
+      if (const auto* changes = std::get_if<QueryChanges>(&query)) listed[peer] += changes->cursors.size();
+      return std::nullopt;
+    });
+  const MonotonicTime began = net.executor.now();
+  heal();
+  EXPECT_TRUE(is_level_since(began));
+  EXPECT_THAT(listed, ::testing::UnorderedElementsAre(shard_count, shard_count + 1, shard_count + 1));
+}
+
 TEST_F(Healing, the_pages_of_another_key_do_not_count) {
   execute(alice.next(skip()));
   for (const std::size_t i : {0, 1})

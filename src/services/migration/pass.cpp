@@ -58,27 +58,33 @@ Pass::Pass(PassContext& context, BatchLink& peer, PeerState& state, const std::v
       upload_(context.links, context.own, buckets, {&peer}, context.metrics.uploads, context.on_avoided) {}
 
 Task<Result<void>> Pass::run() {
+  bool lacks_parents = true;
   for (std::size_t idle_laps = 0;; ++lap_) {
     is_last_lap_ = idle_laps == idle_laps_max || lap_ == laps_max;
     const std::uint64_t requests = context_.metrics.uploads.requests;
-    co_await run_lap();
+    const bool is_short = is_last_lap_ || !lacks_parents;
+    co_await run_lap(/*skips_completed=*/is_short);
     if (failure_) co_return std::unexpected(*failure_);
     if (completed_.all()) co_return Result<void>{};
     ZEF_CHECK(!is_last_lap_);                           // in which no shard waits
     const bool has_yielded = !left_to_others_.empty();  // to a pass that may have failed since
+    auto settled = completed_;
+    for (const ShardId shard : left_to_others_) settled.set(shard.value());
+    lacks_parents = !settled.all();
     co_await wait_for_other_passes();
     const auto backlog = co_await upload_.wait_for_openings();
-    idle_laps = context_.metrics.uploads.requests == requests && !has_yielded ? idle_laps + 1 : 0;
+    idle_laps = context_.metrics.uploads.requests == requests && !has_yielded && !is_short ? idle_laps + 1 : 0;
     if (!backlog) stop({ErrorKind::unavailable, context_.own.info().name + " does not respond"}, /*is_own=*/true);
   }
 }
 
-// Later laps list the completed shards too, in which the parent of a new account may have changed meanwhile.
-Task<> Pass::run_lap() {
+// A completed shard matters only if the parent of a new account has changed there meanwhile. Under load, every shard has
+// new changes in every lap.
+Task<> Pass::run_lap(bool skips_completed) {
   ZEF_CHECK(todos_.empty() || failure_);
   for (std::size_t i = 0; i < shard_count && !failure_; ++i) {
     const ShardId shard = spread_shard(share_.first + i);
-    if (is_last_lap_ && completed_[shard.value()]) continue;
+    if (skips_completed && completed_[shard.value()]) continue;
     todos_.push_back({{shard, state_.cursors[shard.value()], std::nullopt}});
   }
   if (!failure_) co_await take_step(shard_count);

@@ -73,7 +73,7 @@ class Pass {
     Todo todo;
     ShardChanges changes;
   };
-  Task<> run_lap();
+  Task<> run_lap(bool skips_completed);
   Task<> run_lane();
   Task<> take_step(std::size_t shards_max);
   [[nodiscard]] std::vector<Listed> match(std::vector<Todo> asked, std::vector<ShardChanges> found);
