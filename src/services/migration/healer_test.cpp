@@ -112,6 +112,24 @@ TEST_F(Healing, a_probe_during_a_pass_is_not_repeated) {
   EXPECT_EQ(queries(), before);
 }
 
+// Two passes yield Alice's shard, and list it again after the probe. Her second request then makes up for Bob's in the sum.
+TEST_F(Healing, cursors_that_were_read_after_a_probe_do_not_satisfy_it) {
+  Chain bob{net.network, 1};
+  ASSERT_NE(shard_of(bob.account()), shard_of(alice.account()));
+  net[3].set_delays([] { return 10ms; });
+  execute(alice.next(skip()));
+  heal(1s);
+  execute(bob.next(skip()));
+  const MonotonicTime acknowledged = net.executor.now();
+  heal(500ms);
+  execute(alice.next(skip()));
+  net.executor.advance(3s);
+  ASSERT_EQ(net[3].account(bob.account())->next, SequenceNumber(0));
+  EXPECT_FALSE(is_level_since(acknowledged));
+  net.executor.advance(30s);
+  EXPECT_EQ(net[3].account(bob.account())->next, SequenceNumber(1));
+}
+
 TEST_F(Healing, a_closed_account_is_brought_too) {
   execute(alice.next(protocol::testing::close_account()));
   heal();

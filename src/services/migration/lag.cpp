@@ -84,18 +84,21 @@ Task<> Lag::probe(Reach reach, MonotonicTime unless_level_since) {
 Task<bool> Lag::probe_peer(ValidatorConnection& peer) {
   const DriverOptions& options = quorum_.options();
   const Duration timeout = net::is_http(peer.address()) ? options.start_time_max : options.query_time_max;
+  PeerState& its = state_.peer(peer.info().public_key);
   const MonotonicTime began = now();
+  const std::uint64_t rises = its.rises;
   Concurrent totals(executor_, peer.totals(timeout));
   co_await learn_epochs_from(peer, timeout);
   const Asked<Totals> seen = co_await totals.result();
-  PeerState& its = state_.peer(peer.info().public_key);
-  if (seen) its.probed_at = began;
-  if (seen)
-    its.is_stalled = std::exchange(its.executed, seen->executed) == seen->executed;
-  else
+  if (!seen) {
     obstacles_[peer.info().public_key] =
         fmt::format("{}: {}", peer.info().name, describe_validator_error(seen.error()));
-  co_return seen.has_value();
+    co_return false;
+  }
+  its.probed_at = began;
+  its.rises_before_probe = rises;
+  its.is_stalled = std::exchange(its.executed, seen->executed) == seen->executed;
+  co_return true;
 }
 
 // H5: a single process that clients do not reach starts no probes by itself.
@@ -122,7 +125,7 @@ Task<> Lag::probe_and_start(ValidatorConnection& peer, std::vector<PublicKey>& r
   if (!co_await probe_peer(peer)) co_return;
   PeerState& its = state_.peer(peer.info().public_key);
   if (!its.is_outdated) responded.push_back(peer.info().public_key);
-  if (its.executed == its.cursor_sum() && (its.has_passed || peer.index() != own_.index())) {
+  if (its.matches_probe() && (its.has_passed || peer.index() != own_.index())) {
     its.level_at = std::max(its.level_at, std::optional(began));
     obstacles_.erase(peer.info().public_key);
   } else if (!passing_.contains(peer.info().public_key)) {
@@ -251,7 +254,7 @@ Task<> Lag::run_pass(ValidatorConnection& peer, PeerState& its) {
   if (done) {
     its.complete_pass(began);
     // A probe during the pass would otherwise be repeated, and wake a resting peer.
-    if (its.executed == its.cursor_sum()) its.level_at = std::max(its.level_at, its.probed_at);
+    if (its.matches_probe()) its.level_at = std::max(its.level_at, its.probed_at);
     co_return;
   }
   log::debug("healer", "a pass with {} has stopped: {}", peer.info().name, done.error().message);

@@ -22,12 +22,17 @@ struct PeerState {
   std::optional<MonotonicTime> level_at;   // the same, or the time of a later probe that replaced a pass
   std::optional<std::uint64_t> executed;   // at its last response to a probe; unsigned
   std::optional<MonotonicTime> probed_at;  // the start of that probe
-  std::uint64_t prompted_for = 0;          // the committee's count when this peer was last told that it lags
-  bool is_stalled = false;                 // its count has not grown between the last two probes
-  bool is_outdated = false;                // its release cannot list changes
+  std::uint64_t rises = 0;                 // pages that have shown a shard's count above any seen before
+  std::uint64_t rises_before_probe = 0;
+  std::uint64_t prompted_for = 0;  // the committee's count when this peer was last told that it lags
+  bool is_stalled = false;         // its count has not grown between the last two probes
+  bool is_outdated = false;        // its release cannot list changes
   MonotonicTime paused_until = MonotonicTime::min();
 
   [[nodiscard]] std::uint64_t cursor_sum() const;
+  // Whether the cursors are the peer's counts at the last probe. Equal sums prove that only if no cursor can be above
+  // its count at that time, because it could hide another one's shortfall.
+  [[nodiscard]] bool matches_probe() const { return executed == cursor_sum() && rises == rises_before_probe; }
   void complete_pass(MonotonicTime began);
   // The pause doubles with each pass that fails by the peer's fault, and is short after any other.
   void fail_pass(MonotonicTime now, bool is_to_blame);

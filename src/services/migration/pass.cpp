@@ -126,6 +126,10 @@ std::vector<Pass::Listed> Pass::match(std::vector<Todo> asked, std::vector<Shard
       again.push_back(std::move(todo));
       continue;
     }
+    if (std::uint64_t& highest = highest_counts_[todo.cursor.shard.value()]; changes->count > highest) {
+      highest = changes->count;
+      ++state_.rises;
+    }
     // An account of an earlier page may have changed since that page was read.
     if (!todo.cursor.after || mutant("cursor_from_last_page")) todo.count = changes->count;
     context_.metrics.listed += changes->accounts.size();

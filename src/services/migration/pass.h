@@ -97,7 +97,8 @@ class Pass {
   Event upload_ended_{executor_};         // set and reset at once
   MonotonicTime began_ = executor_.now();
   std::deque<Todo> todos_;
-  std::bitset<shard_count> completed_;  // in any lap
+  std::vector<std::uint64_t> highest_counts_ = state_.cursors;  // by shard
+  std::bitset<shard_count> completed_;                          // in any lap
   std::vector<ShardId> left_to_others_;
   std::size_t lap_ = 0;
   bool is_last_lap_ = false;
