@@ -9,6 +9,7 @@
 #include "ledger/reports.h"
 #include "ledger/shard_map.h"
 #include "ledger/voting.h"
+#include "reconfig/duties.h"
 #include "store/memory_store.h"
 
 namespace zef::reconfig {
@@ -26,6 +27,7 @@ class Adopters : public ::testing::Test {
     std::unique_ptr<Adopter> adopter;
     ValidatorReport report;
     std::uint64_t prompts = 0, queries = 0, executed = 0;
+    bool can_sign = true;
   };
 
   Adopters() {
@@ -41,6 +43,7 @@ class Adopters : public ::testing::Test {
         if (std::holds_alternative<QueryTotals>(query)) return Totals{.executed = members[i].executed};
         const auto* asked = std::get_if<QueryReport>(&query);
         if (asked == nullptr) return std::nullopt;
+        if (!members[i].can_sign) return Refused{Unavailable{"the signer is down"}};
         ++members[i].queries;
         members[i].prompts += asked->fresh ? 1 : 0;
         const ValidatorReport report = knows_epoch(i) ? ValidatorReport{Epoch(1), {}, {}, {}} : members[i].report;
@@ -232,6 +235,24 @@ TEST(AwaitsSweep, unless_swept_or_waived) {
   own.consent->leaves_behind = false;
   own.progress.swept = Epoch(2);
   EXPECT_FALSE(awaits_sweep(own));
+}
+
+TEST_F(Adopters, a_resting_validator_follows_a_stored_consent_once_its_signer_returns) {
+  consent({0}, fees_in(1, 7));
+  Member& member = members[0];
+  member.can_sign = false;
+  const auto call_worker = [](ledger::peer::PeerRequest) -> Task<Result<Bytes>> {
+    co_return fail(ErrorKind::unavailable, "the signer is down");
+  };
+  migration::Healer healer({*member.quorum, member.quorum->validator(0), call_worker, *member.store});
+  ASSERT_TRUE(net.run(healer.load()));
+  add_epoch_duties(healer, *net.transport, [] { return true; });
+  healer.probe_soon(migration::Reach::all);
+  net.executor.advance(std::chrono::minutes(2));
+  EXPECT_EQ(healer.status().adoption_awaits, "");
+  member.can_sign = true;
+  net.executor.advance(std::chrono::minutes(5));
+  EXPECT_THAT(healer.status().adoption_awaits, HasSubstr("more approvals"));
 }
 
 }  // namespace

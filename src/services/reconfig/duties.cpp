@@ -2,6 +2,7 @@
 
 #include <memory>
 
+#include "base/unix_time.h"
 #include "ledger/reports.h"
 #include "migration/progress_report.h"
 #include "reconfig/adopter.h"
@@ -34,9 +35,9 @@ class AdoptionDuty {
     const Healer::Step step = co_await adopter_.step(reach);
     if (std::exchange(healer_.status().adoption_awaits, adopter_.awaited()) != adopter_.awaited())
       healer_.status_changed();
+    is_informed_ = step == Healer::Step::done || adopter_.is_following();
     // A validator that cannot report, as without its signer, is not woken again unless a consent waits.
-    if (step == Healer::Step::waiting && !adopter_.is_following() && co_await has_no_consent())
-      co_return Healer::Step::done;
+    if (!is_informed_ && co_await has_no_consent()) co_return Healer::Step::done;
     co_return step;
   }
 
@@ -44,21 +45,23 @@ class AdoptionDuty {
   // The prompt for a new consent wakes the validator, so only one from before this process needs a look at the store.
   Task<bool> may_sleep() {
     if (!own_rests_ || !own_rests_() || !healer_.status().adoption_awaits.empty()) co_return false;
-    if (has_read_store_) co_return !adopter_.is_following();
+    if (is_informed_) co_return !adopter_.is_following();
     co_return co_await has_no_consent();
   }
 
   Task<bool> has_no_consent() {
     const auto stored = co_await ledger::read_consent(healer_.parts().store);
-    has_read_store_ = stored.has_value();
     if (healer_.parts().on_saved) healer_.parts().on_saved();  // the store is quiet again
-    co_return stored && (!*stored || (*stored)->consent.what.next.number <= healer_.parts().quorum.network().epoch);
+    client::QuorumDriver& quorum = healer_.parts().quorum;
+    is_informed_ = stored && (!*stored || (*stored)->consent.what.next.number <= quorum.network().epoch ||
+                              (*stored)->consent.expires_ms <= to_unix_ms(quorum.executor().wall_now()));
+    co_return is_informed_;
   }
 
   Healer& healer_;
   std::function<bool()> own_rests_;
   Adopter adopter_;
-  bool has_read_store_ = false;
+  bool is_informed_ = false;  // the adopter follows any open consent in the store
 };
 
 class NewKeyDuty {

@@ -160,8 +160,7 @@ Task<> Checkpointer::save_and_count(std::size_t group) {
   if (saved) co_return;
   ++metrics_.failures;
   if (store::is_store_outage(saved.error())) co_return;
-  log::warning("worker", "the checkpoint of group {} failed and will be retried on schedule: {}", group,
-               saved.error().message);
+  log::warning("worker", "the checkpoint of group {} failed and will be retried: {}", group, saved.error().message);
 }
 
 Duration Checkpointer::oldest_save() const {
