@@ -10,6 +10,7 @@ Several processes append to it. The kinds, and their further keys:
   received  id, key, amount              the shop has reported an incoming payment
   vote      validator, slot, request, waited   a vote has left a validator, `waited` seconds after its order arrived
   refusal   validator                    a validator has refused to vote for a second request
+  contention validator                   likewise, for a second attempt in one round
   alert     name, severity, subject, owner   an alert is firing in the owner's Prometheus; repeated while it lasts
   audit     report                       a pass of the auditor
   problem   what                         anything else that fails the rehearsal

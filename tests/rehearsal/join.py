@@ -21,6 +21,7 @@ from support import zef
 NAMES, NEWCOMERS = ("alpha", "beta", "gamma", "delta"), ("epsilon", "zeta")
 LEVEL, SWEPT = "zef_healer_level_timestamp_seconds", "zef_healer_swept_epoch"
 TASKS = ("repair", "overhead", "bucket", "peers", "sweep", "fees")
+TASK_SECONDS_MAX = 3600
 
 
 def cpu_seconds(service):
@@ -38,17 +39,16 @@ def healer_of(validator):
     return validator.having("validator", "controller")[0]
 
 
-def metric(validator, series):
-    """Of the healer's process; 0 if the series is absent. Unlike the status, this wakes no validator."""
-    address = validator.metrics[validator.services.index(healer_of(validator))]
+def metric(validator, series, service=None):
+    """By default of the healer's process; 0 if the series is absent. Unlike the status, this wakes no validator."""
+    address = validator.metrics[validator.services.index(service or healer_of(validator))]
     with urllib.request.urlopen(f"http://{address}/metrics", timeout=60) as page:
         return sum(map(float, re.findall(rf"^{series}\S* (\S+)$", page.read().decode(), re.M)))
 
 
 def await_metric(validators, series, least):
     for validator in validators:
-        while metric(validator, series) < least:
-            time.sleep(0.25)
+        wait_for(lambda it=validator: metric(it, series) >= least, f"{series} reaches {least}", TASK_SECONDS_MAX)
 
 
 def restart(validator, heals):
@@ -69,11 +69,13 @@ def usage(validators):
 
 def await_quiet(validators):
     """Cooling and compaction continue for minutes after the accounts were opened."""
-    while True:
+
+    def is_quiet():
         before = usage(validators)[2]
         time.sleep(10)
-        if usage(validators)[2] - before < 1e6:
-            return
+        return usage(validators)[2] - before < 1e6
+
+    wait_for(is_quiet, "the validators are quiet", TASK_SECONDS_MAX)
 
 
 class Joins:
@@ -211,9 +213,12 @@ class Joins:
 
     def measure(self, what, validators, is_done):
         """Until `is_done` holds for the status of the first validator."""
+
+        def look():
+            return is_done(validators[0].run("status", "--once", "--json").json) or time.sleep(2)
+
         with self.measuring(what, validators):
-            while not is_done(validators[0].run("status", "--once", "--json").json):
-                time.sleep(2)
+            wait_for(look, what, TASK_SECONDS_MAX)
 
     @contextlib.contextmanager
     def measuring(self, what, validators):
@@ -225,6 +230,7 @@ class Joins:
             used = cpu_seconds(service) - earlier
             print(f"  {service.name}: {used:.1f} s of CPU time, {peak_mib(service.process)} MiB so far")
         self.report_payments(first)
+        assert len(self.payments) - first > self.settings.rate * (time.monotonic() - began) / 2, "the payers stalled"
 
     def report_payments(self, first):
         payments = self.payments[first:]
@@ -241,6 +247,9 @@ class Joins:
         self.start(newcomer, "--proposal", proposal, "--network", f"{self.publisher.name}/network.json")
         self.limit_cpu(newcomer)
         self.measure(what, [newcomer, *self.members], lambda it: (it.get("healing") or {}).get("level_ms"))
+        workers = newcomer.having("worker", "validator")
+        executed = sum(metric(newcomer, "zef_worker_executions_total", it) for it in workers)
+        assert executed >= self.settings.accounts, f"the newcomer is level after only {executed:.0f} certificates"
 
     def run(self):
         tasks = self.settings.tasks

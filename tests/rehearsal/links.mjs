@@ -18,7 +18,7 @@ import { epochOf } from "../../sdk/js/src/protocol/network.js";
 import { record } from "./history.mjs";
 
 const oneWayMs = 50;
-const orderTags = [0, 28]; // SubmitOrder and SubmitAttempt
+const orderTags = [0, 28, 29]; // SubmitOrder, SubmitAttempt and SubmitRelease
 const voteTags = [1, 18]; // Voted and SignedRoundVote
 const partitioned = new Set();
 
@@ -56,15 +56,16 @@ function tap(protocol, exchange, report) {
   };
 }
 
-/** A validator has one fast vote in each slot, and one Prepare vote in each round. A release may replace a lock (P9). */
+/** A validator has one Prepare and one Accept vote in each round, and a fast vote uses up the Prepare of round 0 (P3). */
 function recordVote(validator, query, message) {
   const { Voted, SignedRoundVote } = decode(types.Answer, new Uint8Array(message));
-  const { SubmitOrder, SubmitAttempt } = decode(types.Query, new Uint8Array(query.message));
-  const { account, sequence_number } = (SubmitOrder ?? SubmitAttempt.order).order.request;
-  const [epoch, round, signed] = Voted
-    ? [epochOf(Voted.vote.value), "none", encode(types.Request, Object.values(Voted.vote.value.kind)[0].request)]
-    : [SignedRoundVote.vote.epoch, SignedRoundVote.vote.attempt.round, SignedRoundVote.vote.attempt.request];
-  const slot = `epoch ${epoch}, account ${account}, number ${sequence_number}, round ${round}`;
+  const { SubmitOrder, SubmitAttempt, SubmitRelease } = decode(types.Query, new Uint8Array(query.message));
+  if (Voted && SubmitRelease) return; // a later lock may replace a final vote (P9)
+  const { account, sequence_number } = (SubmitOrder ?? (SubmitAttempt ?? SubmitRelease.release).order).order.request;
+  const { kind = { Prepare: {} }, epoch = epochOf(Voted.vote.value), attempt } = SignedRoundVote?.vote ?? {};
+  const step = `${Object.keys(kind)} ${attempt?.round ?? 0}`;
+  const slot = `epoch ${epoch}, account ${account}, number ${sequence_number}, ${step}`;
+  const signed = attempt ? encode(types.Attempt, attempt) : encode(types.Value, Voted.vote.value);
   const request = createHash("sha256").update(signed).digest("hex").slice(0, 16);
   record("vote", { validator, slot, request, waited: (Date.now() - query.at) / 1000 });
 }

@@ -10,6 +10,7 @@ import process from "node:process";
 import { setTimeout as sleep } from "node:timers/promises";
 
 import * as currentSdk from "../../sdk/js/src/index.js";
+import { newSecret, ownerSigning, signAttempt, signFastOrder } from "../../sdk/js/src/protocol/attempts.js";
 import { record } from "./history.mjs";
 import { balance, randomIntegers, seedOf, uidOf } from "./population.mjs";
 
@@ -75,26 +76,32 @@ async function keepCheating(validator) {
   const rivals = [];
   for (let account = firstDishonest + validator; !stopping; await sleep(2 * periodMs)) {
     if (validator >= network.validators.length) continue;
-    for (const order of rivals.length ? [rivals.at(-1), rivals[draw(0, rivals.length)]] : []) {
-      const response = await ask({ SubmitOrder: { order } });
-      if (response?.Refused?.why.PreviousRequestPending) record("refusal", { validator: names[validator] });
+    for (const rival of rivals.length ? [rivals.at(-1), rivals[draw(0, rivals.length)]] : []) {
+      const why = (await ask(rival))?.Refused?.why;
+      if (why?.PreviousRequestPending) record("refusal", { validator: names[validator] });
+      if (why?.Contended) record("contention", { validator: names[validator] });
     }
     const read = await ask({ QueryAccount: { account: uidOf(account), nonce: "00".repeat(16) } });
     if (!read?.SignedAccountState) continue;
     const key = await current.Key.fromSeed(seedOf(account));
-    const [order, rival] = await Promise.all([1, 2].map((it) => signOrder(read.SignedAccountState.state, key, it)));
-    if ((await ask({ SubmitOrder: { order } }))?.Voted) rivals.push(rival);
+    const sign = (amount) => signOrder(read.SignedAccountState.state, key, amount, draw(0, 2) === 0);
+    const [order, rival] = await Promise.all([1, 2].map(sign));
+    const response = await ask(order);
+    if (response?.Voted || response?.SignedRoundVote) rivals.push(rival);
     account += gateways.length;
   }
 }
 
-async function signOrder({ account, next, head }, key, amount) {
+/** Returns the query that submits a fast order, or an attempt in round 0. */
+async function signOrder({ account, next, head }, key, amount, isFast) {
   const id = `cheat-${payments++}`;
   const payment = { recipient: { Account: { uid: uidOf(0) } }, amount, memo: Buffer.from(id).toString("hex") };
   const operation = { Transfer: { payments: [payment] } };
   const request = { epoch: network.epoch, account, sequence_number: next, previous: head, operation };
   record("begin", { id, client: "dishonest", from: account, to: uidOf(0), amount });
-  return { request, owner: key.publicKey, signature: await network.sign(key, request), proof: null };
+  if (isFast) return { SubmitOrder: { order: await signFastOrder(network, key, request) } };
+  const { order } = await signAttempt(network, ownerSigning(network, key), request, 0, newSecret());
+  return { SubmitAttempt: { order, carried: null } };
 }
 
 process.stdin.once("data", () => (release = current)).unref();

@@ -30,7 +30,8 @@ def lines(history):
     minutes = (history["end"][0]["at"] - run["at"]) / 60
     yield f"seed {run['seed']}: {minutes:.0f} minutes, {run['accounts']:,} accounts, {len(history['step'])} steps"
     yield f"payments: {told['done']:,} done, {told['failed']:,} refused, {told['unknown']:,} retries"
-    yield f"votes: {len(history['vote']):,} compared, {len(history['refusal']):,} conflicting orders refused"
+    refusals = len(history["refusal"]) + len(history["contention"])
+    yield f"votes: {len(history['vote']):,} compared, {refusals:,} conflicting orders refused"
     yield f"audits: {len(history['audit'])}"
     for client, outcome in (("JavaScript", "final"), ("JavaScript", "done"), ("shop", "done"), ("wallet", "done")):
         if seconds := [it for _, it in latencies(history, client, outcome)]:

@@ -151,7 +151,7 @@ def check_coverage(history):
     for kind in ("told", "received", "audit"):
         if not history[kind]:
             yield f"untested: the history has no entry of the kind '{kind}'"
-    for kind in ("vote", "refusal"):
+    for kind in ("vote", "refusal", "contention"):
         for name in set(history["run"][0]["validators"]) - grouped(history[kind], "validator").keys():
             yield f"untested: the history has no {kind} of {name}"
 

@@ -31,6 +31,7 @@ class Verdict(unittest.TestCase):
             entry("told", 1.5, id="p", outcome="done"),
             entry("received", id="p", key="k", amount=5),
             entry("refusal", validator="alpha"),
+            entry("contention", validator="alpha"),
             entry("audit", report={"verdict": "clean", "validators": []}),
             entry("step", 220, name="kill a validator", validator="alpha", began=100, alert="ZefValidatorDown"),
             alert(150),
