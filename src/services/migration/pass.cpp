@@ -118,7 +118,7 @@ std::vector<Pass::Listed> Pass::match(std::vector<Todo> asked, std::vector<Shard
   for (Todo& todo : asked) {
     ShardChanges* changes = by_shard[todo.cursor.shard.value()];
     if (changes != nullptr && changes->count < todo.cursor.since) {  // the peer has lost state, so its stamps restart
-      state_.cursors[todo.cursor.shard.value()] = 0;
+      state_.cursors[todo.cursor.shard.value()] = highest_counts_[todo.cursor.shard.value()] = 0;
       todo = {{todo.cursor.shard, 0, std::nullopt}};
       changes = nullptr;
     }
