@@ -1,5 +1,6 @@
 """Measures the healers' tasks among used accounts, in the rehearsal's conditions (make join)."""
 import argparse
+import contextlib
 import json
 import os
 import pathlib
@@ -17,9 +18,10 @@ from organisation import in_parallel
 from remote_organisation import RemoteOrganisation
 from support import zef
 
-NAMES = ("alpha", "beta", "gamma", "delta")
+NAMES, NEWCOMERS = ("alpha", "beta", "gamma", "delta"), ("epsilon", "zeta")
 LEVEL, SWEPT = "zef_healer_level_timestamp_seconds", "zef_healer_swept_epoch"
 TASKS = ("repair", "overhead", "bucket", "peers", "sweep", "fees")
+TASK_SECONDS_MAX = 3600
 
 
 def cpu_seconds(service):
@@ -37,17 +39,16 @@ def healer_of(validator):
     return validator.having("validator", "controller")[0]
 
 
-def metric(validator, series):
-    """Of the healer's process; 0 if the series is absent. Unlike the status, this wakes no validator."""
-    address = validator.metrics[validator.services.index(healer_of(validator))]
+def metric(validator, series, service=None):
+    """By default of the healer's process; 0 if the series is absent. Unlike the status, this wakes no validator."""
+    address = validator.metrics[validator.services.index(service or healer_of(validator))]
     with urllib.request.urlopen(f"http://{address}/metrics", timeout=60) as page:
         return sum(map(float, re.findall(rf"^{series}\S* (\S+)$", page.read().decode(), re.M)))
 
 
 def await_metric(validators, series, least):
     for validator in validators:
-        while metric(validator, series) < least:
-            time.sleep(0.25)
+        wait_for(lambda it=validator: metric(it, series) >= least, f"{series} reaches {least}", TASK_SECONDS_MAX)
 
 
 def restart(validator, heals):
@@ -68,19 +69,23 @@ def usage(validators):
 
 def await_quiet(validators):
     """Cooling and compaction continue for minutes after the accounts were opened."""
-    while True:
+
+    def is_quiet():
         before = usage(validators)[2]
         time.sleep(10)
-        if usage(validators)[2] - before < 1e6:
-            return
+        return usage(validators)[2] - before < 1e6
+
+    wait_for(is_quiet, "the validators are quiet", TASK_SECONDS_MAX)
 
 
 class Joins:
     def __init__(self, machine, settings):
         self.machine, self.settings = machine, settings
         shape = settings.workers or "single"
-        self.members = [RemoteOrganisation(machine, settings, it, shape, zef) for it in NAMES]
-        self.newcomers = [RemoteOrganisation(machine, settings, it, shape, zef) for it in ("epsilon", "zeta")]
+        self.members = [RemoteOrganisation(machine, settings, it, shape, settings.earlier or zef) for it in NAMES]
+        self.newcomers = [RemoteOrganisation(machine, settings, it, shape, zef) for it in NEWCOMERS]
+        if settings.earlier:
+            self.newcomers.append(RemoteOrganisation(machine, settings, "earlier", shape, settings.earlier))
         self.publisher, self.payments = self.members[-1], []
         inner, outer = self.publisher.public.server_address[1], machine.free_port()
         self.public_url = self.publisher.public.web_url.replace(f":{inner}/", f":{outer}/")
@@ -90,8 +95,9 @@ class Joins:
         self.links = Service(machine, "links", ["node", script, json.dumps(links)])
         self.payers = self.payers_at(settings.rate)
 
-    def payers_at(self, rate):
-        command = [population.program(), "pay", "genesis.bcs", "network.json", self.settings.accounts, rate]
+    def payers_at(self, rate, program=None):
+        program = program or population.program()
+        command = [program, "pay", "genesis.bcs", "network.json", self.settings.accounts, rate]
         return Service(self.machine, "payers", command, on_line=self.payments.append)
 
     def start(self, organisation, *flags):
@@ -106,12 +112,41 @@ class Joins:
         self.links.start()
         workers = ("--workers", self.settings.workers) if self.settings.workers else ()
         in_parallel(lambda it: it.init("--anchor", it.anchor.url, *workers), self.members + self.newcomers)
-        self.machine.done("genesis", "create", *(f"{it}/descriptor.json" for it in NAMES), "--out", "genesis.json")
+        descriptors = [f"{it}/descriptor.json" for it in NAMES]
+        self.machine.done("genesis", "create", *descriptors, "--out", "genesis.json", program=self.publisher.program)
         population.add_parents(self.machine)
-        for member in self.members:  # a healer would bring it votes that were made with its key, but not by it
+        # A healer would bring a member votes that were made with its key, but not by it.
+        for member in () if self.settings.earlier else self.members:
             healer_of(member).command.append("--no-healing")
         in_parallel(self.start, self.members)
         population.open_accounts(self.machine, self.members, self.settings.accounts, self.settings.payments)
+
+    def join_earlier_release(self):
+        """In release 0.5.0, a command catches the newcomer up. The payers are those of its own build."""
+        for member in self.members:  # a clean stop publishes everything
+            member.stop()
+            member.start()
+        self.publisher.done("epoch", "status")  # which wakes them
+        in_parallel(RemoteOrganisation.await_health, self.members)
+        payers = self.payers_at(self.settings.rate, self.settings.earlier.parent / "tests/rehearsal/zef_used_accounts")
+        payers.start()
+        newcomer = self.newcomers.pop()
+        self.publisher.done("epoch", "draft", "--out", "earlier.json", "--replace", "alpha=earlier/descriptor.json")
+        self.start(newcomer, "--proposal", "earlier.json", "--network", f"{self.publisher.name}/network.json")
+        with self.measuring("the earlier release's catch-up from peers", [newcomer, *self.members]):
+            self.publisher.done("validator", "catch-up", "earlier.json")
+        payers.kill()
+        newcomer.kill()
+
+    def upgrade(self, member):
+        member.stop()
+        member.program = zef
+        for service in member.services:
+            service.command[0] = zef
+        member.done("store", "upgrade")
+        member.start()
+
+    def start_healers(self):
         for member in self.members:  # a clean stop publishes everything
             restart(member, heals=True)
         began = time.time()
@@ -164,6 +199,7 @@ class Joins:
             costs[heals].append((usage(self.members)[0] - before) / (len(self.payments) - first) / len(self.members))
         without, healed = (statistics.median(costs[it]) * 1e6 for it in (False, True))
         print(f"CPU time per payment and validator: {healed:.0f} us, and {without:.0f} us without healers", flush=True)
+        print("  each run, with and without:", *([round(it * 1e6) for it in costs[heals]] for heals in (True, False)))
 
     def change_fees(self):
         proposal = self.publisher.done("epoch", "propose", "--fees-by", 10, "--yes", "--json").json["id"]
@@ -177,15 +213,24 @@ class Joins:
 
     def measure(self, what, validators, is_done):
         """Until `is_done` holds for the status of the first validator."""
+
+        def look():
+            return is_done(validators[0].run("status", "--once", "--json").json) or time.sleep(2)
+
+        with self.measuring(what, validators):
+            wait_for(look, what, TASK_SECONDS_MAX)
+
+    @contextlib.contextmanager
+    def measuring(self, what, validators):
         services = [service for it in validators for service in it.services]
         before, first, began = list(map(cpu_seconds, services)), len(self.payments), time.monotonic()
-        while not is_done(validators[0].run("status", "--once", "--json").json):
-            time.sleep(2)
+        yield
         print(f"{what}: {time.monotonic() - began:.0f} s")
         for service, earlier in zip(services, before):
             used = cpu_seconds(service) - earlier
             print(f"  {service.name}: {used:.1f} s of CPU time, {peak_mib(service.process)} MiB so far")
         self.report_payments(first)
+        assert len(self.payments) - first > self.settings.rate * (time.monotonic() - began) / 2, "the payers stalled"
 
     def report_payments(self, first):
         payments = self.payments[first:]
@@ -202,16 +247,24 @@ class Joins:
         self.start(newcomer, "--proposal", proposal, "--network", f"{self.publisher.name}/network.json")
         self.limit_cpu(newcomer)
         self.measure(what, [newcomer, *self.members], lambda it: (it.get("healing") or {}).get("level_ms"))
+        workers = newcomer.having("worker", "validator")
+        executed = sum(metric(newcomer, "zef_worker_executions_total", it) for it in workers)
+        assert executed >= self.settings.accounts, f"the newcomer is level after only {executed:.0f} certificates"
 
     def run(self):
         tasks = self.settings.tasks
         self.set_up()
+        if self.settings.earlier:
+            self.join_earlier_release()
+            in_parallel(self.upgrade, self.members)
+        self.start_healers()
         if "repair" in tasks:
             self.repair()
+        first = len(self.payments)
         self.payers.start()
-        wait_for(lambda: len(self.payments) > 10 * self.settings.rate, "payments are made")
+        wait_for(lambda: len(self.payments) > first + 10 * self.settings.rate, "payments are made")
         print("before:")
-        self.report_payments(self.settings.rate)
+        self.report_payments(first + self.settings.rate)
         if "repair" in tasks:
             self.repair_under_load()
         if "overhead" in tasks:
@@ -239,6 +292,7 @@ def main():
     parser.add_argument("--rate", type=int, default=100, help="payments per second meanwhile")
     parser.add_argument("--workers", type=int, help="of each validator, instead of a single process")
     parser.add_argument("--worker-cpu", type=float, help="the share of a core to which each worker is limited")
+    parser.add_argument("--earlier", type=pathlib.Path, help="release 0.5.0, whose join is timed before an upgrade")
     parser.add_argument("--tasks", nargs="+", choices=TASKS, default=TASKS)
     parser.set_defaults(seed=1, minutes=12)  # for RemoteOrganisation: publish every minute
     settings = parser.parse_args()
