@@ -36,8 +36,7 @@ constexpr std::array<std::pair<std::string_view, std::string_view>, 3> alternati
 struct Companion {
   std::string_view command, key, needs;
 };
-constexpr std::array<Companion, 5> companions{{{"gateway", "genesis", "gateways"},
-                                               {"controller", "genesis", "network"},
+constexpr std::array<Companion, 4> companions{{{"controller", "genesis", "network"},
                                                {"controller", "network", "genesis"},
                                                {"status", "genesis", "network"},
                                                {"status", "network", "genesis"}}};

@@ -74,8 +74,8 @@ TEST(Schema, paths_are_relative_to_the_file_and_uris_are_not_paths) {
     EXPECT_EQ(settings_of("signer", "key = " + toml_string(key)), "key=" + key);
 }
 
-TEST(Schema, a_shared_genesis_does_not_enable_the_web_wallet) {
-  EXPECT_EQ(settings_of("gateway", "genesis = 'g'"), "");
+TEST(Schema, a_gateway_takes_the_shared_genesis) {
+  EXPECT_EQ(settings_of("gateway", "genesis = 'g'"), "genesis=d/g");
   EXPECT_EQ(settings_of("gateway", "genesis = 'g'", {{"ZEF_GATEWAYS", "a, b"}}), "genesis=d/g gateways=a|b");
 }
 

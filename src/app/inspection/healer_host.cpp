@@ -8,9 +8,11 @@
 #include "inspection/own_route.h"
 #include "ledger/formats.h"
 #include "ledger/shard_map.h"
+#include "migration/contact_duty.h"
 #include "migration/healer.h"
 #include "migration/seat_link.h"
 #include "migration/sweep_duty.h"
+#include "net/http_address.h"
 #include "reconfig/duties.h"
 #include "store/errors.h"
 #include "store/public_store.h"
@@ -45,6 +47,17 @@ void HealingFlags::add_to(CLI::App& app) {
   terminal::add_nonempty(app, "--history-from", history_from,
                          "Public directory or bucket URL of another validator. A long catch-up, such as a join, reads "
                          "history there before it asks the committee");
+  const auto check_gateway = [](const std::string& url) -> std::string {
+    if (url == "none") return "";
+    if (!net::is_http(url)) return "write a URL such as https://node.example.com, or 'none'";
+    const auto parsed = net::parse_public_address(url);
+    return parsed ? "" : parsed.error().message;
+  };
+  app.add_option("--gateway-url", gateway_url,
+                 "Public URL of this validator's gateway, which clients learn from the network's directory, or 'none'. "
+                 "Default: the validator's address if that is a URL, or else, for 'zef validator', the host of that "
+                 "address with the port of --http-listen")
+      ->check(check_gateway);
   app.add_flag("--no-healing", off, "For tests: do not catch up, sweep or adopt epochs")->group("");
 }
 
@@ -58,6 +71,7 @@ struct HealerHost::Running {
             {.name = "this validator", .public_key = key}, parts.own.balancer),
         published(parts.loop, parts.network.network(), published_options(parts)),
         healer({quorum, own.connection(), parts.own.call_worker, parts.store, &published, parts.on_store_used}) {
+    migration::add_contact_duty(healer, {parts.flags.gateway_url, parts.http_listener});
     migration::add_sweep_duty(healer);
     reconfig::add_epoch_duties(healer, *transport, parts.own.rests);
   }

@@ -14,6 +14,7 @@ namespace zef::inspection {
 
 struct HealingFlags {
   std::vector<std::string> history_from;
+  std::string gateway_url;
   bool off = false;
   void add_to(CLI::App& app);
 };
@@ -36,6 +37,7 @@ class HealerHost {
     const HealingFlags& flags;
     OwnAccess own;
     std::function<void()> on_store_used{};
+    std::string http_listener{};  // the URL at which this process serves the HTTP API, if it does
   };
   explicit HealerHost(Parts parts);
   ~HealerHost();

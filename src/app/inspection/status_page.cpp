@@ -122,6 +122,7 @@ std::vector<std::string> notes_on(const StatusView& view) {
     notes.push_back(fmt::format("controller: {}", seen.lease.holder.empty() ? "no leader" : seen.lease.holder));
   if (view.store_format) notes.push_back(fmt::format("store format: {}", *view.store_format));
   if (view.network) notes.push_back(fmt::format("epoch: {}", view.epoch.value()));
+  if (!view.network_id.empty()) notes.push_back("network ID for clients: " + view.network_id);
   if (view.healer) std::ranges::move(lines_of(*view.healer), std::back_inserter(notes));
   return notes;
 }
@@ -191,6 +192,7 @@ codec::Json json_of(const StatusView& view) {
   object.update(healer_json(view.healer));
   if (!view.network) return object;
   object["epoch"] = view.epoch.value();
+  object["network_id"] = view.network_id;
   object["proposals"] = codec::Json::array();
   for (const ProposalStatus& proposal : view.proposals) object["proposals"].push_back(json_of(proposal));
   codec::Json validators = codec::Json::array();

@@ -23,7 +23,8 @@ struct StatusView {
   std::vector<costs::ProcessInfo> processes{};       // that seem alive, by the registry in the store
   std::optional<client::CommitteeStatus> network{};  // empty if the committee is unknown
   std::optional<std::uint32_t> store_format{};
-  protocol::Epoch epoch{};  // that of `network`
+  protocol::Epoch epoch{};   // that of `network`
+  std::string network_id{};  // with that epoch, as users need it to connect
   std::vector<ProposalStatus> proposals{};
   std::optional<migration::HealerStatus> healer{};
 };

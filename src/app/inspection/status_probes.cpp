@@ -23,7 +23,7 @@
 #include "ledger/shard_map.h"
 #include "migration/retirement.h"
 #include "net/http_address.h"
-#include "protocol/epochs.h"
+#include "protocol/directory.h"
 #include "terminal/command.h"
 
 namespace zef::inspection {
@@ -128,6 +128,7 @@ Task<> NetworkAccess::probe(Duration time_max, client::SurveyEconomy economy, St
   view.seen.retired = own_key_ ? ledger::retirement_of(network_, *own_key_) : "";
   view.network = std::move(statuses);
   view.epoch = *surveyed_;
+  view.network_id = protocol::PinnedId::of_newest(network_).text();
   view.seen.quorum = view.network->quorum;
   view.seen.peers.clear();
   view.seen.awaits_seat = store_seat_ && !own_seat() && view.seen.retired.empty();

@@ -1,5 +1,6 @@
 // The codecs of this module's large types, compiled once (ZEF_CODEC_DECLARE in their headers).
 #include "protocol/ballot.h"
+#include "protocol/directory.h"
 #include "protocol/effects.h"
 #include "protocol/genesis.h"
 #include "protocol/messages.h"
@@ -31,3 +32,4 @@ ZEF_CODEC_DEFINE(zef::protocol::SignedStanding);
 ZEF_CODEC_DEFINE(zef::protocol::Ballot);
 ZEF_CODEC_DEFINE(zef::protocol::Consent);
 ZEF_CODEC_DEFINE(zef::protocol::ValidatorReport);
+ZEF_CODEC_DEFINE(zef::protocol::CommitteeDirectory);

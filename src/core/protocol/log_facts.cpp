@@ -65,8 +65,9 @@ struct Facts {
     return about("account", query.account);
   }
   bool operator()(const AskPending& query) { return about("account", query.asking.account); }
-  bool operator()(const OneOf<AskEpochs, ShowEpochs, QueryBehind, QueryBound, QueryOwned, QueryNetwork, QueryTotals,
-                              QueryBatch, QueryListing, QueryHistories, QueryChanges, QueryAsPeer, QueryReport> auto&) {
+  bool operator()(
+      const OneOf<AskEpochs, ShowEpochs, QueryBehind, QueryBound, QueryOwned, QueryNetwork, QueryTotals, QueryBatch,
+                  QueryListing, QueryHistories, QueryChanges, QueryAsPeer, QueryReport, QueryContacts> auto&) {
     return false;
   }
 

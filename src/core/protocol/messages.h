@@ -7,6 +7,7 @@
 #pragma once
 
 #include "protocol/changes.h"
+#include "protocol/contacts.h"
 #include "protocol/entering.h"
 #include "protocol/epochs.h"
 #include "protocol/refusal.h"
@@ -296,12 +297,12 @@ struct QueryAsPeer {
   static constexpr auto fields = codec::fields<&QueryAsPeer::query, &QueryAsPeer::credential>;
 };
 
-using Query =
-    std::variant<SubmitOrder, SubmitProof, QueryAccount, QueryExecuted, QueryReceived, QueryNetwork, QueryTotals,
-                 SubmitProposal, SubmitInstanceCertificate, AskTimeout, QueryInstance, ShowLocks, AskEpochs, ShowEpochs,
-                 AskStanding, ShowStandings, QueryBehind, EndInstance, AskTestimony, SubmitTestified, QueryBound,
-                 QueryOwned, AskPending, QueryTimeout, AwaitReceived, QueryBatch, QueryListing, QueryHistories,
-                 SubmitAttempt, SubmitRelease, ShowLockedStandings, QueryChanges, QueryAsPeer, QueryReport>;
+using Query = std::variant<SubmitOrder, SubmitProof, QueryAccount, QueryExecuted, QueryReceived, QueryNetwork,
+                           QueryTotals, SubmitProposal, SubmitInstanceCertificate, AskTimeout, QueryInstance, ShowLocks,
+                           AskEpochs, ShowEpochs, AskStanding, ShowStandings, QueryBehind, EndInstance, AskTestimony,
+                           SubmitTestified, QueryBound, QueryOwned, AskPending, QueryTimeout, AwaitReceived, QueryBatch,
+                           QueryListing, QueryHistories, SubmitAttempt, SubmitRelease, ShowLockedStandings,
+                           QueryChanges, QueryAsPeer, QueryReport, QueryContacts>;
 
 // The queries that can change an instance, and accessors for their common fields.
 using InstanceMessage = std::variant<SubmitProposal, SubmitInstanceCertificate, AskTimeout, ShowLocks, EndInstance>;
@@ -464,7 +465,7 @@ struct Histories {
 using Answer = std::variant<Refused, Voted, SignedAccountState, ExecutedPage, ReceivedPage, NetworkInfo, Totals,
                             InstanceState, KnownEpochs, SignedStanding, Behind, SignedTestimony, OwnedPages,
                             PendingOrder, LastTimeout, BatchAnswers, ListingPage, Histories, SignedRoundVote,
-                            StandingWithLock, PendingLock, ChangesPages, SignedReport>;
+                            StandingWithLock, PendingLock, ChangesPages, SignedReport, KnownContacts>;
 
 // These functions convert between the batched and the plain variants. An Answer that no batch may contain becomes a
 // refusal.

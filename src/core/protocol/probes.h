@@ -28,6 +28,7 @@ inline constexpr Epoch probe_epoch{std::numeric_limits<std::uint64_t>::max()};
     return read->account == Uid::genesis(0) &&
            std::ranges::all_of(read->nonce.view().subspan(sizeof(std::uint64_t)), [](auto byte) { return byte == 0; });
   if (const auto* report = std::get_if<QueryReport>(&query)) return !report->fresh;
+  if (const auto* contacts = std::get_if<QueryContacts>(&query)) return !contacts->shown.empty();  // a healer's
   return std::holds_alternative<QueryTotals>(query) || std::holds_alternative<QueryNetwork>(query) ||
          std::holds_alternative<AskEpochs>(query);
 }

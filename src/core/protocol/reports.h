@@ -40,7 +40,7 @@ struct ValidatorReport {
 template <>
 inline constexpr std::string_view signing_domain<ValidatorReport> = "Report";
 
-// Its owner serves the report, so that one worker receives all prompts.
+// Its owner serves the report and the contacts, so that one worker receives all prompts and changes.
 inline constexpr ShardId report_shard{0};
 
 // Reads the validator's report. The response is a SignedReport.

@@ -4,6 +4,7 @@
 
 #include "base/log_digest.h"
 #include "gateway/batch_requests.h"
+#include "gateway/directory_cache.h"
 #include "gateway/events.h"
 #include "gateway/routes.h"
 #include "gateway/upstream.h"
@@ -49,12 +50,18 @@ struct Gateway::State {
                  {.queries_max = options.queries_max, .response_time_max = options.answer_time_max}),
         events(l, [this](const Query& query) { return decoded(upstream.poll(codec::encode(query))); },
                {.period = options.events_period, .streams_max = options.events_max}),
+        directory(l, [this](const Query& query) { return decoded(upstream.poll(codec::encode(query))); }),
         operator_view(l, options.operator_view),
         batches(l, [this](const std::string& peer, Bytes query) { return upstream.ask(peer, std::move(query)); }) {
     for (const ApiRoute& route : routes())
       add_endpoint(route.endpoint, std::bind_front(&State::on_query, this, std::cref(route)));
     add_endpoint(batch_endpoint(), std::bind_front(&State::on_batch, this));
     add_endpoint(events_endpoint(), std::bind_front(&State::on_events, this));
+    router.add(directory_endpoint(), [this](const rest::Request& request, rest::Reply reply) {
+      scope.spawn(serve_directory(form_wanted(request), std::move(reply)));
+    });
+    router.add(genesis_endpoint(),
+               [this](const rest::Request& /*request*/, rest::Reply reply) { reply.send(genesis()); });
     router.add({.method = "GET",
                 .path = "/v1/operator",
                 .summary = "The validator's status, for its operator",
@@ -72,6 +79,7 @@ struct Gateway::State {
   Metrics metrics;
   log::Digest digest{loop, "gateway"};
   Events events;
+  DirectoryCache directory;
   OperatorView operator_view;
   std::unique_ptr<net::HttpServer> server;
   BatchRequests batches;
@@ -104,6 +112,19 @@ struct Gateway::State {
     if (!account) co_return reply.send(rest::bad_request(account.error().message));
     request.argument = account->text();
     handler(request, std::move(reply));
+  }
+
+  Task<> serve_directory(Form form, rest::Reply reply) {
+    const CommitteeDirectory* known = co_await directory.get();
+    reply.send(known != nullptr ? rest::Response(page_of(*known, form)) : no_answer());
+  }
+
+  [[nodiscard]] rest::Response genesis() const {
+    if (options.page.genesis.empty())
+      return rest::problem(
+          404, "NotFound",
+          "this gateway serves no genesis: it was started without --genesis, or the genesis is over 8 MiB");
+    return net::Page{.content_type = "application/octet-stream", .body = options.page.genesis};
   }
 
   Task<> serve_operator(std::string authorization, rest::Reply reply) {

@@ -1,5 +1,5 @@
 // The web UI: its embedded files and its network configuration. The UI verifies the responses of all validators in the
-// browser, so it needs the URLs of all their gateways. Pure; any thread.
+// browser, and finds their gateways in the directory. Pure; any thread.
 #pragma once
 
 #include <optional>
@@ -17,9 +17,10 @@ extern const DataFiles data_files;
 
 struct PageOptions {
   std::string genesis;                // canonical bytes; empty: there is no page
-  std::vector<std::string> gateways;  // "http://127.0.0.1:8080", in the order of the genesis; "": it has none
+  std::vector<std::string> gateways;  // a fixed list in place of the directory, by seat; "": that validator has none
   std::string faucet{};               // URL of a faucet of this network; "": there is none
   bool operator_view = false;         // this gateway has one
+  std::string network{};              // the ID of the genesis, in hexadecimal
 };
 
 // Empty if no file of the page has this path.

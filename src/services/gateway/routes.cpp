@@ -189,6 +189,16 @@ bool is_transient_refusal(const Bytes& response) {
   return answer && std::visit(StatusOf(), std::get<Refused>(*answer).why) == 503;
 }
 
+template <class T>
+net::Page encoded_page(const T& value, Form form) {
+  if (form == Form::bcs)
+    return {.content_type = std::string(bcs_type), .body = std::string(as_text(codec::encode(value)))};
+  net::Page page{.content_type = std::string(json_type), .body = {}};
+  codec::write_json(page.body, value);
+  page.body += '\n';
+  return page;
+}
+
 // Where the next page of a list is.
 std::optional<std::string> next_page(const RoutedQuery& query, const Answer& answer) {
   const auto link = [&](std::uint64_t from, std::uint32_t limit) {
@@ -291,6 +301,21 @@ rest::ApiOperation batch_endpoint() {
               schema_of<EncodedBatch>, schema_of<EncodedBatch>);
 }
 
+rest::ApiOperation directory_endpoint() {
+  return get(
+      "/v1/directory",
+      "The decisions on all epochs, and each validator's signed address and gateway. Verify them with the genesis",
+      schema_of<CommitteeDirectory>);
+}
+
+rest::ApiOperation genesis_endpoint() {
+  return {.method = "GET",
+          .path = "/v1/genesis",
+          .summary = "The genesis in BCS. Its SHA-256 is the network's ID",
+          .strict = true,
+          .media = bcs_type};
+}
+
 Form form_wanted(const rest::Request& request) {
   return request.header("accept").contains(bcs_type) ? Form::bcs : Form::json;
 }
@@ -303,19 +328,15 @@ std::expected<EncodedBatch, Problem> batch_in(const rest::Request& request) {
 
 // A platform retries a request with status 503 at another instance, so a batch of such refusals has it too.
 net::Page page_of(const EncodedBatch& responses, Form form) {
-  net::Page page{.content_type = std::string(form == Form::bcs ? bcs_type : json_type), .body = {}};
+  net::Page page = encoded_page(responses, form);
   if (std::ranges::all_of(responses.items, is_transient_refusal)) {
     page.status = 503;
     page.headers.emplace_back("Retry-After", "1");
   }
-  if (form == Form::bcs) {
-    page.body = as_text(codec::encode(responses));
-    return page;
-  }
-  codec::write_json(page.body, responses);
-  page.body += '\n';
   return page;
 }
+
+net::Page page_of(const CommitteeDirectory& directory, Form form) { return encoded_page(directory, form); }
 
 std::expected<Uid, Problem> account_in(const rest::Request& request) {
   if (auto account = Uid::parse(request.argument)) return std::move(*account);

@@ -11,6 +11,7 @@
 #include <span>
 
 #include "protocol/batch_request.h"
+#include "protocol/directory.h"
 #include "rest/endpoint.h"
 #include "rest/request.h"
 
@@ -27,6 +28,8 @@ struct ApiRoute {
 [[nodiscard]] std::span<const ApiRoute> routes();
 [[nodiscard]] rest::ApiOperation events_endpoint();
 [[nodiscard]] rest::ApiOperation batch_endpoint();
+[[nodiscard]] rest::ApiOperation directory_endpoint();
+[[nodiscard]] rest::ApiOperation genesis_endpoint();
 
 enum class Form { json, bcs };
 
@@ -42,6 +45,7 @@ struct RoutedQuery {
 [[nodiscard]] Form form_wanted(const rest::Request& request);
 [[nodiscard]] std::expected<protocol::EncodedBatch, Problem> batch_in(const rest::Request& request);
 [[nodiscard]] net::Page page_of(const protocol::EncodedBatch& responses, Form form);
+[[nodiscard]] net::Page page_of(const protocol::CommitteeDirectory& directory, Form form);
 
 // `answer`: BCS(Answer).
 [[nodiscard]] net::Page page_of(const RoutedQuery& query, ByteView answer);

@@ -50,7 +50,7 @@ std::expected<Route, codec::DecodeError> route_of(ByteView query) {
   if (reader.error()) return std::unexpected(*reader.error());
   if (is_kind<QueryTotals, QueryOwned, QueryChanges>(index)) return ToAllWorkers{};
   if (is_kind<QueryNetwork, AskEpochs, ShowEpochs>(index)) return ToAnyWorker{};
-  if (is_kind<QueryReport>(index)) return ToShard{.shard = report_shard};
+  if (is_kind<QueryReport, QueryContacts>(index)) return ToShard{.shard = report_shard};
   if (is_kind<QueryBehind, QueryBound, QueryBatch, QueryListing, QueryHistories>(index)) {
     const auto shard = codec::read<ShardId>(reader);
     if (reader.error()) return std::unexpected(*reader.error());
@@ -75,14 +75,16 @@ std::size_t kind_of(ByteView query) {
 Queueing queueing_of(std::size_t kind) {
   if (is_kind<QueryExecuted, QueryReceived, AskTestimony, QueryOwned, QueryHistories>(kind)) return Queueing::page;
   if (is_kind<AskEpochs, ShowEpochs, QueryInstance, QueryTimeout, QueryBehind, QueryBound, QueryTotals, QueryBatch,
-              QueryListing, QueryChanges>(kind))
+              QueryListing, QueryChanges, QueryContacts>(kind))
     return Queueing::listing;
   return Queueing::none;
 }
 
 bool is_long_poll(ByteView query) { return !query.empty() && is_kind<AwaitReceived>(kind_of(query)); }
 
-bool is_background(std::size_t kind) { return is_kind<QueryBatch, QueryHistories, QueryChanges, QueryReport>(kind); }
+bool is_background(std::size_t kind) {
+  return is_kind<QueryBatch, QueryHistories, QueryChanges, QueryReport, QueryContacts>(kind);
+}
 
 bool echoes_stored_values(std::size_t kind) {
   return is_kind<SubmitProposal, SubmitInstanceCertificate, AskTimeout, ShowLocks, EndInstance, AskStanding, AskPending,

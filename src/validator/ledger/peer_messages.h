@@ -4,6 +4,7 @@
 
 #include "base/result.h"
 #include "ledger/ids.h"
+#include "protocol/contacts.h"
 #include "protocol/epochs.h"
 #include "shard/records.h"
 
@@ -221,7 +222,8 @@ struct WorkerHealth {
 // ---- calls of the healer
 
 // What a healer may have signed with its validator's key: no vote, and nothing that an account's owner signs.
-using HealerStatement = std::variant<protocol::Introduction, protocol::Proposal, protocol::AskedTimeout>;
+using HealerStatement =
+    std::variant<protocol::Introduction, protocol::Proposal, protocol::AskedTimeout, protocol::ValidatorContact>;
 struct SignForHealer {  // -> HealerSignature
   HealerStatement statement;
   static constexpr auto fields = codec::fields<&SignForHealer::statement>;

@@ -34,6 +34,20 @@ Task<Result<bool>> replace_dispensable(store::ObjectStore& store, std::string ke
   co_return co_await write_object(store, std::move(key), encode_checksummed(value), read.tag);
 }
 
+// Returns whether the value has changed.
+template <class T>
+Task<Result<bool>> change_dispensable(store::ObjectStore& store, std::string key, std::function<void(T&)> change) {
+  for (;;) {
+    ZEF_CO_TRY_ASSIGN(const auto& stored, co_await read_dispensable<T>(store, key));
+    const T before = stored.value.value_or(T{});
+    T value = before;
+    change(value);
+    if (value == before) co_return false;
+    ZEF_CO_TRY_ASSIGN(const bool written, co_await replace_dispensable(store, key, stored, value));
+    if (written) co_return true;
+  }
+}
+
 auto rank_of(const protocol::Consent& consent) { return std::pair(consent.what.next.number, consent.what.round); }
 
 }  // namespace
@@ -62,15 +76,17 @@ Task<Result<protocol::HealerProgress>> read_progress(store::ObjectStore& store) 
 }
 
 Task<Result<bool>> change_progress(store::ObjectStore& store, std::function<void(protocol::HealerProgress&)> change) {
-  for (;;) {
-    ZEF_CO_TRY_ASSIGN(const auto& stored, co_await read_dispensable<protocol::HealerProgress>(store, progress_key));
-    const protocol::HealerProgress before = stored.value.value_or(protocol::HealerProgress{});
-    protocol::HealerProgress progress = before;
-    change(progress);
-    if (progress == before) co_return false;
-    ZEF_CO_TRY_ASSIGN(const bool written, co_await replace_dispensable(store, progress_key, stored, progress));
-    if (written) co_return true;
-  }
+  return change_dispensable(store, progress_key, std::move(change));
+}
+
+Task<Result<protocol::Contacts>> read_contacts(store::ObjectStore& store) {
+  ZEF_CO_TRY_ASSIGN(const auto& stored, co_await read_dispensable<protocol::Contacts>(store, contacts_key));
+  co_return stored.value.value_or(protocol::Contacts{});
+}
+
+Task<Result<void>> change_contacts(store::ObjectStore& store, std::function<void(protocol::Contacts&)> change) {
+  ZEF_CO_TRY(co_await change_dispensable(store, contacts_key, std::move(change)));
+  co_return Result<void>{};
 }
 
 Task<Result<protocol::ValidatorReport>> read_report(store::ObjectStore& store, protocol::Epoch newest, WallTime now) {

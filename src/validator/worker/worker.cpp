@@ -98,6 +98,7 @@ RequestServer Worker::make_request_server() {
            .format = format_,
            .epochs = epochs_,
            .reports = report_keeper_,
+           .contacts = contact_keeper_,
            .serving = serving_,
            .stopped = stopped_},
           {.on_command = std::bind_front(&Worker::on_command, this),

@@ -232,6 +232,7 @@ class Worker {
   HealthWatch health_;  // signatures go through it
   EpochKeeper epochs_;
   ReportKeeper report_keeper_{{world_.executor, world_.store, network_, health_, epochs_, lost_votes_}};
+  ContactKeeper contact_keeper_{{world_.executor, world_.store, network_, epochs_}};
   tables::TableReader tables_{world_.executor, world_.store, options_.tables.cache_bytes,
                               [this](const tables::TableId& table) {
                                 if (scrubber_) scrubber_->suspect(table);

@@ -12,6 +12,7 @@
 #include "metrics/roles.h"
 #include "net/asio_transport.h"
 #include "net/http_address.h"
+#include "protocol/directory.h"
 #include "terminal/stop_signals.h"
 
 namespace zef::cli {
@@ -60,6 +61,22 @@ Result<void> check_url(std::string_view flag, std::string_view url) {
   return invalid_usage("{}: '{}' is not a URL such as http://node.example.com:8080", flag, url);
 }
 
+// A gateway may share the validator's configuration file on a machine that lacks the genesis. Its API then still works.
+Result<gateway::PageOptions> page_for(const GatewayFlags& flags) {
+  const auto local = flags.dir / (path_exists(flags.dir / "genesis.bcs") ? "genesis.bcs" : "genesis.json");
+  const std::filesystem::path path = flags.genesis.empty() && !flags.dir.empty() ? local : flags.genesis;
+  // Clients would refuse such a genesis in any format, so it is not worth a gateway's memory.
+  std::error_code unknown;
+  const bool is_huge = std::filesystem::file_size(path, unknown) > 8 * protocol::download_bytes_max && !unknown;
+  if (path.empty() || (is_huge && flags.web.gateways.empty())) return flags.web.page(nullptr);
+  const auto genesis = client::read_known_genesis(path);
+  if (genesis) return flags.web.page(&*genesis);
+  if (!flags.web.gateways.empty() || genesis.error().cause != ErrorCause::genesis_unreadable)
+    return std::unexpected(genesis.error());
+  log::warning("cli", "this gateway serves neither the web UI nor new clients: {}", genesis.error().message);
+  return flags.web.page(nullptr);
+}
+
 Result<gateway::OperatorOptions> operator_view_of(const GatewayFlags& flags) {
   if (flags.controller.empty() != flags.operator_token.empty())
     return invalid_usage("--controller and --operator-token-file must be used together");
@@ -87,7 +104,7 @@ Task<Result<void>> drain_gateway(gateway::Gateway& gateway) {
 Result<void> run_gateway(const GatewayFlags& flags, const Startup& startup) {
   ZEF_TRY(startup.open_logs(flags.log, {"gateway", flags.http.listen}));
   ZEF_TRY_ASSIGN(auto& balancers, balancers_of(flags));
-  ZEF_TRY_ASSIGN(auto& page, flags.web.page(flags.genesis));
+  ZEF_TRY_ASSIGN(auto& page, page_for(flags));
   page.operator_view = !flags.controller.empty();
   ZEF_TRY_ASSIGN(auto& operator_view, operator_view_of(flags));
   net::Loop loop;
@@ -133,27 +150,30 @@ Result<void> run_gateway(const GatewayFlags& flags, const Startup& startup) {
 }  // namespace
 
 void WebFlags::add_to(CLI::App& app) {
-  app.add_option("--gateways", gateways,
-                 "Gateway URLs of all validators, for the web UI: in genesis order, followed by validators that later "
-                 "epochs added. Use 'none' for a validator without a gateway");
+  app.add_option(
+      "--gateways", gateways,
+      "Fixed gateway URLs for the web UI, which then does not follow replaced validators: one per seat, with "
+      "'none' for a validator without a gateway. Default: the URLs in the network's directory");
   app.add_option("--faucet", faucet, "URL of a faucet for the web wallet to offer (see 'zef faucet')");
   add_ranged(app, "--max-event-streams", events_max, 0, 1'000'000,
              "Maximum number of event streams. Above the limit, the client address with the most streams loses one. 0: "
              "no streams");
 }
 
-Result<gateway::PageOptions> WebFlags::page(const std::filesystem::path& genesis_file) const {
+Result<gateway::PageOptions> WebFlags::page(const protocol::Genesis* genesis) const {
   gateway::PageOptions page;
-  if (genesis_file.empty() != gateways.empty())
-    return invalid_usage("the web wallet needs both --genesis and --gateways");
-  if (genesis_file.empty()) return page;
-  ZEF_TRY_ASSIGN(const auto& genesis, client::read_known_genesis(genesis_file));
-  if (gateways.size() < genesis.validators.size())  // later epochs may add validators
+  if (genesis == nullptr && !gateways.empty()) return invalid_usage("--gateways needs --genesis");
+  if (genesis == nullptr) return page;
+  if (!gateways.empty() && gateways.size() < genesis->validators.size())  // later epochs may add validators
     return invalid_usage(
         "--gateways: expected {} URLs, one per validator in genesis order; use 'none' for a validator without a "
         "gateway",
-        genesis.validators.size());
-  page.genesis = std::string(as_text(codec::encode(genesis)));
+        genesis->validators.size());
+  constexpr std::size_t account_bytes = protocol::PublicKey::size + sizeof(std::uint64_t);
+  if (gateways.empty() && genesis->accounts.size() * account_bytes > protocol::download_bytes_max) return page;
+  const Bytes bytes = codec::encode(*genesis);
+  page.genesis = as_text(bytes);
+  page.network = crypto::sha256(bytes).hex();
   for (const std::string& url : gateways) {
     if (url != "none") ZEF_TRY(check_url("--gateways", url));
     page.gateways.push_back(url == "none" ? "" : url);
@@ -171,7 +191,8 @@ void add_gateway_command(Program& program) {
                  "Address of one of the validator's balancers, as HOST:PORT or tls://HOST:PORT");
   app.add_option("--dir", flags.dir, "Directory of a local network, as an alternative to --balancer");
   app.add_option("--validator", flags.validator, "With --dir: index of the validator, counting from 0");
-  app.add_option("--genesis", flags.genesis, "Genesis file of the network. With --gateways, enables the web wallet");
+  app.add_option("--genesis", flags.genesis,
+                 "Genesis file of the network, which the web UI and clients that connect to this gateway need");
   flags.web.add_to(app);
   app.add_option("--controller", flags.controller,
                  "URL of the controller's --metrics address, such as http://127.0.0.1:9101. With "

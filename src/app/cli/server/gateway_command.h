@@ -2,6 +2,7 @@
 #pragma once
 
 #include "gateway/gateway.h"
+#include "protocol/genesis.h"
 #include "terminal/command.h"
 
 namespace zef::cli {
@@ -13,8 +14,8 @@ struct WebFlags {
   std::size_t events_max = gateway::Options().events_max;
 
   void add_to(CLI::App& app);
-  // Without a genesis file, there is no web wallet.
-  [[nodiscard]] Result<gateway::PageOptions> page(const std::filesystem::path& genesis_file) const;
+  // Without a genesis, there is no web UI.
+  [[nodiscard]] Result<gateway::PageOptions> page(const protocol::Genesis* genesis) const;
 };
 
 }  // namespace zef::cli

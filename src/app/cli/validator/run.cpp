@@ -142,7 +142,8 @@ Task<Result<void>> serve_single(ServerProcess& process, SingleValidator& validat
                                                  {validator.inner_transport(), validator.inner_address(),
                                                   std::bind_front(&SingleValidator::call_worker, &validator),
                                                   [&validator] { return validator.worker() == nullptr; }},
-                                                 [&validator] { validator.go_quiet(); }});
+                                                 [&validator] { validator.go_quiet(); },
+                                                 http.url(real.http)});
     validator.before_rest([&healer] { return healer->save(); });
     watch.emplace(process.loop, process.store->store(), *network, view).watch_for(validator, *healer, key);
     process.pages->watch_committee([&watch] { return watch->faults(); });
@@ -191,7 +192,7 @@ Result<void> run_single(const SingleFlags& flags, const Startup& startup) {
   ZEF_TRY(crypto::check_verification());
   return_idle_memory();
   ZEF_TRY_ASSIGN(const auto& genesis, with_join_caution(client::read_known_genesis(flags.genesis)));
-  ZEF_TRY_ASSIGN(auto& page, flags.web.page(flags.web.gateways.empty() ? "" : flags.genesis));
+  ZEF_TRY_ASSIGN(auto& page, flags.web.page(&genesis));
   ZEF_TRY_ASSIGN(auto& secret, flags.key.prepare(startup, genesis, flags.tuning.options.newcomer));
 
   ServerProcess process;

@@ -128,6 +128,7 @@ class TestValidator {
   Answer on(const QueryChanges& query);
   Answer on(const QueryAsPeer& query);
   static Answer on(const QueryReport&) { return Refused{NotFound{}}; }
+  static Answer on(const QueryContacts&) { return KnownContacts{}; }
   Answer on(const QueryOwned& query);
   Answer on(const AskPending& query);
   Answer on(const SubmitProposal& message) { return on_instance(message); }

@@ -232,6 +232,9 @@ void RequestServer::open(ValidatorIndex validator, ledger::Wal& log, ledger::Wat
   const auto report = [this](Caller caller, QueryReport query, std::uint64_t shard_epoch) {
     scope_.spawn(respond_later(caller, parts_.reports.respond(query, shard_epoch)));
   };
+  const auto contacts = [this](Caller caller, QueryContacts query, std::uint64_t shard_epoch) {
+    scope_.spawn(respond_later(caller, parts_.contacts.respond(std::move(query), shard_epoch)));
+  };
   tick_ = std::make_unique<Tick>(Tick::Parts{.executor = parts_.executor,
                                              .network = parts_.network,
                                              .validator = validator,
@@ -252,6 +255,7 @@ void RequestServer::open(ValidatorIndex validator, ledger::Wal& log, ledger::Wat
                                              .on_rows_read = [this] { pacer_.add_effects(1); },
                                              .on_forgotten = compare,
                                              .on_report = report,
+                                             .on_contacts = contacts,
                                              .on_signed_late = [this] { release(); },
                                              .signing_period = options_.signing_period,
                                              .key_in_process = options_.key_in_process});

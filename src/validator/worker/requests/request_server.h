@@ -23,6 +23,7 @@
 #include "worker/requests/pacer.h"
 #include "worker/requests/peer_budgets.h"
 #include "worker/requests/tick.h"
+#include "worker/state/contact_keeper.h"
 #include "worker/state/report_keeper.h"
 
 namespace zef::worker {
@@ -47,6 +48,7 @@ class RequestServer {
     const FormatWatch& format;
     EpochKeeper& epochs;
     ReportKeeper& reports;
+    ContactKeeper& contacts;
     const bool&
         serving;  // false until the worker has started, and while the worker drains: queries and effects are refused
     const bool& stopped;  // the worker is fenced, and must send nothing more

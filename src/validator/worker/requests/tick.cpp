@@ -39,9 +39,8 @@ std::optional<shard::RowId> row_asked(const Query& query) {
                  return instance(q.instance);
                },
                [](const OneOf<QueryBehind, QueryBound, QueryNetwork, QueryTotals, AskEpochs, ShowEpochs, QueryOwned,
-                              QueryBatch, QueryListing, QueryHistories, QueryChanges, QueryAsPeer, QueryReport> auto&) {
-                 return Row();
-               }},
+                              QueryBatch, QueryListing, QueryHistories, QueryChanges, QueryAsPeer, QueryReport,
+                              QueryContacts> auto&) { return Row(); }},
       query);
 }
 
@@ -49,7 +48,7 @@ std::optional<ShardId> shard_listed(const Query& query) {
   if (const auto* behind = std::get_if<QueryBehind>(&query)) return behind->shard;
   if (const auto* bound = std::get_if<QueryBound>(&query)) return bound->shard;
   if (const auto* listing = std::get_if<QueryListing>(&query)) return listing->shard;
-  if (std::holds_alternative<QueryReport>(query)) return report_shard;
+  if (std::holds_alternative<QueryReport>(query) || std::holds_alternative<QueryContacts>(query)) return report_shard;
   return std::nullopt;
 }
 
@@ -62,7 +61,7 @@ bool asks_for_vote(const Query& query) {
                               QueryNetwork, QueryTotals, QueryInstance, ShowLocks, AskEpochs, ShowEpochs, ShowStandings,
                               ShowLockedStandings, QueryBehind, QueryBound, AskTestimony, QueryOwned, AskPending,
                               QueryTimeout, QueryBatch, QueryListing, QueryHistories, QueryChanges, QueryAsPeer,
-                              QueryReport> auto&) { return false; }},
+                              QueryReport, QueryContacts> auto&) { return false; }},
       query);
 }
 
@@ -209,19 +208,20 @@ void Tick::prepare_round_message(Prepared& prepared, const RoundOrder& order, au
 void Tick::prepare_with_row(Prepared& prepared, FromClient& message, const ServedShard& owned) {
   Query& query = message.query;
   if (auto problem = seat_problem(query, owned.shard)) return prepared.settle(std::move(*problem));
-  std::visit(Overload{[&](SubmitOrder& q) { prepare_order(prepared, q.order, owned); },
-                      [&](SubmitAttempt& q) { prepare_round_message(prepared, q.order, q, owned); },
-                      [&](SubmitRelease& q) { prepare_round_message(prepared, q.release.order, q.release, owned); },
-                      [&](OneOf<SubmitProof, SubmitTestified> auto& q) {
-                        prepare_proof(prepared, q.proof, message.follows, owned);
-                      },
-                      [&](ToInstance auto& q) { prepare_instance_message(prepared, std::move(q), owned); },
-                      // These queries have nothing to verify in the batch.
-                      [](OneOf<QueryAccount, QueryExecuted, QueryReceived, AwaitReceived, QueryNetwork, QueryTotals,
-                               QueryInstance, AskEpochs, ShowEpochs, AskStanding, ShowStandings, ShowLockedStandings,
-                               QueryBehind, QueryBound, AskTestimony, QueryOwned, AskPending, QueryTimeout, QueryBatch,
-                               QueryListing, QueryHistories, QueryChanges, QueryAsPeer, QueryReport> auto&) {}},
-             query);
+  std::visit(
+      Overload{[&](SubmitOrder& q) { prepare_order(prepared, q.order, owned); },
+               [&](SubmitAttempt& q) { prepare_round_message(prepared, q.order, q, owned); },
+               [&](SubmitRelease& q) { prepare_round_message(prepared, q.release.order, q.release, owned); },
+               [&](OneOf<SubmitProof, SubmitTestified> auto& q) {
+                 prepare_proof(prepared, q.proof, message.follows, owned);
+               },
+               [&](ToInstance auto& q) { prepare_instance_message(prepared, std::move(q), owned); },
+               // These queries have nothing to verify in the batch.
+               [](OneOf<QueryAccount, QueryExecuted, QueryReceived, AwaitReceived, QueryNetwork, QueryTotals,
+                        QueryInstance, AskEpochs, ShowEpochs, AskStanding, ShowStandings, ShowLockedStandings,
+                        QueryBehind, QueryBound, AskTestimony, QueryOwned, AskPending, QueryTimeout, QueryBatch,
+                        QueryListing, QueryHistories, QueryChanges, QueryAsPeer, QueryReport, QueryContacts> auto&) {}},
+      query);
 }
 
 void Tick::prepare_proof(Prepared& prepared, Proof& proof, bool follows, const ServedShard& owned) {
@@ -395,6 +395,7 @@ void Tick::handle_query(FromClient& message, Prepared& prepared) {
           [&](QueryTotals&) { answer(caller, parts_.shards.totals()); },
           [&](AskEpochs& query) { answer(caller, parts_.epochs.known(query.from)); },
           [&](QueryReport& query) { parts_.on_report(caller, query, served(id).epoch); },
+          [&](QueryContacts& query) { parts_.on_contacts(caller, std::move(query), served(id).epoch); },
           [](OneOf<ShowEpochs, QueryOwned, QueryBatch, QueryHistories, QueryChanges, QueryAsPeer> auto&) {
             ZEF_CHECK(false);
           }},  // see RequestServer::on_client_call

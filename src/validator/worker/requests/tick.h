@@ -58,10 +58,11 @@ class Tick {
     std::function<void()> on_rows_read;                // a message has its cold rows, and needs a tick
     // Receives valid proofs of requests that are no longer in memory, to check them for equivocation (C5).
     std::function<void(std::shared_ptr<const protocol::Proof>)> on_forgotten;
-    std::function<void(Caller, protocol::QueryReport, std::uint64_t shard_epoch)> on_report;  // responds later
-    std::function<void()> on_signed_late;                                                     // Signing::Parts::on_late
-    Duration signing_period;      // zero: each tick is signed at its end
-    bool key_in_process = false;  // its signatures are immediate and need no verification; see sign_held()
+    std::function<void(Caller, protocol::QueryReport, std::uint64_t shard_epoch)> on_report;        // responds later
+    std::function<void(Caller, protocol::QueryContacts, std::uint64_t shard_epoch)> on_contacts{};  // likewise
+    std::function<void()> on_signed_late;  // Signing::Parts::on_late
+    Duration signing_period;               // zero: each tick is signed at its end
+    bool key_in_process = false;           // its signatures are immediate and need no verification; see sign_held()
   };
   explicit Tick(Parts parts);
 
