@@ -11,6 +11,7 @@
 #include "client/genesis_file.h"
 #include "client/quorum/survey.h"
 #include "protocol/address.h"
+#include "wallet/file/saved_network.h"
 #include "wallet_app/text.h"
 #include "wallet_app/wrong_file.h"
 
@@ -24,9 +25,13 @@ void WalletFlags::add_to(CLI::App& app) {
   app.add_option(
       "--dir", dir,
       "Directory of a local network, which supplies the wallet, genesis, addresses and passphrase. Default: $ZEF_DIR");
-  app.add_option("--wallet", wallet, "Wallet file (SQLite)");
-  app.add_option("--genesis", genesis, "Genesis file of the network");
-  app.add_option("--network", network, "File with the validators' addresses (network.json)");
+  app.add_option("--wallet", wallet, "Wallet file (SQLite). Default: wallet.sqlite in the current directory");
+  app.add_option("--genesis", genesis, "Genesis file of the network, in place of a URL and an ID");
+  app.add_option(
+      "--network", network,
+      "URL of any validator's gateway, which the wallet remembers with its network. With --genesis: the file "
+      "with the validators' addresses (network.json)");
+  app.add_option("--id", id, network_id_help);
   passphrase.add_to(app);
   add_json_flag(app, json);
 }
@@ -35,7 +40,7 @@ WalletFlags WalletFlags::with_directory() const {
   WalletFlags all = *this;
   const char* usual = std::getenv("ZEF_DIR");  // NOLINT(concurrency-mt-unsafe)
   // The passphrase and the files of a local network must not be mixed with those of another network.
-  const bool none_named = dir.empty() && genesis.empty() && network.empty();
+  const bool none_named = dir.empty() && genesis.empty() && network.empty() && !found;
   const fs::path directory = none_named && usual != nullptr ? usual : dir;
   if (!directory.empty()) {
     if (all.wallet.empty()) all.wallet = directory / "wallet.sqlite";
@@ -49,20 +54,34 @@ WalletFlags WalletFlags::with_directory() const {
 }
 
 Result<WalletFlags> WalletFlags::complete(Reach reach) const {
-  WalletFlags all = with_directory();
+  WalletFlags all = *this;
+  ZEF_TRY(all.find_network());
+  all = all.with_directory();
   if (all.wallet.empty())
     return invalid_usage(
-        "no wallet specified; use --dir (or ZEF_DIR) for a local network, or --wallet, --genesis and --network");
+        "no wallet specified, and there is no wallet.sqlite here; name one with --wallet, create one with 'zef wallet "
+        "create --network URL --id ID', or use --dir (or ZEF_DIR) for a local network");
+  if (all.found) return all;
+  if (all.genesis.empty() && all.network.empty()) {
+    if (role == WalletRole::created) return invalid_usage("{}", no_network_specified);
+    ZEF_TRY(wallet::read_saved_network(all.wallet));
+    return invalid_usage(
+        "the wallet {} remembers no network; add --network with a gateway's URL once, or name the network with both "
+        "--genesis and --network, or a local network with --dir (or ZEF_DIR)",
+        all.wallet.string());
+  }
   if (all.genesis.empty() || (all.network.empty() && reach == Reach::online))
     return invalid_usage(
-        "{} is missing; name the network with both --genesis and --network, or a local network with --dir (or ZEF_DIR) "
-        "instead",
+        "{} is missing; give --network a gateway's URL, or name the network's files with both --genesis and --network, "
+        "or "
+        "a local network with --dir (or ZEF_DIR) instead",
         all.genesis.empty() ? "--genesis" : "--network");
   return all;
 }
 
 Result<protocol::Genesis> WalletFlags::read_genesis() const {
   if (loaded) return *loaded;
+  if (found) return found->genesis;
   const fs::path path = with_directory().genesis;
   return naming_wrong_file(path, FileKind::genesis, client::read_known_genesis(path));
 }
@@ -76,7 +95,8 @@ Result<protocol::Genesis> WalletFlags::read_new_genesis() const {
 }
 
 Result<void> WalletFlags::load_genesis() {
-  if (with_directory().genesis.empty()) return {};
+  ZEF_TRY(find_network());
+  if (!found && with_directory().genesis.empty()) return {};
   ZEF_TRY_ASSIGN(auto& read, read_genesis());
   currency = Currency::of_network(read.network_name);
   loaded = std::make_shared<const protocol::Genesis>(std::move(read));
@@ -152,18 +172,24 @@ ExitCode report_unsigned(const client::Failure& failure, bool json) {
   return *conclude(reject(failure), {.json = json});
 }
 
+Result<std::unique_ptr<WalletSession>> WalletSession::make(const WalletFlags& flags) {
+  ZEF_TRY_ASSIGN(auto& genesis, flags.read_genesis());
+  std::unique_ptr<WalletSession> session(new WalletSession(std::move(genesis)));
+  if (flags.found) ZEF_TRY(session->recall(flags.found->saved));
+  session->follows_directory_ = flags.found != nullptr;
+  return session;
+}
+
 Result<std::unique_ptr<WalletSession>> WalletSession::open(const WalletFlags& given, Reach reach, Keys keys,
                                                            client::SigningPolicy signing) {
   ZEF_TRY_ASSIGN(const auto& flags, given.complete(reach));
-  ZEF_TRY_ASSIGN(auto& genesis, flags.read_genesis());
-  std::unique_ptr<WalletSession> session(new WalletSession(std::move(genesis)));
+  ZEF_TRY_ASSIGN(auto& session, make(flags));
   if (!flags.network.empty()) ZEF_TRY(client::read_epochs_file(client::epochs_path(flags.network), session->network));
   // A command that writes waits for any process that has the wallet open, even one that is itself waiting.
   wallet::WalletUse use = keys == Keys::locked ? wallet::WalletUse{.only_look = true} : wait_for_wallet();
   use.signing = std::move(signing);
   use.signing.on_finished = std::bind_front(print_finished, session->currency);
-  const wallet::SessionFiles files{.wallet = flags.wallet, .genesis = flags.genesis, .network = {}};
-  ZEF_TRY(session->begin(files, use));
+  ZEF_TRY_SET(session->wallet, wallet::Wallet::open(flags.wallet, session->loop, session->network, use));
   if (keys == Keys::unlocked) {
     ZEF_TRY_ASSIGN(const auto& passphrase, flags.read_passphrase());
     ZEF_TRY(session->unlock(passphrase));
@@ -173,7 +199,7 @@ Result<std::unique_ptr<WalletSession>> WalletSession::open(const WalletFlags& gi
     session->wallet->connect(*session->quorum);
   }
   if (keys == Keys::unlocked) session->report_interruption(flags.json);
-  return session;
+  return std::move(session);
 }
 
 // What is signed is on disk before it is sent, so the process may end at any moment; its user has to know.
@@ -200,19 +226,21 @@ void WalletSession::name_unfit_validators(client::Failure& failure) {
   std::vector<net::Address> addresses;
   for (std::size_t i = 0; i < quorum->size(); ++i) addresses.push_back(quorum->validator(i).address());
   client::Survey survey(loop, *transport, quorum->network(), addresses);
-  for (const client::ValidatorStatus& one : net::run_flow(loop, survey.probe(std::chrono::seconds(1))).validators)
+  const client::CommitteeStatus seen = net::run_flow(loop, survey.probe(std::chrono::seconds(1)));
+  for (const client::ValidatorStatus& one : seen.validators)
     if (one.responds() && !one.votes())
       failure.message += fmt::format("; {} does not vote ({})", visible(one.name), visible(one.unfit));
+  if (follows_directory_ && std::ranges::none_of(seen.validators, &client::ValidatorStatus::responds))
+    failure.message += "; if the validators were replaced, add --network with a current gateway's URL once";
 }
 
 Result<std::unique_ptr<WalletSession>> WalletSession::open_network(const WalletFlags& given) {
   const WalletFlags flags = given.with_directory();
-  if (flags.genesis.empty() || flags.network.empty())
+  if (!flags.found && (flags.genesis.empty() || flags.network.empty()))
     return invalid_usage("no network specified; use --dir for a local network, or --genesis and --network");
-  ZEF_TRY_ASSIGN(auto& genesis, flags.read_genesis());
-  std::unique_ptr<WalletSession> session(new WalletSession(std::move(genesis)));
+  ZEF_TRY_ASSIGN(auto& session, make(flags));
   ZEF_TRY(session->connect(flags.network));
-  return session;
+  return std::move(session);
 }
 
 Result<std::unique_ptr<WalletSession>> WalletSession::open_newest(const WalletFlags& flags) {

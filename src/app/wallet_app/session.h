@@ -16,18 +16,33 @@ using protocol::Currency;
 
 enum class Reach { offline, online };
 
-// Which wallet, and what opens it: --dir D means D/wallet.sqlite, D/genesis.json, D/network.json, D/passphrase.
+inline constexpr const char* network_id_help =
+    "ID of the network at the URL in --network, from a source that you trust. An existing wallet knows its own";
+inline constexpr const char* no_network_specified =
+    "no network specified; use --network URL and --id ID, or --dir for a local network, or --genesis";
+
+// Whether a command's wallet exists, is created by it, or only names the network.
+enum class WalletRole : std::uint8_t { existing, created, optional };
+
+// Which wallet, and what opens it. The network is the one that the wallet remembers, unless flags name a URL or files.
+// --dir D means D/wallet.sqlite, D/genesis.json, D/network.json and D/passphrase.
 struct WalletFlags {
   std::filesystem::path dir;
   std::filesystem::path wallet;
   std::filesystem::path genesis;
-  std::filesystem::path network;
+  std::filesystem::path network;  // a file, or a URL until the genesis is loaded
   terminal::PassphraseOptions passphrase;
   bool json = false;
   std::shared_ptr<const protocol::Genesis> loaded{};  // set by load_genesis(), with `currency`
   Currency currency{};
+  std::string id{};
+  WalletRole role = WalletRole::existing;
+  std::shared_ptr<const client::FoundNetwork> found{};  // in place of the files `genesis` and `network`
 
-  // Reads the genesis, if the flags name one, because amounts in the other arguments depend on its currency.
+  // Sets `found` and the default wallet, unless the flags name files. With a URL it contacts the network, and an existing
+  // wallet remembers the result.
+  [[nodiscard]] Result<void> find_network();
+  // Finds the network and reads its genesis, if there is one, because amounts in the other arguments depend on its currency.
   [[nodiscard]] Result<void> load_genesis();
   // The loaded genesis, or else that of the file.
   [[nodiscard]] Result<protocol::Genesis> read_genesis() const;
@@ -143,11 +158,13 @@ class WalletSession : public wallet::Session {
 
  private:
   using Session::Session;
+  [[nodiscard]] static Result<std::unique_ptr<WalletSession>> make(const WalletFlags& flags);
   void report_interruption(bool json);
   // If no quorum voted, adds the validators that respond but refuse to vote, with their reasons.
   void name_unfit_validators(client::Failure& failure);
 
   bool knows_newest_ = false;
+  bool follows_directory_ = false;
 };
 
 // Asks a yes-or-no question on the terminal, and fails unless the user agrees. Without a terminal,

@@ -238,6 +238,9 @@ class QuorumDriver {
   void follow_epochs();
   // Sets a callback that runs whenever the driver learns of a new epoch.
   void on_epochs(std::function<void()> callback);
+  // Sets a task that runs when a query for epochs finds no quorum. It may look for the committee elsewhere for the given
+  // time, and returns whether it has learnt an epoch or an address. The query is then repeated.
+  void on_no_quorum(std::function<Task<bool>(Duration)> search);
   // Returns a driver that stays with this epoch's committee, for example to reach the instances that it decides. For an
   // unknown epoch, it stays with the newest known one. The result lives as long as this driver.
   [[nodiscard]] QuorumDriver& in(Epoch epoch);

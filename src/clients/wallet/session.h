@@ -1,7 +1,7 @@
 // A Session opens a wallet and connects it to the validators of its network. It is all that a program needs to read
 // accounts and make payments:
 //
-//   auto session = Session::open({.wallet = "w.sqlite", .genesis = "genesis.json", .network = "network.json"});
+//   auto session = Session::open({.wallet = "wallet.sqlite"});
 //   auto unlocked = (*session)->unlock(passphrase);
 //   auto paid = (*session)->run((*session)->wallet->payments().pay({.from = from, .payments = {payment}}));
 //
@@ -21,23 +21,29 @@
 #include "protocol/genesis.h"
 #include "wallet/wallet.h"
 
+namespace zef::client {
+class DirectoryFollower;
+}
+
 namespace zef::wallet {
 
 struct SessionFiles {
   std::filesystem::path wallet;
-  std::filesystem::path genesis;
-  // The network.json with the validators' addresses. If the path is empty, the session is offline, and only the
-  // wallet's calls that need no network work.
-  std::filesystem::path network;
+  // If the path is empty, the session uses the network that the wallet remembers (Wallet::create()), and follows its
+  // validators as they are replaced.
+  std::filesystem::path genesis{};
+  // With `genesis`: the network.json with the validators' addresses. If the path is empty, the session is offline, and
+  // only the wallet's calls that need no network work.
+  std::filesystem::path network{};
 };
 
 class Session {
  public:
   // Opens the files without contacting a validator. Fails as client::read_known_genesis(), Wallet::open(),
   // client::read_network_file() and client::read_epochs_file() do, in particular with `refused` if the files belong to
-  // different networks.
+  // different networks. Without a genesis, it fails with `invalid_input` if the wallet remembers no network.
   [[nodiscard]] static Result<std::unique_ptr<Session>> open(const SessionFiles& files, const WalletUse& use = {});
-  virtual ~Session() = default;
+  virtual ~Session();
   Session(const Session&) = delete;
   Session& operator=(const Session&) = delete;
 
@@ -61,10 +67,17 @@ class Session {
   std::unique_ptr<Wallet> wallet;
 
  protected:
-  explicit Session(protocol::Genesis of) : genesis(std::move(of)), network(genesis) {}
-  [[nodiscard]] Result<void> begin(const SessionFiles& files, const WalletUse& use);
-  // Creates `transport` and `quorum` for the validators in this file. It needs no wallet.
+  explicit Session(protocol::Genesis of);
+  // Learns the saved epochs and contacts.
+  [[nodiscard]] Result<void> recall(const client::SavedDirectory& saved);
+  // Creates `transport` and `quorum` for the validators in this file, or after recall() for those of the
+  // directory. It needs no wallet.
   [[nodiscard]] Result<void> connect(const std::filesystem::path& network_file);
+
+ private:
+  void connect_by_directory();
+
+  std::unique_ptr<client::DirectoryFollower> follower_;
 };
 
 }  // namespace zef::wallet

@@ -24,6 +24,7 @@
 #include <filesystem>
 #include <memory>
 
+#include "client/find_network.h"
 #include "wallet/file/use.h"
 #include "wallet/instances.h"
 #include "wallet/payments.h"
@@ -33,12 +34,14 @@ namespace zef::wallet {
 class Wallet {
  public:
   // Creates a wallet file with these accounts, of which there may be none. All keys that the wallet generates later are
-  // derived from `phrase`. Fails with `refused` if the file exists, and with `invalid_input` if the passphrase is empty
+  // derived from `phrase`. With `found`, the result of client::find_network() for `network`, the wallet remembers its
+  // network, and a Session needs no other file. Fails with `refused` if the file exists, and with `invalid_input` if the passphrase is empty
   // or a key does not belong to its account.
   [[nodiscard]] static Result<void> create(const std::filesystem::path& path, const NetworkId& network,
                                            const crypto::SecretBytes& passphrase, std::vector<NewAccount> accounts,
                                            WallTime now, crypto::SealParameters parameters = {},
-                                           const crypto::RecoveryPhrase& phrase = crypto::RecoveryPhrase::generate());
+                                           const crypto::RecoveryPhrase& phrase = crypto::RecoveryPhrase::generate(),
+                                           const client::FoundNetwork* found = nullptr);
   // Opens a wallet file, whose keys stay locked until unlock(). `executor` and `network` must outlive the wallet. Fails
   // with:
   // - `not_found` if the file does not exist;

@@ -97,6 +97,8 @@ struct ClientOptions {
   // Stores, credential services, KMSs and Kubernetes leave it empty, and are reached directly.
   std::string external_url = {};
   bool also_system_cas = true;  // beside SSL_CERT_FILE
+  // Refuses private addresses (base/private_address.h). A proxy resolves names itself, and must then do the same.
+  bool public_only = false;
 };
 
 class Client {

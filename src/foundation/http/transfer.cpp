@@ -3,10 +3,12 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <cstring>
 #include <string>
 #include <utility>
 
+#include "base/private_address.h"
 #include "base/text.h"
 
 namespace zef::http {
@@ -28,6 +30,16 @@ std::string server_of(std::string_view url) {
   return parts.scheme.empty() ? std::string(url) : fmt::format("{}://{}", parts.scheme, parts.authority);
 }
 
+// Whether libcurl finds a proxy for the URL's scheme in the environment.
+bool has_proxy(std::string_view url) {
+  const auto is_set = [](const char* name) {
+    const char* value = std::getenv(name);  // NOLINT(concurrency-mt-unsafe): no thread writes the environment
+    return value != nullptr && *value != '\0';
+  };
+  return is_set("all_proxy") || is_set("ALL_PROXY") ||
+         (url.starts_with("https:") ? is_set("https_proxy") || is_set("HTTPS_PROXY") : is_set("http_proxy"));
+}
+
 }  // namespace
 
 bool CurlTransfer::prepare(Easy easy, const ClientOptions& options, bool may_use_proxy) {
@@ -41,7 +53,12 @@ bool CurlTransfer::prepare(Easy easy, const ClientOptions& options, bool may_use
   curl_easy_setopt(handle, CURLOPT_PATH_AS_IS, 1L);
   curl_easy_setopt(handle, CURLOPT_PROTOCOLS_STR, "http,https");
   curl_easy_setopt(handle, CURLOPT_HTTP_VERSION, static_cast<long>(CURL_HTTP_VERSION_1_1));
+  if (options.public_only && is_private_host(host_of(request_.url))) may_use_proxy = false;
   if (!may_use_proxy) curl_easy_setopt(handle, CURLOPT_PROXY, "");
+  if (options.public_only && !(may_use_proxy && has_proxy(request_.url))) {  // a proxy's own address may be private
+    curl_easy_setopt(handle, CURLOPT_OPENSOCKETFUNCTION, &CurlTransfer::open_public_socket);
+    curl_easy_setopt(handle, CURLOPT_OPENSOCKETDATA, this);
+  }
   curl_easy_setopt(handle, CURLOPT_SUPPRESS_CONNECT_HEADERS, 1L);
   curl_easy_setopt(handle, CURLOPT_NOSIGNAL, 1L);
   curl_easy_setopt(handle, CURLOPT_TCP_NODELAY, 1L);
@@ -186,6 +203,13 @@ std::size_t CurlTransfer::on_read(char* out, std::size_t size, std::size_t count
   return length;
 }
 
+// It sees the very address to which libcurl connects, so a name cannot change in between.
+curl_socket_t CurlTransfer::open_public_socket(void* self, curlsocktype /*purpose*/, curl_sockaddr* address) {
+  if (!is_private_address(address->addr)) return ::socket(address->family, address->socktype, address->protocol);
+  static_cast<CurlTransfer*>(self)->is_private_ = true;
+  return CURL_SOCKET_BAD;
+}
+
 // Called when there is a connection, before the first byte of the request.
 int CurlTransfer::on_connected(void* self, char* /*remote*/, char* /*local*/, int /*remote_port*/, int /*local_port*/) {
   static_cast<CurlTransfer*>(self)->may_be_sent_ = true;
@@ -199,6 +223,7 @@ TransferError CurlTransfer::failure_of(CURLcode code) const {
   } else if (code == CURLE_COULDNT_RESOLVE_PROXY || what.contains('@')) {  // libcurl quotes the proxy's password
     what = "the proxy is unknown: set it as http://USER:PASSWORD@HOST:PORT, and percent-encode the password";
   }
+  if (is_private_ && code == CURLE_COULDNT_CONNECT) what = private_address_refused;
   const std::string message = fmt::format("{}: {}", server_of(request_.url), what);
   if (too_large_)
     return {TransferErrorKind::too_large, fmt::format("{}: the response is too large", server_of(request_.url))};

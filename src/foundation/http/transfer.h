@@ -58,6 +58,7 @@ class CurlTransfer {
   static std::size_t on_body(char* data, std::size_t size, std::size_t count, void* self);
   static std::size_t on_header(char* data, std::size_t size, std::size_t count, void* self);
   static std::size_t on_read(char* out, std::size_t size, std::size_t count, void* self);
+  static curl_socket_t open_public_socket(void* self, curlsocktype, curl_sockaddr* address);
   static int on_connected(void* self, char*, char*, int, int);
 
   Request request_;
@@ -73,6 +74,7 @@ class CurlTransfer {
   std::size_t header_bytes_ = 0;  // received
   bool is_external_ = false;
   bool may_be_sent_ = false;
+  bool is_private_ = false;  // ClientOptions::public_only has refused an address
   bool too_large_ = false;
   bool window_full_ = false;
 };

@@ -10,6 +10,7 @@
 
 #include "base/check.h"
 #include "base/log_digest.h"
+#include "base/private_address.h"
 #include "net/asio_acceptor.h"
 #include "net/asio_connection.h"
 #include "net/crowds.h"
@@ -186,7 +187,12 @@ class Attempt : public std::enable_shared_from_this<Attempt> {
     connect(std::vector<Tcp::endpoint>(found.begin(), found.end()));
   }
 
-  void connect(const std::vector<Tcp::endpoint>& endpoints) {
+  void connect(std::vector<Tcp::endpoint> endpoints) {
+    if (limits_.public_only) {
+      std::erase_if(endpoints, [](const Tcp::endpoint& it) { return is_private_address(*it.data()); });
+      if (endpoints.empty())
+        return end_later({ErrorKind::refused, fmt::format("not connecting to {}: {}", name_, private_address_refused)});
+    }
     asio::async_connect(socket_, endpoints, [self = shared_from_this()](ErrorCode failed, const Tcp::endpoint&) {
       self->on_connected(failed);
     });

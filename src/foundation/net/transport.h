@@ -47,6 +47,7 @@ struct Limits {
   std::uint64_t queued_bytes_max = 64ULL << 20;         // unsent bytes before the connection is given up
   Duration connect_time_max = std::chrono::seconds(5);  // name look-up, TCP and (on both sides) TLS
   Duration finish_time_max = std::chrono::seconds(5);   // from finish() until the connection is closed regardless
+  bool public_only = false;                             // connect() refuses private addresses (base/private_address.h)
 };
 
 class Connection {

@@ -22,7 +22,7 @@ struct WalletFaucetFlags : AccountFlags {
 Result<std::string> faucet_url_of(const WalletFaucetFlags& flags) {
   if (!flags.url.empty()) return flags.url;
   ZEF_TRY_ASSIGN(const auto& files, flags.complete());
-  std::string url = files::last_line(files.network.parent_path() / "faucet.url", 0);
+  std::string url = files.found ? "" : files::last_line(files.network.parent_path() / "faucet.url", 0);
   if (url.empty())
     return invalid_usage("no faucet is known; pass --url, or start the local network with 'zef net up --live'");
   return url;

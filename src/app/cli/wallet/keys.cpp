@@ -33,14 +33,18 @@ codec::Json phrase_json(const RecoveryPhrase& phrase) { return as_text(phrase.te
 
 Exit create_wallet(const WalletKeyFlags& flags) {
   const WalletFlags files = flags.genesis.empty() ? flags.with_directory() : WalletFlags(flags);
-  if (flags.wallet.empty() || files.genesis.empty())
-    return invalid_usage("--wallet (the file to create) and --genesis or --dir (its network) are required");
+  if (!flags.found && (flags.wallet.empty() || files.genesis.empty()))
+    return invalid_usage(
+        "name the network with --network URL and --id ID; with files instead, --wallet (the file to create) and "
+        "--genesis "
+        "or --dir (its network) are required");
   ZEF_TRY_ASSIGN(const auto& genesis, files.read_new_genesis());
   ZEF_TRY_ASSIGN(const auto& passphrase, files.passphrase.read("New wallet passphrase: ", crypto::Confirm::yes));
   const protocol::NetworkId network = protocol::network_id_of(genesis);
   const net::Loop clock;
   const RecoveryPhrase phrase = RecoveryPhrase::generate();
-  ZEF_TRY(wallet::Wallet::create(flags.wallet, network, passphrase, {}, clock.wall_now(), {}, phrase));
+  ZEF_TRY(
+      wallet::Wallet::create(flags.wallet, network, passphrase, {}, clock.wall_now(), {}, phrase, flags.found.get()));
   if (flags.json) {
     codec::Json json = {{"wallet", flags.wallet.string()}, {"network", network.hex()}};
     if (flags.show_phrase) json["phrase"] = phrase_json(phrase);
@@ -145,9 +149,11 @@ void present_phrase(const RecoveryPhrase& phrase, bool wanted) {
 
 void add_wallet_keys(Program& program, CLI::App& wallet) {
   auto [flags, add] = wallet_commands<WalletKeyFlags>(program, wallet);
-  CLI::App* app = add("create", "Create an empty wallet and show its recovery phrase", create_wallet);
+  auto [created, add_creating] = wallet_commands<WalletKeyFlags>(program, wallet);
+  created.role = WalletRole::created;
+  CLI::App* app = add_creating("create", "Create an empty wallet and show its recovery phrase", create_wallet);
   app->alias("init");
-  app->add_flag("--show-phrase", flags.show_phrase, show_phrase_help);
+  app->add_flag("--show-phrase", created.show_phrase, show_phrase_help);
 
   add("key", "Generate a key and print its public key. Others can pay that key, or give accounts to it", make_key);
 

@@ -6,6 +6,7 @@
 #include "client/epochs_file.h"
 #include "client/receipt.h"
 #include "files/files.h"
+#include "net/http_address.h"
 #include "protocol/address.h"
 #include "protocol/testimony.h"
 #include "protocol/votes.h"
@@ -72,18 +73,25 @@ wallet_app::Attempt<> check_signers(WalletSession* session, const protocol::Netw
 }
 
 Exit verify(const ReceiptFlags& given) {
-  WalletFlags flags = given.with_directory();
-  if (flags.genesis.empty()) return invalid_usage("specify the network with --genesis or --dir");
+  WalletFlags flags = given;
+  flags.role = WalletRole::optional;
+  if (net::is_http(std::string_view(given.committee.network.native()))) flags.network = given.committee.network;
+  ZEF_TRY(flags.find_network());
+  flags = flags.with_directory();
+  if (!flags.found && flags.genesis.empty()) return invalid_usage("{}", no_network_specified);
   ZEF_TRY(flags.load_genesis());
   ZEF_TRY_ASSIGN(const auto& genesis, flags.read_new_genesis());
   ZEF_TRY_ASSIGN(const auto& content, files::read_file(given.file, receipt_bytes_max));
   std::unique_ptr<WalletSession> session;  // it learns of epochs first: a receipt may bring false ones
-  ZEF_TRY_SET(flags.network, given.committee.network_file(flags.network.parent_path(), flags.genesis));
+  if (!flags.found)
+    ZEF_TRY_SET(flags.network, given.committee.network_file(flags.network.parent_path(), flags.genesis));
   const protocol::Network alone(genesis);
-  if (given.committee.offline)
-    ZEF_TRY(client::read_epochs_file(client::epochs_path(flags.network), alone));
-  else
+  if (!given.committee.offline)
     ZEF_TRY_SET(session, WalletSession::open_newest(flags));
+  else if (!flags.found)
+    ZEF_TRY(client::read_epochs_file(client::epochs_path(flags.network), alone));
+  else if (protocol::Contacts unused; !learn_directory(alone, unused, flags.found->saved.directory))
+    return fail(ErrorKind::corrupt, "the wallet's epochs are damaged; restore it from a backup");
   const protocol::Network& network = session ? session->network : alone;
   const auto receipt = naming_wrong_file(given.file, FileKind::receipt,
                                          client::open_receipt(network, as_text(content), client::ReceiptEpochs::learn));
@@ -122,6 +130,13 @@ void add_wallet_receipts(Program& program, CLI::App& wallet) {
   check.add_option("file", checked.file, "Receipt file to verify")->required();
   check.add_option("--genesis", checked.genesis, "Genesis file of the network");
   checked.committee.add_to(check);
+  check.get_option("--network")
+      ->description(
+          "URL of any validator's gateway. With --genesis: the file with the validators' addresses, by default "
+          "network.json beside the genesis file");
+  check.add_option("--id", checked.id, network_id_help);
+  check.add_option("--wallet", checked.wallet,
+                   "Wallet that remembers the network. Default: wallet.sqlite in the current directory");
   check.add_option("--dir", checked.dir, "Directory of a local network, in place of --genesis and --network");
   add_json_flag(check, checked.json);
 }

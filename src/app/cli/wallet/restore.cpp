@@ -138,7 +138,7 @@ Exit restore(const RestoreFlags& flags) {
   if (std::error_code ignored; std::filesystem::exists(std::filesystem::symlink_status(complete.wallet, ignored)))
     return fail(ErrorKind::refused,
                 fmt::format("{} already exists; choose a new file name for the wallet", complete.wallet.string()));
-  if (complete.network.empty()) return restore_offline(flags, complete);
+  if (complete.network.empty() && !complete.found) return restore_offline(flags, complete);
   ZEF_TRY_ASSIGN(auto& opened, WalletSession::open_network(flags));
   WalletSession& session = *opened;
   // First, as both may come from one descriptor, and the phrase is all that is left in it.
@@ -167,7 +167,7 @@ Exit restore(const RestoreFlags& flags) {
     accounts.push_back(
         {.uid = chain.account, .key = keys.key(number), .chain = chain, .number = number, .group = group});
   ZEF_TRY(wallet::Wallet::create(complete.wallet, session.network.id, passphrase, std::move(accounts),
-                                 session.loop.wall_now(), {}, phrase));
+                                 session.loop.wall_now(), {}, phrase, complete.found.get()));
   if (!found->gone.empty() || !found->cheque_writers.empty())
     ZEF_TRY(find_cheques(session, complete.wallet, passphrase, found->gone));
   print_recovery(flags, session, complete.wallet, *found);
@@ -178,6 +178,7 @@ Exit restore(const RestoreFlags& flags) {
 
 void add_wallet_restore(Program& program, CLI::App& wallet) {
   auto [flags, add] = wallet_commands<RestoreFlags>(program, wallet);
+  flags.role = WalletRole::created;
   CLI::App* app = add("restore", "Restore a wallet and its accounts from a recovery phrase", restore);
   app->alias("recover");
   auto* file = app->add_option("--phrase-file", flags.phrase_file,

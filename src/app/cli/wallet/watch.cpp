@@ -109,6 +109,7 @@ Exit watch(const WatchFlags& flags) {
 
 void add_wallet_watch(Program& program, CLI::App& wallet) {
   auto [flags, add] = wallet_commands<WatchFlags>(program, wallet);
+  flags.role = WalletRole::optional;
   CLI::App* app = add("watch", "Print incoming payments as they arrive. Needs no key", watch);
   app->add_option("accounts", flags.accounts,
                   "Accounts to watch (addresses, IDs or names). Default: all open accounts of the wallet");

@@ -176,7 +176,8 @@ Result<std::unique_ptr<net::Connection>> connect_to_gateway(Executor& executor, 
                                                            .total_timeout = std::chrono::seconds(45),
                                                            .body_max = limits.frame_bytes_max - net::request_id_bytes,
                                                            .external_url = address.host,
-                                                           .also_system_cas = false}));
+                                                           .also_system_cas = false,
+                                                           .public_only = limits.public_only}));
   return std::make_unique<net::MemoryConnection>(std::make_shared<HttpEnd>(executor, limits, address, std::move(http)));
 }
 

@@ -23,18 +23,24 @@ using Connected = Result<std::unique_ptr<net::Connection>>;
 // Makes single connections of either kind.
 class Dialler : public std::enable_shared_from_this<Dialler> {
  public:
-  Dialler(Executor& its_executor, std::unique_ptr<net::Transport> its_frames)
-      : executor(its_executor), frames(std::move(its_frames)) {}
+  Dialler(Executor& its_executor, std::unique_ptr<net::Transport> its_frames, AllowedHosts its_hosts)
+      : executor(its_executor), frames(std::move(its_frames)), hosts(its_hosts) {}
 
-  void dial(const net::Address& address, const net::Limits& limits, std::move_only_function<void(Connected)> done) {
-    if (!net::is_http(address)) return frames->connect(address, limits, std::move(done));
+  void dial(const net::Address& address, net::Limits limits, std::move_only_function<void(Connected)> done) {
+    limits.public_only = hosts == AllowedHosts::public_only;
+    if (!net::is_http(address) && !address.host.empty()) return frames->connect(address, limits, std::move(done));
     executor.post([weak = weak_from_this(), address, limits, done = std::move(done)]() mutable {
-      if (const auto self = weak.lock()) done(connect_to_gateway(self->executor, address, limits));
+      const auto self = weak.lock();
+      if (!self) return;
+      if (address.host.empty())
+        return done(fail(ErrorKind::unavailable, "the directory has no address of this validator"));
+      done(connect_to_gateway(self->executor, address, limits));
     });
   }
 
   Executor& executor;
   std::unique_ptr<net::Transport> frames;
+  AllowedHosts hosts;
   log::Digest digest{executor, "net"};
 };
 
@@ -143,12 +149,13 @@ class ClientTransport final : public net::Transport {
 
 }  // namespace
 
-std::unique_ptr<net::Transport> make_transport(Executor& executor, std::unique_ptr<net::Transport> frames) {
-  return std::make_unique<ClientTransport>(std::make_shared<Dialler>(executor, std::move(frames)));
+std::unique_ptr<net::Transport> make_transport(Executor& executor, std::unique_ptr<net::Transport> frames,
+                                               AllowedHosts hosts) {
+  return std::make_unique<ClientTransport>(std::make_shared<Dialler>(executor, std::move(frames), hosts));
 }
 
-std::unique_ptr<net::Transport> make_transport(net::Loop& loop) {
-  return make_transport(loop, net::make_tcp_transport(loop));
+std::unique_ptr<net::Transport> make_transport(net::Loop& loop, AllowedHosts hosts) {
+  return make_transport(loop, net::make_tcp_transport(loop), hosts);
 }
 
 }  // namespace zef::client

@@ -18,9 +18,12 @@ namespace zef::client {
 
 inline constexpr Duration resume_time_max = std::chrono::seconds(3);
 
-[[nodiscard]] std::unique_ptr<net::Transport> make_transport(net::Loop& loop);
+// Addresses from a public network's directory must not lead a client to its own machine or organisation.
+enum class AllowedHosts : std::uint8_t { any, public_only };
+
+[[nodiscard]] std::unique_ptr<net::Transport> make_transport(net::Loop& loop, AllowedHosts hosts = AllowedHosts::any);
 // The same, with `frames` in place of TCP and TLS.
-[[nodiscard]] std::unique_ptr<net::Transport> make_transport(Executor& executor,
-                                                             std::unique_ptr<net::Transport> frames);
+[[nodiscard]] std::unique_ptr<net::Transport> make_transport(Executor& executor, std::unique_ptr<net::Transport> frames,
+                                                             AllowedHosts hosts = AllowedHosts::any);
 
 }  // namespace zef::client

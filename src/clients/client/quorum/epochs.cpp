@@ -19,6 +19,7 @@ namespace {
 // repeats its first query.
 constexpr Duration first_contact_time_max = std::chrono::seconds(1);
 constexpr Duration first_contact_delay = std::chrono::milliseconds(250);
+constexpr unsigned searches_max = 8;  // a faulty member can publish new addresses endlessly
 
 // The request for which a member keeps the account in its epoch: a lock, or one that an earlier release voted for
 // without keeping the owner's signature.
@@ -132,7 +133,7 @@ Task<bool> QuorumDriver::Impl::learn_epochs(Duration timeout) {
   const bool may_repeat = timeout > first_contact_time_max;
   if (may_repeat && !first->first_contact_deadline)
     first->first_contact_deadline = executor.now() + first_contact_time_max;
-  for (;;) {
+  for (unsigned searches = 0;;) {
     Impl& last = newest();
     // A caller that waits for a whole query also waits for its retries, and for a cold start.
     if (timeout >= options.query_time_max) timeout = std::max(timeout, last.quorum_read_time_max());
@@ -144,6 +145,7 @@ Task<bool> QuorumDriver::Impl::learn_epochs(Duration timeout) {
     first->follow();
     if (&newest() == &last) {
       if (query->weight() < last.network.committee.quorum()) {
+        if (first->on_no_quorum && ++searches <= searches_max && co_await first->on_no_quorum(timeout)) continue;
         if (!may_repeat || executor.now() >= first->first_contact_deadline) co_return false;
         co_await sleep_for(executor, first_contact_delay);
         continue;

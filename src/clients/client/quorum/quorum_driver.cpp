@@ -170,6 +170,7 @@ Task<bool> QuorumDriver::learn_epochs(Duration timeout) { return now().learn_epo
 Task<bool> QuorumDriver::confirm_committee() { return now().confirm_committee(); }
 void QuorumDriver::follow_epochs() { impl_->follow(); }
 void QuorumDriver::on_epochs(std::function<void()> callback) { impl_->on_epochs = std::move(callback); }
+void QuorumDriver::on_no_quorum(std::function<Task<bool>(Duration)> search) { impl_->on_no_quorum = std::move(search); }
 QuorumDriver& QuorumDriver::in(Epoch epoch) {
   Impl* one = impl_;
   while (one->network.epoch < epoch && one->following) one = one->following.get();

@@ -242,6 +242,7 @@ struct QuorumDriver::Impl {
   std::size_t standings_live = 0;  // when expired ones were last removed
   // Set only in the first epoch's Impl.
   std::function<void()> on_epochs;
+  std::function<Task<bool>(Duration)> on_no_quorum;
   std::optional<MonotonicTime> first_contact_deadline;  // until then, a query for epochs without a quorum is repeated
   std::unique_ptr<QuorumDriver> pinned;
   std::unique_ptr<Impl> following;  // of the epoch after; its tasks use this one

@@ -19,7 +19,7 @@
 //   contacts      names of other people's accounts
 //   payment_references  the request that each reference of a payment names (references.h)
 //   sequels       per account, the request that follows the pending one, until it is signed (client::Sequel)
-//   settings      named values (namespace `setting`)
+//   settings      named values (namespace `setting`), and the remembered network (saved_network.h)
 //   retired_phrases  encrypted phrases that a rekey has replaced, each with the number of keys derived from it
 //   transfer_tags    the tags of certified transfers, by which a reference is found again (references.h)
 //   owning_groups    the groups of which a key of the wallet is a member, by their group keys
@@ -48,6 +48,7 @@
 #include "base/executor.h"
 #include "base/task.h"
 #include "client/account_driver.h"
+#include "client/find_network.h"
 #include "files/file_lock.h"
 #include "sqlite/database.h"
 #include "wallet/file/contact.h"
@@ -154,6 +155,7 @@ class WalletFile final : public AccountStorage, public ProofSource {
     const crypto::RecoveryPhrase& phrase;
     std::vector<const crypto::SigningKey*> phrase_keys;  // those that are made of it already, from number 0 on
     std::vector<FirstAccount> accounts;
+    const FoundNetwork* found = nullptr;  // the network to remember
   };
   [[nodiscard]] static Result<void> create(const std::filesystem::path& path, const NetworkId& network,
                                            const crypto::SecretBytes& passphrase, const First& first,

@@ -13,6 +13,7 @@
 #include "files/files.h"
 #include "files/temporary_path.h"
 #include "sqlite/sql.h"
+#include "wallet/file/saved_network.h"
 #include "wallet/file/wallet_file.h"
 #include "wallet/file/wallet_rows.h"
 
@@ -92,23 +93,6 @@ Result<void> add_temporary_tables(Database& database) {
   return {};
 }
 
-Result<void> check_private(const std::filesystem::path& path) {
-  struct stat info{};
-  if (::lstat(path.c_str(), &info) != 0) {
-    if (errno == ENOENT)
-      return fail(ErrorKind::not_found,
-                  fmt::format("there is no wallet at {}; check the path, or create one with 'zef wallet create'",
-                              path.string()));
-    return fail(ErrorKind::io, fmt::format("cannot read {}: {}", path.string(), std::strerror(errno)));
-  }
-  if (!S_ISREG(info.st_mode))
-    return fail(ErrorKind::invalid_input,
-                fmt::format("{} is not a regular file, so it cannot be a wallet", path.string()));
-  if ((info.st_mode & 077) != 0)
-    return fail(ErrorKind::refused, fmt::format("other users can access {}; run chmod 600 on it first", path.string()));
-  return {};
-}
-
 // Held while a process uses the wallet; the file beside it stays.
 Result<files::FileLock> lock_wallet(const std::filesystem::path& wallet) {
   const std::string path = wallet.string() + ".lock";
@@ -136,10 +120,47 @@ Result<void> fill(Database& database, const NetworkId& network, const KeyVault& 
     ZEF_TRY(insert_account(database, account.chain, account.label, true));
     if (account.group) ZEF_TRY(insert_group(database, *account.group));
   }
+  if (first.found != nullptr) ZEF_TRY(insert_network(database, *first.found));
   return database.run("COMMIT");
 }
 
 }  // namespace
+
+Result<void> check_private(const std::filesystem::path& path) {
+  struct stat info{};
+  if (::lstat(path.c_str(), &info) != 0) {
+    if (errno == ENOENT)
+      return fail(ErrorKind::not_found,
+                  fmt::format("there is no wallet at {}; check the path, or create one with 'zef wallet create'",
+                              path.string()));
+    return fail(ErrorKind::io, fmt::format("cannot read {}: {}", path.string(), std::strerror(errno)));
+  }
+  if (!S_ISREG(info.st_mode))
+    return fail(ErrorKind::invalid_input,
+                fmt::format("{} is not a regular file, so it cannot be a wallet", path.string()));
+  if ((info.st_mode & 077) != 0)
+    return fail(ErrorKind::refused, fmt::format("other users can access {}; run chmod 600 on it first", path.string()));
+  return {};
+}
+
+Result<std::int64_t> read_format(Database& database, const std::filesystem::path& path) {
+  ZEF_TRY_ASSIGN(const auto& id, database.pragma("application_id"));
+  ZEF_TRY_ASSIGN(const auto& version, database.pragma("user_version"));
+  if (id != application_id)
+    return fail(ErrorKind::invalid_input, fmt::format("{} is a database, but not a wallet", path.string()));
+  if (version < 1 || version > format_version)
+    return fail(ErrorKind::invalid_input,
+                fmt::format("{} has wallet format {}, but this version reads formats up to {}; upgrade zef",
+                            path.string(), version, format_version));
+  return version;
+}
+
+Result<NetworkId> read_network_id(Database& database) {
+  ZEF_TRY_ASSIGN(const auto& stored, database.first("SELECT network FROM wallet", read_bytes));
+  const auto id = stored ? NetworkId::from(*stored) : std::nullopt;
+  if (!id) return std::unexpected(damaged("a network"));
+  return *id;
+}
 
 Result<void> complete_schema(Database& database) {
   return database.run(fmt::format("{} PRAGMA user_version = {}", schema, format_version));
@@ -214,14 +235,7 @@ Result<std::unique_ptr<WalletFile>> WalletFile::open(const std::filesystem::path
     ZEF_TRY_SET(opened, Database::open(path));
   }
   Database& database = *opened;
-  ZEF_TRY_ASSIGN(const auto& id, database.pragma("application_id"));
-  ZEF_TRY_ASSIGN(const auto& version, database.pragma("user_version"));
-  if (id != application_id)
-    return fail(ErrorKind::invalid_input, fmt::format("{} is a database, but not a wallet", path.string()));
-  if (version < 1 || version > format_version)
-    return fail(ErrorKind::invalid_input,
-                fmt::format("{} has wallet format {}, but this version reads formats up to {}; upgrade zef",
-                            path.string(), version, format_version));
+  ZEF_TRY_ASSIGN(const auto& version, read_format(database, path));
   if (only_look && version < format_version) ZEF_TRY(add_temporary_tables(database));
   if (only_look) ZEF_TRY(database.run("PRAGMA query_only = ON"));
   // Each page is checked when it is read, not the whole file at every start.
@@ -229,13 +243,11 @@ Result<std::unique_ptr<WalletFile>> WalletFile::open(const std::filesystem::path
                               "PRAGMA trusted_schema = OFF"})
     ZEF_TRY(database.run(setting));
   if (!only_look) ZEF_TRY(database.use_wal());
-  ZEF_TRY_ASSIGN(const auto& stored, database.first("SELECT network FROM wallet", read_bytes));
-  const auto mine = stored ? NetworkId::from(*stored) : std::nullopt;
-  if (!mine) return std::unexpected(damaged("a network"));
-  if (*mine != network)
+  ZEF_TRY_ASSIGN(const auto& mine, read_network_id(database));
+  if (mine != network)
     return fail(ErrorKind::refused, fmt::format("the wallet {} belongs to network {}, but the genesis file defines {}; "
                                                 "use a wallet and a genesis file of the same network",
-                                                path.string(), mine->hex(), network.hex()));
+                                                path.string(), mine.hex(), network.hex()));
   if (!only_look && version < format_version)
     ZEF_TRY(in_transaction(database, [&] { return complete_schema(database); }));
   auto held = lock ? std::optional(std::move(*lock)) : std::nullopt;

@@ -18,6 +18,11 @@ namespace zef::wallet {
 [[nodiscard]] Result<void> forget_created(Database& database, const std::string& uid, std::uint64_t number);
 
 // ---- wallet_file_open.cpp
+// Fails unless the path is a regular file that only its owner can access.
+[[nodiscard]] Result<void> check_private(const std::filesystem::path& path);
+// Fails unless the database is a wallet whose format this release reads.
+[[nodiscard]] Result<std::int64_t> read_format(Database& database, const std::filesystem::path& path);
+[[nodiscard]] Result<NetworkId> read_network_id(Database& database);
 // Creates the tables and indexes that the file lacks, and sets the current format.
 [[nodiscard]] Result<void> complete_schema(Database& database);
 

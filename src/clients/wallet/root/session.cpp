@@ -5,28 +5,57 @@
 #include "client/epochs_file.h"
 #include "client/genesis_file.h"
 #include "client/network_file.h"
+#include "client/quorum/directory_follower.h"
 #include "crypto/verify_check.h"
+#include "wallet/file/saved_network.h"
 
 namespace zef::wallet {
 
+Session::Session(protocol::Genesis of) : genesis(std::move(of)), network(genesis) {}
+Session::~Session() = default;
+
 Result<std::unique_ptr<Session>> Session::open(const SessionFiles& files, const WalletUse& use) {
-  ZEF_TRY_ASSIGN(auto& genesis, client::read_known_genesis(files.genesis));
-  std::unique_ptr<Session> session(new Session(std::move(genesis)));
-  ZEF_TRY(session->begin(files, use));
+  std::unique_ptr<Session> session;
+  if (files.genesis.empty()) {
+    ZEF_TRY_ASSIGN(auto& saved, read_saved_network(files.wallet));
+    if (!saved.found)
+      return fail(ErrorKind::invalid_input,
+                  "the wallet " + files.wallet.string() + " remembers no network, so it needs a genesis file");
+    session.reset(new Session(std::move(saved.found->genesis)));
+    ZEF_TRY(session->recall(saved.found->saved));
+  } else {
+    ZEF_TRY_ASSIGN(auto& genesis, client::read_known_genesis(files.genesis));
+    session.reset(new Session(std::move(genesis)));
+  }
+  ZEF_TRY_SET(session->wallet, Wallet::open(files.wallet, session->loop, session->network, use));
+  if (!session->follower_ && files.network.empty()) return session;
+  ZEF_TRY(session->connect(files.network));
+  session->wallet->connect(*session->quorum);
   return session;
 }
 
-Result<void> Session::begin(const SessionFiles& files, const WalletUse& use) {
-  ZEF_TRY_SET(wallet, Wallet::open(files.wallet, loop, network, use));
-  if (files.network.empty()) return {};
-  ZEF_TRY(connect(files.network));
-  wallet->connect(*quorum);
+Result<void> Session::recall(const client::SavedDirectory& saved) {
+  ZEF_TRY_SET(follower_, client::DirectoryFollower::open(loop, network, saved));
   return {};
+}
+
+void Session::connect_by_directory() {
+  transport = client::make_transport(loop, follower_->allowed_hosts());
+  quorum = std::make_unique<client::QuorumDriver>(loop, rng, *transport, network, follower_->first_addresses());
+  follower_->follow(*quorum, [this] {
+    // A session that only reads may be unable to save. The next one then asks again.
+    if (const auto kept = wallet ? save_directory(wallet->file(), follower_->saved()) : Result<void>(); !kept)
+      log::debug("wallet", "cannot save the directory: {}", kept.error().message);
+  });
 }
 
 Result<void> Session::connect(const std::filesystem::path& network_file) {
   // What validators sign is believed when it verifies.
   ZEF_TRY(crypto::check_verification());
+  if (follower_) {
+    connect_by_directory();
+    return {};
+  }
   ZEF_TRY_ASSIGN(const auto& file, client::read_network_file(network_file, network));
   const auto epochs = client::epochs_path(network_file);
   ZEF_TRY(client::read_epochs_file(epochs, network));

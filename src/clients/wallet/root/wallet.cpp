@@ -21,8 +21,10 @@ Wallet::~Wallet() = default;
 
 Result<void> Wallet::create(const std::filesystem::path& path, const NetworkId& network,
                             const crypto::SecretBytes& passphrase, std::vector<NewAccount> accounts, WallTime now,
-                            crypto::SealParameters parameters, const crypto::RecoveryPhrase& phrase) {
-  WalletFile::First first{.phrase = phrase, .phrase_keys = {}, .accounts = {}};
+                            crypto::SealParameters parameters, const crypto::RecoveryPhrase& phrase,
+                            const client::FoundNetwork* found) {
+  ZEF_CHECK(found == nullptr || found->saved.directory.network == network);
+  WalletFile::First first{.phrase = phrase, .phrase_keys = {}, .accounts = {}, .found = found};
   for (const NewAccount& account : accounts) {
     ZEF_TRY(check_owner_key(account));
     first.accounts.push_back({account.chain, account.label, &account.key, account.group});
