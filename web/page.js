@@ -1,7 +1,9 @@
 // @ts-check
-// The shell: loads the network's genesis, then shows the view that the URL's fragment names.
+// The shell: connects to the network, then shows the view that the URL's fragment names.
 
-import { sleep } from "../sdk/quorum/gateways.js";
+import { Directory, pinnedIdOf } from "../sdk/connection/directory.js";
+import { locateQuorum } from "../sdk/quorum/connect.js";
+import { sleep, within } from "../sdk/quorum/gateways.js";
 import { Client, Network, Unavailable } from "../sdk/index.js";
 import { hideLink } from "./cheque_handover.js";
 import { make, note, place, sentence, siteUrl } from "./dom.js";
@@ -19,6 +21,8 @@ import { startWallet, walletViews } from "./wallet_routes.js";
  */
 
 const startTimeoutMs = 30_000;
+const locateMsMax = 3000;
+const clientOptions = { timeout: 8000, tries: 3 };
 
 /** The lifetime of a view: its timers and streams end with it. */
 export class Stay {
@@ -82,12 +86,29 @@ function identify(network) {
   const key = location.pathname === "/" ? "network" : `network ${location.pathname}`;
   const known = siteStorage.getItem(key);
   siteStorage.setItem(key, network.id);
-  const id = make("span", { class: "network-id" }, `, network ${network.id}`);
+  const id = make("span", { class: "network-id" }, `, network ${pinnedIdOf(network)}`);
   place("network").replaceChildren(network.genesis.network_name, id);
   if (known !== null && known !== network.id)
     place("network").append(
       make("strong", { class: "bad" }, " – Warning: the network has changed since your last visit"),
     );
+}
+
+/**
+ * The page also starts without a quorum, which the network and operator views then show. The client keeps looking.
+ * @param {string} id @param {string[]} gateways the operator's fixed list, if any
+ */
+async function connect(id, gateways) {
+  if (gateways.length > 0) {
+    const genesis = new Uint8Array(await (await download("v1/genesis")).arrayBuffer());
+    return new Client(await Network.fromBytes(genesis), gateways, clientOptions);
+  }
+  const directory = await Directory.open(siteUrl("."), id, startTimeoutMs);
+  const located = locateQuorum(directory).catch((error) => {
+    if (!(error instanceof Unavailable)) throw error;
+  });
+  await within(locateMsMax, located);
+  return new Client(directory.network, directory, clientOptions);
 }
 
 async function start() {
@@ -100,15 +121,13 @@ async function start() {
   await crypto.subtle.generateKey("Ed25519", false, ["sign"]).catch(() => {
     throw new Error("this browser does not support Ed25519 signatures; please update it");
   });
-  const [settings, genesis] = await Promise.all(["page/gateways.json", "page/genesis"].map(download));
-  const { gateways, faucet = "", operator = false } = await settings.json();
-  const network = await Network.fromBytes(new Uint8Array(await genesis.arrayBuffer()));
+  const { network: id, gateways, faucet = "", operator = false } = await (await download("page/gateways.json")).json();
+  const client = await connect(id, gateways);
+  const { network } = client;
   useCurrencyOf(network);
   identify(network);
   document.querySelector("nav a[href='#operator']")?.toggleAttribute("hidden", !operator);
 
-  // Payments are tagged because the wallet's phrase may be in use on another device.
-  const client = new Client(network, gateways, { timeout: 8000, tries: 3 });
   /** @type {App} */
   const app = { network, client, faucet, wallet: null };
   await startWallet(app);

@@ -230,8 +230,8 @@ export interface ClientOptions {
    */
   soleSigner?: boolean;
   /**
-   * Gateways of replaced validators that still run, by index. Until the sweep, migration needs them, and reads ask them
-   * for operations that the new committee lacks.
+   * With fixed gateways: those of replaced validators that still run, by index. Until the sweep, migration needs them,
+   * and reads ask them for operations that the new committee lacks.
    */
   retired?: Record<number, string>;
   /** Use Node's HTTP client in the place of `fetch`. It takes less CPU time, and ignores a proxy that is set for `fetch`. */
@@ -327,8 +327,20 @@ export type PaymentOptions = Memo & {
   quote?: Done;
 };
 
+/** The URL or the ID is wrong, or the server there lies. No client was made, and nothing was signed. */
+export class InvalidNetwork extends RangeError {}
+
 export class Client {
-  /** `gateways`: URLs in committee order, with "" for a validator that has none. A URL may have a path. */
+  /**
+   * Connects through any validator's gateway, and follows the validators as they move or are replaced. Only `id`, the
+   * network's ID, must come from a trusted source. Throws InvalidNetwork if the URL or the ID is wrong or the gateway lies,
+   * and Unavailable unless a quorum responds.
+   */
+  static connect(url: string | URL, id: string, options?: Omit<ClientOptions, "retired">): Promise<Client>;
+  /**
+   * A client with fixed gateways, which does not follow replaced validators. `gateways`: URLs in committee order, with ""
+   * for a validator that has none. A URL may have a path.
+   */
   constructor(network: Network, gateways: string[], options?: ClientOptions);
   readonly network: Network;
   gateways: string[];

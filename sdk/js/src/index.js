@@ -9,6 +9,7 @@ export { Chequebook, readChequeLink } from "./wallet/cheque_links.js";
 export { Cheques } from "./wallet/cheques.js";
 export { Client } from "./account/client.js";
 export { AlreadyApproved, FeeTooHigh, InvalidOrder, NeedsApprovals, NotPossible, Refused, Unavailable } from "./foundation/errors.js";
+export { InvalidNetwork } from "./connection/directory.js";
 export { groupKey, makeGroup } from "./protocol/group.js";
 export { credits, operations } from "./quorum/history.js";
 export { Key } from "./protocol/keys.js";

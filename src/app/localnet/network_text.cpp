@@ -23,6 +23,8 @@ std::string network_table(const LocalNetwork& network) {
   }
   if (gateways.empty()) return table.text();
   return table.text() + gateways +
+         fmt::format("\nconnect a wallet with: --network http://{} --id {}",
+                     network.validators().front().gateway->address, network.network().id.hex()) +
          fmt::format("\noperator token for the web UI: {}\n", network.directory().operator_token_path().string());
 }
 

@@ -72,12 +72,15 @@ struct Planner {
     // Reading a local store is free, so the costs can be refreshed often.
     const Words costs = directory.store_url(index).starts_with("file:") ? Words{"--costs-ms", "10000"} : Words();
     const Words pages = ports.controllers.empty() ? Words() : Words{"--metrics", loopback(ports.controllers[index])};
+    const Words gateway_url =
+        ports.gateways.empty() ? Words() : Words{"--gateway-url", "http://" + loopback(ports.gateways[index])};
     return plan(ProcessKind::controller, "controller",
                 {{"controller", "--accept-rollback-risk"},
                  with_network(),
                  workers,
                  costs,
                  pages,
+                 gateway_url,
                  with_store(),
                  options.controller_flags});
   }
@@ -88,15 +91,12 @@ struct Planner {
   }
 
   [[nodiscard]] ProcessPlan gateway() const {
-    Words others = {"--gateways"};
-    for (const std::uint16_t port : ports.gateways) others.push_back("http://" + loopback(port));
     return plan(ProcessKind::gateway, "gateway",
                 {{"gateway", "--listen", loopback(ports.gateways[index]), "--balancer", balancer_address()},
                  Words{"--controller", "http://" + loopback(ports.controllers[index])},
                  Words{"--operator-token-file", directory.operator_token_path().string()},
                  {"--log-level", options.log_level, "--genesis", directory.genesis_path().string()},
                  ports.faucet_url.empty() ? Words() : Words{"--faucet", ports.faucet_url},
-                 others,
                  options.gateway_flags});
   }
 

@@ -18,7 +18,8 @@ std::string_view type_of(std::string_view file) {
   return "text/javascript; charset=utf-8";
 }
 
-// Nothing from other hosts, and no script but the page's own. Queries go to the gateways.
+// Nothing from other hosts, and no script but the page's own. Queries go to the gateways, which an open page must be able
+// to follow to new hosts.
 std::string policy(const PageOptions& options) {
   std::string text = "default-src 'none'; script-src 'self' " + std::string(inline_script) +
                      "; style-src 'self'; img-src data:; connect-src 'self'";
@@ -27,6 +28,7 @@ std::string policy(const PageOptions& options) {
     const bool needs_slash = std::ranges::count(url, '/') > 2 && !url.ends_with('/');
     if (!url.empty()) text += " " + url + (needs_slash ? "/" : "");
   };
+  if (options.gateways.empty()) text += " https: http:";
   for (const std::string& gateway : options.gateways) allow(gateway);
   allow(options.faucet);
   return text + "; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
@@ -38,12 +40,11 @@ std::optional<net::Page> page_at(std::string_view path, const PageOptions& optio
   if (options.genesis.empty()) {
     if (path != "/") return std::nullopt;
     return net::Page{.body =
-                         "This is a Zefchain gateway. /v1/openapi.json describes its API.\nStart it with --genesis and "
-                         "--gateways to serve the web UI too.\n"};
+                         "This is a Zefchain gateway. /v1/openapi.json describes its API.\nStart it with --genesis to "
+                         "serve the web UI too.\n"};
   }
-  if (path == "/page/genesis") return net::Page{.content_type = "application/octet-stream", .body = options.genesis};
   if (path == "/page/gateways.json") {
-    codec::Json json{{"gateways", options.gateways}, {"operator", options.operator_view}};
+    codec::Json json{{"network", options.network}, {"gateways", options.gateways}, {"operator", options.operator_view}};
     if (!options.faucet.empty()) json["faucet"] = options.faucet;
     return net::Page{.content_type = "application/json", .body = json.dump()};
   }

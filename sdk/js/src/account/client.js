@@ -1,6 +1,7 @@
 // Runs operations (operation.js), one at a time for each account. The caller saves an order before it can be executed.
 // Finishing a saved order is idempotent.
 
+import { Directory } from "../connection/directory.js";
 import { unitsOf } from "../foundation/amounts.js";
 import { NotPossible, Unavailable } from "../foundation/errors.js";
 import { checkOptions, onceOptions, signingOf, signingOptions } from "../foundation/options.js";
@@ -14,6 +15,7 @@ import { proves, requestsIn } from "../protocol/proofs.js";
 import { writeReceipt } from "../protocol/receipts.js";
 import { paymentTo } from "../protocol/rules.js";
 import { submitProof } from "../quorum/catch_up.js";
+import { confirmCommittee } from "../quorum/connect.js";
 import { acknowledges, submitWithPast } from "../quorum/execution.js";
 import { moveAccount } from "../quorum/migration.js";
 import { Reader } from "../quorum/reader.js";
@@ -48,7 +50,21 @@ export class Client extends Reader {
   positions = new Positions();
   otherSigners = new OtherSigners();
 
-  /** @param {import("../protocol/network.js").Network} network @param {string[]} gateways @param {ClientOptions} [options] */
+  /** @param {string | URL} url @param {string} id @param {ClientOptions} [options] */
+  static async connect(url, id, options = {}) {
+    const directory = await Directory.open(url, id, options.timeout);
+    const client = new this(directory.network, directory, options);
+    await confirmCommittee(client, directory).catch((error) => {
+      client.close();
+      throw error;
+    });
+    return client;
+  }
+
+  /**
+   * @param {import("../protocol/network.js").Network} network @param {string[] | Directory} gateways
+   * @param {ClientOptions} [options]
+   */
   constructor(network, gateways, options = {}) {
     checkOptions(options, ["timeout", "tries", "retired", "nodeHttp", "soleSigner"], ["feeMax", "dryRun"]);
     super(network, gateways, options);

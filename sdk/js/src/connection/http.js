@@ -1,4 +1,4 @@
-// POST requests with binary bodies, through fetch, or on request through Node's HTTP client. They have no Content-Type,
+// Requests with binary bodies, through fetch, or on request through Node's HTTP client. They have no Content-Type,
 // which would cost a browser a CORS preflight.
 
 import { joinAll } from "../foundation/bytes.js";
@@ -18,23 +18,26 @@ const idleMs = 25_000; // gateways of release 0.5.0 close an idle connection aft
 
 const tooLong = () => new Unavailable("the gateway's response is too long");
 
-/** @param {URL} url @param {Uint8Array<ArrayBuffer>} body @param {Record<string, string>} headers @returns {Post} */
-function postByFetch(url, body, headers) {
+/** @param {URL} url @param {RequestInit} request @param {number} bytesMax @returns {Post} */
+function sendByFetch(url, request, bytesMax) {
   const control = new AbortController();
   /** @returns {Promise<Reply>} */
   const exchange = async () => {
     // A gateway may not send us elsewhere.
-    const response = await fetch(url, { method: "POST", headers, body, redirect: "error", signal: control.signal });
+    const response = await fetch(url, { ...request, redirect: "error", signal: control.signal });
     const head = { status: response.status, retryAfter: response.headers.get("retry-after") };
-    if (response.headers.get("content-type") === binary) return { ...head, body: await bytesOf(response) };
+    if (response.headers.get("content-type") === binary) return { ...head, body: await bytesOf(response, bytesMax) };
     control.abort(); // releases the connection, whose body may never end
     return { ...head, body: null };
   };
   return { reply: exchange(), cancel: () => control.abort() };
 }
 
-/** @param {Response} response */
-async function bytesOf(response) {
+/** @param {URL} url @param {number} bytesMax */
+export const getByFetch = (url, bytesMax) => sendByFetch(url, { headers }, bytesMax);
+
+/** @param {Response} response @param {number} bytesMax */
+async function bytesOf(response, bytesMax) {
   const reader = response.body?.getReader();
   const parts = [];
   for (let length = 0; reader;) {
@@ -42,7 +45,7 @@ async function bytesOf(response) {
     if (done) break;
     parts.push(value);
     length += value.length;
-    if (length <= bodyBytesMax) continue;
+    if (length <= bytesMax) continue;
     await reader.cancel();
     throw tooLong();
   }
@@ -118,7 +121,8 @@ export class Http {
    * @param {URL} url @param {Uint8Array<ArrayBuffer>} body @returns {Post}
    */
   #fetch(url, body) {
-    const post = postByFetch(url, body, this.#isFailing ? { ...headers, Connection: "close" } : headers);
+    const request = { method: "POST", headers: this.#isFailing ? { ...headers, Connection: "close" } : headers, body };
+    const post = sendByFetch(url, request, bodyBytesMax);
     const observe = (/** @type {Reply} */ reply) => {
       this.#isFailing = reply.status >= 500 && reply.body === null;
       return reply;

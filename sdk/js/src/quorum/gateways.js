@@ -2,6 +2,7 @@
 // counts is how much weight says the same.
 
 import { Busy, isTransientStatus } from "../connection/busy.js";
+import { Directory } from "../connection/directory.js";
 import { GatewayLink } from "../connection/gateway_link.js";
 import { decode, encode, hexOf } from "../foundation/bcs.js";
 import { isTransient, Refused, Unavailable } from "../foundation/errors.js";
@@ -40,21 +41,37 @@ export class Gateways {
   #busy = new Map();
   /** @type {Set<string>} the gateways of late validators (stragglers.js) */
   late = new Set();
+  /** @type {{ gateways: string[], retired: Record<number, string> }} */
+  #urls;
 
   /**
    * @param {import("../protocol/network.js").Network} network
-   * @param {string[]} gateways URLs, in the order of the committee; "" for a validator that has none
+   * @param {string[] | Directory} gateways a directory to follow, or fixed URLs by seat; "" for a validator that has none
    * @param {import("../../index.js").ClientOptions} [options]
    */
   constructor(network, gateways, { timeout = 20_000, tries = 5, retired = {}, nodeHttp = false } = {}) {
-    if (gateways.length < network.validators.length)
+    this.#urls = gateways instanceof Directory ? gateways : { gateways, retired };
+    if (this.gateways.length < network.validators.length)
       throw new RangeError(`expected ${network.validators.length} gateway URLs, one for each validator`);
     this.network = network;
-    this.gateways = gateways;
     this.timeout = timeout;
     this.tries = tries;
-    this.retired = retired;
     this.nodeHttp = nodeHttp;
+  }
+
+  get gateways() {
+    return this.#urls.gateways;
+  }
+  set gateways(gateways) {
+    this.#urls = { gateways, retired: this.retired };
+  }
+  /** The gateways of replaced validators, by seat. */
+  get retired() {
+    return this.#urls.retired;
+  }
+  /** null if the URLs are fixed. */
+  get directory() {
+    return this.#urls instanceof Directory ? this.#urls : null;
   }
 
   /** Whose weights count. */
@@ -91,7 +108,9 @@ export class Gateways {
     const link = this.#links.get(gateway) ?? new GatewayLink(gateway, this.nodeHttp);
     this.#links.set(gateway, link);
     const mayShare = sharedKinds.some((kind) => kind in query);
-    const { status, retryAfter, body } = await link.send(encode(Query, query), mayShare, timeout);
+    const reply = link.send(encode(Query, query), mayShare, timeout);
+    if (this.directory) void this.#refreshUnless(reply, gateway);
+    const { status, retryAfter, body } = await reply;
     if (body) {
       const answer = decode(Answer, body);
       const why = answer.Refused?.why ?? {};
@@ -101,6 +120,12 @@ export class Gateways {
     }
     if (isTransientStatus(status)) busy.paused(retryAfter);
     throw Object.assign(new Unavailable(`the gateway of validator ${validator} returned HTTP status ${status}`), { status });
+  }
+
+  /** A member that fails may have moved or left. @param {Promise<{ body: unknown }>} reply @param {string} gateway */
+  async #refreshUnless(reply, gateway) {
+    const hasResponded = await reply.then((it) => !!it.body, () => false);
+    if (!hasResponded && this.gateways.includes(gateway)) await this.directory?.refresh();
   }
 
   /** @param {string} gateway */
@@ -135,6 +160,7 @@ export class Gateways {
   /** Cancels the queries in flight, which would keep a Node process alive, and sends no more. */
   close() {
     this.#closed = true;
+    this.directory?.close();
     for (const link of this.#links.values()) link.close(closedError());
   }
 

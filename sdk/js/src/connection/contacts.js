@@ -1,0 +1,78 @@
+// The validators' signed contacts, and the gateways that follow from them (docs/reference/epoch-rules.md, H14).
+
+import { decode, encode, fixed, hexOf, list, struct, text, u64 } from "../foundation/bcs.js";
+import { Adoption, Hash, NewEpoch } from "../protocol/types.js";
+import { gatewayUrl } from "./allowed_hosts.js";
+
+/** @typedef {{ validator: string, issued_ms: bigint, address: string, gateway: string }} Contact */
+
+export const Contact = struct({ validator: fixed(32), issued_ms: u64, address: text, gateway: text });
+export const CommitteeDirectory = struct({
+  network: Hash,
+  adoptions: list(Adoption),
+  contacts: list(struct({ contact: Contact, signature: fixed(64) }), 0, 512),
+});
+
+const isPlain = (/** @type {string} */ url) => /^[!-~]{0,300}$/.test(url);
+
+export class Contacts {
+  /** @type {Map<string, Contact>} by public key */
+  #known = new Map();
+
+  /** @param {import("../protocol/network.js").Network} network */
+  constructor(network) {
+    this.network = network;
+  }
+
+  /** The members of the newest and of the previous committee. Only they have contacts. */
+  get listed() {
+    const { network } = this;
+    const seats = [...network.validators, ...(network.at(network.epoch - 1n)?.validators ?? [])];
+    return new Set(seats.filter((it) => it.weight > 0n).map((it) => it.public_key));
+  }
+
+  /**
+   * Verifies a directory, and learns its epochs and contacts.
+   * @param {Uint8Array} bytes @returns {Promise<string>} "", or the end of a sentence that starts with "the directory"
+   */
+  async learn(bytes) {
+    const { network } = this;
+    let directory;
+    try {
+      directory = decode(CommitteeDirectory, bytes);
+    } catch {
+      return "is malformed";
+    }
+    if (directory.network !== network.id) return `belongs to network ${directory.network}`;
+    for (const adoption of directory.adoptions) {
+      const { next } = adoption.what;
+      await network.learn(adoption);
+      const known = network.decisions[Number(next.number) - 1];
+      if (!known || hexOf(NewEpoch, known.what.next) !== hexOf(NewEpoch, next))
+        return `has an epoch ${next.number} that the committee has not adopted`;
+    }
+    const unseen = this.listed;
+    for (const { contact, signature } of directory.contacts) {
+      const isNewer = () => contact.issued_ms > (this.#known.get(contact.validator)?.issued_ms ?? -1n);
+      if (!isNewer() || !unseen.delete(contact.validator)) continue;
+      const isSigned = await network.signedBy(contact.validator, "Contact", encode(Contact, contact), signature);
+      if (!isSigned || !isPlain(contact.address) || !isPlain(contact.gateway))
+        return "has a contact that its validator has not signed";
+      if (isNewer()) this.#known.set(contact.validator, contact);
+    }
+    return "";
+  }
+
+  /**
+   * A validator's gateway, or "". An address that is a URL is a gateway too, and an adopted one overrides the contact's.
+   * @param {string} key
+   */
+  gatewayOf(key) {
+    const contact = this.#known.get(key);
+    if (contact?.gateway && contact.gateway !== contact.address) return gatewayUrl(contact.gateway);
+    /** @type {any[]} */
+    const seats = this.network.decisions.slice(-2).flatMap((it) => it.what.next.seats);
+    const adopted = seats.filter((it) => it.validator.public_key === key).at(-1);
+    return gatewayUrl(adopted?.address ?? contact?.address ?? "");
+  }
+}
