@@ -86,7 +86,7 @@ signer:
     requests: {cpu: 100m, memory: 64Mi}
     limits: {memory: 256Mi}
 
-# The HTTP API, and with settings.gateway.gateways the web wallet.
+# The HTTP API and the web wallet. Clients learn its URL from settings.controller.gateway-url.
 gateway:
   enabled: false
   replicas: 2
