@@ -133,7 +133,7 @@ test("after a public URL, only public gateways with HTTPS are used", async () =>
     "100.64.0.1",
     "169.254.1.1",
   ];
-  inside.push("172.31.0.1", "192.168.0.1", "[::]", "[::1]", "[fd00::5]", "[::ffff:10.0.0.1]", "[64:ff9b::a00:1]");
+  inside.push("172.31.0.1", "192.0.0.1", "[::]", "[::1]", "[fd00::5]", "[::ffff:10.0.0.1]", "[64:ff9b::a00:1]");
   const outside = ["100.128.0.1", "172.32.0.1", "192.0.2.1", "[2001:db8::1]", "[::ffff:192.0.2.1]", "10.example.com"];
   assert.deepEqual(
     [...inside, ...outside].filter((it) => isPrivateHost(hostOf(it))),
