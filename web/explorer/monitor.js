@@ -28,6 +28,7 @@ export class Monitor {
       if (weight === 0n) return [];
       const state = this.client.gateways[index] ? "connecting" : "no-gateway";
       const member = this.#known.get(publicKey) ?? { index, name, publicKey, weight, state, samples: [], busy: false };
+      if (member.state === "no-gateway") member.state = state;
       this.#known.set(publicKey, Object.assign(member, { index, name, weight }));
       return [member];
     });

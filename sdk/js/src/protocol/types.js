@@ -192,6 +192,8 @@ const Report = struct({
   lock: option(struct({ what: Approve, votes })),
 });
 
+const Contact = struct({ validator: PublicKey, issued_ms: u64, address: text, gateway: text });
+const Contacts = list(struct({ contact: Contact, signature: fixed(64) }), 0, 512);
 export const Query = variant({
   SubmitOrder: struct({ order: RequestOrder }),
   SubmitProof,
@@ -244,6 +246,7 @@ export const Query = variant({
     credential: struct({ introduction: Introduction, signature: BatchSignature }),
   }),
   QueryReport: struct({ fresh: bool }),
+  QueryContacts: struct({ shown: Contacts }),
 });
 
 const why = struct({ why: text });
@@ -317,6 +320,7 @@ export const Answer = variant({
   PendingLock: struct({ lock: Release }),
   ChangesPages: struct({ pages: list(struct({ page: ChangesPage, signature: BatchSignature }), 0, 1024) }),
   SignedReport: struct({ report: Report, signature: BatchSignature, prompted_ms: u64 }),
+  KnownContacts: struct({ contacts: Contacts }),
 });
 
 export const Genesis = struct({
