@@ -3,7 +3,6 @@
 import http.server
 import json
 import os
-import secrets
 import shutil
 import subprocess
 import threading
@@ -137,7 +136,7 @@ class Connecting(Operators):
         )
         for name in NAMES:
             self.id = done("validator", "join", name, "--genesis", "genesis.json", "--json").json["network"]
-        self.save_phrase(*FOUNDER)
+        self.save_phrase(*FOUNDER, "--genesis", "genesis.json", "--network", "alpha/network.json")
 
     def save_phrase(self, *wallet):
         self.phrase = done("wallet", "phrase", *wallet, "--json").json["phrase"]
@@ -190,7 +189,7 @@ class Mistakes(Connecting):
         self.assertIn(words, outcome["message"])
 
     def test_a_wrong_id_or_a_lying_directory_gets_an_error_and_nothing_is_signed(self):
-        other = secrets.token_hex(32)
+        other = os.urandom(32).hex()
         self.both_refuse(self.url, other, "does not serve the network with the ID")
         self.both_refuse(self.url, self.id[:-1], "64 hexadecimal digits", code=2)
         self.both_refuse(self.url, f"{self.id}:{other}", "does not lead to the epoch that the ID names")
@@ -279,14 +278,14 @@ class Deployments(Connecting):
 class Replacements(Connecting):
     def serve_shop(self, wallet):
         """Returns the function that pays through a running `zef wallet serve`."""
-        token = secrets.token_hex(32)
+        token = os.urandom(32).hex()
         Path("tokens.json").touch(0o600)
         Path("tokens.json").write_text(json.dumps([{"name": "a", "token": token, "pay_from": ["2"], "a_day": 10**6}]))
         url = self.serve("wallet", "serve", "--tokens", "tokens.json", *wallet).line["url"]
 
         def pay():
             body = json.dumps({"from": "2", "to": PAYEE, "amount": 5}).encode()
-            headers = {"Authorization": f"Bearer {token}", "Idempotency-Key": secrets.token_hex(8)}
+            headers = {"Authorization": f"Bearer {token}", "Idempotency-Key": os.urandom(8).hex()}
             response = fetch(f"{url}/v1/payments", body, {**headers, "Content-Type": "application/json"})
             self.assertEqual(response[0], 200, response)
 
