@@ -133,7 +133,7 @@ class Exchange:
         }
 
     def deposit_round_trips(self, count):
-        """From the moment at which the payer sends its certificate until the event arrives."""
+        """From the moment at which the certificate reaches the validators until the event arrives."""
         payer, address = Relays(self.network, "payer.json"), json.loads(
             self.get("deposit-address?account=1&customer=7")
         )
@@ -153,7 +153,8 @@ class Exchange:
             reader.start()
             done("wallet", "transfer", 2, address["address"], 5000, "--dir", self.network.dir, "--network", payer.file)
             reader.join(patience)
-            delays.append(arrivals.pop() - min(at for at, _, kind in payer.queries if kind == SUBMIT_PROOF))
+            sent = min(at for at, _, kind in payer.queries if kind == SUBMIT_PROOF)
+            delays.append(arrivals.pop() - (sent + ROUND_TRIP / 2))
         return [round(delay / ROUND_TRIP, 2) for delay in (statistics.median(delays), max(delays))]
 
     def idle_queries_per_second(self, since):

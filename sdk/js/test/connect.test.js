@@ -19,7 +19,7 @@ async function serve(t) {
   world.honest = () => ({ network: network.id, adoptions: committee.decisions, contacts: world.contacts });
   world.contactOf = async (key, gateway, issued_ms = 1n) => {
     const contact = { validator: key.publicKey, issued_ms, address: "host:1", gateway };
-    return { contact, signature: (await network.sign(key, contact, "Contact", Contact)).signature };
+    return { contact, signature: await network.sign(key, contact, "Contact", Contact) };
   };
   world.start = async (seat, key, issued) => {
     const at = world.servers.length;

@@ -75,6 +75,8 @@ class Arrivals {
   // Names the accounts that are likely to be paid soon, the likeliest first. wait() prefers them, and scan() probes
   // them more often.
   void expect(std::vector<Uid> accounts);
+  // Tells it that QuorumDriver::learn_epochs() has just succeeded, which saves the reads of the next 5 s a round trip.
+  void note_epochs_learnt();
   // Probes all accounts for new credits, at about 1,000 per second. wait() and next_due() may be called meanwhile. The
   // following next() skips the accounts that are unchanged or were read since the scan began, and complete() then
   // refers to the start of the scan. `on_probed` receives each account with a sequence number that no quorum had

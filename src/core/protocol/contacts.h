@@ -20,7 +20,7 @@ inline constexpr std::string_view signing_domain<ValidatorContact> = "Contact";
 
 struct SignedContact {
   ValidatorContact contact;
-  Signature signature;  // by `contact.validator`, over `contact`, as a batch of one leaf
+  BatchSignature signature;  // by `contact.validator`, over `contact`
   friend bool operator==(const SignedContact&, const SignedContact&) = default;
   static constexpr auto fields = codec::fields<&SignedContact::contact, &SignedContact::signature>;
 };

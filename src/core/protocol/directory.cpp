@@ -43,9 +43,8 @@ RuleResult<Contacts> newer_contacts(const Network& network, const Contacts& know
     if (!is_listed(network, contact.validator) || !is_newer_than_known(known, contact) ||
         find_contact(newer, contact.validator) != nullptr)
       continue;
-    const BatchSignature alone{.signature = one.signature, .index = 0, .size = 1, .path = {}};
     if (!is_plain_url(contact.address) || !is_plain_url(contact.gateway) ||
-        !verify_signed(network, roots, contact.validator, contact, alone))
+        !verify_signed(network, roots, contact.validator, contact, one.signature))
       return refuse(InvalidSignature{});
     newer.push_back(one);
   }

@@ -14,7 +14,7 @@ struct DirectoryRules : ::testing::Test {
 
   SignedContact contact_of(const crypto::SigningKey& key, std::uint64_t issued_ms, std::string address = "host:1") {
     const ValidatorContact contact{key.public_key(), issued_ms, std::move(address), "https://host"};
-    return {contact, net.sign(contact, key).signature};
+    return {contact, net.sign(contact, key)};
   }
   // Returns the lie, if any.
   std::string show(Contacts contacts) {

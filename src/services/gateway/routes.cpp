@@ -135,8 +135,7 @@ rest::ApiOperation get(std::string_view path, std::string_view summary, rest::Sc
           .summary = summary,
           .parameters = std::move(parameters),
           .response = response,
-          .bcs = true,
-          .strict = true};
+          .bcs = true};
 }
 
 rest::ApiOperation post(std::string_view path, std::string_view summary, rest::SchemaOf body, rest::SchemaOf response) {
@@ -312,7 +311,6 @@ rest::ApiOperation genesis_endpoint() {
   return {.method = "GET",
           .path = "/v1/genesis",
           .summary = "The genesis in BCS. Its SHA-256 is the network's ID",
-          .strict = true,
           .media = bcs_type};
 }
 

@@ -87,7 +87,7 @@ class ContactDuty {
     const std::optional<ValidatorContact> wanted = own_contact_to_sign();
     if (!wanted) co_return true;
     const auto signature = co_await sign_as_validator(healer_.parts().call_worker, *wanted);
-    if (!signature || !take(Contacts{SignedContact{*wanted, signature->signature}})) co_return false;
+    if (!signature || !take(Contacts{SignedContact{*wanted, *signature}})) co_return false;
     log::info("healer", "publishing this validator's address {}, {}", wanted->address,
               wanted->gateway.empty() ? "but no gateway: JavaScript clients and the web UI need --gateway-url"
                                       : "and its gateway " + wanted->gateway);

@@ -35,7 +35,6 @@ struct ApiOperation {
   SchemaOf response = nullptr;  // of a JSON response
   SchemaOf event = nullptr;     // of the data of server-sent events
   bool bcs = false;             // request and response may also be BCS
-  bool strict = true;           // an unknown query parameter is an error
   bool needs_token = false;     // "Authorization: Bearer", which the handler checks; never for pages of other origins
   bool optional_body = false;
   std::string_view id{};     // OpenAPI's operationId; empty: made from the method and the path

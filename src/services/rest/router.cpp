@@ -86,7 +86,7 @@ std::expected<std::size_t, Problem> Router::find(Request& request) const {
     }
     for (const auto& entry : request.parameters) {
       const auto is_it = [&](const Parameter& it) { return it.in == "query" && it.name == entry.first; };
-      if (endpoint.strict && std::ranges::none_of(endpoint.parameters, is_it))
+      if (std::ranges::none_of(endpoint.parameters, is_it))
         return bad_request(fmt::format("there is no parameter '{}' here: /v1/openapi.json lists them", entry.first));
     }
     request.argument = match(longest, request).value_or("");

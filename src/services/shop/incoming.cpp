@@ -40,6 +40,7 @@ Task<Result<void>> Incoming::start() {
   open_statements();
   scope_.spawn(follow());
   scope_.spawn(watch_owners());
+  scope_.spawn(watch_committee());
   scope_.spawn(keep_history());
   co_return Result<void>();
 }
@@ -321,15 +322,23 @@ Duration Incoming::idle_period() const {
 }
 
 // Without an announced credit.
-Task<bool> Incoming::has_reason_to_read() {
-  constexpr int intervals_per_probe = 5;
-  if (!complete_ || !storage_works_ || lag() >= idle_period() || statements_.awaits_credits()) co_return true;
-  if (!accounts_.add_found() || accounts_.all().size() != followed_) co_return true;
-  if (file_.refund_positions() != watermarks_ || file_.has_overdue(session_.loop.wall_now()).value_or(true))
-    co_return true;
-  if (session_.loop.now() < std::max(probed_at_, read_until_) + intervals_per_probe * interval_) co_return false;
-  probed_at_ = session_.loop.now();
-  co_return !co_await session_.quorum->learn_epochs(client::credit_answer_time_max);
+bool Incoming::has_reason_to_read() {
+  if (!complete_ || !storage_works_ || lag() >= idle_period() || statements_.awaits_credits()) return true;
+  if (std::exchange(committee_is_in_doubt_, false)) return true;
+  if (!accounts_.add_found() || accounts_.all().size() != followed_) return true;
+  return file_.refund_positions() != watermarks_ || file_.has_overdue(session_.loop.wall_now()).value_or(true);
+}
+
+// Beside the reads, so that no deposit waits for it.
+Task<> Incoming::watch_committee() {
+  constexpr int intervals_per_probe = 4;
+  while (true) {
+    co_await sleep_for(session_.loop, intervals_per_probe * interval_);
+    const protocol::Epoch epoch = session_.quorum->network().epoch;
+    const bool has_quorum = static_cast<bool>(co_await session_.quorum->learn_epochs(client::credit_answer_time_max));
+    if (has_quorum) arrivals_->note_epochs_learnt();
+    committee_is_in_doubt_ |= !has_quorum || epoch != session_.quorum->network().epoch;
+  }
 }
 
 Task<> Incoming::watch_owners() {
@@ -342,12 +351,10 @@ Task<> Incoming::watch_owners() {
 Task<> Incoming::follow() {
   while (true) {
     if (has_many_accounts()) co_await read_due_for(interval_);
-    if (has_many_accounts() || co_await arrivals_->wait(interval_) || co_await has_reason_to_read()) {
+    if (has_many_accounts() || co_await arrivals_->wait(interval_) || has_reason_to_read())
       co_await read(true);
-    } else {
-      co_await read_due();  // which looks for a new committee now, and not while a payment waits
+    else
       on_read_();
-    }
     open_statements();
   }
 }

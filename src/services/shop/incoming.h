@@ -78,7 +78,8 @@ class Incoming {
   [[nodiscard]] bool may_postpone_state() const;
   Result<void> store(const Clearances& clearances);
   [[nodiscard]] Duration idle_period() const;
-  Task<bool> has_reason_to_read();
+  bool has_reason_to_read();
+  Task<> watch_committee();
   Task<> follow();
   Task<> watch_owners();
   void open_statements();
@@ -106,7 +107,7 @@ class Incoming {
   bool storage_works_ = true;
   std::uint64_t incomplete_reads_ = 0;  // in a row
   MonotonicTime read_until_ = session_.loop.now();
-  MonotonicTime probed_at_ = read_until_;       // whether a quorum responds
+  bool committee_is_in_doubt_ = false;  // no quorum has responded, or there is a new epoch
   std::set<protocol::Uid> never_synchronised_;  // since the start
   std::set<protocol::Uid> stale_history_;
   std::map<protocol::Uid, EarlyCheck> early_checks_;

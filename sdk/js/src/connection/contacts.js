@@ -1,7 +1,7 @@
 // The validators' signed contacts, and the gateways that follow from them (docs/reference/epoch-rules.md, H14).
 
 import { decode, encode, fixed, hexOf, list, struct, text, u64 } from "../foundation/bcs.js";
-import { Adoption, Hash, NewEpoch } from "../protocol/types.js";
+import { Adoption, BatchSignature, Hash, NewEpoch } from "../protocol/types.js";
 import { gatewayUrl } from "./allowed_hosts.js";
 
 /** @typedef {{ validator: string, issued_ms: bigint, address: string, gateway: string }} Contact */
@@ -10,7 +10,7 @@ export const Contact = struct({ validator: fixed(32), issued_ms: u64, address: t
 export const CommitteeDirectory = struct({
   network: Hash,
   adoptions: list(Adoption),
-  contacts: list(struct({ contact: Contact, signature: fixed(64) }), 0, 512),
+  contacts: list(struct({ contact: Contact, signature: BatchSignature }), 0, 512),
 });
 
 const isPlain = (/** @type {string} */ url) => /^[!-~]{0,300}$/.test(url);
@@ -55,7 +55,7 @@ export class Contacts {
     for (const { contact, signature } of directory.contacts) {
       const isNewer = () => contact.issued_ms > (this.#known.get(contact.validator)?.issued_ms ?? -1n);
       if (!isNewer() || !unseen.delete(contact.validator)) continue;
-      const isSigned = await network.signedBy(contact.validator, "Contact", encode(Contact, contact), signature);
+      const isSigned = await network.published(contact.validator, encode(Contact, contact), signature);
       if (!isSigned || !isPlain(contact.address) || !isPlain(contact.gateway))
         return "has a contact that its validator has not signed";
       if (isNewer()) this.#known.set(contact.validator, contact);

@@ -209,6 +209,13 @@ export class Network {
   signedBy(publicKey, domain, value, signature) {
     return this.#byKey(domain, value, publicKey, { signature, index: 0, size: 1, path: [] });
   }
+  /**
+   * Whether a validator's key signed this encoded contact (H14).
+   * @param {string} publicKey @param {Uint8Array} contact @param {import("./attempts.js").Signature} signature
+   */
+  published(publicKey, contact, signature) {
+    return this.#byKey("Contact", contact, publicKey, signature);
+  }
   /** Whether this member of a committee signed this state. @param {any} answer a SignedAccountState */
   async stated({ state, validator, signature }, committee = this.newest) {
     const who = committee.validators[validator];

@@ -17,7 +17,7 @@ export const Uid = {
   read: (reader) => parts.read(reader).join("/"),
 };
 
-const BatchSignature = struct({ signature: fixed(64), index: u32, size: u32, path: list(Hash, 0, 16) });
+export const BatchSignature = struct({ signature: fixed(64), index: u32, size: u32, path: list(Hash, 0, 16) });
 
 const Payment = struct({ recipient: variant({ Burn: nothing, Account: struct({ uid: Uid }) }), amount: u64, memo: bytes });
 const Functionality = variant({

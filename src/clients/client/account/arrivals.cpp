@@ -313,10 +313,12 @@ bool Arrivals::knows_credits() const {
   });
 }
 
+void Arrivals::note_epochs_learnt() { next_refresh_ = quorum_.executor().now() + refresh_gap; }
+
 Task<bool> Arrivals::meet_committee() {
   if (quorum_.executor().now() >= next_refresh_ || quorum_.network().epoch < epoch_) {
     (void)co_await quorum_.learn_epochs(credit_answer_time_max);
-    next_refresh_ = quorum_.executor().now() + refresh_gap;
+    note_epochs_learnt();
   }
   const Network& now = quorum_.network();
   if (now.epoch < epoch_) co_return false;

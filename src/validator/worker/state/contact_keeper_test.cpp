@@ -17,7 +17,7 @@ struct WorkerContacts : ::testing::Test {
   WorkerContacts() { validator.start_all(); }
   SignedContact contact_of(const crypto::SigningKey& key, std::uint64_t issued_ms) {
     const ValidatorContact contact{key.public_key(), issued_ms, "host:1", ""};
-    return {contact, net.sign(contact, key).signature};
+    return {contact, net.sign(contact, key)};
   }
   Contacts show(Contacts shown = {}) {
     return std::get<KnownContacts>(validator.ask(QueryContacts{std::move(shown)})).contacts;
