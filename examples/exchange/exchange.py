@@ -8,6 +8,7 @@ The environment names the server (EXCHANGE_API), its token (EXCHANGE_TOKEN) and 
 """
 
 import argparse
+import collections
 import datetime
 import json
 import os
@@ -27,6 +28,8 @@ SCHEMA = """
 CREATE TABLE IF NOT EXISTS entries(id, direction, customer, withdrawal, amount, fee, PRIMARY KEY(id, direction));
 CREATE INDEX IF NOT EXISTS entries_by_customer ON entries(customer, withdrawal);
 CREATE TABLE IF NOT EXISTS withdrawals(customer, name, recipient, amount, state, PRIMARY KEY(customer, name));
+CREATE VIEW IF NOT EXISTS unrecorded AS SELECT * FROM withdrawals AS w WHERE NOT EXISTS (
+  SELECT 1 FROM entries WHERE customer = w.customer AND withdrawal = w.name AND amount = '-' || w.amount);
 CREATE TABLE IF NOT EXISTS cursor(one INTEGER PRIMARY KEY, after);
 INSERT OR IGNORE INTO cursor VALUES(1, 0);
 """
@@ -77,7 +80,9 @@ class Exchange:
             except Problem as problem:
                 if problem.title != "ForeignCursor":
                     raise
-                page = self.call("events", after=0)  # the server was restored
+                page = self.call("events", after=(after := 0))  # the server was restored
+            if after == 0:  # payments from before the server's first start have no events
+                list(self.statement())
             with self.books:  # the entries and the cursor change together
                 for event in page["events"]:
                     if event["data"]["account"] == self.account:
@@ -100,9 +105,7 @@ class Exchange:
         """What the customer may withdraw: a withdrawal is deducted from its request on, and only once."""
         entries = self.books.execute("SELECT amount FROM entries WHERE customer = ?", (str(customer),))
         unrecorded = self.books.execute(
-            "SELECT amount FROM withdrawals AS w WHERE customer = ? AND state != 'refused'"
-            " AND NOT EXISTS (SELECT 1 FROM entries WHERE customer = w.customer AND withdrawal = w.name)",
-            (str(customer),),
+            "SELECT amount FROM unrecorded WHERE customer = ? AND state != 'refused'", (str(customer),)
         )
         return sum(int(amount) for (amount,) in entries) - sum(int(amount) for (amount,) in unrecorded)
 
@@ -122,26 +125,39 @@ class Exchange:
                 raise ValueError(f"customer {customer} has less than {amount}")
         return {"state": state}
 
-    def send_withdrawals(self) -> None:
-        due = self.books.execute("SELECT customer, name, recipient, amount FROM withdrawals WHERE state = 'due'")
-        for customer, name, recipient, amount in due.fetchall():
-            memo = f"Withdrawal {customer}/{name}"
-            try:
-                self.call("payments", {"from": self.account, "to": recipient, "amount": amount, "memo": memo}, key=memo)
-                state = "sent"
-            except Problem as problem:
-                if problem.status not in (400, 422):  # it may have paid, or may pay later: keep it due
-                    raise
-                print(f"{memo} is refused: {problem}", file=sys.stderr)
-                state = "refused"
-            with self.books:
-                self.books.execute(
-                    "UPDATE withdrawals SET state = ? WHERE customer = ? AND name = ?", (state, customer, name)
-                )
+    def send(self, customer: str, name: str, recipient: str, amount: str) -> str:
+        """Returns the withdrawal's new state. After an exception it may have paid, or may pay later."""
+        memo = f"Withdrawal {customer}/{name}"
+        try:
+            if self.balance(int(customer)) < 0:  # restored books have accepted it, and the money has left since
+                self.call(f"payments/{urllib.parse.quote(memo, safe='')}")
+                return "due"  # the server is paying it, and its event will tell
+            self.call("payments", {"from": self.account, "to": recipient, "amount": amount, "memo": memo}, key=memo)
+        except Problem as problem:
+            if problem.status not in (400, 404, 422):
+                raise
+            print(f"{memo} is refused: {problem}", file=sys.stderr)
+            return "refused"
+        return "sent"
 
     def sync(self) -> Json:
-        self.send_withdrawals()
+        """A withdrawal that cannot be paid now delays neither the deposits nor the other withdrawals."""
         self.follow_events()
+        delayed = []
+        due = self.books.execute("SELECT customer, name, recipient, amount FROM unrecorded WHERE state = 'due'")
+        for withdrawal in due.fetchall():
+            try:
+                state = self.send(*withdrawal)
+            except Problem as problem:
+                delayed.append(f"withdrawal {withdrawal[0]}/{withdrawal[1]} stays due: {problem}")
+                continue
+            with self.books:
+                self.books.execute(
+                    "UPDATE withdrawals SET state = ? WHERE customer = ? AND name = ?", (state, *withdrawal[:2])
+                )
+        self.follow_events()
+        if delayed:
+            raise ValueError("\n".join(delayed))
         return {"entries": self.books.execute("SELECT count(*) FROM entries").fetchone()[0]}
 
     # ---- the end of the day
@@ -171,16 +187,19 @@ class Exchange:
 
     def reconcile(self) -> Json:
         """Copies the whole statement, and compares the books with the balance that a quorum of validators reports."""
-        (held,) = [it["balance"] for it in self.call("accounts")["accounts"] if it["account"] == self.account]
+        held = {it["account"]: it["balance"] for it in self.call("accounts")["accounts"]}.get(self.account)
         if held is None:
-            raise ValueError(f"the validators report no balance of account {self.account}")
+            raise ValueError(f"the server reports no balance of account {self.account}")
         opening = int(held)
         for line in self.statement():
             opening = int(line["balance"]) - int(line["amount"]) + int(line["fee"])
-        sums = {"customers": 0, "own": opening}
+        sums, balances = {"customers": 0, "own": opening}, collections.Counter[str]()
         for customer, amount, fee in self.books.execute("SELECT customer, amount, fee FROM entries"):
             sums["customers" if customer else "own"] += int(amount)
             sums["own"] -= int(fee)
+            balances[customer] += int(amount)
+        if overdrawn := [customer for customer, balance in balances.items() if customer and balance < 0]:
+            raise ValueError(f"these customers have withdrawn more than they had: {overdrawn}")
         if sum(sums.values()) != int(held):
             raise ValueError(f"the books have {sums}, but the account holds {held}: a payment may be in flight")
         return {**sums, "held": int(held)}

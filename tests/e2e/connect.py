@@ -13,7 +13,7 @@ from pathlib import Path
 
 from consent import NAMES, approve, await_status, propose, status
 from day_two import Operators, config, page
-from support import Network, done, patience, wait_until
+from support import Network, done, patience, run, wait_until
 
 FOUNDER = ("--wallet", "founder.sqlite", "--passphrase-file", "alpha.passphrase")
 PASSPHRASE = ("--passphrase-file", "alpha.passphrase")
@@ -227,12 +227,18 @@ class Mistakes(Connecting):
         self.refused(
             2, "replaces --genesis", "wallet", "sync", "--network", self.url, "--genesis", "genesis.json", *FOUNDER
         )
-        done("wallet", "sync", "--network", self.url, *FOUNDER)
+        self.refused(2, "needs --id", "wallet", "sync", "--network", self.url, *FOUNDER)
+        done("wallet", "sync", "--network", self.url, "--id", self.id, *FOUNDER)
+        known = fetch(f"{self.url}/v1/genesis", headers={"If-None-Match": f'"{self.id}"'})
+        self.assertEqual((known[0], known[2]), (304, b""))
         done("wallet", "transfer", 0, PAYEE, 5, *FOUNDER, "--genesis", "genesis.json", "--network", "network.json")
         self.servers["alpha"].stop()
-        done("wallet", "transfer", 0, PAYEE, 5, *FOUNDER, env={**os.environ, "ZEF_DIR": "another-network"})
+        other_network = {**os.environ, "ZEF_DIR": "another-network"}
+        done("wallet", "transfer", 0, PAYEE, 5, *FOUNDER, env=other_network)
+        done("wallet", "sync", "--network", self.url, "--id", self.id, *FOUNDER)
 
         done("wallet", "backup", "wallet.sqlite", *FOUNDER)
+        self.assertIn("both wallet.sqlite and ZEF_DIR", run("wallet", "phrase", *PASSPHRASE, env=other_network).err)
         self.refused(4, "already exists", "wallet", "create", "--network", self.url, "--id", self.id, *PASSPHRASE)
         done("wallet", "restore", "--wallet", "second.sqlite", "--phrase-file", "phrase", *PASSPHRASE)
         done("wallet", "transfer", 1, PAYEE, 5, "--wallet", "second.sqlite", *PASSPHRASE)
@@ -272,7 +278,7 @@ class Deployments(Connecting):
 
         Path("alpha/genesis.json").unlink()
         bare = self.serve("gateway", *config("alpha")).line["gateway"]
-        self.refused(2, "that has the genesis", "wallet", "sync", "--network", bare, *FOUNDER)
+        self.refused(2, "that has the genesis", "wallet", "sync", "--network", bare, "--id", self.id, *FOUNDER)
 
 
 class Replacements(Connecting):

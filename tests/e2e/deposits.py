@@ -3,6 +3,7 @@ import csv
 import datetime
 import io
 import os
+import time
 import unittest
 
 from support import Network, deposit_address, done, remove, run, temporary_folder, wait_until
@@ -17,7 +18,7 @@ class Deposits(unittest.TestCase):
     def setUpClass(cls):
         cls.folder = temporary_folder()
         cls.addClassCleanup(remove, cls.folder)
-        cls.network = Network(cls.folder, "--validators", 1, "--workers", 1, "--accounts", 12)
+        cls.network = Network(cls.folder, "--validators", 1, "--workers", 1, "--accounts", 14)
         cls.addClassCleanup(cls.network.kill)
         cls.network_id = cls.network.wallet("show", 0, "--offline").json["network"]
 
@@ -122,15 +123,42 @@ class Deposits(unittest.TestCase):
     def test_a_date_range_keeps_the_balances_of_the_whole_history(self):
         self.do("transfer", 8, 9, 500)
         (row,) = self.table(8)
-        time = datetime.datetime.fromisoformat(row["time (UTC)"])
-        day, next_day = time.date(), time.date() + datetime.timedelta(days=1)
+        moment = datetime.datetime.fromisoformat(row["time (UTC)"])
+        day, next_day = moment.date(), moment.date() + datetime.timedelta(days=1)
         self.assertEqual(self.table(8, "--from", day, "--to", next_day), [row])
-        self.assertEqual(self.table(8, "--from", f"{time.isoformat()}Z"), [row])
-        self.assertEqual(self.table(8, "--to", time.isoformat()), [])
+        self.assertEqual(self.table(8, "--from", f"{moment.isoformat()}Z"), [row])
+        self.assertEqual(self.table(8, "--to", moment.isoformat()), [])
         self.assertEqual(self.table(8, "--from", next_day), [])
         self.refuses("expected a UTC date", "history", 8, "--csv", "--from", "2027-02-30")
         self.refuses("give the next day", "history", 8, "--csv", "--from", day, "--to", day)
         self.refuses("--csv", "history", 8, "--from", day)
+
+    def test_an_order_that_is_submitted_after_an_export_belongs_to_the_next_period(self):
+        order, cold = os.path.join(self.folder, "order"), ("--wallet", os.path.join(self.folder, "watcher"))
+        self.do("create", *cold)
+        self.do("adopt", 10, "--watch-only", *cold)
+        self.do("transfer", 10, 11, 500, "--out", order, *cold)
+        cut = int(time.time()) + 1
+        wait_until(lambda: time.time() > cut, "the period has ended")
+        cut = datetime.datetime.fromtimestamp(cut, datetime.timezone.utc).strftime("%FT%T")
+        self.do("sync", 11)
+        self.do("approve", order, "--yes")
+        (payment,) = self.received(11, 1)
+        self.assertEqual(self.table(11, "--to", cut), [])
+        self.assertEqual([it["id"] for it in self.table(11, "--from", cut)], [payment["id"]])
+
+    def test_the_funding_of_an_opening_has_one_id(self):
+        opened = self.do("open", 12, "--funding", 5000)
+        self.received(opened["new_account"], 1)
+        (entry,) = self.do("history", opened["new_account"])["entries"]
+        self.assertEqual((entry["id"], self.table(opened["new_account"])[0]["id"]), (opened["id"],) * 2)
+
+    def test_a_deposit_address_in_an_ignored_column_is_not_dropped(self):
+        path = os.path.join(self.folder, "columns.csv")
+        with open(path, "w", encoding="utf-8") as file:
+            file.write(f"recipient,deposit address,amount,reference\n1,{self.address(1, 42)},500,a\n")
+        self.assertIn("put it into the recipient's column", str(self.network.wallet("transfer", 13, "--file", path)))
+        self.assertEqual(self.do("show", 13)["accounts"][0]["next"], 0)
 
 
 if __name__ == "__main__":

@@ -12,7 +12,7 @@ import sys
 import unittest
 
 from shop_statements import StatementCase
-from support import done, patience, run, wait_until
+from support import deposit_address, done, patience, run, wait_until
 
 EXAMPLE = os.path.join(os.environ["ZEF_SOURCE"], "examples", "exchange", "exchange.py")
 CUSTOMERS = (0, 42, 2**64 - 1)
@@ -138,6 +138,40 @@ class Exchange(StatementCase):
         self.assertEqual(sum(day["fees"] for day in days), fees)
         self.assertEqual(sum(day["out"] for day in days), sum(self.withdrawn.values()))
         self.assertEqual([day["closing"] for day in days if day["closing"]][-1], balance)
+
+    def test_restored_books_pay_no_more_than_a_customer_has(self):
+        self.expected, self.withdrawn = collections.Counter(), {}
+        self.serve()
+        self.deposit_for_all(9000)
+        self.await_balances()
+        self.exchange("withdraw", 42, "refused", "3/0", 9000)
+        shutil.copy(self.path("books"), self.path("books.backup"))
+        self.await_balances()
+        self.customers("open", 3)
+        self.withdraw(42, "paid", 8000)
+        self.await_balances()
+        self.exchange("reconcile")
+
+        shutil.copy(self.path("books.backup"), self.path("books"))
+        self.await_balances()
+        self.assertEqual(self.attempt("withdraw", 42, "paid", 3, 9000), [])
+        self.assertIn("has less than", self.complaint)
+        self.assertEqual(self.exchange("reconcile")["customers"], self.expected.total())
+
+    def test_a_withdrawal_that_cannot_be_paid_now_delays_nothing_else(self):
+        self.expected, self.withdrawn = collections.Counter(), {}
+        for customer in CUSTOMERS:  # before the server's first start, so there are no events
+            self.customers("transfer", 2, deposit_address(self.net.line["network"], 1, customer), 9000)
+            self.expected[customer] = 9000
+        self.serve()
+        self.await_balances()
+        self.exchange("withdraw", 0, "small", 3, 1000)
+        self.exchange("withdraw", 42, "large", 3, 9000)
+        self.exchange("withdraw", 0, "later", 3, 1000)
+        self.post("payments", "drain", {"from": "1", "to": "3", "amount": self.net.balance(1) - 8000})
+        self.assertEqual(self.attempt("sync"), [])
+        self.assertRegex(self.complaint, r"^exchange: withdrawal 42/large stays due: [^\n]*\n$")
+        self.assertEqual(self.ask("GET", "/v1/payments/Withdrawal%200%2Flater")[0], 200)
 
 
 if __name__ == "__main__":

@@ -213,7 +213,13 @@ test("the tag of an order file shows that it is not that of a reference", async 
 test("an option that promises to pay once is honoured or refused", async () => {
   const { client, shared, members } = await treasury();
   const own = { ...plain, ...unsigned, from: "2" };
-  for (const mistake of [{ reference: "" }, { reference: 7 }, { reference: "\ud83d" }, { idempotencyKey: "a" }])
+  for (const mistake of [
+    { reference: "" },
+    { reference: 7 },
+    { reference: "\ud83d" },
+    { idempotencyKey: "a" },
+    { customer: 42n },
+  ])
     await assert.rejects(client.pay({ ...own, ...mistake }), TypeError);
   for (const name of ["refrence", "Reference", "paymentRef"])
     await assert.rejects(client.pay({ ...own, [name]: "a" }), /did you mean 'reference'/);

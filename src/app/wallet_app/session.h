@@ -17,7 +17,8 @@ using protocol::Currency;
 enum class Reach { offline, online };
 
 inline constexpr const char* network_id_help =
-    "ID of the network at the URL in --network, from a source that you trust. An existing wallet knows its own";
+    "ID of the network at the URL in --network, from a source that you trust. Optional if the wallet remembers its "
+    "network";
 inline constexpr const char* no_network_specified =
     "no network specified; use --network URL and --id ID, or --dir for a local network, or --genesis";
 

@@ -44,8 +44,8 @@ codec::Json completed_json(const WalletSession& session, const Completed& comple
 std::string completed_text(const Completed& completed, const Currency& currency, bool is_early) {
   const std::string what =
       fmt::format("account {} {}; operation {}, fee {}", completed.request.account.text(),
-                  in_words(completed.request.operation, currency), grouped(completed.request.sequence_number.value()),
-                  currency.format(fee_paid(completed)));
+                  in_words(client::without_tag(completed.request), currency),
+                  grouped(completed.request.sequence_number.value()), currency.format(fee_paid(completed)));
   // Completed means that a quorum has certified and executed the request. An earlier execution has no acknowledgements.
   const bool payment = std::holds_alternative<protocol::Transfer>(completed.request.operation);
   return fmt::format("{}: {}. The {} is final.\n",
@@ -86,7 +86,7 @@ Exit SigningAccount::finish(const Outcome<Completed>& outcome, const Inspect& in
   if (resumed && !flags.order.out.empty()) json["state"] = "done";
   if (flags.wait == "certificate") json.update(receipt_json(*session, *outcome, "done"));
   flags.print(json, completed_text(*outcome, flags.currency) +
-                        addresses_line(session->network.id, outcome->request.operation) + note);
+                        addresses_line(session->network.id, client::without_tag(outcome->request)) + note);
   session->update_other_validators();
   return ExitCode::ok;
 }
@@ -122,7 +122,7 @@ Exit SigningAccount::report(Outcome<wallet::PaymentResult> result) {
       json_with(completed_json(*session, paid->completed), receipt_json(*session, paid->completed, "final"));
   json.erase("repeated");
   flags.print(json, completed_text(paid->completed, flags.currency, true) +
-                        addresses_line(session->network.id, request.operation));
+                        addresses_line(session->network.id, client::without_tag(request)));
   if (!session->run("delivering the payment", session->wallet->accounts().finish_own(uid)))
     print_err(
         "no quorum has executed the payment yet; 'zef wallet sync' or the account's next operation will deliver it\n");

@@ -48,8 +48,9 @@ codec::Json payments_json(const std::vector<Payment>& payments) {
 
 // `json` has one of `payments` for each ID, or none for the funding of an opening.
 void put_ids(codec::Json& json, const std::vector<PaymentId>& ids) {
-  if (!ids.empty()) json["id"] = ids.front().text();
-  if (!json.contains("payments")) return;
+  if (ids.empty()) return;
+  json["id"] = ids.front().text();
+  if (!json.contains("payments") || json["payments"].empty()) return;
   for (std::size_t i = 0; i < ids.size(); ++i) json["payments"].at(i)["id"] = ids[i].text();
 }
 

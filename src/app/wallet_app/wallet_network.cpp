@@ -11,26 +11,37 @@ namespace {
 
 constexpr const char* default_wallet = "wallet.sqlite";
 
+Result<protocol::PinnedId> parse_id(const std::string& id) {
+  if (!id.empty()) return terminal::attributed_to("--id", protocol::PinnedId::parse(id));
+  return terminal::invalid_usage(
+      "--network with a URL needs --id, the network's ID; take the ID from a source that you trust, because the server "
+      "at that URL could name any network or committee");
+}
+
 Result<client::FoundNetwork> connect_new(const std::string& url, const std::string& id) {
-  if (id.empty())
-    return terminal::invalid_usage(
-        "--network with a URL needs --id, the network's ID; take the ID from a source that you trust, because the "
-        "server "
-        "at that URL could name any network");
-  ZEF_TRY_ASSIGN(const auto& pinned, terminal::attributed_to("--id", protocol::PinnedId::parse(id)));
+  ZEF_TRY_ASSIGN(const auto& pinned, parse_id(id));
   return client::find_network(url, pinned);
 }
 
-// The wallet knows its network's ID, and remembers the result.
+// Whether the flags add nothing to what the wallet remembers, so that their gateway need not respond.
+bool is_remembered(const client::SavedDirectory& saved, const std::string& url, const protocol::PinnedId& id) {
+  const auto gateway = net::parse_public_address(url);
+  const auto is_pinned = [&](const protocol::Adoption& it) { return protocol::hash_of(it.what.next) == id.epoch; };
+  return gateway && gateway->host == saved.url &&
+         (!id.epoch || std::ranges::any_of(saved.directory.adoptions, is_pinned));
+}
+
+// The wallet remembers the result. One that has used files needs the ID too, because its epochs were not in the wallet.
 Result<client::FoundNetwork> connect_existing(const std::filesystem::path& path, const std::string& url,
                                               const std::string& id) {
   ZEF_TRY_ASSIGN(const auto& saved, wallet::read_saved_network(path));
   protocol::PinnedId pinned{saved.id, std::nullopt};
-  if (!id.empty()) ZEF_TRY_SET(pinned, terminal::attributed_to("--id", protocol::PinnedId::parse(id)));
+  if (!id.empty() || !saved.found) ZEF_TRY_SET(pinned, parse_id(id));
   if (pinned.network != saved.id)
     return fail(ErrorKind::refused, fmt::format("the wallet {} belongs to network {}, but --id names another; a wallet "
                                                 "has one network, so create another wallet",
                                                 path.string(), saved.id.hex()));
+  if (saved.found && is_remembered(saved.found->saved, url, pinned)) return *saved.found;
   ZEF_TRY_ASSIGN(auto& found, client::find_network(url, pinned, saved.found ? &*saved.found : nullptr));
   net::Loop loop;
   ZEF_TRY_ASSIGN(const auto& file, wallet::WalletFile::open(path, loop, saved.id, wait_for_wallet()));
@@ -60,8 +71,13 @@ Result<void> WalletFlags::find_network() {
     return terminal::invalid_usage("--network with a URL replaces --genesis and --dir; remove them");
   if (has_url) return connect_to_url(*this);
   if (has_files || !network.empty()) return {};
-  const bool has_default =
-      with_directory().genesis.empty() && terminal::path_exists(default_wallet);  // not with $ZEF_DIR
+  const bool has_variable = !with_directory().genesis.empty();  // $ZEF_DIR
+  if (has_variable && wallet.empty() && role != WalletRole::created)
+    if (const auto saved = wallet::read_saved_network(default_wallet); saved && saved->found)
+      return terminal::invalid_usage(
+          "both {0} and ZEF_DIR name a wallet; choose one with --wallet {0} or --dir, or unset ZEF_DIR",
+          default_wallet);
+  const bool has_default = !has_variable && terminal::path_exists(default_wallet);
   if (wallet.empty() && has_default) wallet = default_wallet;
   // A further wallet gets the network of the default one. complete() reports why a wallet cannot be read.
   const std::filesystem::path source = role != WalletRole::created ? wallet : has_default ? default_wallet : "";

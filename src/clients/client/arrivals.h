@@ -31,7 +31,7 @@ struct Arrival {
   // The credit's median position in the validators' lists. A stable sort of an account's arrivals by rank approximates
   // the order in which they were paid, and keeps each sender's order.
   std::uint64_t rank = 0;
-  std::vector<PaymentId> ids{};              // one for each of `payments`
+  std::vector<PaymentId> ids{};              // one for each of `payments`, or that of an opening's funding
   std::optional<std::uint64_t> stated_at{};  // the Unix seconds that the payer states; nothing verifies them
 };
 

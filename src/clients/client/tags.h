@@ -57,7 +57,7 @@ inline constexpr std::array<std::uint8_t, 3> unreferenced_prefix{};
 // Returns the IDs of the payments that without_tag(request) has, in their order, or the ID of an opening's funding.
 // Empty if the request pays nothing.
 [[nodiscard]] std::vector<PaymentId> payment_ids(const Request& request);
-// Returns the IDs of payments_of(request, recipient), in their order.
+// Returns the IDs of payments_of(request, recipient), in their order, or the ID of the funding that opened the recipient.
 [[nodiscard]] std::vector<PaymentId> payment_ids(const Request* request, const Uid& recipient);
 // Returns what the request's credit of `amount` pays the recipient, which is less if it includes a carrier.
 [[nodiscard]] Amount amount_paid(const Request* request, const Uid& recipient, Amount amount);

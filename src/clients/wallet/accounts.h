@@ -72,7 +72,7 @@ struct HistoryEntry {
   // For `received`, the payments that make up the amount, according to the sender's certificate. Empty if that
   // certificate is damaged or the credit is not a transfer.
   std::vector<Payment> payments;
-  // For `received`, one for each of `payments`. For `executed`, payment_ids() of the request (client/tags.h).
+  // One for each of `payments`, or that of an opening's funding: payment_ids() in client/tags.h.
   std::vector<PaymentId> ids;
   // Only transfers state a time, and nothing verifies it. An event that was `first_seen` happened at an unknown earlier time.
   enum class TimeSource { signed_here, stated_by_payer, first_seen };

@@ -4,6 +4,7 @@
 #include <array>
 
 #include "base/text.h"
+#include "client/tags.h"
 #include "codec/csv.h"
 #include "codec/json.h"
 #include "files/files.h"
@@ -109,11 +110,14 @@ Result<void> AuditExport::add_movements(const LedgerRequest& entry) {
                       index ? PaymentId{request.account, request.sequence_number, *index}.text() : "",
                       customer ? std::to_string(*customer) : "");
   };
+  const std::vector<PaymentId> ids = client::payment_ids(request);
   if (const auto* transfer = std::get_if<Transfer>(&request.operation))
     for (std::uint8_t index = 0; const Payment& payment : transfer->payments) {
       const auto* to = std::get_if<Account>(&payment.recipient);
+      const bool has_id = std::ranges::count(ids, index, &PaymentId::index) > 0;  // a tag has none
       ZEF_TRY(add(to != nullptr ? "payment" : "burn", to != nullptr ? &to->uid : nullptr, payment.amount.value(),
-                  index++, payment));
+                  has_id ? std::optional(index) : std::nullopt, payment));
+      ++index;
     }
   if (const auto* open = std::get_if<OpenAccount>(&request.operation); open != nullptr && open->funding > Amount(0))
     ZEF_TRY(add("funding", &open->new_id, open->funding.value(), 0));

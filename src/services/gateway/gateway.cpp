@@ -63,7 +63,7 @@ struct Gateway::State {
       scope.spawn(serve_directory(form_wanted(request), std::move(reply)));
     });
     router.add(genesis_endpoint(),
-               [this](const rest::Request& /*request*/, rest::Reply reply) { reply.send(genesis()); });
+               [this](const rest::Request& request, rest::Reply reply) { reply.send(genesis(request)); });
     router.add({.method = "GET",
                 .path = "/v1/operator",
                 .summary = "The validator's status, for its operator",
@@ -121,12 +121,17 @@ struct Gateway::State {
     reply.send(known != nullptr ? rest::Response(page_of(*known, form)) : no_answer());
   }
 
-  [[nodiscard]] rest::Response genesis() const {
+  [[nodiscard]] rest::Response genesis(const rest::Request& request) const {
     if (options.page.genesis.empty())
       return rest::problem(
           404, "NotFound",
           "this gateway serves no genesis: it was started without --genesis, or the genesis is over 8 MiB");
-    return net::Page{.content_type = "application/octet-stream", .body = options.page.genesis};
+    const std::string tag = '"' + options.page.network + '"';
+    const bool is_known = request.header("if-none-match").contains(tag);
+    return net::Page{.status = is_known ? 304U : 200U,
+                     .content_type = "application/octet-stream",
+                     .body = is_known ? "" : options.page.genesis,
+                     .headers = {{"ETag", tag}, {"Cache-Control", "no-cache"}}};
   }
 
   Task<> serve_operator(std::string authorization, rest::Reply reply) {

@@ -27,7 +27,9 @@ std::expected<Request, Problem> decode_target(net::HttpRequest request) {
     auto value = percent_decoded(one.substr(std::min(one.size(), equals + 1)));
     if (!value)
       return bad_request(fmt::format("{}: a '%' is not followed by two hexadecimal digits", one.substr(0, equals)));
-    decoded.parameters[std::string(one.substr(0, equals))] = std::move(*value);
+    const auto [place, is_new] = decoded.parameters.emplace(one.substr(0, equals), *value);
+    if (!is_new && place->second != *value)
+      return bad_request(fmt::format("the parameter '{}' has two values; give one", place->first));
   }
   return decoded;
 }

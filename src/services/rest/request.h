@@ -12,7 +12,7 @@ namespace zef::rest {
 struct Request : net::HttpRequest {
   std::string path{};                               // decoded, without the query
   std::string argument{};                           // the part of the path that matches the endpoint's placeholder
-  std::map<std::string, std::string> parameters{};  // of the query; of one that is repeated, the last
+  std::map<std::string, std::string> parameters{};  // of the query
 };
 [[nodiscard]] std::expected<Request, Problem> decode_target(net::HttpRequest request);
 

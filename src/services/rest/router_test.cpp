@@ -59,6 +59,7 @@ TEST_F(RouterTest, every_endpoint_refuses_an_unknown_parameter_but_a_file_ignore
   for (const char* target : {"/things/3?from=1", "/healthz?x", "/v1/openapi.json?x=1"})
     EXPECT_EQ(dispatch(router_, get(target))->status(), 400U) << target;
   EXPECT_EQ(dispatch(router_, post("/things/3?id=3", ""))->status(), 400U);
+  EXPECT_EQ(dispatch(router_, get("/things/3/parts?from=1&from=2"))->status(), 400U);
   EXPECT_EQ(dispatch(router_, get("/?campaign=1"))->page->body, "home");
 }
 

@@ -312,9 +312,10 @@ Result<void> Incoming::store(const Clearances& clearances) {
 }
 
 // For n accounts, each validator gets n / 4 long polls per second, and 1.5 n reads and owner checks per period. The period
-// keeps their sum at 3.5 per second, which leaves room for the epochs and the search for new accounts.
+// keeps their sum at 3.5 per second, which leaves room for the epochs and the search for new accounts. It is bounded, because
+// anybody can open accounts for the shop's keys, and must not delay the owner checks that way.
 Duration Incoming::idle_period() const {
-  constexpr int intervals_max = 30;  // half of `incoming_lag_max`
+  constexpr int intervals_max = 8;
   if (has_many_accounts()) return interval_;
   const auto accounts = static_cast<int>(followed_);
   const int spare = std::max(14 - accounts, 1);

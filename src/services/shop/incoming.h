@@ -107,7 +107,7 @@ class Incoming {
   bool storage_works_ = true;
   std::uint64_t incomplete_reads_ = 0;  // in a row
   MonotonicTime read_until_ = session_.loop.now();
-  bool committee_is_in_doubt_ = false;  // no quorum has responded, or there is a new epoch
+  bool committee_is_in_doubt_ = false;          // no quorum has responded, or there is a new epoch
   std::set<protocol::Uid> never_synchronised_;  // since the start
   std::set<protocol::Uid> stale_history_;
   std::map<protocol::Uid, EarlyCheck> early_checks_;

@@ -77,7 +77,7 @@ Result<void> ShopFile::add(const std::vector<client::Arrival>& arrivals, const s
 
 Result<void> ShopFile::hold(const client::Arrival& arrival) {
   HeldArrival held{{arrival.account, arrival.credit, arrival.payments}, {}, arrival.stated_at};
-  for (const protocol::PaymentId& id : arrival.ids) held.indexes.push_back(id.index);
+  for (std::size_t i = 0; i < arrival.payments.size(); ++i) held.indexes.push_back(arrival.ids.at(i).index);
   return database_->run("INSERT OR IGNORE INTO held(subject, account, transfer) VALUES(?,?,?)", subject_of(arrival),
                         arrival.account.text(), codec::encode(held));
 }

@@ -132,8 +132,11 @@ Result<std::vector<Transaction>> ShopFile::take_credits(const AccountHistory& hi
       // An earlier release has recorded the payment without its ID.
       ZEF_TRY_ASSIGN(const auto& seen,
                      database_->first("SELECT received_at FROM payments WHERE id = ?", first_number, id));
-      if (seen) ZEF_TRY(database_->run("UPDATE payments SET payment_id = ? WHERE id = ?", credit.id, id));
-      if (seen) credit.time = *seen * microseconds_per_second;
+      if (seen) {
+        ZEF_TRY(database_->run("UPDATE payments SET payment_id = ? WHERE id = ?", credit.id, id));
+        credit.time = *seen * microseconds_per_second;
+        credit.customer.reset();  // it is an unmatched payment, which may be returned, so it must not be credited too
+      }
       credits.push_back(std::move(credit));
     }
   }

@@ -130,6 +130,16 @@ TEST_F(StatementTest, a_file_of_format_3_gets_its_whole_history_with_the_times_t
   EXPECT_EQ(ids(0).size(), 3U) << "two payments, and the operation since the upgrade";
 }
 
+TEST_F(StatementTest, what_an_earlier_release_has_recorded_as_unmatched_is_not_also_a_deposit) {
+  add({payment(till_, 1, 0, 100)}, "here");
+  make_format_3();
+  open();
+  ASSERT_TRUE(file_->begin_statements({{till_.text(), 0}}));
+  ASSERT_TRUE(file_->open_statements({{.account = till_, .credits = {{deposit(till_, 0, 42), 5}}}}, now_));
+  EXPECT_EQ(file_->payment("pay_1_0_0").value().invoice, "");
+  EXPECT_EQ(file_->transaction("pay_1_0_0", Direction::in).value().value().customer, std::nullopt);
+}
+
 TEST_F(StatementTest, invoices_are_selected_by_their_creation) {
   for (const int second : {0, 1, 2})
     ASSERT_TRUE(file_->add_invoice({.reference = std::to_string(second), .account = till_, .amount = Amount(1)}, false,

@@ -76,7 +76,7 @@ export class Client extends Reader {
   /** @overload @param {Payment} payment @returns {Promise<Done>} */
   /** Pays, and returns once a quorum has executed it, or once it is final. @param {Payment} payment */
   async pay(payment) {
-    checkOptions(payment, [...signingOptions, "memo", "memoText", "reference"], ["idempotencyKey"]);
+    checkOptions(payment, [...signingOptions, "memo", "memoText", "reference"], ["idempotencyKey", "customer"]);
     const { from, to, amount, memo, memoText, wait, quote } = payment;
     const reference = referenceOf(payment.reference);
     if (typeof wait === "string" && wait !== "certificate" && wait !== "execution")

@@ -1,17 +1,14 @@
 // The validators' signed contacts, and the gateways that follow from them (docs/reference/epoch-rules.md, H14).
 
-import { decode, encode, fixed, hexOf, list, struct, text, u64 } from "../foundation/bcs.js";
+import { encode, fixed, hexOf, list, Reader, struct, text, u64 } from "../foundation/bcs.js";
 import { Adoption, BatchSignature, Hash, NewEpoch } from "../protocol/types.js";
 import { gatewayUrl } from "./allowed_hosts.js";
 
 /** @typedef {{ validator: string, issued_ms: bigint, address: string, gateway: string }} Contact */
 
 export const Contact = struct({ validator: fixed(32), issued_ms: u64, address: text, gateway: text });
-export const CommitteeDirectory = struct({
-  network: Hash,
-  adoptions: list(Adoption),
-  contacts: list(struct({ contact: Contact, signature: BatchSignature }), 0, 512),
-});
+const SignedContacts = list(struct({ contact: Contact, signature: BatchSignature }), 0, 512);
+export const CommitteeDirectory = struct({ network: Hash, adoptions: list(Adoption), contacts: SignedContacts });
 
 const isPlain = (/** @type {string} */ url) => /^[!-~]{0,300}$/.test(url);
 
@@ -37,22 +34,27 @@ export class Contacts {
    */
   async learn(bytes) {
     const { network } = this;
-    let directory;
+    // One adoption at a time, so that a long lie costs no more than the truth before it.
+    const reader = new Reader(bytes);
+    /** @type {any[]} */
+    let contacts;
     try {
-      directory = decode(CommitteeDirectory, bytes);
+      const id = Hash.read(reader);
+      if (id !== network.id) return `belongs to network ${id}`;
+      for (let count = reader.uleb(), epoch = 1; epoch <= count; ++epoch) {
+        const adoption = Adoption.read(reader);
+        await network.learn(adoption);
+        const known = network.decisions[epoch - 1];
+        if (!known || hexOf(NewEpoch, known.what.next) !== hexOf(NewEpoch, adoption.what.next))
+          return `has an epoch ${epoch} that the committee has not adopted`;
+      }
+      contacts = SignedContacts.read(reader);
     } catch {
       return "is malformed";
     }
-    if (directory.network !== network.id) return `belongs to network ${directory.network}`;
-    for (const adoption of directory.adoptions) {
-      const { next } = adoption.what;
-      await network.learn(adoption);
-      const known = network.decisions[Number(next.number) - 1];
-      if (!known || hexOf(NewEpoch, known.what.next) !== hexOf(NewEpoch, next))
-        return `has an epoch ${next.number} that the committee has not adopted`;
-    }
+    if (reader.at !== bytes.length) return "is malformed";
     const unseen = this.listed;
-    for (const { contact, signature } of directory.contacts) {
+    for (const { contact, signature } of contacts) {
       const isNewer = () => contact.issued_ms > (this.#known.get(contact.validator)?.issued_ms ?? -1n);
       if (!isNewer() || !unseen.delete(contact.validator)) continue;
       const isSigned = await network.published(contact.validator, encode(Contact, contact), signature);

@@ -28,6 +28,7 @@ const guarded = {
   tries: { types: number, like: /^(max(tries|attempts)|attempts)$/ },
   retired: { types: ["object"] },
   limit: { types: number },
+  customer: { types: ["bigint"], like: /^tocustomer$/ },
 };
 const flags = ["dryRun", "soleSigner", "burn"];
 
@@ -75,9 +76,8 @@ export function checkOptions(given, names, unsupported = []) {
   }
   for (const name of unsupported) {
     const found = meantAs(name);
-    const advice = onceOptions.includes(name)
-      ? "only the option 'reference' of pay prevents a second payment"
-      : "remove it";
+    let advice = name === "customer" ? "pay the customer's deposit address" : "remove it";
+    if (onceOptions.includes(name)) advice = "only the option 'reference' of pay prevents a second payment";
     if (found && given[found] !== false) throw new TypeError(`option '${found}' has no effect here; ${advice}`);
   }
 }

@@ -129,7 +129,7 @@ Exit verify(const ReceiptFlags& given) {
                           request.account.text(), history_row({.request = request}, flags.currency).back(),
                           request.sequence_number.value(), visible(genesis.network_name),
                           protocol::format_address(alone.id, request.account),
-                          addresses_line(alone.id, request.operation), ids_line(request)));
+                          addresses_line(alone.id, client::without_tag(request)), ids_line(request)));
   return ExitCode::ok;
 }
 

@@ -159,9 +159,12 @@ std::vector<PaymentId> payment_ids(const Request& request) {
 }
 
 std::vector<PaymentId> payment_ids(const Request* request, const Uid& recipient) {
-  const auto* transfer = request != nullptr ? std::get_if<Transfer>(&request->operation) : nullptr;
-  if (transfer == nullptr) return {};
+  if (request == nullptr) return {};
   std::vector<PaymentId> ids = payment_ids(*request);
+  const auto* transfer = std::get_if<Transfer>(&request->operation);
+  if (const auto* open = std::get_if<OpenAccount>(&request->operation); open != nullptr && open->new_id == recipient)
+    return ids;
+  if (transfer == nullptr) return {};
   std::erase_if(
       ids, [&](const PaymentId& id) { return transfer->payments[id.index].recipient != Address(Account{recipient}); });
   return ids;

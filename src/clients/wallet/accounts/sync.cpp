@@ -17,10 +17,12 @@ Task<Outcome<SyncReport>> Accounts::sync_received(Uid account_uid) {
 // Credits are recorded first, so that the history shows them before the operations that spent them.
 Task<Outcome<SyncReport>> Accounts::sync(Uid account_uid) {
   SyncReport report;
+  const WallTime began = drivers_.executor().wall_now();
   ZEF_CO_TRY_ASSIGN(const SequenceNumber next, co_await sync_state(account_uid, report));
   ZEF_CO_TRY(co_await sync_credits(account_uid, report));
   if (report.delivered > 0) ZEF_CO_TRY(co_await sync_state(account_uid, report));  // for its balance
   ZEF_CO_TRY(co_await sync_history(account_uid, next, report));
+  ZEF_CO_TRY(or_storage(co_await file_.save_sync_time(account_uid, began)));
   co_return report;
 }
 

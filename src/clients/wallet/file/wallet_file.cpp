@@ -61,9 +61,17 @@ Result<Sequel> read_sequel(const Statement& row) {
 }
 
 // The time under which history lists a request that was signed elsewhere: the end of the second that it states, if any.
-std::uint64_t time_for(const Request* request, std::uint64_t now_ms) {
+// One from before the account's last sync is not believed, so that no payer can add an entry to an exported period.
+Result<std::uint64_t> time_for(Database& database, const std::string& uid, const Request* request,
+                               std::uint64_t now_ms) {
   const auto stated = request != nullptr ? time_of(request->operation) : std::nullopt;
-  return stated ? std::min(*stated * 1000 + 999, now_ms) : now_ms;
+  if (!stated) return now_ms;
+  const auto read = [](const Statement& row) -> Result<std::uint64_t> {
+    return static_cast<std::uint64_t>(row.integer(0));
+  };
+  ZEF_TRY_ASSIGN(const auto& synced_ms, database.first("SELECT at_ms FROM sync_times WHERE uid = ?", read, uid));
+  const std::uint64_t stated_ms = std::min(*stated * 1000 + 999, now_ms);
+  return stated_ms < synced_ms.value_or(0) ? now_ms : stated_ms;
 }
 
 Result<StoredEvent> received_event(const Uid& uid, const Statement& row) {
@@ -280,11 +288,12 @@ Task<Result<void>> WalletFile::save_history(std::vector<Proof> proofs, SequenceN
       for (const auto& item : *requests) {
         const SequenceNumber number = item.request->sequence_number;
         if (number < from || number >= to) continue;
+        ZEF_TRY_ASSIGN(const std::uint64_t at_ms, time_for(*database_, uid, item.request, now_ms()));
         ZEF_TRY(
             database_->run("INSERT INTO requests (uid, number, request, state, at_ms) VALUES (?,?,?,2,?) "
                            "ON CONFLICT DO UPDATE SET request = excluded.request, state = 2, signed_order = NULL, "
                            "at_ms = excluded.at_ms WHERE state = 3",
-                           uid, number.value(), codec::encode(*item.request), time_for(item.request, now_ms())));
+                           uid, number.value(), codec::encode(*item.request), at_ms));
         if (database_->changed_rows() == 1) newest = number;
         ZEF_TRY(index_tags(*database_, *item.request));
       }
@@ -302,12 +311,17 @@ Task<Result<void>> WalletFile::save_credits(std::vector<StoredCredit> credits, P
     for (const StoredCredit& one : credits) {
       const Request* request = vouched_request(proof, one.credit.sequence_number);
       const Amount paid = amount_paid(request, one.recipient, one.credit.amount);
+      ZEF_TRY_ASSIGN(const std::uint64_t at_ms, time_for(*database_, one.recipient.text(), request, now_ms()));
       ZEF_TRY(database_->run("INSERT OR IGNORE INTO received VALUES (?,?,?,?,?,?)", one.recipient.text(),
                              one.credit.sender.text(), one.credit.sequence_number.value(), std::to_string(paid.value()),
-                             encoded, time_for(request, now_ms())));
+                             encoded, at_ms));
     }
     return {};
   });
+}
+
+Task<Result<void>> WalletFile::save_sync_time(Uid account, WallTime began) {
+  return write_statement("INSERT OR REPLACE INTO sync_times VALUES (?,?)", account.text(), to_unix_ms(began));
 }
 
 Task<Result<void>> WalletFile::save_cursor(Uid account, ValidatorIndex validator, std::uint64_t position) {

@@ -187,6 +187,8 @@ class WalletFile final : public AccountStorage, public ProofSource {
   Task<Result<void>> save_history(std::vector<Proof> proofs, SequenceNumber from, SequenceNumber to);
   Task<Result<void>> save_credits(std::vector<StoredCredit> credits, Proof proof);  // of one request; likewise
   Task<Result<void>> save_cursor(Uid account, ValidatorIndex validator, std::uint64_t position);
+  Task<Result<void>> save_sync_time(Uid account,
+                                    WallTime began);  // of a complete sync; no later entry is dated earlier
   // One that another copy of this wallet has signed.
   Task<Result<void>> save_found_lock(Proof start, Certificate lock);
   Task<Result<void>> save_decided(Uid instance, Certificate commit);

@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "codec/csv.h"
 #include "codec/text.h"
+#include "protocol/address.h"
 #include "protocol/operations.h"
 #include "wallet/payouts/payout_amounts.h"
 #include "wallet/payouts/spreadsheet_values.h"
@@ -106,6 +107,19 @@ std::string_view without_end_mark(std::string_view text) {
   return text.substr(0, text.size() - 1);
 }
 
+// Paying the bare account would lose the customer's number.
+Result<void> check_no_ignored_deposit(const Cells& cells, const PayoutLayout& layout) {
+  for (std::size_t i = 0; i < cells.size(); ++i) {
+    if (!layout.is_ignored(i) || !cells[i].contains('.') || !cells[i].contains('-')) continue;
+    const auto written = protocol::split_payee(cells[i]);
+    const std::string_view recipient = layout.cell(cells, recipient_column);
+    if (written && written->payee.customer && written->payee.account.text() == recipient.substr(0, recipient.find('-')))
+      return bad_table("the deposit address {} is in a column that is ignored; put it into the recipient's column",
+                       cells[i]);
+  }
+  return {};
+}
+
 Result<PayoutRow> row_of(const PayoutRecord& record, const PayoutLayout& layout, const PayoutAmounts& amounts) {
   constexpr std::size_t memo_bytes_max = decltype(protocol::Payment::memo)::max_size_allowed;
   constexpr std::array<std::size_t, 4> bytes_max{700, 64, memo_bytes_max, payout_reference_bytes_max};
@@ -122,6 +136,7 @@ Result<PayoutRow> row_of(const PayoutRecord& record, const PayoutLayout& layout,
       return bad_table("the spreadsheet has rounded the {} to '{}'; format the column as text", name, value);
   }
   ZEF_TRY(check_reference_is_intact(cell(reference_column)));
+  ZEF_TRY(check_no_ignored_deposit(*record.cells, layout));
   ZEF_TRY_ASSIGN(const protocol::Amount amount, amounts.read(*record.cells));
   return PayoutRow{record.line,
                    account_in(cell(recipient_column)),
