@@ -149,8 +149,12 @@ class Deposits(unittest.TestCase):
 
     def test_the_funding_of_an_opening_has_one_id(self):
         opened = self.do("open", 12, "--funding", 5000)
-        self.received(opened["new_account"], 1)
-        (entry,) = self.do("history", opened["new_account"])["entries"]
+
+        def entries():
+            self.do("sync", opened["new_account"])
+            return self.do("history", opened["new_account"])["entries"]
+
+        (entry,) = wait_until(entries, "the funding arrives")
         self.assertEqual((entry["id"], self.table(opened["new_account"])[0]["id"]), (opened["id"],) * 2)
 
     def test_a_deposit_address_in_an_ignored_column_is_not_dropped(self):
