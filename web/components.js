@@ -2,6 +2,7 @@
 // The components of the design system (style.css), made of the elements of dom.js.
 
 import { fingerprint, make } from "./dom.js";
+import { withFocusKept } from "./focus.js";
 import { icon } from "./icons.js";
 import { cluster, largeAmount, small, strong } from "./layout.js";
 import { money } from "./money.js";
@@ -107,10 +108,7 @@ export function redraw(box, data, draw) {
   const now = fingerprint(data);
   if (drawn.get(box) === now) return;
   drawn.set(box, now);
-  const controls = () => [...box.querySelectorAll("a, button, summary, [tabindex]")];
-  const focused = controls().findIndex((it) => it === document.activeElement);
   const scrolled = [...box.querySelectorAll(".scroll")].map((it) => it.scrollLeft);
-  box.replaceChildren(...draw());
+  withFocusKept(box, () => box.replaceChildren(...draw()));
   box.querySelectorAll(".scroll").forEach((it, i) => (it.scrollLeft = scrolled[i] ?? 0));
-  /** @type {HTMLElement | undefined} */ (controls()[focused])?.focus({ preventScroll: true });
 }

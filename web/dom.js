@@ -3,11 +3,15 @@
 
 import { readPayment, textOfMemo, withoutTag } from "../sdk/index.js";
 import { money } from "./money.js";
+import { withoutHidden } from "./plain_text.js";
 
 /**
  * What comes of an action: what to show for it, or the address of the view that it leads to; "": the same one anew.
  * @typedef {(Node | string)[] | string} Outcome
  */
+
+/** After this time, the page says what it is waiting for. */
+export const slowMs = 3000;
 
 /** @param {string} name @param {Record<string, string>} attributes @param {...(Node | string)} children @returns {any} */
 export function make(name, attributes, ...children) {
@@ -104,10 +108,14 @@ export function later(parts) {
 /**
  * Does it, and shows below what came of it, or what went wrong.
  * @param {HTMLElement} below @param {HTMLButtonElement} button @param {() => Promise<Outcome>} action
+ * @param {string} [slowText] replaces "Working…" after a while
  */
-async function run(below, button, action) {
+async function run(below, button, action, slowText) {
+  const busy = make("p", { class: "busy" }, "Working…");
+  below.replaceChildren(busy);
+  if (document.activeElement === button) below.focus({ preventScroll: true }); // a disabled button loses the focus
   button.disabled = true;
-  below.replaceChildren(make("p", { class: "busy" }, "Working…"));
+  if (slowText) setTimeout(() => (busy.textContent = slowText), slowMs);
   const outcome = await action().catch((error) => [errorNote(error)]);
   button.disabled = false;
   below.replaceChildren(...(typeof outcome === "string" ? [] : outcome));
@@ -122,9 +130,10 @@ export const sentence = (/** @type {string} */ text) =>
 /**
  * Fields with a button.
  * @param {Node[]} fields @param {string} label @param {(values: Record<string, string>) => Promise<Outcome>} action
+ * @param {string} [slowText] shown while the action is slow
  */
-export function form(fields, label, action) {
-  const below = make("div", { role: "status" });
+export function form(fields, label, action, slowText) {
+  const below = make("div", { role: "status", tabindex: "-1" });
   const button = make("button", {}, label);
   const element = make("form", {}, ...fields, button);
   // What stands below was about something else. But nobody may lose sight of what is being done.
@@ -136,14 +145,15 @@ export function form(fields, label, action) {
   });
   element.addEventListener("submit", (/** @type {Event} */ event) => {
     event.preventDefault();
-    if (isBusy()) return;
+    if (isBusy()) return below.focus();
     const values = /** @type {Record<string, string>} */ (Object.fromEntries(new FormData(element).entries()));
     const before = edits;
-    void run(below, button, async () => {
+    const submit = async () => {
       const outcome = await action(values);
       const isOld = edits !== before && typeof outcome !== "string";
       return isOld ? [note("", "The form has changed. Please submit it again.")] : outcome;
-    });
+    };
+    void run(below, button, submit, slowText);
   });
   return make("div", {}, element, below);
 }
@@ -153,15 +163,14 @@ export function form(fields, label, action) {
  * @param {(Node | string)[]} parts @param {string} label @param {() => Promise<Outcome>} action
  */
 export function ask(parts, label, action) {
-  const below = make("div", { role: "status" });
+  const below = make("div", { role: "status", tabindex: "-1" });
   const button = make("button", { type: "button" }, label);
-  const box = make("div", { class: "ask", tabindex: "-1" }, ...parts, button, below);
+  const box = make("div", { class: "ask" }, ...parts, button, below);
   button.addEventListener("click", () =>
     run(below, button, async () => {
       const outcome = await action();
       if (typeof outcome === "string") return outcome;
       box.replaceChildren(...outcome);
-      if (document.activeElement === document.body) box.focus(); // the button is gone
       return [];
     }),
   );
@@ -187,7 +196,7 @@ export const cleanText = (text) =>
 /** A memo: as text if it is one. @param {string} hex */
 export function memoText(hex) {
   const text = textOfMemo(hex)?.replace(/^\ufeff/, "");
-  return text === undefined || /\p{C}/u.test(text) ? `0x${hex}` : text;
+  return text === undefined || withoutHidden(text) !== text ? `0x${hex}` : text;
 }
 /** Apart from what stands around it, whatever it says and in whatever direction. @param {string} hex */
 export const quoted = (hex) => make("bdi", { class: "memo" }, `“${memoText(hex).replace(/[“”\\]/g, "\\$&")}”`);

@@ -6,8 +6,9 @@ import { locateQuorum } from "../sdk/quorum/connect.js";
 import { sleep, within } from "../sdk/quorum/gateways.js";
 import { Client, Network, Unavailable } from "../sdk/index.js";
 import { hideLink } from "./cheque_handover.js";
-import { make, note, place, sentence, siteUrl } from "./dom.js";
+import { make, note, place, sentence, siteUrl, slowMs } from "./dom.js";
 import { enableSearch, lookUp } from "./explorer/search.js";
+import { keepFocus } from "./focus.js";
 import { icon } from "./icons.js";
 import { useCurrencyOf } from "./money.js";
 import { showOperator } from "./operator/view.js";
@@ -22,6 +23,7 @@ import { startWallet, walletViews } from "./wallet_routes.js";
 
 const startTimeoutMs = 30_000;
 const locateMsMax = 3000;
+const retryMs = 2000;
 const clientOptions = { timeout: 8000, tries: 3 };
 
 /** The lifetime of a view: its timers and streams end with it. */
@@ -53,8 +55,8 @@ function route(name) {
 let current = new Stay();
 let shownFragment = location.hash;
 
-/** @param {App} app */
-async function show(app) {
+/** @param {App} app @param {boolean} [isRetry] the error of the last try stays meanwhile */
+async function show(app, isRetry = false) {
   current.end();
   const stay = (current = new Stay());
   const params = new URLSearchParams(location.hash.slice(1));
@@ -62,10 +64,15 @@ async function show(app) {
   for (const link of document.querySelectorAll(".bar nav a"))
     link.setAttribute("aria-current", link.getAttribute("href") === section ? "page" : "false");
   const main = place("main");
-  main.setAttribute("aria-busy", "true");
-  const parts = await view(app, params, stay).catch((/** @type {Error} */ error) => [
-    note("bad", error instanceof Unavailable ? "No quorum confirmed this data. " : "", sentence(error.message)),
-  ]);
+  main.setAttribute("aria-busy", String(!isRetry));
+  const showWait = () => !isRetry && !stay.over && main.replaceChildren(note("warn", "Waiting for the validators…"));
+  const timer = setTimeout(showWait, slowMs);
+  const parts = await view(app, params, stay).catch((/** @type {Error} */ error) => {
+    if (!(error instanceof Unavailable)) return [note("bad", sentence(error.message))];
+    void stay.every(retryMs, () => show(app, true));
+    return [note("bad", "No quorum confirmed this data. ", sentence(error.message), " The page keeps trying.")];
+  });
+  clearTimeout(timer);
   if (stay.over) return; // the user has gone to another view
   main.replaceChildren(...parts);
   if (location.hash !== shownFragment) scrollTo(0, 0);
@@ -117,6 +124,7 @@ async function start() {
   for (const element of document.querySelectorAll("[data-icon]"))
     element.prepend(icon(/** @type {any} */ (element.getAttribute("data-icon"))));
   enableSearch();
+  keepFocus();
   if (!globalThis.crypto?.subtle) throw new Error("browsers verify signatures only over HTTPS or on localhost");
   await crypto.subtle.generateKey("Ed25519", false, ["sign"]).catch(() => {
     throw new Error("this browser does not support Ed25519 signatures; please update it");
@@ -131,10 +139,7 @@ async function start() {
   /** @type {App} */
   const app = { network, client, faucet, wallet: null };
   await startWallet(app);
-  addEventListener("hashchange", async () => {
-    await show(app);
-    if (document.activeElement === document.body) place("main").focus({ preventScroll: true }); // the clicked element is gone
-  });
+  addEventListener("hashchange", () => show(app));
   await show(app);
 }
 

@@ -205,7 +205,7 @@ async function checksOut(newPage) {
 
   // The link survives the setup of a wallet.
   await visit(page, invoice("order-7", now + 3600));
-  await appears(page, ".claims", /<b>Bakery4\.20 DEMO<b>12 rolls.*left.*not verified/);
+  await appears(page, ".claims", /<b>Bakery4\.20 DEMO<b>12 rolls.*Link expires.*not verified/);
   assert.ok(!(await page.innerText("body")).includes(client.network.id));
   assert.equal(await page.isVisible("#command"), false);
   await restore(page, phrase);

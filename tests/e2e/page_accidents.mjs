@@ -36,8 +36,8 @@ async function survivesOutages(newPage) {
     await route.abort();
   });
   await press(page, "Sign and send");
-  await appears(page, ".ask", "Signed but not confirmed yet");
-  assert.equal(await page.locator(".ask button").count(), 0);
+  await appears(page, ".ask .notice", "Pending: 5 to account 1");
+  assert.equal(await page.locator(".ask button:visible").count(), 0);
   await end();
   await appears(page, ".note.good", "Paid");
   assert.equal(await operationsOf(account), 1n);
@@ -100,7 +100,7 @@ async function losesRaces(newPage) {
   await end();
   await visit(page, "wallet");
   await appears(page, ".entries li:first-child", "−11");
-  assert.equal(await page.locator(".note.bad").count(), 0);
+  assert.equal(await page.locator(".note.bad, .notice.bad").count(), 0);
 
   // A payment of the same invoice wins: the wallet does not sign again.
   await visit(page, "pay=1&amount=13&memo=order-2&invoice=1");
@@ -130,7 +130,7 @@ async function losesRaces(newPage) {
   await end();
   await elsewhere(15, "");
   await visit(page, "wallet");
-  await appears(page, ".note.bad", `Failed and will not be retried: account ${account} pays 15 to 1`);
+  await appears(page, ".notice.bad", "Not sent: 15 to account 1");
   await inspect(page, "failed");
   await page.getByRole("link", { name: "Send again" }).click();
   await appears(page, "h2", "Send");
@@ -138,7 +138,7 @@ async function losesRaces(newPage) {
   await signAndSend(page);
   await visit(page, "wallet");
   await appears(page, ".entries li:first-child", "−15");
-  assert.equal(await page.locator(".note.bad").count(), 0);
+  assert.equal(await page.locator(".note.bad, .notice.bad").count(), 0);
 
   // A payment to a key loses its second number while the tab is closed. The opening alone is no payment.
   const [{ publicKey }] = await keysOf(await newPhrase(), 1);
@@ -154,7 +154,7 @@ async function losesRaces(newPage) {
   await end();
   await elsewhere(18, "");
   await visit(page, "wallet");
-  await appears(page, ".note.bad", /pays 17 to the key .* was opened, but nothing was paid into it/);
+  await appears(page, ".notice.bad", /17 to the key .* was opened, but nothing was paid into it/);
   assert.match(await page.getByRole("link", { name: "Send again" }).getAttribute("href"), /&expires=9000000000$/);
   await page.getByRole("link", { name: "Send again" }).click();
   await appears(page, "h2", "Send");
@@ -163,7 +163,7 @@ async function losesRaces(newPage) {
   await until(async () => (await balanceOf((await client.accountsOf([publicKey]))[0])) === 17n);
   await visit(page, "wallet");
   await appears(page, ".entries li:first-child", "−17");
-  assert.equal(await page.locator(".note.bad").count(), 0);
+  assert.equal(await page.locator(".note.bad, .notice.bad").count(), 0);
 }
 
 /**
@@ -197,7 +197,7 @@ async function finishesContendedOrders(newPage) {
   await contend(first, /^Claim/, cancel(claimed.link));
   const tab = await first.context().newPage();
   await visit(tab, "wallet");
-  await appears(tab, ".note.warn", "open the cheque’s link again");
+  await appears(tab, ".notice.warn", "open the cheque’s link again");
   await tab.goto(claimed.link);
   await appears(tab, ".note", "This wallet has claimed this cheque");
 

@@ -41,7 +41,7 @@ async function aNewcomerClaims(newPage) {
   await press(page, "Claim 250,000");
   await wasSent;
   await page.reload();
-  await appears(page, ".note.warn", "the money is not yours yet");
+  await appears(page, ".notice.warn", "The money is not yours yet");
   await end();
   await appears(page, ".note", "This wallet has claimed this cheque");
 

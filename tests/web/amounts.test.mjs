@@ -22,6 +22,26 @@ test("a form takes whole coins, with or without the code", () => {
   assert.throws(() => amountOf("1.50"), /enter a whole number of units/);
 });
 
+test("a form takes a bare decimal mark, the currency's own sign, and Persian digits", () => {
+  useCurrencyOf({ currency: euro });
+  const cases = {
+    ".5": 50n,
+    ",5 €": 50n,
+    "EUR .5": 50n,
+    "1.": 100n,
+    "1. EUR": 100n,
+    "€1": 100n,
+    "€.05": 5n,
+    "۱۲٫۵": 1250n,
+  };
+  for (const [text, units] of Object.entries(cases)) assert.equal(amountOf(text), units, text);
+  for (const text of [".", "€", "1..", ".5.", "£1", "€1€", "1€5", "EUR.5", "€1,000", "-.5"])
+    assert.throws(() => amountOf(text), RangeError, text);
+  useCurrencyOf({ currency: null });
+  assert.equal(amountOf("12."), 12n);
+  for (const text of [".5", "€1"]) assert.throws(() => amountOf(text), RangeError, text);
+});
+
 test("a link's units stay the same units in a form", () => {
   for (const currency of [null, ...[0, 1, 2, 3, 6, 9].map((decimals) => ({ code: "EUR", decimals }))]) {
     useCurrencyOf({ currency });

@@ -5,6 +5,7 @@ import { test } from "node:test";
 import { signFastOrder, textOf } from "../../sdk/js/src/protocol/attempts.js";
 import { alice, Committee, keys, payment as paymentOf, transfer } from "../../sdk/js/test/committee.js";
 import { isChequeLink, keepLink, keptLink } from "../../web/cheque_handover.js";
+import { withoutHidden } from "../../web/plain_text.js";
 import { inBatches } from "../../web/wallet/batches.js";
 import { contactNamed, nameOf, withContact } from "../../web/wallet/contacts.js";
 import { idOf, merged, repeatOf, withOpeningTimes, withSeen } from "../../web/wallet/entries.js";
@@ -13,7 +14,7 @@ import { isLoopback } from "../../web/wallet/protection.js";
 import { checkNewPassword, decrypt, encrypt } from "../../web/wallet/vault.js";
 import { fromWeb } from "./modules.mjs";
 
-const { checkMemo, isExpired, isKey, keyIn, linkIn, readLink, timeLeft, writeLink } = await fromWeb("wallet/links.js");
+const { addressIn, checkMemo, isExpired, isKey, keyIn, linkIn, readLink, writeLink } = await fromWeb("wallet/links.js");
 const { Proposals } = await fromWeb("wallet/proposals.js");
 
 const read = (fragment) => readLink(new URLSearchParams(fragment));
@@ -28,16 +29,6 @@ test("a checkout returns only to a web page whose host it can show", () => {
   assert.equal(returnUrl("https://shop.example/7?a=b").href, "https://shop.example/7?a=b");
   for (const bad of ["javascript:alert(1)", "data:,x", "//shop.example", "https://shop.example@evil.example"])
     assert.equal(returnUrl(bad), null);
-});
-
-test("the time left is shown as precisely as it matters", () => {
-  assert.deepEqual([0, 1, 845_000, 7_260_000, 3e8].map(timeLeft), [
-    "0:00 left",
-    "0:01 left",
-    "14:05 left",
-    "2 h 1 min left",
-    "3 days left",
-  ]);
 });
 
 test("any memo survives a link", () => {
@@ -84,6 +75,28 @@ test("a pasted payment link is recognised as a URL or a fragment", () => {
   for (const text of [fragment, `#${fragment}`, `<https://a.example/zef/#${fragment}>`])
     assert.equal(linkIn(text), fragment);
   for (const text of ["1-k7qm", "repay=1", "https://a.example/#cheque=3/0", "#pay="]) assert.equal(linkIn(text), "");
+});
+
+test("a pasted link loses the punctuation of its sentence, and keeps that of its memo", () => {
+  for (const memo of ["thanks.", "(rent)", "now!", "why?", "a.b"])
+    for (const end of ["", ".", ").", "”,"])
+      assert.equal(read(linkIn(`https://a.example/#${writeLink({ to: "1", memo })}${end}`)).memo, memo);
+  assert.deepEqual([read("pay=1&amount=5.").amount, read("pay=1-k7qm.").to], [5n, "1-k7qm"]);
+});
+
+test("the UI's own links stand for their address", () => {
+  for (const text of ["3/7", "#3/7", "https://a.example/#swap=3/7.", "<https://a.example/#pay=3%2F7&amount=5>"])
+    assert.equal(addressIn(text), "3/7");
+  assert.throws(() => addressIn("https://a.example/#pay=key:ab"), /has no address yet/);
+});
+
+test("text keeps the invisible characters that its script needs, and no others", () => {
+  const scotland = "🏴\u{e0067}\u{e0062}\u{e0073}\u{e0063}\u{e0074}\u{e007f}";
+  for (const text of ["می\u200cخواهم", "PDF\u200cها", "👩\u200d💻", "🏳️\u200d🌈", "क्\u200dष", scotland])
+    assert.equal(withoutHidden(text), text);
+  for (const hidden of ["\u200d", "\u200c", "\u202e", "\0", "\u{e0067}"])
+    assert.equal(withoutHidden(`a${hidden}b`), "ab");
+  assert.equal(withoutHidden("é\u202eé"), "éé");
 });
 
 test("a cheque's key is recognised even in a damaged link", () => {

@@ -1,14 +1,16 @@
 // @ts-check
 // Shared accounts (`#approve`): the member key to hand out, and the review, approval and submission of an order file.
 
-import { checkedKey, NeedsApprovals, NotPossible } from "../../sdk/index.js";
+import { checkedKey, NeedsApprovals } from "../../sdk/index.js";
 import { card, copyButton } from "../components.js";
 import { ask, field, form, labelled, link, make, more, note, quietButton, sentence, showAgain, text } from "../dom.js";
 import { counted } from "../format.js";
 import { cluster, halves, hint, narrow, stack, strong } from "../layout.js";
+import { newIntent } from "./journal.js";
+import { attend } from "./notices.js";
 import { orderSummary } from "./order_summary.js";
 import { live, taskHead } from "./parts.js";
-import { drawSharedAccounts } from "./shared_view.js";
+import { drawSharedAccounts, routeOf } from "./shared_view.js";
 
 /**
  * @typedef {import("./wallet.js").Wallet} Wallet
@@ -94,7 +96,7 @@ function nextStep(wallet, review, open) {
     return [note("bad", `This order cannot be ${missing > 0 ? "approved" : "submitted"}. `, sentence(objection))];
   if (missing === 0) {
     const complete = text("This order has all its approvals. Anyone who has the file can submit it.");
-    return [ask([complete], "Submit", () => submit(wallet, review, review.order, open)), ...fileButtons(review)];
+    return [submitBox(wallet, review, open, complete), ...fileButtons(review)];
   }
   const members = wallet.approvals.memberKeys(review);
   if (members.length === 0) return [note("bad", "This wallet is not a member of this account, so it cannot approve.")];
@@ -108,33 +110,28 @@ function nextStep(wallet, review, open) {
 /** @param {Wallet} wallet @param {Review} review @param {string} key @param {Open} open */
 function approveBox(wallet, review, key, open) {
   const isLast = review.missing === 1 && !review.warnings.some((it) => it.kind === "earlier-format");
-  const approve = async () => {
-    const { order, missing } = await wallet.approvals.approve(review, key);
-    return isLast && missing === 0 ? submit(wallet, review, order, open) : reopen(order, [], open);
-  };
-  const effect = isLast
-    ? "Yours is the last approval, so the order is submitted at once."
-    : "An approval cannot be withdrawn.";
-  return stack(ask([text(effect)], isLast ? "Approve and submit" : "Approve", approve));
+  if (isLast)
+    return submitBox(wallet, review, open, text("Yours is the last approval, so the order is submitted at once."), key);
+  const approve = async () => reopen((await wallet.approvals.approve(review, key)).order, [], open);
+  return ask([text("An approval cannot be withdrawn.")], "Approve", approve);
 }
 
-/** @param {Wallet} wallet @param {Review} review @param {string} order with all approvals @param {Open} open */
-async function submit(wallet, review, order, open) {
-  try {
-    await wallet.approvals.submit(review, order);
-  } catch (cause) {
-    const error = /** @type {Error} */ (cause);
-    if (error instanceof NeedsApprovals) return reopen(error.order, [note("warn", sentence(error.message))], open);
-    const notice =
-      error instanceof NotPossible
-        ? note("bad", `Not executed: ${error.message}.`)
-        : note(
-            "warn",
-            `Approved but not confirmed yet (${error.message}). Submit this order again; do not make a new one.`,
-          );
-    return reopen(order, [notice], open);
-  }
-  return reopen(order, [], open);
+/** @param {Wallet} wallet @param {Review} review @param {Open} open @param {Node} effect @param {string} [key] gives the last approval */
+function submitBox(wallet, review, open, effect, key) {
+  const { account, request, hash } = review;
+  const words = `the order for operation ${request.sequence_number} of shared account ${account}`;
+  const box = ask([effect], key ? "Approve and submit" : "Submit", async () => {
+    const intent = newIntent({ words, route: routeOf(review) });
+    const error = await attend(wallet, intent, box, () => wallet.approvals.submit(intent, review, key)).then(
+      () => null,
+      (/** @type {Error} */ it) => it,
+    );
+    if (error?.cause instanceof NeedsApprovals)
+      return reopen(error.cause.order, [note("warn", sentence(error.message))], open);
+    const order = (await wallet.groups.known())[account]?.orders[hash] ?? review.order;
+    return reopen(order, error ? [note("bad", `Not executed: ${error.message}.`)] : [], open);
+  });
+  return box;
 }
 
 /**
@@ -144,7 +141,7 @@ async function submit(wallet, review, order, open) {
 const reopen = (order, notices, open) =>
   open(order, notices).catch((error) => [
     ...notices,
-    note("warn", `Your approval is saved, but the order’s state is unknown: ${error.message}.`),
+    note("warn", `The order’s state is unknown: ${error.message}.`),
     ask([], "Try again", () => open(order)),
   ]);
 

@@ -1,7 +1,8 @@
 // @ts-check
 // The wallet as a member of shared accounts. An approval is on disk before it leaves, so that its order can be found again.
 
-import { SharedAccounts } from "../../sdk/index.js";
+import { NeedsApprovals, NotPossible, readOrder, SharedAccounts, Unavailable } from "../../sdk/index.js";
+import { doneWith, update } from "./journal.js";
 
 /** @typedef {Awaited<ReturnType<SharedAccounts["review"]>>} Review */
 
@@ -53,9 +54,41 @@ export class Approvals {
     return this.wallet.exclusively(() => this.shared.finish({ account, group, key }));
   }
 
-  /** Executes an order that has all its approvals. Idempotent. @param {Review} review @param {string} [order] a later form of it */
-  submit(review, order = review.order) {
-    const key = this.wallet.keyring.find(this.memberKeys(review)[0]);
-    return this.wallet.exclusively(() => this.shared.submit(order, key));
+  /**
+   * Executes an order that has all its approvals, or gets the last one from `publicKey`. Idempotent. Returns and throws as
+   * Wallet.sign does.
+   * @param {import("./journal.js").Intent} intent @param {Review} review @param {string} [publicKey]
+   */
+  submit(intent, review, publicKey) {
+    const { wallet } = this;
+    return wallet.payments.make(intent, async () => {
+      const { order: file } = publicKey ? await this.approve(review, publicKey) : review;
+      return wallet.exclusively(async () => {
+        await wallet.change((state) => update(state, intent.id, { status: "pending", file }));
+        return this.complete(intent.id);
+      });
+    });
+  }
+
+  /** Submits the order of a pending record, and ends that unless no quorum responds. The caller holds the wallet's lock. @param {string} id */
+  async complete(id) {
+    const { wallet } = this;
+    const file = (await wallet.payments.list()).find((it) => it.id === id && it.status === "pending")?.file;
+    if (!file) throw new Error("another tab has finished this order");
+    const end = (/** @type {import("./journal.js").Ending} */ ending) => wallet.change((it) => update(it, id, ending));
+    try {
+      const key = wallet.keyring.find(this.memberKeys(await readOrder(wallet.client.network, file))[0]);
+      const done = await this.shared.submit(file, key);
+      await end(doneWith(done));
+      return done;
+    } catch (error) {
+      if (error instanceof Unavailable) throw error;
+      if (error instanceof NeedsApprovals) await wallet.groups.remember(await this.shared.review(error.order));
+      await end({
+        status: error instanceof NotPossible ? "failed" : "stalled",
+        why: /** @type {Error} */ (error).message,
+      });
+      throw error;
+    }
   }
 }

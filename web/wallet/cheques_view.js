@@ -9,7 +9,8 @@ import { icon } from "../icons.js";
 import { emblem, entryList, halves, hint, narrow, stack, strong } from "../layout.js";
 import { money } from "../money.js";
 import { amountField, amountOf } from "./amount_field.js";
-import { confirmation, Outdated } from "./confirm.js";
+import { confirmation, Outdated, reviewForm } from "./confirm.js";
+import { newIntent } from "./journal.js";
 import { readSecret } from "./keyring.js";
 import { live, payerChoice, phraseField, secretInput, taskHead } from "./parts.js";
 import { requiresProtection } from "./protection.js";
@@ -73,7 +74,7 @@ async function writeCard(wallet, stay) {
   if (accounts.length === 0)
     return card(heading, empty("wallet", "This wallet has no account yet", buttonLink("wallet", "Add one")));
   const amount = amountField({ placeholder: "0", required: "" });
-  const checked = form([payerChoice(wallet, accounts, stay).element, amount], "Review", async (values) => [
+  const checked = reviewForm([payerChoice(wallet, accounts, stay).element, amount], async (values) => [
     await confirmation(wallet, () => reviewWriting(wallet, chequebook, values.from, amountOf(values.amount))),
   ]);
   return card(heading, hint("A cheque is a link that pays anyone, even a person without an account."), checked);
@@ -109,14 +110,16 @@ async function reviewWriting(wallet, chequebook, from, amount) {
     ["Prepaid claim fee", money(cost - fee - amount)],
     ["Total", strong(money(cost))],
   ]);
+  const intent = newIntent({ words: `writing a cheque for ${money(amount)}`, route: "cheques" });
   return {
+    intent,
     parts: [
       text(`Account ${from} writes a cheque for `, strong(money(amount)), "."),
       costs,
       isFirst ? hint(stubHint) : "",
     ],
     label: "Sign and write",
-    sign: () => wallet.sign(from, operation, { feeMax: fee, guard }),
+    sign: () => wallet.sign(from, operation, { intent, feeMax: fee, guard }),
     done: (request) => `cheques=${request.operation.OpenAccount.new_id}`,
   };
 }
@@ -186,7 +189,9 @@ function cancelSection(wallet, url) {
     const result = moved
       ? [`Account ${moved.to} gets back `, strong(money(moved.amount))]
       : [`Cheque ${cheque} becomes an account of this wallet`];
+    const intent = newIntent({ words: `cancelling cheque ${cheque}`, route: `cheques=${cheque}` });
     return {
+      intent,
       parts: [
         text(
           ...result,
@@ -194,12 +199,12 @@ function cancelSection(wallet, url) {
         ),
       ],
       label: "Sign and cancel",
-      sign: () => wallet.written.sign(url, cancel, fee),
+      sign: () => wallet.written.sign(url, cancel, { intent, feeMax: fee }),
       done: () => "",
     };
   };
   return more(
     "Cancel this cheque",
-    form([], "Review", async () => [await confirmation(wallet, review)]),
+    reviewForm([], async () => [await confirmation(wallet, review)]),
   );
 }

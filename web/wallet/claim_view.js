@@ -11,9 +11,10 @@ import { icon } from "../icons.js";
 import { emblem, hint, narrow, stack, strong } from "../layout.js";
 import { money } from "../money.js";
 import { createUnseenWallet, newWalletCard } from "./begin_view.js";
-import { backupNotice, live } from "./parts.js";
+import { newIntent } from "./journal.js";
+import { attend } from "./notices.js";
+import { backupNotice, live, lostNotice } from "./parts.js";
 import { requiresProtection } from "./protection.js";
-import { Failed, Pending } from "./wallet.js";
 import { isUnused } from "./written_cheques.js";
 
 /**
@@ -43,11 +44,10 @@ export async function showClaim(app, params, stay) {
     isClaiming = true;
     problem.replaceChildren();
     try {
-      await claimInto(app.wallet ?? (await createUnseenWallet(app)), link, report);
+      await claimInto(app.wallet ?? (await createUnseenWallet(app)), link, report, box);
       isClaimedNow = true;
     } catch (error) {
-      if (error instanceof Failed) await app.wallet?.dismiss(error.order); // the user sees the outcome here
-      if (!(error instanceof Pending)) problem.append(failure(/** @type {Error} */ (error)));
+      problem.append(failure(/** @type {Error} */ (error)));
     }
     [isClaiming, shown] = [false, ""];
     await refresh();
@@ -74,15 +74,22 @@ export async function showClaim(app, params, stay) {
   return [narrow(title("Cheque"), status, problem, box)];
 }
 
-/** @param {import("./wallet.js").Wallet} wallet @param {string} link @param {Cheque} report as the user saw it */
-async function claimInto(wallet, link, { fee }) {
+/** @param {import("./wallet.js").Wallet} wallet @param {string} link @param {Cheque} report as the user saw it @param {Element} box */
+async function claimInto(wallet, link, { cheque, amount, fee }, box) {
   const owner = (await wallet.state()).accounts.length === 0 ? wallet.publicKey : await wallet.newPublicKey();
-  await wallet.written.sign(link, (using) => wallet.written.cheques.claim({ link, owner, ...using }), fee);
+  const intent = newIntent({
+    words: `claiming cheque ${cheque} for ${money(amount)}`,
+    route: `claim=${cheque}`,
+    advice: "The money is not yours yet. The wallet keeps trying. If this stays, open the cheque’s link again.",
+  });
+  /** @param {import("../../sdk/wallet/cheques.js").Using} using */
+  const claim = (using) => wallet.written.cheques.claim({ link, owner, ...using });
+  await attend(wallet, intent, box, () => wallet.written.sign(link, claim, { intent, feeMax: fee }));
 }
 
 /** @param {Error} error */
 function failure(error) {
-  const isFee = error instanceof FeeTooHigh;
+  const isFee = error.cause instanceof FeeTooHigh;
   return note("bad", "Not claimed. ", isFee ? "The fee has risen, so the amount is lower." : sentence(error.message));
 }
 
@@ -100,12 +107,7 @@ async function offer({ wallet, network }, link, { state, amount, writer }, isPen
       ["Network", make("bdi", {}, network.genesis.network_name)],
     ]),
   ];
-  if (isPending) {
-    const words =
-      "Your claim is signed but not confirmed yet, so the money is not yours yet. The wallet retries while this tab is " +
-      "open. If you close it, open the cheque’s link again.";
-    return [card("", ...head, note("warn", words), ask([], "Retry now", claim))];
-  }
+  if (isPending) return [card("", ...head, hint("Your claim is signed, and the validators have yet to confirm it."))];
   if (state === "pending") {
     const words = "A holder of the link has begun to claim, cancel or lock this cheque. You have received nothing.";
     return [card("", ...head, note("warn", words), ask([], "Try to claim", claim))];
@@ -117,7 +119,11 @@ async function offer({ wallet, network }, link, { state, amount, writer }, isPen
     text("Open your own wallet, choose “Cheques”, and paste the link there. Do not enter your phrase here."),
     copyButton(siteUrl(`#${link}`), "Copy link"),
   );
-  return [card("", ...head, caution, ask([], `Claim ${money(amount)}`, claim)), ...(wallet ? [] : [elsewhere])];
+  const lost = wallet ? lostNotice(await wallet.accounts()) : [];
+  return [
+    card("", ...head, ...lost, caution, ask([], `Claim ${money(amount)}`, claim)),
+    ...(wallet ? [] : [elsewhere]),
+  ];
 }
 
 /** What the certified first operation of the cheque shows. @param {App} app @param {Cheque} report @param {boolean} isClaimedNow */

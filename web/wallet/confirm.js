@@ -4,14 +4,17 @@
 
 import { sleep } from "../../sdk/quorum/gateways.js";
 import { FeeTooHigh } from "../../sdk/index.js";
-import { ask, errorNote, note, sentence } from "../dom.js";
-import { stack } from "../layout.js";
-import { Failed, Pending } from "./wallet.js";
+import { ask, errorNote, form, note, sentence } from "../dom.js";
+import { stack, strong } from "../layout.js";
+import { repeats } from "./journal.js";
+import { attend } from "./notices.js";
+import { Failed } from "./payments.js";
 
 /**
- * `label` is the button's. `done` gets the final request. `refresh` renews the quote that the review holds.
- * @typedef {{ parts: (Node | string)[], label: string, sign: () => Promise<Signed>, refresh?: () => Promise<unknown>,
- *             done: (request: any, signed: Signed) => import("../dom.js").Outcome }} Review
+ * `label` is the button's. `sign` makes the `intent`. `done` gets the final request. `refresh` renews the quote that the
+ * review holds.
+ * @typedef {{ parts: (Node | string)[], label: string, intent: import("./journal.js").Intent, sign: () => Promise<Signed>,
+ *             refresh?: () => Promise<unknown>, done: (request: any, signed: Signed) => import("../dom.js").Outcome }} Review
  * @typedef {import("./wallet.js").Signed} Signed
  * @typedef {import("./wallet.js").Wallet} Wallet
  */
@@ -22,18 +25,23 @@ const refreshesMax = 20;
 /** A fact that the review showed no longer holds. */
 export class Outdated extends Error {}
 
+/** A form whose button signs nothing. @param {Node[]} fields @param {Parameters<typeof form>[2]} action */
+export const reviewForm = (fields, action) =>
+  form(fields, "Review", action, "Not sent yet. The review is waiting for the validators…");
+
 /** @param {Wallet} wallet @param {() => Promise<Review>} review checks the operation and describes it */
 export async function confirmation(wallet, review, { scrolls = true } = {}) {
   const box = stack();
 
-  /** @param {Review} shown @param {Node[]} notices */
-  const show = (shown, notices) => {
+  /** @param {Node[]} notices */
+  const show = async (notices) => {
+    const shown = await withRepetition(wallet, await review());
     let isSigned = false;
     const action = () => {
       isSigned = true;
-      return shown.sign().then(
+      return attend(wallet, shown.intent, box, shown.sign).then(
         (signed) => shown.done(signed.request, signed),
-        (error) => recover(error, shown),
+        recover,
       );
     };
     void keepFresh(shown, () => box.isConnected && !isSigned);
@@ -41,25 +49,31 @@ export async function confirmation(wallet, review, { scrolls = true } = {}) {
     if (scrolls) requestAnimationFrame(() => box.scrollIntoView({ block: "nearest" }));
   };
 
-  /** @param {Error} error @param {Review} shown @returns {Promise<Node[]>} */
-  const recover = async (error, shown) => {
-    if (error instanceof Pending) return [followed(wallet, error, shown)];
-    if (error instanceof Failed && box.isConnected) await wallet.dismiss(error.order); // the user sees it here
-    const cause = error instanceof Failed ? error.cause : error;
+  /** @param {Error} error @returns {Promise<Node[]>} */
+  const recover = async (error) => {
+    const { cause } = error instanceof Failed ? error : { cause: error };
     if (!(cause instanceof FeeTooHigh || cause instanceof Outdated))
       throw new Error(`${sentence(error.message)} Nothing was sent`);
     const what = cause instanceof FeeTooHigh ? "The fee has changed." : sentence(cause.message);
     const notice = note("bad", `${what} Nothing was sent.`);
-    try {
-      show(await review(), [notice]);
-      return [];
-    } catch (error) {
-      return [notice, errorNote(error)];
-    }
+    return show([notice]).then(
+      () => [],
+      (error) => [notice, errorNote(error)],
+    );
   };
 
-  show(await review(), []);
+  await show([]);
   return box;
+}
+
+/** Marks a review that repeats a payment whose outcome the user has not seen. @param {Wallet} wallet @param {Review} review */
+async function withRepetition(wallet, review) {
+  const { intent, parts } = review;
+  const earlier = (await wallet.payments.list()).find((it) => it.status !== "failed" && repeats(it, intent));
+  if (!earlier) return review;
+  const state = earlier.status === "done" ? "The earlier one is final." : "The earlier one may still be made.";
+  const warning = note("bad", strong(`You have already ${intent.pays ? "sent this payment" : "done this"}. `), state);
+  return { ...review, parts: [...parts, warning], label: intent.pays ? "Pay a second time" : "Do it a second time" };
 }
 
 /** Renews a review's quote for a bounded time. @param {Review} review @param {() => boolean} isOpen */
@@ -69,23 +83,4 @@ async function keepFresh({ refresh }, isOpen) {
     if (!isOpen()) return;
     if (!document.hidden) await refresh().catch(() => {}); // signing then reads again, and reports the error
   }
-}
-
-/** Says that an order is pending, and then what became of it. @param {Wallet} wallet @param {Pending} pending @param {Review} shown */
-function followed(wallet, { message, order }, shown) {
-  const box = stack(note("warn", sentence(message)));
-  let wasShown = false;
-  const isWanted = () => box.isConnected || !wasShown;
-  setTimeout(() => (wasShown = true)); // the caller inserts the box first
-  wallet.outcome(order, isWanted).then(
-    (done) => {
-      if (!done || !box.isConnected) return;
-      const outcome = shown.done(done.request, done);
-      box.replaceChildren(
-        ...(typeof outcome === "string" ? [note("good", "✓ Confirmed. The result is final.")] : outcome),
-      );
-    },
-    (error) => error instanceof Failed && box.replaceChildren(note("bad", `Not sent: ${error.message}.`)),
-  );
-  return box;
 }

@@ -4,10 +4,11 @@
 import { payeeIn } from "../../sdk/protocol/payees.js";
 import { addressLink, payeeAddress, payeeOf } from "../addresses.js";
 import { avatar, buttonLink, card, empty, listRow } from "../components.js";
-import { cleanText, field, form, make, showAgain } from "../dom.js";
+import { ask, cleanText, field, form, make, showAgain, text } from "../dom.js";
 import { icon } from "../icons.js";
 import { actionRow, halves, hint } from "../layout.js";
-import { nameLengthMax, withContact, withoutContact } from "./contacts.js";
+import { nameLengthMax, nameOf, withContact, withoutContact } from "./contacts.js";
+import { addressIn } from "./links.js";
 import { addressField, tabbedHead } from "./parts.js";
 
 /** @typedef {import("./wallet.js").Wallet} Wallet */
@@ -20,13 +21,20 @@ export async function showContacts({ wallet, client }, params) {
     addressField("Address", { name: "account", value: params.get("contacts") ?? "" }),
   ];
   const add = form(fields, "Save contact", async (values) => {
-    const contact = { name: cleanText(values.name), account: await payeeOf(client.network, values.account) };
+    const contact = { name: cleanText(values.name), account: await payeeOf(client.network, addressIn(values.account)) };
     withContact(contacts, contact); // reports a bad name without a query
     const { account } = payeeIn(contact.account);
     if (!(await client.recipient(account))?.owner)
       throw new RangeError(`account ${account} is not open; check the address`);
-    await wallet.store.change("contacts", (all = []) => withContact(all, contact));
-    return location.hash === "#contacts" ? "" : "contacts";
+    const store = async () => {
+      await wallet.store.change("contacts", (all = []) => withContact(all, contact));
+      return location.hash === "#contacts" ? "" : "contacts";
+    };
+    const before = nameOf(await wallet.contacts(), contact.account);
+    if (!before || before === contact.name) return store();
+    return [
+      ask([text("This address is already saved as “", make("bdi", {}, before), "”.")], "Rename the contact", store),
+    ];
   });
   const list =
     contacts.length > 0

@@ -3,12 +3,14 @@
 
 /**
  * An operation of one of the wallet's accounts, or a credit to one. `sender` and `number` identify the certified request.
- * `kind`: "Credit", "Claim" of a cheque, or the protocol's name of the operation. `other` in a payment is the recipient (null: burned), or the
+ * `kind`: "Credit", a "Cheque" that it wrote, its "Claim" of one, or the protocol's name of the operation. `other` in a payment is the recipient (null: burned), or the
  * sender of a credit. `memo` is hexadecimal, and without the `customer`. `fee` includes the units that tags and stamps burn. `statedMs`: the
  * time of a transfer, as its payer states it. `tag`: of an own transfer. `owner`: of an account that was opened.
+ * `swap`: the one by which the account changed owners, and the account that was `given` for it.
  * @typedef {{ other: string | null, amount: bigint, memo: string, customer?: bigint | null }} Payment
  * @typedef {{ account: string, sender: string, number: bigint, kind: string, payments: Payment[], fee: bigint,
- *             statedMs?: number, tag?: string, owner?: string }} Entry
+ *             statedMs?: number, tag?: string, owner?: string, swap?: { instance: string, given: string },
+ *             isBeforeSwap?: boolean }} Entry
  *
  * One account's operations or credits, newest first.
  * @typedef {{ name: string, entries: Entry[] }} List

@@ -51,7 +51,9 @@ async function post(url, body) {
 
 /** @param {Promise<Response>} asked */
 async function jsonOf(asked) {
-  const response = await asked;
+  const response = await asked.catch((cause) => {
+    throw new Error("the faucet is unreachable; check your connection, or try again later", { cause });
+  });
   const answer = await response.json().catch(() => ({}));
   if (!response.ok) throw new Error(answer.detail ?? `the faucet returned HTTP status ${response.status}`);
   return answer;

@@ -1,13 +1,13 @@
 // @ts-check
 // Reads the certified history of the wallet's accounts as entries (entries.js), and caches it for the life of the tab.
 
-import { orderIn, orderOf, savedOrderOf } from "../../sdk/protocol/attempts.js";
+import { orderOf } from "../../sdk/protocol/attempts.js";
 import { wholeHistory } from "../../sdk/quorum/history.js";
 import { memoOf } from "../../sdk/protocol/memos.js";
 import { credits, NotPossible, readPayment, timeOf, withoutTag } from "../../sdk/index.js";
 import { referenceTag } from "../../sdk/account/references.js";
 import { payeeIn, paymentFor } from "../../sdk/protocol/payees.js";
-import { creatorOf } from "../../sdk/protocol/rules.js";
+import { receivedPlace } from "../../sdk/protocol/rules.js";
 import { readTransfer } from "../../sdk/protocol/tags.js";
 import { feeWithTags } from "../fees.js";
 import { inBatches } from "./batches.js";
@@ -27,12 +27,6 @@ const msOf = (seconds) => (seconds === null ? undefined : 1000 * seconds);
 
 /** The request in a saved order. @param {string} order @returns {any} */
 export const requestOf = (order) => orderOf(order).request;
-
-/** The public key that a saved order pays, if it is a payment to a key. @param {string} order */
-export function keyPaidBy(order) {
-  const saved = savedOrderOf(order);
-  return saved.transfer && orderIn(saved).request.operation.OpenAccount?.new_owner;
-}
 
 /** The proof of an account's saved order, if that is final. @param {import("./wallet.js").State} state @param {string} account */
 export const proofOf = ({ orders, certified }, account) =>
@@ -54,8 +48,8 @@ export class History {
   #operations = new Map();
   /** @type {Map<string, { version: string, entries: Entry[] }>} */
   #credits = new Map();
-  /** @type {Map<string, Entry>} operation 0, by account */
-  #firsts = new Map();
+  /** @type {Map<string, Entry>} changes of owner that are explained, by ID */
+  #changes = new Map();
 
   /** @param {import("./wallet.js").Wallet} wallet */
   constructor(wallet) {
@@ -89,33 +83,51 @@ export class History {
     return all.filter((it) => it.number >= first && it.number < next).reverse();
   }
 
+  /** Tells cheques, claims and swaps from other operations. @param {Entry[]} operations of one account, newest first */
+  async #explained(operations) {
+    const { claimed = [] } = await this.wallet.state();
+    const entries = await inBatches(operations, async (it) => {
+      if (it.kind === "ChangeOwner") return this.#explainedChange(it, it.number === 0n && claimed.includes(it.account));
+      return (await this.wallet.written.wrote(it)) ? { ...it, kind: "Cheque" } : it;
+    });
+    const swapAt = entries.findIndex((it) => it.swap);
+    return entries.map((it, i) => (swapAt >= 0 && i > swapAt ? { ...it, isBeforeSwap: true } : it));
+  }
+
   /**
-   * On the ledger, a claimed cheque is a funded account whose first operation passed it from a foreign key to this wallet.
-   * @param {Entry[]} entries an account's operations, newest first
+   * On the ledger, a claim looks like a move to a new phrase, so only the browser that has claimed calls it one.
+   * @param {Entry} entry a change of owner @param {boolean} isClaim @returns {Promise<Entry>}
    */
-  async #withClaim(entries) {
-    const first = entries.at(-1);
-    const creator = first?.kind === "ChangeOwner" && first.number === 0n && creatorOf(first.account);
-    if (!first || !creator) return entries;
-    const { account, fee } = first;
-    if (!this.#firsts.has(account)) {
-      const [opening, { proof }] = await Promise.all([
-        this.client.certified(creator.account, creator.number),
-        this.client.certified(account, 0n),
-      ]);
-      const { new_owner: owner, funding } = opening.request.operation.OpenAccount;
-      const wasOwn = this.wallet.keyring.has(owner) || (await this.wallet.state()).moved?.includes(account);
-      const isSwap = proof.earlier.length === 0 && proof.certificate.value.kind.Commit;
-      const payments = [{ other: creator.account, amount: funding - fee, memo: "" }];
-      this.#firsts.set(account, wasOwn || isSwap || funding <= fee ? first : { ...first, kind: "Claim", payments });
-    }
-    return entries.with(-1, this.#firsts.get(account) ?? first);
+  async #explainedChange(entry, isClaim) {
+    const known = this.#changes.get(idOf(entry));
+    if (known && (known.kind === "Claim") === isClaim) return known;
+    const explained = { ...entry, ...(await (isClaim ? this.#claimIn(entry) : this.#swapIn(entry))) };
+    this.#changes.set(idOf(entry), explained);
+    return explained;
+  }
+
+  /** @param {Entry} entry */
+  async #claimIn({ account, fee }) {
+    const { account: writer, operation } = (await this.client.opening(account))?.request ?? {};
+    if (!operation || operation.OpenAccount.funding < fee) return {};
+    return { kind: "Claim", payments: [{ other: writer, amount: operation.OpenAccount.funding - fee, memo: "" }] };
+  }
+
+  /** @param {Entry} entry */
+  async #swapIn({ account, number }) {
+    const { proof } = await this.client.certified(account, number);
+    const commit = proof.earlier.length === 0 && proof.certificate.value.kind.Commit;
+    if (!commit) return {};
+    /** @type {string[]} */
+    const accounts = commit.requests.map((/** @type {any} */ it) => it.account);
+    const given = accounts.find((_, place) => accounts[receivedPlace({ accounts }, place)] === account) ?? "";
+    return { swap: { instance: commit.proposal.instance, given } };
   }
 
   /** A claimed cheque's funding is listed as its claim. @param {Entry[]} credits */
   #withoutChequeFunding(credits) {
     return credits.filter(
-      (it) => `${it.sender}/${it.number}` !== it.account || this.#firsts.get(it.account)?.kind !== "Claim",
+      (it) => `${it.sender}/${it.number}` !== it.account || this.#changes.get(`${it.account}:0`)?.kind !== "Claim",
     );
   }
 
@@ -134,7 +146,7 @@ export class History {
     const pairs = await inBatches(accounts, async (state) => [
       {
         name: `operations ${state.account}`,
-        entries: withOpeningTimes(await this.#withClaim(await this.operations(state.account, state.next, count))),
+        entries: withOpeningTimes(await this.#explained(await this.operations(state.account, state.next, count))),
       },
       { name: `credits ${state.account}`, entries: this.#withoutChequeFunding(await this.creditsAt(state, count)) },
     ]);
@@ -143,6 +155,10 @@ export class History {
     let seen = (await store.get("seen")) ?? {};
     if (Object.keys(withSeen(seen, lists, 0)).some((key) => !(key in seen)))
       seen = await store.change("seen", (before = {}) => withSeen(before, lists, Date.now()));
+    // The wallet sees a swapped account only afterwards, so its list has no new entry.
+    const { swaps } = await this.wallet.state();
+    for (const entry of lists.flatMap((it) => it.entries))
+      if (entry.swap) seen[idOf(entry)] ||= swaps[entry.swap.instance]?.decidedMs ?? 0;
     return { entries: merged(lists, seen, Date.now()), hasMore: lists.some((it) => it.entries.length === count) };
   }
 

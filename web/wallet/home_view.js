@@ -10,13 +10,17 @@ import { quietButton, table, text } from "../dom.js";
 import { icon } from "../icons.js";
 import { actionRow, entryList, hint, largeAmount, small, stack } from "../layout.js";
 import { money } from "../money.js";
-import { drawEntries, drawOrders } from "./activity_view.js";
+import { drawEntries } from "./activity_view.js";
 import { amountField, amountOf } from "./amount_field.js";
 import { inBatches } from "./batches.js";
-import { confirmation } from "./confirm.js";
+import { confirmation, reviewForm } from "./confirm.js";
 import { faucetButton } from "./faucet.js";
+import { newIntent } from "./journal.js";
+import { addressIn } from "./links.js";
 import { mergeOffer } from "./merge.js";
-import { addressField, holdNotice, live, tabbedHead } from "./parts.js";
+import { strayAccounts } from "./move.js";
+import { strayWords } from "./move_view.js";
+import { addressField, holdNotice, live, lostNotice, tabbedHead } from "./parts.js";
 import { mayReceive } from "./protection.js";
 import { forgetSection } from "./settings_view.js";
 import { drawSharedAccounts } from "./shared_view.js";
@@ -33,8 +37,8 @@ const recentCount = 6;
 /** @type {import("./parts.js").WalletView} */
 export async function showHome({ wallet, faucet }, _, stay) {
   const total = stack(largeAmount("—"), small("Not verified yet"));
-  const [list, orders, another, merging, shared] = [stack(), stack(), stack(), stack(), stack()];
-  const locked = stack();
+  const [list, lost, another, merging, shared] = [stack(), stack(), stack(), stack(), stack()];
+  const [locked, strays] = [stack(), stack()];
   const recent = stack(make("p", { class: "busy" }, "Loading…"));
   /** @type {Promise<import("./wallet.js").Account[]>} the latest reading, which the activity list follows */
   let owned = Promise.resolve([]);
@@ -44,13 +48,18 @@ export async function showHome({ wallet, faucet }, _, stay) {
   const balances = live(stay, updateMs, async () => {
     const reading = wallet.accounts();
     owned = reading.then((all) => all.flatMap(({ state, isOwn }) => (state && isOwn ? [state] : [])));
-    const [accounts, own] = await Promise.all([reading, owned, drawOrders(orders, wallet)]);
+    const [accounts, own] = await Promise.all([reading, owned]);
     if (accounts.length === 0 && !hasSearched) return; // "no account" would be a guess
     redraw(total, own, () => balance(own, accounts));
     redraw(
       list,
       accounts.map(({ account, state }) => [account, state?.balance, state?.owner]),
       () => accountList(wallet, accounts, key),
+    );
+    redraw(
+      lost,
+      accounts.map((it) => !it.isOwn && it.state?.owner),
+      () => lostNotice(accounts),
     );
     const ids = own.map((it) => it.account);
     redraw(another, ids, () => (ids.length > 0 ? [openAnother(wallet, ids)] : []));
@@ -64,6 +73,10 @@ export async function showHome({ wallet, faucet }, _, stay) {
     const isNews = (await wallet.state()).accounts.length !== before || (!hasSearched && before === 0);
     hasSearched = true;
     if (isNews) await balances.refresh();
+    const found = await strayAccounts(wallet);
+    redraw(strays, found, () =>
+      found.length > 0 ? [note("bad", strayWords(found), " ", link("move", "Move it here"))] : [],
+    );
   });
   wallet.written.searchOnce();
   const sharing = live(stay, discoverMs, () => drawSharedAccounts(shared, wallet));
@@ -71,7 +84,7 @@ export async function showHome({ wallet, faucet }, _, stay) {
     await balances.ready;
     const accounts = await owned;
     const { entries } = await wallet.history.activity(accounts, recentCount);
-    await drawEntries(recent, wallet, entries.slice(0, recentCount), accounts.length > 1);
+    await drawEntries(recent, wallet, entries.slice(0, recentCount), accounts);
   });
   await ((await wallet.state()).accounts.length > 0 ? balances.ready : search.ready);
 
@@ -96,7 +109,8 @@ export async function showHome({ wallet, faucet }, _, stay) {
     ...(wallet.keyring.isMoving
       ? [note("bad", "The old phrase may still control accounts. ", link("move", "Continue the move"))]
       : []),
-    orders,
+    strays,
+    lost,
     locked,
     make("div", { class: "halves overview" }, stack(banner, accounts, shared), latest, tools),
   ];
@@ -165,17 +179,19 @@ function openAnother(wallet, accounts) {
     accountChoice("Paid by", "from", accounts),
     amountField({ name: "funding", value: "0" }, "Initial balance", "The new account needs funds to pay fees."),
   ];
-  const checked = form(fields, "Review", async ({ from, ...values }) => {
+  const checked = reviewForm(fields, async ({ from, ...values }) => {
     const funding = amountOf(values.funding);
     /** @param {string} owner @returns {import("./wallet.js").Operation} */
     const open = (owner) => (signing) =>
       wallet.client.run({ account: from, operation: openingOf(from, owner, funding), ...signing });
     const review = async () => {
       const { fee } = await wallet.check(from, open(wallet.publicKey));
+      const intent = newIntent({ words: `opening an account of yours with ${money(funding)}`, route: "wallet" });
       return {
+        intent,
         parts: [text(`Account ${from} opens a new account funded with ${money(funding)}. The fee is ${money(fee)}.`)],
         label: "Sign and open",
-        sign: async () => wallet.sign(from, open(await wallet.newPublicKey()), { feeMax: fee }),
+        sign: async () => wallet.sign(from, open(await wallet.newPublicKey()), { intent, feeMax: fee }),
         done: () => "",
       };
     };
@@ -187,7 +203,7 @@ function openAnother(wallet, accounts) {
 /** @param {Wallet} wallet */
 function addById(wallet) {
   const added = form([addressField("Address or ID", { name: "account" })], "Add", async ({ account }) => {
-    const uid = await accountOf(wallet.client.network, account);
+    const uid = await accountOf(wallet.client.network, addressIn(account));
     await (wallet.keyring.has((await wallet.client.recipient(uid))?.owner) ? wallet.add(uid) : wallet.groups.add(uid));
     return "";
   });

@@ -7,9 +7,10 @@ import { copyButton } from "../components.js";
 import { facts, later, link, make, note, text } from "../dom.js";
 import { actionRow, strong } from "../layout.js";
 import { money } from "../money.js";
+import { paymentIntent } from "./intents.js";
 import { keyIn } from "./links.js";
 import { paidNote } from "./parts.js";
-import { pendingWarning, refuseExpired } from "./payment_review.js";
+import { refuseExpired } from "./payment_review.js";
 
 /**
  * @typedef {import("./wallet.js").Wallet} Wallet
@@ -57,7 +58,6 @@ export async function reviewKeyPayment(wallet, draft, onPaid) {
           ". You can pay that account instead.",
         )
       : "",
-    ...(await pendingWarning(wallet, from)),
   ];
   const done = (/** @type {any} */ request) => {
     onPaid();
@@ -65,9 +65,10 @@ export async function reviewKeyPayment(wallet, draft, onPaid) {
     const account = OpenAccount?.new_id ?? Transfer.payments[0].recipient.Account.uid;
     return [later(addressOf(client.network, account).then((it) => [paid(amount, it)]))];
   };
+  const intent = await paymentIntent(client.network, from, { to: `key:${key}`, amount, memo: "" }, draft.link);
   const sign = () =>
-    wallet.sign(from, operation, { feeMax: fee, origin: draft.link, guard: async () => refuseExpired(draft.link) });
-  return { amount, parts, label: "Sign and send", sign, done };
+    wallet.sign(from, operation, { intent, feeMax: fee, guard: async () => refuseExpired(draft.link) });
+  return { amount, intent, parts, label: "Sign and send", sign, done };
 }
 
 /** @param {bigint} amount @param {string} address */

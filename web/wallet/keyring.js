@@ -165,14 +165,26 @@ export class Keyring {
    * @param {Secret} secret @param {string} password the current one; if there is none, a new one or ""
    */
   async startMove(secret, password) {
-    const stored = await this.#read();
-    if (stored.oldKeys || stored.oldVault) throw new Error("a move is already in progress; finish it first");
-    if (stored.vault) await decrypt(stored.vault, password);
+    const stored = await this.#readForMove(password);
     const { keys, vault } = await storedForm(secret, password);
     await this.#write({ keys, vault, oldKeys: stored.keys, oldVault: stored.vault }, secret);
   }
+  /** Starts another move from an earlier phrase. @param {Secret} old @param {string} password the current one, or "" */
+  async resumeMove(old, password) {
+    const stored = await this.#readForMove(password);
+    const { keys, vault } = await storedForm(old, stored.vault ? password : "");
+    await this.#write({ oldKeys: keys, oldVault: vault }, old);
+  }
   async endMove() {
     await this.#write({ oldKeys: undefined, oldVault: undefined });
+  }
+
+  /** @param {string} password */
+  async #readForMove(password) {
+    const stored = await this.#read();
+    if (stored.oldKeys || stored.oldVault) throw new Error("a move is already in progress; finish it first");
+    if (stored.vault) await decrypt(stored.vault, password);
+    return stored;
   }
 
   /** @returns {Promise<{ keys?: StoredKey[], vault?: StoredVault, oldKeys?: StoredKey[], oldVault?: StoredVault }>} */

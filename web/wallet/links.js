@@ -8,11 +8,12 @@
 
 import { parseAmount, readKey } from "../../sdk/index.js";
 import { depositMemoBytesMax } from "../../sdk/protocol/payees.js";
+import { withoutHidden } from "../plain_text.js";
 
 /**
- * `to` and `memo` are the link's exact text; the payment form validates them.
+ * `to` and `memo` are the link's exact text; the payment form validates them. `fragment`: the whole link.
  * @typedef {{ to: string, amount: bigint | null, memo: string, from: string, isInvoice: boolean,
- *             expiresMs: number | null, label: string, description: string, returnUrl: URL | null }} PaymentLink
+ *             expiresMs: number | null, label: string, description: string, returnUrl: URL | null, fragment: string }} PaymentLink
  */
 
 const memoBytesMax = 64;
@@ -28,12 +29,17 @@ export function readLink(params) {
   };
   if ([...params.keys()].some((name) => name.startsWith("amp;")))
     throw new RangeError("this payment link has passed through HTML, which has changed each “&”; ask for a new link");
-  const expires = value("expires").trim();
+  // A link that ends a sentence may have been opened with its full stop.
+  const bare = (/** @type {string} */ name) =>
+    value(name)
+      .trim()
+      .replace(/(?<=\w)\.$/, "");
+  const expires = bare("expires");
   if (params.has("expires") && !/^[0-9]{1,12}$/.test(expires))
     throw new RangeError("this payment link has an invalid expiry time; ask the recipient for a new link");
   return {
-    to: value("pay"),
-    amount: unitsOf(value("amount")),
+    to: bare("pay"),
+    amount: unitsOf(bare("amount")),
     memo: value("memo"),
     from: value("from"),
     isInvoice: !isKey(value("pay")) && (params.has("invoice") || params.has("expires")),
@@ -41,6 +47,7 @@ export function readLink(params) {
     label: displayable(value("label"), labelLengthMax),
     description: displayable(value("description"), descriptionLengthMax),
     returnUrl: webUrl(value("return")),
+    fragment: params.toString(),
   };
 }
 
@@ -53,21 +60,27 @@ function unitsOf(text) {
   }
 }
 
+/** A pasted link without the quotes, brackets and punctuation of its sentence. @param {string} text */
+const unwrapped = (text) => text.trim().replace(/^[<("“]|[>)"”.,;:!?]{1,4}$/g, "");
+
 /** The fragment of a pasted payment link, without "#"; "" for any other text. @param {string} text */
-export const linkIn = (text) => /^[<"“]?(?:[^#\s]*#)?(pay=.+?)[>"”]?$/.exec(text)?.[1] ?? "";
+export const linkIn = (text) => /^(?:[^#\s]*#)?(pay=.+)$/.exec(unwrapped(text))?.[1] ?? "";
+
+/** The address or ID that a pasted link of this UI leads to. Any other text stays as it is. @param {string} text */
+export function addressIn(text) {
+  const found = /^(?:[^#\s]*#)?(?:pay|receive|contacts|shared|swap)=([^&]*)|^[^#\s]*#([0-9][^=]*)$/.exec(
+    unwrapped(text),
+  );
+  const address = found ? (new URLSearchParams(`it=${found[1] ?? found[2]}`).get("it") ?? "") : text;
+  if (found && isKey(address))
+    throw new RangeError("this link pays a key, which has no address yet; pay it once, and save the new account");
+  return address;
+}
 
 /** Null unless the text is the URL of a web page, without a user name that could pass for its host. @param {string} text */
 function webUrl(text) {
   const url = URL.canParse(text) ? new URL(text) : null;
   return url && /^https?:$/.test(url.protocol) && !url.username && !url.password ? url : null;
-}
-
-/** "14:05 left", or coarser from an hour on. @param {number} ms */
-export function timeLeft(ms) {
-  const seconds = Math.max(0, Math.ceil(ms / 1000));
-  const [minutes, hours, days] = [60, 3600, 86_400].map((it) => Math.floor(seconds / it));
-  if (days >= 2) return `${days} days left`;
-  return hours > 0 ? `${hours} h ${minutes % 60} min left` : `${minutes}:${String(seconds % 60).padStart(2, "0")} left`;
 }
 
 /**
@@ -78,12 +91,15 @@ export function timeLeft(ms) {
 export function writeLink({ to, amount = null, memo = "", from = "", expiresMs = null, isInvoice = false }) {
   const parts = [`pay=${to}`];
   if (amount !== null) parts.push(`amount=${amount}`);
-  if (memo !== "") parts.push(`memo=${encodeURIComponent(memo)}`);
+  if (memo !== "") parts.push(`memo=${encodeURIComponent(memo).replace(/[.!)]$/, escaped)}`);
   if (from !== "") parts.push(`from=${from}`);
   if (isInvoice) parts.push("invoice=1");
   if (expiresMs !== null) parts.push(`expires=${Math.floor(expiresMs / 1000)}`);
   return parts.join("&");
 }
+
+/** Punctuation at the end of a link would pass for that of a sentence. @param {string} character */
+const escaped = (character) => `%${character.charCodeAt(0).toString(16).toUpperCase()}`;
 
 /** Whether a recipient is meant as a public key: "key:KEY", or a checked key alone. @param {string} recipient */
 export const isKey = (recipient) => /^(key:|[0-9a-f]{64})/i.test(recipient);
@@ -118,6 +134,6 @@ export function checkMemo(memo, payee = "") {
 
 /** One bounded line, without control or direction characters. @param {string} text @param {number} lengthMax */
 function displayable(text, lengthMax) {
-  const characters = [...text.replace(/\s+/g, " ").replace(/\p{C}/gu, "").trim()];
+  const characters = [...withoutHidden(text.replace(/\s+/g, " ")).trim()];
   return characters.slice(0, lengthMax).join("") + (characters.length > lengthMax ? "…" : "");
 }

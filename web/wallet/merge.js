@@ -8,6 +8,8 @@ import { withTag } from "../../sdk/protocol/tags.js";
 import { ask, note, sentence, showAgain, quietButton, text } from "../dom.js";
 import { counted } from "../format.js";
 import { money } from "../money.js";
+import { newIntent } from "./journal.js";
+import { attend } from "./notices.js";
 
 /**
  * @typedef {import("./wallet.js").Wallet} Wallet
@@ -57,11 +59,12 @@ export function mergeOffer(wallet, accounts, to, needed, onMerged) {
   };
   const merge = async () => {
     try {
-      for (const { from, amount, fee } of steps)
-        await wallet.sign(from, (signing) => wallet.client.pay({ from, to, amount, ...signing }), {
-          feeMax: fee,
-          guard,
-        });
+      for (const { from, amount, fee } of steps) {
+        const intent = newIntent({ words: `merging account ${from} into account ${to}`, route: "wallet" });
+        /** @type {import("./wallet.js").Operation} */
+        const transfer = (signing) => wallet.client.pay({ from, to, amount, ...signing });
+        await attend(wallet, intent, offer, () => wallet.sign(from, transfer, { intent, feeMax: fee, guard }));
+      }
     } catch (error) {
       const cause = sentence(/** @type {Error} */ (error).message);
       return [
@@ -75,5 +78,6 @@ export function mergeOffer(wallet, accounts, to, needed, onMerged) {
   const words =
     `A payment comes from one account, and your balance is spread over several. Merging moves ${money(moved)} from ` +
     `${counted(steps.length, "other account")} into account ${to}, for a fee of ${money(fees)}.`;
-  return ask([text(words)], "Merge accounts", merge);
+  const offer = ask([text(words)], "Merge accounts", merge);
+  return offer;
 }

@@ -10,8 +10,8 @@ import { hint, narrow, stack } from "../layout.js";
 import { money } from "../money.js";
 import { phraseCard } from "./begin_view.js";
 import { readSecret } from "./keyring.js";
-import { planMove, runMove } from "./move.js";
-import { newPasswordFields, newPasswordOf, passwordField, taskHead } from "./parts.js";
+import { endMove, planMove, runMove, strayAccounts } from "./move.js";
+import { newPasswordFields, newPasswordOf, passwordField, phraseField, taskHead } from "./parts.js";
 import { lacksPassword } from "./protection.js";
 
 /** @typedef {import("./wallet.js").Wallet} Wallet */
@@ -20,7 +20,31 @@ import { lacksPassword } from "./protection.js";
 export async function showMove({ wallet }) {
   const box = stack();
   box.append(...(wallet.keyring.isMoving ? await progress(wallet, box, []) : [introduction(wallet, box)]));
+  const strays = await strayAccounts(wallet).catch(() => []); // a new move must start without the network
+  if (strays.length > 0) box.prepend(strayCard(wallet, strays));
   return [narrow(taskHead("Move to a new phrase"), box)];
+}
+
+/** @param {import("./wallet.js").Account[]} strays */
+export const strayWords = (strays) =>
+  `${money(sum(strays.map((it) => it.balance)))} went to your old phrase, in account ${listOf(strays.map((it) => it.account))}.`;
+
+/** @param {Wallet} wallet @param {import("./wallet.js").Account[]} strays */
+function strayCard(wallet, strays) {
+  const password = wallet.keyring.hasPassword ? [passwordField("Current password")] : [];
+  const fields = [phraseField("The one that you have moved away from.", "Your old recovery phrase"), ...password];
+  const resume = form(fields, "Move it here", async (values) => {
+    const old = await readSecret(values.secret);
+    if (!strays.some((it) => it.owner === old.keys[0].publicKey))
+      throw new RangeError("this phrase does not own that account; enter the old one");
+    await wallet.changeKeys((keyring) => keyring.resumeMove(old, values.password ?? ""));
+    return "";
+  });
+  return card(
+    "Money for your old phrase",
+    text(strayWords(strays), " Anyone who has that phrase can take it."),
+    resume,
+  );
 }
 
 /** @param {Wallet} wallet @param {HTMLElement} box */
@@ -39,10 +63,10 @@ function introduction(wallet, box) {
   });
   return card(
     "",
-    text(
-      "Each account gets a key of a new phrase, and keeps its ID and balance. The old phrase then controls nothing.",
+    text("Each account gets a key of a new phrase, and keeps its address and balance."),
+    hint(
+      "Each account pays one fee, which you see before signing. Keep the old phrase even afterwards, because a link to its key still pays it.",
     ),
-    hint("Each account pays one fee, which you see before signing. Keep the old phrase until the move is complete."),
     hint("Your member key in shared accounts does not move. Ask the other members to replace it."),
     note("warn", "If this device itself may be compromised, do this on another one."),
     create,
@@ -71,9 +95,10 @@ async function progress(wallet, box, notices) {
     warn(`Cheque ${listOf(worthless)} stays open: it holds no more than its fee. ${risk}`);
   }
   if (leftCount + swaps.length === 0 && !hasOrders) {
-    await wallet.changeKeys((keyring) => keyring.endMove());
+    await endMove(wallet);
     const next =
       "The old phrase owns no account that this wallet could find. Restore your other devices from the new one. " +
+      "Keep the old phrase: if a link to its key is paid later, this wallet tells you, and needs it to move the money. " +
       "It can still approve for shared accounts that are not listed in this browser: have its key replaced there.";
     const addresses = (await wallet.accounts()).filter((it) => it.isOwn).map((it) => text(addressText(it.address)));
     const publish =
@@ -97,7 +122,7 @@ async function progress(wallet, box, notices) {
   if (hasOrders) warn("An operation is still pending. See ", link("wallet", "the wallet"), " for details.");
 
   const attempt = async () => {
-    const failures = [...(await runMove(wallet, steps))].map(([account, { message }]) =>
+    const failures = [...(await runMove(wallet, steps, box))].map(([account, { message }]) =>
       note("bad", `Account ${account}: ${message}.`),
     );
     box.replaceChildren(...(await progress(wallet, box, failures)));
@@ -120,7 +145,7 @@ async function progress(wallet, box, notices) {
 function giveUp(wallet) {
   const warning = text("You can resolve these and try again, or leave them to anyone who has the old phrase.");
   return ask([warning], "Leave them and delete the old keys", async () => {
-    await wallet.changeKeys((keyring) => keyring.endMove());
+    await endMove(wallet);
     return "wallet";
   });
 }

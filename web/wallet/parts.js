@@ -4,13 +4,12 @@
 import { payeeText } from "../../sdk/protocol/payees.js";
 import { within } from "../../sdk/quorum/gateways.js";
 import { buttonLink, pageHead } from "../components.js";
-import { choice, describe, field, labelled, link, make, note, quietButton, sentence } from "../dom.js";
+import { choice, field, labelled, link, listOf, make, note, quietButton, sentence } from "../dom.js";
 import { timeText } from "../format.js";
 import { icon } from "../icons.js";
 import { actionRow, stack, strong } from "../layout.js";
 import { money } from "../money.js";
 import { nameOf } from "./contacts.js";
-import { keyPaidBy, requestOf } from "./history.js";
 import { requiresProtection } from "./protection.js";
 import { lock } from "./session.js";
 import { checkNewPassword, passwordLengthMin } from "./vault.js";
@@ -60,6 +59,17 @@ export function holdNotice({ account, instance, isSwap }) {
   return note(isSwap ? "bad" : "warn", `Account ${account} is locked into `, proposal, `. ${effect}`);
 }
 
+/** Warns a device whose phrase another device may have replaced. @param {Awaited<ReturnType<Wallet["accounts"]>>} accounts */
+export function lostNotice(accounts) {
+  const lost = accounts.filter((it) => !it.isOwn && it.state?.owner).map((it) => it.account);
+  if (lost.length === 0) return [];
+  const advice =
+    "If you have moved to a new phrase, receive nothing here: forget this wallet, and restore it from the new phrase. " +
+    "Otherwise remove the account in the overview.";
+  const action = actionRow(link("settings", "Forget this wallet in the settings"));
+  return [note("warn", strong(`Another key now owns account ${listOf(lost)}. `), advice, action)];
+}
+
 /** The title of a task, with a way back. @param {string} title @param {"wallet" | "cheques"} [parent] */
 export function taskHead(title, parent = "wallet") {
   const attributes = { href: `#${parent}`, class: "button quiet", "aria-label": `Back to the ${parent}` };
@@ -82,17 +92,6 @@ export function shortTimeText(ms) {
 export function accountName(contacts, account, customer = null) {
   const name = nameOf(contacts, payeeText({ account, customer }));
   return name ? make("span", {}, make("bdi", {}, name), ` (${account})`) : `account ${account}`;
-}
-
-/** What a saved order does. @param {string} order @returns {Part[]} */
-export function describeOrder(order) {
-  const request = requestOf(order);
-  const key = keyPaidBy(order);
-  // If the opening has lost its number, the new account's ID may be another person's.
-  const words = key
-    ? [`pays ${money(request.operation.Transfer.payments[0].amount)} to the key ${key.slice(0, 12)}…`]
-    : describe(request);
-  return [`account ${request.account} `, ...words];
 }
 
 /**
@@ -151,8 +150,8 @@ export const addressField = (label, attributes, help) =>
 export const secretInput = { autocomplete: "off", autocapitalize: "none", spellcheck: "false", required: "" };
 
 /** @param {string} help */
-export const phraseField = (help) =>
-  labelled("Your recovery phrase", make("textarea", { name: "secret", rows: "3", ...secretInput }), help);
+export const phraseField = (help, label = "Your recovery phrase") =>
+  labelled(label, make("textarea", { name: "secret", rows: "3", ...secretInput }), help);
 
 /** @param {string} label */
 export const passwordField = (label) =>

@@ -5,16 +5,16 @@ import { toHex, utf8 } from "../../sdk/foundation/bytes.js";
 import { NotPossible } from "../../sdk/index.js";
 import { payeeIn } from "../../sdk/protocol/payees.js";
 import { addressText, payeeAddress, payeeWords } from "../addresses.js";
-import { facts, link, make, note, remarks, text } from "../dom.js";
+import { facts, link, make, remarks, text } from "../dom.js";
 import { timeText } from "../format.js";
 import { actionRow, strong } from "../layout.js";
 import { money } from "../money.js";
 import { Outdated } from "./confirm.js";
 import { nameOf } from "./contacts.js";
-import { proofOf } from "./history.js";
+import { paymentIntent } from "./intents.js";
 import { rememberLabel } from "./labels.js";
 import { invoiceReference, isExpired } from "./links.js";
-import { describeOrder, paidNote } from "./parts.js";
+import { paidNote } from "./parts.js";
 
 /**
  * `to` is a payee (addresses.js), or "key:KEY" for key_payment.js. `amount` "max": all that the account can pay. `memo` is text. `link`: the link that the payment follows, if any.
@@ -45,15 +45,8 @@ export function refuseExpired(link) {
   throw new Outdated(`this ${what} expired on ${timeText(link.expiresMs ?? 0)}; ask the ${who} for a new link`);
 }
 
-/** For a review, because the user may be repeating that operation. @param {Wallet} wallet @param {string} account */
-export async function pendingWarning(wallet, account) {
-  const state = await wallet.state();
-  const pending = !proofOf(state, account) && state.orders[account];
-  return pending ? [note("bad", "An earlier operation is still pending: ", ...describeOrder(pending), ".")] : [];
-}
-
 /** Throws if the wallet has paid an invoice link, from any account. @param {Wallet} wallet @param {{ to: string, amount: bigint, memo: string }} terms */
-export async function refusePaid(wallet, terms) {
+async function refusePaid(wallet, terms) {
   const earlier = await wallet.history.invoicePayment(terms);
   if (earlier?.isPending)
     throw new Outdated("this wallet’s payment of this invoice is still pending; the wallet retries it");
@@ -99,7 +92,7 @@ export async function reviewPayment(wallet, draft, onPaid) {
     ["Total", strong(money(cost))],
   ];
   // The checkout page shows the recipient and the amount itself.
-  const terms = origin?.isInvoice
+  const parts = origin?.isInvoice
     ? [facts([["From", `account ${from}`], ...costs])]
     : [
         text(
@@ -112,7 +105,6 @@ export async function reviewPayment(wallet, draft, onPaid) {
         ),
         facts([["Address", addressText(address)], ["Recipient", await recipientText(wallet, account, name)], ...costs]),
       ];
-  const parts = [...terms, ...(await pendingWarning(wallet, from))];
   /** @type {import("./confirm.js").Review["done"]} */
   const done = (request, paid) => {
     onPaid(paid);
@@ -123,8 +115,9 @@ export async function reviewPayment(wallet, draft, onPaid) {
     return [paidNote(amount, `${payeeWords(to)}. The payment is final.`, actionRow(...next))];
   };
   const label = origin?.isInvoice ? `Pay ${money(amount)}` : "Sign and send";
-  const sign = async () => wallet.sign(from, operation, { feeMax: fee, origin, guard, key: key() });
-  return { amount, parts, label, sign, refresh: async () => (quote = await newQuote()), done };
+  const intent = await paymentIntent(client.network, from, { to, amount, memo: draft.memo }, origin);
+  const sign = async () => wallet.sign(from, operation, { intent, feeMax: fee, guard, key: key() });
+  return { amount, intent, parts, label, sign, refresh: async () => (quote = await newQuote()), done };
 }
 
 /** @param {Wallet} wallet @param {string} to @param {string} name */

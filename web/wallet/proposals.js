@@ -8,9 +8,10 @@ import { Instance } from "../../sdk/quorum/instance.js";
 import { requestOf } from "./history.js";
 
 /**
- * `locks`: what the wallet signed into the proposal; `order` is "" if another copy of the wallet signed it.
+ * `locks`: what the wallet signed into the proposal; `order` is "" if another copy of the wallet signed it. `decidedMs`: when
+ * this browser executed the decision.
  * @typedef {{ locks: { account: string, order: string, delegate: string }[], wish: "confirm" | "abort",
- *             decided: string | null }} Swap
+ *             decided: string | null, decidedMs?: number }} Swap
  * @typedef {{ account: string, instance: string, isSwap: boolean }} Hold
  * @typedef {import("../../sdk/wallet/swaps.js").Report} Report
  */
@@ -121,14 +122,15 @@ export class Proposals {
 
   /**
    * Locks an account into a proposal. If a lock was signed and is not confirmed yet, returns the error that delays it.
-   * @param {string} instance @param {string} account
+   * @param {import("./journal.js").Intent & { swap: { instance: string, account: string } }} intent
    * @param {{ atLeast: bigint, feeMax: bigint }} limits what the user saw: the balance of the account received, and the fee
    * @returns {Promise<Error | null>}
    */
-  async accept(instance, account, limits) {
+  async accept(intent, limits) {
     const { wallet } = this;
+    const { instance, account } = intent.swap;
     await this.watch(instance);
-    return wallet.exclusively(async () => {
+    const lock = async () => {
       await wallet.prepare(account);
       await wallet.finishPaymentsInto(account);
       const key = await wallet.keyOf(account);
@@ -148,7 +150,8 @@ export class Proposals {
         else if (isSaved) return /** @type {Error} */ (error);
         throw error;
       }
-    });
+    };
+    return wallet.payments.track(intent, () => wallet.exclusively(lock));
   }
 
   /** Releases the wallet's accounts, unless the proposal is confirmed first. Returns the decision. @param {string} instance */
@@ -199,7 +202,7 @@ export class Proposals {
     }));
     const { decided, given, received } = await this.swaps.decide({ instance, wish: own.wish, time, locks });
     await wallet.change((state) => {
-      state.swaps[instance].decided = decided;
+      Object.assign(state.swaps[instance], { decided, decidedMs: Date.now() });
       state.accounts = [...new Set([...state.accounts.filter((it) => !given.includes(it)), ...received])];
     });
     return decided;

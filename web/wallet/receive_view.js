@@ -13,7 +13,7 @@ import { amountField, amountOf } from "./amount_field.js";
 import { idOf, totalOf } from "./entries.js";
 import { creditEntries } from "./history.js";
 import { checkMemo, writeLink } from "./links.js";
-import { accountName, backupNotice, holdNotice, live, taskHead } from "./parts.js";
+import { accountName, backupNotice, holdNotice, live, lostNotice, taskHead } from "./parts.js";
 import { memoBytes } from "./payment_review.js";
 import { shareable } from "./qr.js";
 
@@ -32,10 +32,13 @@ const keyLinkMs = 7 * 24 * 3600_000;
 /** @type {import("../page.js").View} */
 export async function showReceive(app, params, stay) {
   const { wallet, client } = app;
-  const states = (await wallet?.owned()) ?? [];
+  const listed = (await wallet?.accounts()) ?? [];
+  const states = listed.flatMap(({ state, isOwn }) => (state && isOwn ? [state] : []));
+  const lost = lostNotice(listed);
   const own = states.map((it) => it.account);
   const named = params.get("receive") || (await wallet?.proposals.firstReceiver(states)) || own[0];
   const backup = wallet ? backupNotice(wallet) : [];
+  if (!named && lost.length > 0) return page("narrow", taskHead("Receive"), ...lost);
   if (!named) return page("narrow", taskHead("Receive"), ...backup, await firstAccountCard(wallet, stay));
   const account = await accountOf(client.network, named);
   const address = await addressOf(client.network, account);
@@ -59,7 +62,7 @@ export async function showReceive(app, params, stay) {
   );
   // A link outlives the warning beside it.
   const body = halves(card("", arrivals, ...(mayLeave ? [] : [id, code])), card("Request details", request.element));
-  return page("stack", taskHead(`Receive into account ${account}`), ...warnings, ...backup, body);
+  return page("stack", taskHead(`Receive into account ${account}`), ...lost, ...warnings, ...backup, body);
 }
 
 /** @param {"narrow" | "stack"} layout @param {...Node} parts */

@@ -5,26 +5,15 @@ import { NotPossible } from "../../sdk/index.js";
 import { payeeIn } from "../../sdk/protocol/payees.js";
 import { accountOf, payeeAddress, payeeOf } from "../addresses.js";
 import { avatar, buttonLink, card, empty } from "../components.js";
-import {
-  cleanText,
-  errorNote,
-  field,
-  form,
-  link as linkTo,
-  make,
-  note,
-  quietButton,
-  sentence,
-  showAgain,
-} from "../dom.js";
+import { cleanText, errorNote, field, link as linkTo, make, note, quietButton, sentence, showAgain } from "../dom.js";
 import { narrow, stack } from "../layout.js";
 import { amountField, amountOf, fieldText } from "./amount_field.js";
-import { confirmation } from "./confirm.js";
+import { confirmation, reviewForm } from "./confirm.js";
 import { contactNamed } from "./contacts.js";
 import { keyAmountMax, reviewKeyPayment } from "./key_payment.js";
 import { checkMemo, isKey, keyIn, linkIn, readLink } from "./links.js";
 import { mergeOffer, paymentFee } from "./merge.js";
-import { addressField, payerChoice, taskHead } from "./parts.js";
+import { addressField, lostNotice, payerChoice, taskHead } from "./parts.js";
 import { amountMax, memoBytes, refuseExpired, reviewPayment } from "./payment_review.js";
 
 /**
@@ -37,6 +26,9 @@ import { amountMax, memoBytes, refuseExpired, reviewPayment } from "./payment_re
 
 const shortcutsMax = 6;
 
+/** @type {{ hash: string, amount: string, memo: string } | undefined} what the user typed before pasting the link `hash` */
+let typedBefore;
+
 /** @type {import("./parts.js").WalletView} */
 export async function showSend({ wallet }, params, stay) {
   const link = readLink(params);
@@ -47,8 +39,10 @@ export async function showSend({ wallet }, params, stay) {
     await wallet.discover();
     accounts = await wallet.owned();
   }
-  if (accounts.length === 0)
-    return [narrow(head, card("", empty("wallet", "This wallet has no account yet", buttonLink("wallet", "Add one"))))];
+  if (accounts.length === 0) {
+    const none = card("", empty("wallet", "This wallet has no account yet", buttonLink("wallet", "Add one")));
+    return [narrow(head, lostNotice(await wallet.accounts())[0] ?? none)];
+  }
   const from = link.from && (await accountOf(wallet.client.network, link.from));
   const chosen = accounts.find((it) => it.account === from) ?? accounts.find((it) => it.balance > (link.amount ?? 0n));
   const payer = payerChoice(wallet, accounts, stay, chosen?.account);
@@ -83,6 +77,12 @@ async function sendForm(wallet, link, payer) {
   /** @type {HTMLInputElement[]} */
   const [to, amount, memo] = Object.values(fields).map((it) => it.querySelector("input"));
   const linkMemo = memo.value; // an input drops line breaks
+  const linkAmount = amount.value;
+  if (typedBefore?.hash === location.hash) {
+    amount.value ||= typedBefore.amount;
+    memo.value ||= typedBefore.memo;
+  }
+  typedBefore = undefined;
 
   /** Whether the amount follows the balance, so that it stays exact when the recipient or the memo changes the fee. */
   let isMax = false;
@@ -98,7 +98,10 @@ async function sendForm(wallet, link, payer) {
   const report = (/** @type {Error} */ error) => problem.replaceChildren(errorNote(error));
   const linkRecipient = link.to && (await recipientOf(link.to).catch(report));
   to.addEventListener("input", () => problem.replaceChildren());
-  followPastedLinks(to, payer.element, link.from !== "");
+  followPastedLinks(to, payer.element, link.from !== "", () => ({
+    amount: amount.value === linkAmount || isMax ? "" : amount.value,
+    memo: memo.value === linkMemo ? "" : memo.value,
+  }));
 
   /** @param {string} recipient @param {Draft["amount"]} sum @returns {Promise<Draft>} */
   const draftOf = async (recipient, sum) => {
@@ -123,7 +126,7 @@ async function sendForm(wallet, link, payer) {
   });
   const amountRow = make("div", { class: "amount-field" }, fields.amount, max);
   const all = [payer.element, fields.to, ...(await shortcuts(network, contacts, to)), amountRow, problem, fields.memo];
-  return form(all, "Review", async () => {
+  return reviewForm(all, async () => {
     problem.replaceChildren();
     const draft = await draftOf(to.value, isMax ? "max" : amountOf(amount.value));
     const review = async () => {
@@ -153,8 +156,9 @@ const fromOf = (payer) => /** @type {HTMLSelectElement} */ (payer.querySelector(
 /**
  * Opens a payment link that is entered as the recipient, so that an invoice gets the checks of its checkout.
  * @param {HTMLInputElement} to @param {HTMLElement} payer @param {boolean} isPayerChosen
+ * @param {() => { amount: string, memo: string }} typed fills the fields that the link leaves empty
  */
-function followPastedLinks(to, payer, isPayerChosen) {
+function followPastedLinks(to, payer, isPayerChosen, typed) {
   payer.addEventListener("change", () => (isPayerChosen = true));
   let followed = "";
   const follow = () => {
@@ -164,6 +168,7 @@ function followPastedLinks(to, payer, isPayerChosen) {
     const keepsPayer = isPayerChosen && !new URLSearchParams(fragment).has("from");
     const before = location.hash;
     location.hash = keepsPayer ? `${fragment}&from=${fromOf(payer)}` : fragment;
+    typedBefore = { hash: location.hash, ...typed() };
     if (location.hash === before) showAgain();
   };
   // A link that is typed is complete only when the user leaves the field.

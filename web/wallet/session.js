@@ -1,9 +1,11 @@
 // @ts-check
-// The background work of a tab that has a wallet: resuming orders and swaps, locking when idle, and following other tabs.
+// The background work of a tab that has a wallet: showing and resuming payments, locking when idle, and following other tabs.
 
 import { sleep } from "../../sdk/quorum/gateways.js";
 import { showAgain } from "../dom.js";
 import { IdleTimer, lockMinutesDefault } from "./idle.js";
+import { adoptOldOrders } from "./intents.js";
+import { showNotices } from "./notices.js";
 
 /** @typedef {import("./wallet.js").Wallet} Wallet */
 
@@ -31,6 +33,8 @@ export async function startSession(app, wallet) {
     await wallet.keyring.load();
     refresh();
   };
+  await adoptOldOrders(wallet);
+  showNotices(wallet);
   await lockWhenIdle(wallet);
   void resumeRepeatedly(wallet);
 }
@@ -39,6 +43,7 @@ export async function startSession(app, wallet) {
 async function resumeRepeatedly(wallet) {
   for (;;) {
     await wallet.resume().catch(() => {}); // the next round retries
+    if (!document.hidden) await wallet.payments.findRepeats().catch(() => {});
     await sleep(resumeMs);
   }
 }

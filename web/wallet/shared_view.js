@@ -10,6 +10,7 @@ import { entryList, halves, hint, small, stack, strong } from "../layout.js";
 import { money } from "../money.js";
 import { amountField, amountOf } from "./amount_field.js";
 import { inBatches } from "./batches.js";
+import { reviewForm } from "./confirm.js";
 import { contactNamed, nameLengthMax } from "./contacts.js";
 import { checkMemo } from "./links.js";
 import { keyList } from "./order_summary.js";
@@ -24,7 +25,7 @@ import { addressField, live, taskHead } from "./parts.js";
 const updateMs = 5000;
 
 /** @param {Review} review */
-const routeOf = ({ account, hash }) => `approve=${account}&order=${hash}`;
+export const routeOf = ({ account, hash }) => `approve=${account}&order=${hash}`;
 
 /** Draws the list of the wallet's shared accounts, if it has any. @param {HTMLElement} box @param {Wallet} wallet */
 export async function drawSharedAccounts(box, wallet) {
@@ -158,7 +159,7 @@ function proposalCard(wallet, { account, group }) {
     amountField(),
     field("Memo", { name: "memo" }, "Optional and public. Up to 64 bytes, or 52 for a deposit address."),
   ];
-  const proposing = form(fields, "Review", async (values) => {
+  const proposing = reviewForm(fields, async (values) => {
     const { client } = wallet;
     const to =
       contactNamed(await wallet.contacts(), cleanText(values.to))?.account ??

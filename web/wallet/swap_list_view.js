@@ -8,7 +8,9 @@ import { make, more, note, quietButton, table, text } from "../dom.js";
 import { halves, stack } from "../layout.js";
 import { money } from "../money.js";
 import { amountField, amountOf } from "./amount_field.js";
-import { confirmation } from "./confirm.js";
+import { confirmation, reviewForm } from "./confirm.js";
+import { newIntent } from "./journal.js";
+import { addressIn } from "./links.js";
 
 /** @typedef {import("./wallet.js").Wallet} Wallet */
 
@@ -22,9 +24,9 @@ export async function showSwaps({ wallet }) {
       ? table(["ID", "State"], rows.reverse(), "Your proposals")
       : empty("swap", "No proposals yet", "Proposals that you make or accept appear here.");
   const invitation = form(
-    [field("Swap or settlement ID", { name: "uid", placeholder: "3/7", required: "" })],
+    [field("Link or ID of a swap or settlement", { name: "uid", placeholder: "3/7", required: "" })],
     "View",
-    async ({ uid }) => `swap=${await accountOf(wallet.client.network, uid)}`,
+    async ({ uid }) => `swap=${await accountOf(wallet.client.network, addressIn(uid))}`,
   );
   const proposing =
     own.length > 0
@@ -54,14 +56,14 @@ function proposeSwap(wallet, own) {
     accountChoice("You give", "mine", own),
     field("You receive account", { name: "others", placeholder: "5", required: "" }, hint),
   ];
-  return form(fields, "Review", async ({ mine, others }) => {
+  return reviewForm(fields, async ({ mine, others }) => {
     const listed = (others.match(/[^\s,]+/g) ?? []).map((it) => accountOf(wallet.client.network, it));
     const accounts = [mine, ...(await Promise.all(listed))];
     const meaning = text(
       `If the owners of accounts ${listOf(accounts)} accept, you give account ${mine} `,
       `and receive account ${accounts[accounts.length - 1]}. Each account keeps its balance, less a fee.`,
     );
-    return proposal(wallet, { from: mine, accounts }, [meaning]);
+    return proposal(wallet, { from: mine, accounts }, [meaning], `a swap of accounts ${listOf(accounts)}`);
   });
 }
 
@@ -83,7 +85,7 @@ function proposeSettlement(wallet, own) {
   add();
   const another = quietButton("Add a payment", add);
   const payer = accountChoice("Proposal fee paid by", "payer", own);
-  return form([payments, another, payer], "Review", async (values) => {
+  return reviewForm([payments, another, payer], async (values) => {
     const legs = [];
     for (let i = 0; i < count; ++i) {
       const [from, to, amount] = ["from", "to", "amount"].map((name) => cleanText(values[name + i]));
@@ -100,21 +102,23 @@ function proposeSettlement(wallet, own) {
       text(`If the owners of accounts ${listOf(payers)} accept, these payments are made together:`),
       make("ul", {}, ...lines),
     ];
-    return proposal(wallet, { from: values.payer, legs }, meaning);
+    return proposal(wallet, { from: values.payer, legs }, meaning, `a settlement among accounts ${listOf(payers)}`);
   });
 }
 
-/** @param {Wallet} wallet @param {any} wish @param {Node[]} meaning */
-async function proposal(wallet, wish, meaning) {
+/** @param {Wallet} wallet @param {any} wish @param {Node[]} meaning @param {string} subject */
+async function proposal(wallet, wish, meaning, subject) {
   /** @type {import("./wallet.js").Operation} */
   const operation = (signing) => wallet.proposals.swaps.propose({ ...wish, ...signing });
   const review = async () => {
     const { fee } = await wallet.check(wish.from, operation);
     const price = text(`Account ${wish.from} pays a fee of ${money(fee)}. Proposing does not lock any account.`);
+    const intent = newIntent({ words: `the proposal of ${subject}`, route: "swaps" });
     return {
+      intent,
       parts: [...meaning, price],
       label: "Sign and propose",
-      sign: () => wallet.sign(wish.from, operation, { feeMax: fee }),
+      sign: () => wallet.sign(wish.from, operation, { intent, feeMax: fee }),
       done: (/** @type {any} */ request) => `swap=${request.operation.StartInstance.new_id}`,
     };
   };

@@ -7,6 +7,8 @@ import { badge, card, pageHead, redraw } from "../components.js";
 import { ask, link, listOf, make, more, note, siteUrl, table, text } from "../dom.js";
 import { narrow, stack } from "../layout.js";
 import { money } from "../money.js";
+import { newIntent } from "./journal.js";
+import { attend } from "./notices.js";
 import { live } from "./parts.js";
 import { shareable } from "./qr.js";
 
@@ -138,14 +140,20 @@ function acceptBox(wallet, report, { account, receives, fee }) {
     `You can abort until all accounts are locked. Either outcome costs a fee of up to ${money(fee)}.`,
     report.swap ? " The account goes to its new owner with everything that it receives in the meantime." : "",
   );
-  return ask([meaning], `Accept and lock account ${account}`, async () => {
-    const delay = await wallet.proposals.accept(report.instance, account, {
-      atLeast: comes?.balance ?? 0n,
-      feeMax: fee,
-    });
+  const { instance } = report;
+  const what = {
+    words: `${report.swap ? "swap" : "settlement"} ${instance} with your account ${account}`,
+    route: `swap=${instance}`,
+    advice: "The wallet confirms it once all accounts are locked, if the wallet is open and unlocked.",
+  };
+  const box = ask([meaning], `Accept and lock account ${account}`, async () => {
+    const intent = { ...newIntent(what), swap: { instance, account } };
+    const limits = { atLeast: comes?.balance ?? 0n, feeMax: fee };
+    const delay = await attend(wallet, intent, box, () => wallet.proposals.accept(intent, limits));
     if (delay) return [note("warn", `Signed but not confirmed yet (${delay.message}). The wallet retries.`)];
     return [note("good", `✓ Account ${account} is locked.`)];
   });
+  return box;
 }
 
 /** @param {Wallet} wallet @param {Report} report @param {Swap} own */

@@ -1,9 +1,8 @@
 // @ts-check
 // The wallet of this browser: its accounts and its orders. An order is on disk before it is released, and is resumed
-// after a reload. One tab signs at a time.
+// after a reload. One tab signs at a time. Everything that it signs has a record in the journal (journal.js).
 
 import { orderOf } from "../../sdk/protocol/attempts.js";
-import { sleep } from "../../sdk/quorum/gateways.js";
 import { addressOf, findAccounts, NotPossible } from "../../sdk/index.js";
 import { creditsTo } from "../../sdk/protocol/rules.js";
 import { Approvals } from "./approvals.js";
@@ -11,22 +10,23 @@ import { inBatches } from "./batches.js";
 import { keyOf } from "./entries.js";
 import { Groups } from "./groups.js";
 import { History, proofOf, requestOf } from "./history.js";
+import { doneWith, endOrder, saveOrder, update } from "./journal.js";
 import { Keyring, storedForm } from "./keyring.js";
+import { Payments } from "./payments.js";
 import { Proposals } from "./proposals.js";
 import { Store } from "./store.js";
 import { WrittenCheques } from "./written_cheques.js";
 
 /**
- * `used`: how many keys are assigned. `orders`: signed and not known to be executed, by account. `undone`: orders that
- * can never execute, until the user has seen that. `certified`: the proofs of orders that are final, by account.
- * `moved`: accounts whose first operation was a move to a new phrase, which looks like the claim of a cheque.
+ * `used`: how many keys are assigned. `orders`: signed and not known to be executed, by account. `certified`: the proofs of
+ * orders that are final, by account. `claimed`: the cheques that this browser has claimed.
  * `keyLinks`: by public key, when the last payment link that was offered for it expires, in Unix milliseconds.
- * `terms`: by account, those of the link that its order follows. A failed order keeps them for its repetition.
- * @typedef {{ isInvoice: boolean, expiresMs: number | null }} Terms
- * @typedef {{ accounts: string[], used: number, orders: Record<string, string>, undone?: Undone[], moved?: string[],
- *             certified?: Record<string, { order: string, proof: any }>, keyLinks?: Record<string, number>,
- *             terms?: Record<string, Terms | undefined>, swaps: Record<string, import("./proposals.js").Swap> }} State
- * @typedef {{ order: string, why: string, terms?: Terms }} Undone
+ * `formerKeys`: the key that each earlier phrase has handed out. `undone` and `terms` are of earlier releases (intents.js).
+ * @typedef {import("./intents.js").Origin} Origin
+ * @typedef {{ accounts: string[], used: number, orders: Record<string, string>, journal?: import("./journal.js").Payment[],
+ *             certified?: Record<string, { order: string, proof: any }>, claimed?: string[],
+ *             keyLinks?: Record<string, number>, formerKeys?: string[], swaps: Record<string, import("./proposals.js").Swap>,
+ *             undone?: { order: string, why: string, terms?: Origin }[], terms?: Record<string, Origin | undefined> }} State
  *
  * @typedef {import("../../sdk/account/client.js").Client} Client
  * @typedef {import("../../sdk/protocol/keys.js").Key} Key
@@ -38,27 +38,8 @@ import { WrittenCheques } from "./written_cheques.js";
 // Anyone can open accounts for a key, so discovery stops at these sizes of the list. The user can still add more by ID.
 const accountsMax = 1000;
 const accountsWithEmptyMax = 20;
-const undoneMax = 50;
 const keysAhead = 20; // unassigned keys that another copy of the wallet may have used since the last search
 const lockWaitMs = 90_000;
-
-/** An order is signed and may still execute: making it again could pay twice. */
-export class Pending extends Error {
-  /** @param {Error} cause @param {string} order */
-  constructor(cause, order) {
-    super(`signed but not confirmed yet (${cause.message}). The wallet retries; do not send it again`);
-    this.order = order;
-  }
-}
-
-/** A signed order can never execute. */
-export class Failed extends NotPossible {
-  /** @param {Error} cause @param {string} order */
-  constructor(cause, order) {
-    super(cause.message, { cause });
-    this.order = order;
-  }
-}
 
 /** The name of the store, the lock and the channel: each network has its own wallet. @param {Client} client */
 const nameOf = (client) => `zefchain ${client.network.id}`;
@@ -73,6 +54,7 @@ export class Wallet {
     this.client = client;
     this.store = store;
     this.keyring = new Keyring(store);
+    this.payments = new Payments(this, nameOf(client));
     this.history = new History(this);
     this.proposals = new Proposals(this);
     this.written = new WrittenCheques(this);
@@ -124,11 +106,13 @@ export class Wallet {
     return this.store.get("state");
   }
   /** @param {(state: State) => unknown} change modifies its argument */
-  change(change) {
-    return this.store.change("state", (/** @type {State} */ state) => {
+  async change(change) {
+    const changed = await this.store.change("state", (/** @type {State} */ state) => {
       change(state);
       return state;
     });
+    this.payments.announce(changed);
+    return changed;
   }
   /** @returns {Promise<import("./contacts.js").Contact[]>} */
   async contacts() {
@@ -250,47 +234,45 @@ export class Wallet {
   }
 
   /**
-   * Signs and executes an operation, after the account's pending one. Throws Pending if the outcome is unknown; after
-   * any other error, the operation was not executed. An early result returns at once, while the order stays saved and the
-   * tab keeps its lock until the execution ends.
+   * Signs and executes an operation, after the account's pending one. Returns once it is final, however long that takes, and
+   * throws Failed once it can never execute. After an early result, the order stays saved and the tab keeps its lock until
+   * the execution ends.
    * @param {string} account @param {Operation} operation
-   * @param {{ feeMax: bigint, guard?: (request: any) => Promise<void>, key?: Key, origin?: Terms | null }} options
-   *   `feeMax`: the fee that the user saw. `origin`: the payment link.
+   * @param {{ intent: import("./journal.js").Intent, feeMax: bigint, guard?: (request: any) => Promise<void>, key?: Key }} options
+   *   `feeMax`: the fee that the user saw.
    *   `guard` runs before each order is sent, also when a lost race is retried, and throws to stop it. `key`: of an
    *   account that is not the wallet's, such as a cheque, or one that the caller has already found
-   * @returns {ReturnType<Operation>}
+   * @returns {Promise<Signed>}
    */
-  sign(account, operation, { feeMax, guard, key, origin }) {
-    const terms = origin ? { isInvoice: origin.isInvoice, expiresMs: origin.expiresMs } : undefined;
-    /** @param {(done: Awaited<ReturnType<Operation>>) => void} onFinal */
+  sign(account, operation, { intent, feeMax, guard, key }) {
+    /** @param {(done: Signed) => void} onFinal */
     const work = async (onFinal) => {
       await this.prepare(account, key);
-      let saved = "";
       const save = async (/** @type {string} */ order) => {
-        if (saved) await this.change(({ orders }) => delete orders[account]); // it lost a race
-        saved = "";
-        await guard?.(requestOf(order));
-        await this.change((state) => {
-          state.orders[account] = order;
-          state.terms = { ...state.terms, [account]: terms };
+        await guard?.(requestOf(order)).catch(async (error) => {
+          await this.change((state) => saveOrder(state, intent.id, account, null));
+          throw error;
         });
-        saved = order;
+        await this.change((state) => saveOrder(state, intent.id, account, order));
       };
       key ??= await this.keyOf(account);
       const executing = operation({ key, save, feeMax }).then(async (done) => {
         if (!done.executed) return done;
-        const final = { order: saved, proof: done.proof };
-        await this.change((state) => (state.certified = { ...state.certified, [account]: final }));
+        await this.change((state) => {
+          const order = state.orders[account];
+          if (order) state.certified = { ...state.certified, [account]: { order, proof: done.proof } };
+          update(state, intent.id, doneWith(done));
+        });
         onFinal(done);
         await done.executed;
         return done;
       });
-      return this.#settle(account, executing).catch((error) => {
-        if (!saved) throw error;
-        throw error instanceof NotPossible ? new Failed(error, saved) : new Pending(error, saved);
-      });
+      return this.#settle(account, executing);
     };
-    return new Promise((resolve, reject) => this.exclusively(() => work(resolve)).then(resolve, reject));
+    /** @returns {Promise<Signed>} */
+    const untilFinal = () =>
+      new Promise((resolve, reject) => this.exclusively(() => work(resolve)).then(resolve, reject));
+    return this.payments.make(intent, untilFinal);
   }
 
   /** Completes the account's pending order, because an account signs one request at a time. @param {string} account @param {Key} [key] */
@@ -305,37 +287,18 @@ export class Wallet {
       if (creditsTo(requestOf(order), account).length > 0) await this.#finish(from);
   }
 
-  /**
-   * Waits for the outcome of a pending order: its request, or null once the caller has lost interest. Throws Failed.
-   * @param {string} order @param {() => boolean} isWanted @returns {Promise<Signed | null>}
-   */
-  async outcome(order, isWanted) {
-    for (; isWanted(); await sleep(500)) {
-      if (Object.values((await this.state()).orders).includes(order)) continue;
-      try {
-        return await this.client.finish(order); // idempotent: the network decides, not what another tab stored
-      } catch (error) {
-        if (error instanceof NotPossible) throw new Failed(error, order);
-      }
-    }
-    return null;
-  }
-
-  /** Removes the notice of a failed order. @param {string} order */
-  async dismiss(order) {
-    await this.change((state) => (state.undone = state.undone?.filter((it) => it.order !== order)));
-  }
-
-  /** Resumes pending orders and open swaps, unless another tab does. Only a contended order needs its key, so a locked wallet resumes the others. */
+  /** Resumes pending orders, submissions and open swaps, unless another tab does. Only a contended order needs its key, so a locked wallet resumes the others. */
   async resume() {
     const accounts = Object.keys((await this.state()).orders);
     const instances = this.keyring.isLocked ? [] : await this.proposals.open();
-    if (accounts.length + instances.length === 0) return;
+    const submitted = (await this.payments.list()).filter((it) => it.file && it.status === "pending");
+    if (accounts.length + instances.length + submitted.length === 0) return;
     await navigator.locks.request(nameOf(this.client), { ifAvailable: true }, async (lock) => {
       if (lock === null) return;
       // Whatever fails here stays pending, and the next call retries it.
       for (const account of accounts) await this.#finish(account).catch(() => {});
       for (const instance of instances) await this.proposals.advance(instance).catch(() => {});
+      for (const { id } of submitted) await this.approvals.complete(id).catch(() => {});
     });
   }
 
@@ -352,7 +315,8 @@ export class Wallet {
     const proof = proofOf(state, account);
     const finish = () => this.client.finish(order, key);
     // The order is the fallback for a proof whose signers have retired.
-    const finishing = proof ? this.client.execute(proof).then(() => ({ request: requestOf(order) }), finish) : finish();
+    const executed = () => ({ request: requestOf(order), proof });
+    const finishing = proof ? this.client.execute(proof).then(executed, finish) : finish();
     await this.#settle(account, finishing).catch((error) => {
       if (error instanceof NotPossible) return;
       throw new Error(`an earlier operation of account ${account} is still pending: ${error.message}`);
@@ -368,25 +332,19 @@ export class Wallet {
       const done = await operation;
       const { OpenAccount, ChangeOwner, StartInstance } = done.request.operation;
       if (this.keyring.has(OpenAccount?.new_owner)) await this.#list([OpenAccount.new_id]);
-      if (ChangeOwner && done.request.sequence_number === 0n && this.keyring.isMoving)
-        await this.change((state) => state.accounts.includes(account) && (state.moved ??= []).push(account));
       if (this.keyring.has(ChangeOwner?.new_owner)) await this.#list([account]);
       if (StartInstance) await this.proposals.watch(StartInstance.new_id);
       await this.store.change("seen", (seen) => ({ ...seen, [keyOf(this.history.entryOf(done.request))]: Date.now() }));
-      await this.change(({ orders, certified }) => {
-        delete orders[account];
-        delete certified?.[account];
+      await this.change((state) => {
+        const order = state.orders[account];
+        const isClaim = order && ChangeOwner && !this.keyring.has(orderOf(order).owner);
+        if (isClaim) state.claimed = [...(state.claimed ?? []), account].slice(-accountsMax);
+        endOrder(state, account, doneWith(done));
       });
       return done;
     } catch (error) {
       if (error instanceof NotPossible)
-        await this.change((state) => {
-          const order = state.orders[account];
-          // The user may have left in the belief that it will execute.
-          const failed = { order, why: error.message, terms: state.terms?.[account] };
-          if (order) state.undone = [...(state.undone ?? []), failed].slice(-undoneMax);
-          delete state.orders[account];
-        });
+        await this.change((state) => endOrder(state, account, { status: "failed", why: error.message }));
       throw error;
     }
   }

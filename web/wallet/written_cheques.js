@@ -26,6 +26,8 @@ export const isUnused = ({ state }) => state === "open" || state === "pending";
 export class WrittenCheques {
   #nextThoroughUpdate = 0;
   #hasSearched = false;
+  /** @type {Map<string, boolean>} whether the wallet wrote them, by account */
+  #openings = new Map();
 
   /** @param {import("./wallet.js").Wallet} wallet */
   constructor(wallet) {
@@ -119,6 +121,20 @@ export class WrittenCheques {
     return null;
   }
 
+  /** Whether an operation has written one of the wallet's cheques. Needs no network. @param {import("./entries.js").Entry} entry */
+  async wrote({ owner, payments }) {
+    const { other, amount } = payments.at(0) ?? {};
+    const { client, keyring } = this.wallet;
+    if (!owner || !other || keyring.has(owner) || keyring.isLocked) return false;
+    if (!this.#openings.has(other)) {
+      /** @type {any} */
+      const request = { operation: { OpenAccount: { new_id: other, new_owner: owner, funding: amount } } };
+      const links = await Promise.all(this.#chequebooks.map((it) => linkIn(client.network, it, request, "")));
+      this.#openings.set(other, links.some(Boolean));
+    }
+    return !!this.#openings.get(other);
+  }
+
   /** The key of a cheque whose link this tab has opened, or that the unlocked wallet wrote. @param {string} cheque */
   async keyOf(cheque) {
     const link = keptLink(cheque) ?? (await this.linkOf(cheque));
@@ -142,11 +158,11 @@ export class WrittenCheques {
   /**
    * Signs a claim or a cancellation with the key in a link, as Wallet.sign does.
    * @param {string} link @param {(using: import("../../sdk/wallet/cheques.js").Using) => ReturnType<import("./wallet.js").Operation>} use
-   * @param {bigint} feeMax
+   * @param {{ intent: import("./journal.js").Intent, feeMax: bigint }} options
    */
-  async sign(link, use, feeMax) {
+  async sign(link, use, { intent, feeMax }) {
     const { cheque, key } = await readChequeLink(this.wallet.client.network, link);
-    return this.wallet.sign(cheque, ({ save }) => use({ save, feeMax }), { feeMax, key });
+    return this.wallet.sign(cheque, ({ save }) => use({ save, feeMax }), { intent, feeMax, key });
   }
 
   /** @param {string} account @param {bigint} start @param {Chequebook[]} chequebooks */

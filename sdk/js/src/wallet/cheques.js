@@ -2,7 +2,7 @@
 // (cheque_links.js). Claiming and cancelling both give it to another key with its operation 0, so exactly one of them wins.
 // If a holder of the link has used that operation otherwise, a cancellation recovers the leftover with a later one.
 
-import { unitsOf } from "../foundation/amounts.js";
+import { amountInMessage, unitsOf } from "../foundation/amounts.js";
 import { FeeTooHigh, NotPossible, Unavailable } from "../foundation/errors.js";
 import { checkOptions, onceOptions, signingAfter, signingOf, signingOptions } from "../foundation/options.js";
 import { handled, mapConcurrently } from "../foundation/overlap.js";
@@ -42,7 +42,8 @@ export class Cheques {
     const { network } = client;
     if (signing.proposeTo)
       throw new NotPossible("a shared account cannot write cheques, because one member would hold the key");
-    if (unitsOf(amount) < 1n) throw new NotPossible("the minimum amount of a cheque is 1");
+    if (unitsOf(amount) < 1n)
+      throw new NotPossible(`the minimum amount of a cheque is ${amountInMessage(1n, network.currency)}`);
     const account = await readAddress(network, from);
     const variant = crypto.getRandomValues(new Uint32Array(1))[0] % variantCount;
     const seedOf = async (/** @type {string} */ cheque) => (await seedsOfCheque(chequebook, network, cheque))(variant);

@@ -1,0 +1,149 @@
+// @ts-check
+// Keeps the journal (journal.js) true across tabs and reloads, and reports its changes to the views.
+//
+// The tab that signs a payment holds a lock with its ID. Whichever tab gets that lock next knows that the signer is gone.
+
+import { sleep } from "../../sdk/quorum/gateways.js";
+import { repeatOf } from "./entries.js";
+import { requestOf } from "./history.js";
+import { abandon, begin, doneWith, isOpen, paymentsIn, remove, update } from "./journal.js";
+
+/**
+ * @typedef {import("./journal.js").Payment} Payment
+ * @typedef {import("./journal.js").Intent} Intent
+ * @typedef {import("./journal.js").Result} Result
+ */
+
+const repeatsSearched = 64;
+
+/** A payment has ended without being made. `cause` is the error of the call that signed it. */
+export class Failed extends Error {}
+
+/** @param {string} id */
+const lockOf = (id) => `zefchain payment ${id}`;
+
+export class Payments {
+  /** @type {Set<(payments: Payment[]) => void>} */
+  #listeners = new Set();
+  /** @type {Map<string, (ended: Payment) => void>} the calls of this tab that wait for an outcome, by ID */
+  #waiting = new Map();
+  /** @type {Set<string>} acknowledged, and not removed yet */
+  #seen = new Set();
+  /** @type {Set<string>} the records whose signer this tab watches */
+  #watched = new Set();
+  #otherTabs;
+
+  /** @param {import("./wallet.js").Wallet} wallet @param {string} name of the wallet */
+  constructor(wallet, name) {
+    this.wallet = wallet;
+    this.#otherTabs = new BroadcastChannel(`${name} payments`);
+    this.#otherTabs.onmessage = ({ data }) => this.#hear(data);
+  }
+
+  /** The open payments, and the ended ones that the user has yet to see. Needs no network. */
+  async list() {
+    const all = paymentsIn(await this.wallet.state());
+    for (const { id, status } of all) if (status === "signing") void this.#failWithSigner(id);
+    return all.filter((it) => isOpen(it) || !this.#seen.has(it.id));
+  }
+
+  /** Calls `listener` with the list now, and after each change. @param {(payments: Payment[]) => void} listener @param {AbortSignal} [signal] */
+  watch(listener, signal) {
+    if (signal?.aborted) return;
+    this.#listeners.add(listener);
+    signal?.addEventListener("abort", () => this.#listeners.delete(listener));
+    this.#hear([]);
+  }
+
+  /** For Wallet.change alone. @param {import("./wallet.js").State} state as it was just stored */
+  announce(state) {
+    const ended = paymentsIn(state).filter((it) => !isOpen(it));
+    this.#otherTabs.postMessage(ended); // another tab may remove a record before its caller has read it
+    this.#hear(ended);
+  }
+
+  /**
+   * Removes an ended payment, whose outcome the user has seen.
+   * @param {string} id @param {number} [readingMs] a reload within this time shows the outcome again
+   */
+  async acknowledge(id, readingMs = 0) {
+    this.#seen.add(id);
+    await sleep(readingMs);
+    if (this.#seen.has(id)) await this.wallet.change((state) => remove(state, id));
+    this.#seen.delete(id);
+  }
+
+  /**
+   * Records an intent, and runs the work that signs it. The record fails if the work throws before it has saved an order.
+   * @template T @param {Intent} intent @param {() => Promise<T>} work @returns {Promise<T>}
+   */
+  async track(intent, work) {
+    const { wallet } = this;
+    return await navigator.locks.request(lockOf(intent.id), async () => {
+      this.#seen.delete(intent.id);
+      await wallet.change((state) => begin(state, intent));
+      try {
+        return await work();
+      } catch (error) {
+        await wallet.change((state) => abandon(state, intent.id, /** @type {Error} */ (error).message));
+        throw error;
+      }
+    });
+  }
+
+  /**
+   * As `track`, for work whose result is final. If the work leaves a pending order, this waits until any tab has ended that.
+   * Throws Failed.
+   * @template {Result} T @param {Intent} intent @param {() => Promise<T>} work @returns {Promise<T | Result>}
+   */
+  async make(intent, work) {
+    /** @type {Promise<Payment> | undefined} */
+    let ending;
+    try {
+      return await this.track(intent, async () => {
+        ending = new Promise((resolve) => this.#waiting.set(intent.id, resolve));
+        const done = await work();
+        await this.wallet.change((state) => update(state, intent.id, doneWith(done)));
+        return done;
+      });
+    } catch (cause) {
+      const { result, why = /** @type {Error} */ (cause).message } = (await ending) ?? {};
+      if (result) return result;
+      throw new Failed(why, { cause });
+    } finally {
+      this.#waiting.delete(intent.id);
+    }
+  }
+
+  /** Turns a failure into a payment if another device has made it since, so that its notice does not ask for a second one. */
+  async findRepeats() {
+    const { client, history } = this.wallet;
+    for (const { id, status, order, pays } of await this.list()) {
+      if (status !== "failed" || !order || !pays) continue;
+      const entry = history.entryOf(requestOf(order));
+      const next = (await client.latest(entry.account))?.next ?? 0n;
+      const repeat = repeatOf(entry, await history.operations(entry.account, next, repeatsSearched));
+      const done = repeat && doneWith(await client.certified(repeat.account, repeat.number));
+      if (done) await this.wallet.change((state) => update(state, id, done));
+    }
+  }
+
+  /** @param {Payment[]} ended */
+  #hear(ended) {
+    for (const payment of ended) this.#waiting.get(payment.id)?.(payment);
+    this.list().then(
+      (payments) => this.#listeners.forEach((listener) => listener(payments)),
+      () => {}, // the store is closed, and the page is about to reload
+    );
+  }
+
+  /** @param {string} id */
+  async #failWithSigner(id) {
+    if (this.#watched.has(id)) return;
+    this.#watched.add(id);
+    const why = "the page was closed or reloaded before the validators had responded";
+    const fail = () => this.wallet.change((state) => abandon(state, id, why));
+    await navigator.locks.request(lockOf(id), fail).catch(() => {}); // the next reading of the list tries again
+    this.#watched.delete(id);
+  }
+}
