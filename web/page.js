@@ -65,7 +65,8 @@ async function show(app, isRetry = false) {
     link.setAttribute("aria-current", link.getAttribute("href") === section ? "page" : "false");
   const main = place("main");
   main.setAttribute("aria-busy", String(!isRetry));
-  const showWait = () => !isRetry && !stay.over && main.replaceChildren(note("warn", "Waiting for the validators…"));
+  const showWait = () =>
+    !isRetry && !stay.over && main.replaceChildren(make("p", { class: "waiting" }, "Waiting for the validators…"));
   const timer = setTimeout(showWait, slowMs);
   const parts = await view(app, params, stay).catch((/** @type {Error} */ error) => {
     if (!(error instanceof Unavailable)) return [note("bad", sentence(error.message))];
@@ -126,7 +127,8 @@ async function start() {
   enableSearch();
   keepFocus();
   if (!globalThis.crypto?.subtle) throw new Error("browsers verify signatures only over HTTPS or on localhost");
-  await crypto.subtle.generateKey("Ed25519", false, ["sign"]).catch(() => {
+  const basePoint = new Uint8Array(32).fill(0x66).fill(0x58, 0, 1); // WebKitGTK now and then fails to generate a key
+  await crypto.subtle.importKey("raw", basePoint, "Ed25519", false, ["verify"]).catch(() => {
     throw new Error("this browser does not support Ed25519 signatures; please update it");
   });
   const { network: id, gateways, faucet = "", operator = false } = await (await download("page/gateways.json")).json();

@@ -19,9 +19,10 @@ const small = new Set([
 const isSmall = (point) => small.has(toHex(point.map((byte, i) => (i === 31 ? byte % 128 : byte))));
 
 const p = 2n ** 255n - 19n;
+export { p as fieldPrime };
 
 /** Modulo p. @param {bigint} base @param {bigint} exponent */
-function power(base, exponent) {
+export function power(base, exponent) {
   let result = 1n;
   for (; exponent > 0n; exponent >>= 1n, base = (base * base) % p) if (exponent & 1n) result = (result * base) % p;
   return result;

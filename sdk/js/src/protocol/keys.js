@@ -1,10 +1,9 @@
 // Keys of accounts, from a seed or from a wallet's recovery phrase. They stay in the platform's own cryptography
 // (WebCrypto), which does not give them back.
 
-import { checkBytes, fromHex, join, toHex, utf8 } from "../foundation/bytes.js";
+import { checkBytes, join, utf8 } from "../foundation/bytes.js";
+import { importSeed } from "./seeds.js";
 
-// What PKCS #8 writes before the seed of an Ed25519 key (RFC 8410).
-const pkcs8 = fromHex("302e020100300506032b657004220420");
 const coin = 5915974;
 
 export class Key {
@@ -18,12 +17,8 @@ export class Key {
   static async fromSeed(seed) {
     if (seed.length !== 32) throw new RangeError("a seed must be 32 bytes long");
     checkBytes(seed, "a seed");
-    const whole = join(pkcs8, seed);
-    const readable = await crypto.subtle.importKey("pkcs8", whole, "Ed25519", true, ["sign"]);
-    const { x } = await crypto.subtle.exportKey("jwk", readable);
-    const secret = await crypto.subtle.importKey("pkcs8", whole, "Ed25519", false, ["sign"]);
-    const raw = atob(String(x).replaceAll("-", "+").replaceAll("_", "/"));
-    return new Key(secret, toHex(Uint8Array.from(raw, (c) => c.charCodeAt(0))));
+    const { secret, publicKey } = await importSeed(seed);
+    return new Key(secret, publicKey);
   }
 
   /**
