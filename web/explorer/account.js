@@ -1,28 +1,14 @@
 // @ts-check
 // An account: its verified balance and its certified history, kept up to date.
 
-import { addressOf, credits, operations } from "../../sdk/index.js";
+import { addressOf } from "../../sdk/index.js";
 import { addressText } from "../addresses.js";
-import {
-  avatar,
-  card,
-  cardWith,
-  copyButton,
-  empty,
-  largeMoney,
-  listRow,
-  pageHead,
-  redraw,
-  verified,
-} from "../components.js";
-import { describe, errorNote, facts, fingerprint, grouped, link, make, note, quietButton, remarks } from "../dom.js";
-import { icon } from "../icons.js";
+import { avatar, card, copyButton, largeMoney, pageHead, redraw, verified } from "../components.js";
+import { facts, fingerprint, grouped, make, note } from "../dom.js";
 import { cards, small, stack } from "../layout.js";
-import { currency, money } from "../money.js";
+import { currency } from "../money.js";
 import { watchAccount } from "../watch.js";
-
-const rowsFirst = 10;
-const rowsMax = 160;
+import { creditList, operationList } from "./history.js";
 
 /**
  * An account's state, with how many validators signed it. null: the account does not exist.
@@ -50,21 +36,12 @@ export async function showAccount(client, first, stay) {
   const { account } = first.state;
   const address = await addressOf(client.network, account);
   const summary = stack();
-  const lists = stack(make("p", { class: "busy" }, "Verifying the history…"));
+  const [operations, credits] = [operationList(client, account), creditList(client, account)];
   const stale = note("warn", "No quorum confirmed the latest state. The data below may be stale.");
   stale.hidden = true;
-  let [reading, rows, listed, loads] = [first, rowsFirst, "", 0];
+  let reading = first;
 
-  const list = async () => {
-    const wanted = fingerprint([reading.state.next, reading.credited, rows]);
-    if (wanted === listed) return;
-    const load = ++loads;
-    const parts = await history(client, reading, rows, () => ((rows *= 4), list())).then(
-      (nodes) => ((listed = wanted), nodes),
-      (error) => ((listed = ""), [errorNote(error)]),
-    );
-    if (load === loads) redraw(lists, load, () => parts);
-  };
+  const list = () => Promise.all([operations.update(reading.state.next), credits.update(reading.credited)]);
   /** @param {boolean} settled validators differ for a moment whenever a payment arrives */
   const summarise = (settled) =>
     redraw(summary, [reading, settled && reading.differ > 0], () => summaryOf(reading, settled));
@@ -81,6 +58,7 @@ export async function showAccount(client, first, stay) {
     await list();
   });
   const subtitle = make("span", {}, "Address ", addressText(address));
+  const lists = cards(operations.element, credits.element);
   return [pageHead(`Account ${account}`, subtitle, copyButton(address, "Copy address")), stale, summary, lists];
 }
 
@@ -111,38 +89,3 @@ function summaryOf({ state, credited, agree, differ, size }, settled) {
       : []),
   ];
 }
-
-/** @param {any} client @param {Reading} reading @param {number} rows @param {() => unknown} showMore @returns {Promise<Node[]>} */
-async function history(client, { state: { account, next } }, rows, showMore) {
-  const [done, received] = await Promise.all([
-    operations(client, account, next > BigInt(rows) ? next - BigInt(rows) : 0n, next),
-    credits(client, account, rows),
-  ]);
-  const doneRows = done.reverse().map((request) => {
-    const id = link(`${account}:${request.sequence_number}`);
-    return listRow(icon(request.operation.Transfer ? "send" : "layers"), make("span", {}, ...describe(request)), id);
-  });
-  const receivedRows = received.map(({ sender, number, amount, payments }) => {
-    const memos = payments.flatMap(remarks).flatMap((it) => [", ", it]);
-    const sum = make("strong", { class: "good" }, `+${money(amount)}`);
-    return listRow(
-      icon("receive"),
-      make("span", {}, "from ", link(sender), ...memos),
-      link(`${sender}:${number}`),
-      sum,
-    );
-  });
-  const lists = cards(
-    doneRows.length > 0 ? certified("Recent operations", doneRows) : card("", nothingListed(next)),
-    receivedRows.length > 0 ? certified("Recent credits", receivedRows) : card("", empty("receive", "No credits yet")),
-  );
-  const hasMore = rows < rowsMax && (next > BigInt(rows) || received.length === rows);
-  return [lists, ...(hasMore ? [quietButton("Show more", showMore)] : [])];
-}
-
-/** @param {bigint} next */
-const nothingListed = (next) =>
-  empty("send", next === 0n ? "No operations yet" : "No validator returned the operations");
-
-/** @param {string} heading @param {Node[]} rows */
-const certified = (heading, rows) => cardWith(heading, verified("Certified"), make("ul", { class: "list" }, ...rows));
