@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { readFile } from "node:fs/promises";
 import { promisify } from "node:util";
-import { addressOf, decode, encode, Network, types } from "../../sdk/js/src/index.js";
+import { addressOf, Client, decode, encode, keysOf, Network, types } from "../../sdk/js/src/index.js";
 import { appears, fill, inspect, openBrowser, press, source, splitBatch, until } from "./browser.mjs";
 
 const net = JSON.parse(process.env.ZEF_NETWORK);
@@ -54,7 +54,7 @@ async function searches(page) {
   await appears(page, "#checked", "Signed by 4 of 4 validators");
   await appears(page, "main", "pays 0.001 DEMO to 1, “<b>rent</b>”");
   await page.click("main a:text-is('1')");
-  await appears(page, ".card:has-text('Recent credits')", "“<b>rent</b>”");
+  await appears(page, "#credits", "“<b>rent</b>”");
 
   // The view follows the account, and the listed price is the one that is charged.
   await zef("wallet", "transfer", "1", "2", "500");
@@ -143,9 +143,11 @@ async function operates(page) {
   await page.goto(`${home}/#operator`);
   await signIn(page, "wröng €");
   await appears(page, "main", "Invalid token");
+  assert.equal(await page.evaluate("document.activeElement.name"), "token");
   await inspect(page, "sign-in");
   await signIn(page, ` ${token}\u00a0`);
   await appears(page, "main", "Every shard is served");
+  assert.notEqual(await page.evaluate("document.activeElement.tagName"), "BODY");
   await appears(page, "table", "validator-3");
   await appears(page, ".legend", "w0: 1,024 shards");
 
@@ -184,9 +186,72 @@ async function operates(page) {
   assert.deepEqual(overflows, [0, 0]);
 
   await page.route("**/v1/operator", (route) => route.abort());
-  await page.getByText("may be stale").waitFor();
+  await appears(page, ".note.bad", "is not responding");
   await press(page, "Sign out");
   assert.equal(await page.evaluate("sessionStorage.length"), 0);
+}
+
+/** Freezes processes of the test's network until `look` has ended. */
+async function whileStopped(pids, look) {
+  for (const pid of pids) process.kill(pid, "SIGSTOP");
+  await look().finally(() => pids.forEach((pid) => process.kill(pid, "SIGCONT")));
+}
+
+async function watchesValidatorsStop(page) {
+  const [own, other] = net.validators;
+  const isAlarmed = async (tone, words, name) => {
+    await appears(page, `.note.${tone}`, words);
+    assert.doesNotMatch(await mainText(page), /Every shard is served/);
+    await inspect(page, name);
+  };
+  await page.goto(`${home}/#operator`);
+  await signIn(page);
+  await appears(page, ".note.good", "Every shard is served");
+  await whileStopped([other.balancer_pid], () => isAlarmed("warn", "validator-1 does not vote", "operator-peer-down"));
+  await appears(page, ".note.good", "Every shard is served");
+  await whileStopped([own.balancer_pid], () => isAlarmed("bad", "no vote from this validator", "operator-no-vote"));
+  await appears(page, ".note.good", "Every shard is served");
+  await whileStopped([own.controller_pid, own.balancer_pid, own.workers[0].pid], async () => {
+    await isAlarmed("bad", "the validator may be down", "operator-down");
+    assert.doesNotMatch(await mainText(page), /Serving|Online|Shards served/);
+  });
+  await appears(page, "main", "Shards served");
+
+  // The controller reports costs only after some minutes.
+  await page.route("**/v1/operator", async (route) => {
+    const response = await route.fetch();
+    const costs = { dollars_an_hour: 1, dollars_per_million: 2, fees_an_hour: 4_000_000.2 };
+    await route.fulfill({ response, json: { ...(await response.json()), costs } });
+  });
+  await appears(page, "dl", /Fees per hour4\.00 DEMO.*Break-even value of 1 DEMO\$0\.25/);
+  await fill(page, "Value of 1 DEMO", "0.5");
+  await appears(page, "dl", "Margin per hour$1.00");
+  assert.doesNotMatch(await mainText(page), /\bunits\b/);
+}
+
+async function pagesThroughAHistory(page) {
+  const client = new Client(await Network.fromGenesis(await readFile(net.genesis, "utf8")), gateways);
+  const [key] = await keysOf(process.env.ZEF_PHRASE, 1);
+  const pay = (amount) => client.pay({ from: "0", key, to: "1", amount, save() {} });
+  let total = 270; // more than a validator's page of credits
+  for (let amount = 1; amount <= total; ++amount) await pay(amount);
+  for (const [account, noun] of Object.entries(["operations", "credits"])) {
+    await page.goto(`${home}/#${account}`);
+    await appears(page, `#${noun}`, `10 of ${total} ${noun}`);
+    await inspect(page, `account-${noun}`);
+    await page.getByRole("button", { name: `Show older ${noun}` }).focus();
+    for (let count = 60; count < total; count += 50) {
+      await page.keyboard.press("Enter");
+      await appears(page, `#${noun}`, `${count} of ${total} ${noun}`);
+      if (count === 60) await pay(++total).then(() => appears(page, `#${noun}`, `60 of ${total} ${noun}`));
+    }
+    await page.keyboard.press("Enter");
+    await appears(page, `#${noun}`, `All ${total} ${noun}`);
+    const expected = Array.from({ length: total }, (_, i) => `0:${total - 1 - i}`);
+    assert.deepEqual(await page.locator(`#${noun} li small`).allTextContents(), expected);
+    assert.ok(await page.evaluate(`document.activeElement.closest("#${noun}") !== null`));
+  }
+  client.close();
 }
 
 async function worksBelowSubPath(page) {
@@ -246,7 +311,15 @@ async function followsLiveNetwork(page) {
   assert.doesNotMatch(await mainText(page), /validator-3/);
 }
 
-const flows = { searches, survivesFaultyValidators, operates, worksBelowSubPath, followsLiveNetwork };
+const flows = {
+  searches,
+  survivesFaultyValidators,
+  operates,
+  watchesValidatorsStop,
+  pagesThroughAHistory,
+  worksBelowSubPath,
+  followsLiveNetwork,
+};
 try {
   for (const name of process.argv.slice(2)) {
     const page = await ui.newPage();

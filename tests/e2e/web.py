@@ -21,11 +21,11 @@ http {{
   client_body_temp_path {folder}/body; proxy_temp_path {folder}/proxy; fastcgi_temp_path {folder}/fastcgi;
   uwsgi_temp_path {folder}/uwsgi; scgi_temp_path {folder}/scgi;
   server {{
-    listen 127.0.0.1:{port};
+    listen 127.0.0.1:{port}{tls};
     location / {{ return 404; }}
     location = /apps/zef {{ proxy_pass {page}/; }}
     location /apps/zef/ {{ proxy_pass {page}/; }}
-    {validators}
+    {services}
   }}
 }}
 """
@@ -54,29 +54,48 @@ class WebTest(unittest.TestCase):
         script = os.path.join(SOURCE, "tests", "e2e", "web.mjs")
         self.node(script, *flows, ZEF_NETWORK=json.dumps(net.line), CHROMIUM=chromium, **environment)
 
+    def example_shop(self, net, **settings):
+        """Starts examples/shop, whose staff token is "staff", and returns its URL."""
+        command = ["node", os.path.join(SOURCE, "examples", "shop", "shop.mjs"), net.dir]
+        environment = {**os.environ, "PORT": "0", "STAFF_TOKEN": "staff", **settings}
+        shop = self.enterContext(subprocess.Popen(command, stdout=subprocess.PIPE, text=True, env=environment))
+        self.addCleanup(shop.terminate)
+        return shop.stdout.readline().split()[-1]
 
-class Pages(WebTest):
-    def behind_nginx(self, net):
-        """Serves the web UI and every validator's gateway below sub-paths of one host, and returns that host's URL."""
+    def tls_settings(self, host):
+        """The rest of nginx's `listen` directive, with a self-signed certificate."""
+        key, certificate = os.path.join(self.folder, "nginx.key"), os.path.join(self.folder, "nginx.crt")
+        names = ("-subj", f"/CN={host}", "-addext", f"subjectAltName=DNS:{host}")
+        command = ["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-keyout", key, "-out", certificate]
+        subprocess.run([*command, *names], check=True, capture_output=True)
+        return f" ssl http2; ssl_certificate {certificate}; ssl_certificate_key {key}"
+
+    def behind_nginx(self, net, https_host=None):
+        """Serves the web UI and all its services below sub-paths of one host, and returns that host's URL."""
         holder = socket.socket()  # stays bound, so that nothing else gets the port
         self.addCleanup(holder.close)
         holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
         holder.bind(("127.0.0.1", 0))
         port = holder.getsockname()[1]
-        proxy, validators = f"http://127.0.0.1:{port}", net.line["validators"]
+        proxy = f"https://{https_host}:{port}" if https_host else f"http://127.0.0.1:{port}"
+        validators = net.line["validators"]
+        services = {it["name"]: it["gateway"] for it in validators}
+        if "faucet" in net.line:
+            services["faucet"] = net.line["faucet"]
         page = Server(
             *("gateway", "--dir", net.dir, "--listen", "127.0.0.1:0", "--genesis", net.line["genesis"]),
             *("--controller", "http://" + validators[0]["controller_metrics"]),
             *("--operator-token-file", net.line["operator_token_file"]),
             *("--gateways", *(f"{proxy}/{it['name']}" for it in validators)),
+            *(("--faucet", f"{proxy}/faucet") if "faucet" in services else ()),
             err=os.path.join(self.folder, "gateway.err"),
         )
         self.addCleanup(page.kill)
-        locations = "\n".join(f"location /{it['name']}/ {{ proxy_pass {it['gateway']}/; }}" for it in validators)
+        locations = "\n".join(f"location /{name}/ {{ proxy_pass {url}/; }}" for name, url in services.items())
         path = os.path.join(self.folder, "nginx.conf")
         with open(path, "w") as file:
-            settings = {"folder": self.folder, "port": port, "page": page.ready()["gateway"], "validators": locations}
-            file.write(NGINX_CONFIGURATION.format(**settings))
+            settings = {"folder": self.folder, "port": port, "page": page.ready()["gateway"], "services": locations}
+            file.write(NGINX_CONFIGURATION.format(tls=self.tls_settings(https_host) if https_host else "", **settings))
         command = [os.environ["NGINX"], "-c", path, "-e", os.path.join(self.folder, "nginx.err")]
         nginx = subprocess.Popen(command, env={})  # nginx gives the variable NGINX a meaning of its own
         self.addCleanup(nginx.wait)
@@ -84,6 +103,8 @@ class Pages(WebTest):
         wait_until(lambda: os.path.exists(os.path.join(self.folder, "nginx.pid")), "nginx listens")
         return proxy
 
+
+class Pages(WebTest):
     def test_pure_modules(self):
         self.node("--test", *glob.glob(os.path.join(SOURCE, "tests", "web", "*.test.mjs")))
 
@@ -96,6 +117,13 @@ class Pages(WebTest):
 class Faults(WebTest):
     def test_pages_report_lying_validators_and_alarms(self):
         self.browse(self.network("--workers", "1", "--gateway"), "survivesFaultyValidators", "operates")
+
+    def test_the_operator_sees_validators_stop_and_fees_in_the_currency(self):
+        self.browse(self.network("--workers", "1", "--gateway", "--currency", "DEMO:6"), "watchesValidatorsStop")
+
+    def test_the_explorer_pages_through_a_long_history(self):
+        net = self.network("--workers", "1", "--gateway")
+        self.browse(net, "pagesThroughAHistory", ZEF_PHRASE=net.wallet("phrase").json["phrase"])
 
 
 class Live(WebTest):

@@ -45,7 +45,31 @@ test("a silent worker's shards are not served, even if its last report is still 
     { state: "serves", accounts: 1, shards: 1000 },
     { state: "silent", accounts: 1, shards: 24 },
   ];
-  assert.deepEqual(alarms({ workers }), ["No worker serves 24 of 1024 shards."]);
+  assert.deepEqual(alarms({ workers }), [{ tone: "bad", text: "No worker serves 24 of 1024 shards." }]);
+});
+
+test("each warning and each validator that does not vote is an alarm, but one that rests is not", () => {
+  const validators = [
+    { name: "a", answers: false },
+    { name: "b", answers: true, trouble: "it cannot sign" },
+    { name: "c", answers: null, trouble: "not queried" },
+    { name: "d", answers: true },
+  ];
+  const findings = ["peer_down", "clock_skew"].map((cause) => ({
+    result: "warning",
+    cause,
+    message: cause,
+    fix: "Fix",
+  }));
+  assert.deepEqual(
+    alarms({ network: { quorum: true, validators }, findings }).map((it) => `${it.tone}: ${it.text}`),
+    ["warn: clock_skew. Fix.", "warn: a does not vote: no response.", "warn: b does not vote: it cannot sign."],
+  );
+});
+
+test("a single process serves all shards or none", () => {
+  assert.deepEqual(alarms({ mode: "single", state: "rests", workers: [] }), []);
+  assert.match(alarms({ mode: "single", state: "faulty", workers: [] })[0].text, /1024 of 1024/);
 });
 
 test("an idle validator has no per-million values", () => {

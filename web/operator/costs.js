@@ -5,7 +5,12 @@ import { badge, cardWith, empty, redraw } from "../components.js";
 import { cleanText, facts, field, make } from "../dom.js";
 import { dollars, isNumber, number, percent } from "../format.js";
 import { small, stack, strong } from "../layout.js";
+import { currency, moneyWithUnit } from "../money.js";
 import { economics } from "./status.js";
+
+/** What a price in dollars is quoted for. */
+const priced = () =>
+  currency ? { units: 10 ** currency.decimals, words: `1 ${currency.code}` } : { units: 1e6, words: "a million units" };
 
 export class CostCard {
   /** @type {import("./status.js").Costs | undefined} */
@@ -13,7 +18,7 @@ export class CostCard {
   #verdict = make("div", {});
   #body = stack();
   #price = field(
-    "Value of a million units, in dollars",
+    `Value of ${priced().words}, in dollars`,
     { inputmode: "decimal", placeholder: "0.50" },
     "Used for an estimate on this page only. Start the controller with --unit-price to set it permanently.",
   );
@@ -31,7 +36,7 @@ export class CostCard {
     const typed = cleanText(input.value).replace(/^\$/, "");
     const valid = /^([0-9]{1,9}(\.[0-9]*)?|\.[0-9]+)$/.test(typed);
     input.setAttribute("aria-invalid", String(typed !== "" && !valid));
-    const result = costs && economics(costs, valid ? Number(typed) : null);
+    const result = costs && economics(costs, valid ? Number(typed) : null, priced().units);
     redraw(this.#verdict, result ?? null, () => (result ? verdict(result) : []));
     const cold = costs ? coldReads(costs) : [];
     redraw(this.#body, [result, cold], () =>
@@ -74,10 +79,10 @@ function details({ cost, fees, revenue, margin, costPerMillion, breakEvenPrice }
     bar("Cost per hour", cost, "--series-2"),
     bar("Revenue per hour", revenue, "--series-1"),
     facts([
-      ["Fees per hour", `${number(fees)} units`],
+      ["Fees per hour", isNumber(fees) ? moneyWithUnit(BigInt(Math.round(fees))) : number(null)],
       ["Margin per hour", make("span", { class: (margin ?? 0) < 0 ? "bad" : "" }, dollars(margin))],
       ["Cost per million operations", costPerMillion === null ? idle : dollars(costPerMillion)],
-      ["Break-even value of a million units", breakEvenPrice === null ? idle : dollars(breakEvenPrice)],
+      [`Break-even value of ${priced().words}`, breakEvenPrice === null ? idle : dollars(breakEvenPrice)],
       ...cold,
     ]),
     small("Averages over this hour and the last, priced with the controller’s price sheet."),

@@ -9,7 +9,7 @@ import { cards, hint, stack } from "../layout.js";
 import { CostCard } from "./costs.js";
 import { epochCards } from "./epoch.js";
 import { ShardMap } from "./shard_map.js";
-import { alarms, responds, serves, shardCount, total, workersOf } from "./status.js";
+import { alarms, responds, serves, shardCount, shardsServed, total, workersOf } from "./status.js";
 
 /**
  * @typedef {import("./status.js").Worker} Worker
@@ -30,6 +30,8 @@ export class Dashboard {
   #peers = make("div", { class: "reflows" });
   #map = new ShardMap();
   #costs = new CostCard();
+  #details;
+  #reportedMs = 0;
 
   /** @param {any} network @param {AbortSignal} signal */
   constructor(network, signal) {
@@ -40,19 +42,32 @@ export class Dashboard {
     this.load = new LiveChart("Queries per second and workers", [queries, workers], history.load, signal);
     this.cpu = new LiveChart("CPU cores in use and workers", [cores, workers], history.cpu, signal);
     const tables = stack(card("Workers", this.#workers), card("Validators", this.#peers));
-    this.parts = [
-      this.#alarms,
+    this.#details = stack(
       this.#stats,
       this.#epoch,
       cards(card("Load and workers", this.load.element), card("CPU and workers", this.cpu.element)),
       make("div", { class: "split even" }, this.#map.mapCard, this.#map.eventsCard),
       make("div", { class: "split" }, tables, this.#costs.element),
-    ];
+    );
+    this.element = stack(this.#alarms, this.#details);
+  }
+
+  /** Without a report, nothing is known about the present, so nothing of the last one stays in sight. */
+  showOutage() {
+    const since = this.#reportedMs
+      ? ` Its last report came at ${new Date(this.#reportedMs).toLocaleTimeString("en-GB")}.`
+      : "";
+    const words = `The validator’s controller or this gateway is not responding, so the validator may be down.${since}`;
+    redraw(this.#alarms, words, () => [
+      note("bad", words, " Run ", make("code", {}, "zef status"), " for details. This page keeps trying."),
+    ]);
+    this.#details.hidden = true;
   }
 
   /** @param {Report} report */
   update(report) {
     const { status = {}, placement, costs } = report;
+    [this.#reportedMs, this.#details.hidden] = [Date.now(), false];
     const workers = workersOf(report);
     const live = workers.filter(responds);
     const [queries, cpu] = [total(live, (it) => it.queries_per_second), total(live, (it) => it.cpu)];
@@ -63,14 +78,14 @@ export class Dashboard {
 
     const found = alarms(status);
     redraw(this.#alarms, found, () =>
-      found.length > 0 ? found.map((it) => note("bad", it)) : [note("good", "✓ Every shard is served.")],
+      found.length > 0 ? found.map((it) => note(it.tone, it.text)) : [note("good", "✓ Every shard is served.")],
     );
     const cores = total(live, (it) => it.cores);
-    const served = total(workers.filter(serves), (it) => it.shards);
+    const served = shardsServed(status, workers);
     const target = placement?.wanted
       ? `Target: ${placement.wanted}${placement.because && ` (${placement.because})`}`
       : "";
-    redraw(this.#stats, [workers, target], () => [
+    redraw(this.#stats, [workers, target, served], () => [
       stat("Load", rate(queries), "Queries per second"),
       stat("Workers", number(live.length), target),
       stat("CPU", percent(cpu, cores), `${number(cpu, 2)} of ${number(cores, 1)} cores`),

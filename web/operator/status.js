@@ -10,7 +10,7 @@ import { counted, isNumber } from "../format.js";
  *   conflicts?: number }} Peer
  * @typedef {{ id: string, epoch: number, changes: string[], approved: string[], adopted: string[], locks: string[],
  *   quorum: boolean }} Proposal
- * @typedef {{ epoch?: number, proposals?: Proposal[], healing?: { summary: string[] } | null,
+ * @typedef {{ mode?: string, state?: string, epoch?: number, proposals?: Proposal[], healing?: { summary: string[] } | null,
  *   workers?: Worker[], network?: { quorum: boolean | null, validators: Peer[] }, store_is_open?: boolean,
  *   findings?: { result: string, cause: string, message: string, fix: string }[] }} Status
  * @typedef {{ workers: string[], owners: (number | null)[], moving: number[], wanted: number, because: string }} Placement
@@ -18,6 +18,7 @@ import { counted, isNumber } from "../format.js";
  *   cold_reads_an_hour?: number, cache_hit_rate?: number | null,
  *   income_an_hour?: number | null, items?: { price: string, dollars_an_hour: number }[] }} Costs
  * @typedef {{ status?: Status, placement?: Placement, costs?: Costs }} Report
+ * @typedef {{ tone: "bad" | "warn", text: string }} Alarm
  * @typedef {{ kind: "move" | "failover" | "joined" | "left" | "silent", from: string, to: string, shards: number }} Change
  */
 
@@ -35,19 +36,35 @@ const isLeaving = (worker) => worker?.state === "drains" || worker?.state === "r
 /** @param {Worker[]} workers @param {(worker: Worker) => number | undefined} read */
 export const total = (workers, read) => workers.reduce((sum, it) => sum + (read(it) ?? 0), 0);
 
-/** What the operator must know first. @param {Status} status */
-export function alarms({ workers, network, store_is_open, findings = [] }) {
-  const wordedHere = ["shards_unserved", "not_started", "no_quorum"];
-  const found = findings
-    .filter((it) => it.result === "failure" && !wordedHere.includes(it.cause))
-    .map((it) => `${it.message}. ${it.fix}.`);
-  const served = workers ? total(workers.filter(serves), (it) => it.shards) : shardCount;
-  if (store_is_open) found.push("The private store is publicly readable.");
-  if (served < shardCount) found.push(`No worker serves ${shardCount - served} of ${shardCount} shards.`);
-  if (network?.quorum === false) found.push("No quorum of validators is responding. Payments cannot be confirmed.");
-  for (const { name, conflicts = 0 } of network?.validators ?? [])
-    if (conflicts > 0) found.push(`${name} has evidence of equivocation by at least a third of the committee.`);
-  return found;
+/** A single process lists no workers. @param {Status} status @param {Worker[]} [workers] */
+export function shardsServed(status, workers = status.workers) {
+  if (status.mode === "single") return status.state === "serves" || status.state === "rests" ? shardCount : 0;
+  return workers ? total(workers.filter(serves), (it) => it.shards) : shardCount;
+}
+
+/** What the operator must know first, failures before warnings. Without any, all is well. @param {Status} status @returns {Alarm[]} */
+export function alarms(status) {
+  const { network, store_is_open, findings = [] } = status;
+  const wordedHere = ["shards_unserved", "not_started", "no_quorum", "peer_down"];
+  const found = (/** @type {string} */ result) =>
+    findings
+      .filter((it) => it.result === result && !wordedHere.includes(it.cause))
+      .map((it) => `${it.message}. ${it.fix}.`);
+  const [failures, warnings] = [found("failure"), found("warning")];
+  const served = shardsServed(status);
+  if (store_is_open) failures.push("The private store is publicly readable.");
+  if (served < shardCount) failures.push(`No worker serves ${shardCount - served} of ${shardCount} shards.`);
+  if (network?.quorum === false) failures.push("No quorum of validators is responding. Payments cannot be confirmed.");
+  for (const { name, answers, trouble, conflicts = 0 } of network?.validators ?? []) {
+    if (conflicts > 0) failures.push(`${name} has evidence of equivocation by at least a third of the committee.`);
+    const isExplained = trouble && failures.some((it) => it.includes(trouble));
+    if ((answers === false || (answers && trouble)) && !isExplained)
+      warnings.push(`${name} does not vote: ${trouble ?? "no response"}.`);
+  }
+  return [
+    ...failures.map((text) => /** @type {Alarm} */ ({ tone: "bad", text })),
+    ...warnings.map((text) => /** @type {Alarm} */ ({ tone: "warn", text })),
+  ];
 }
 
 /** Who has voted on a proposal, as sentences. @param {Proposal} proposal */
@@ -137,24 +154,26 @@ export function describeChange({ kind, from, to, shards }) {
 
 /**
  * Costs against fees, per hour. Per-million values are null while the validator is idle.
- * @param {Costs} costs @param {number | null} assumedPrice dollars per million units, if the controller has no price
+ * @param {Costs} costs @param {number | null} assumedPrice in dollars, if the controller has no price
+ * @param {number} pricedUnits the number of units that the assumed and the break-even price are for
  */
 export function economics(
   { dollars_an_hour: cost, dollars_per_million, fees_an_hour: fees, income_an_hour },
   assumedPrice,
+  pricedUnits = 1e6,
 ) {
   const busy = !!dollars_per_million && (cost / dollars_per_million) * 1e6 >= operationsPerHourMin;
   const revenue = isNumber(income_an_hour)
     ? income_an_hour
     : assumedPrice === null
       ? null
-      : (fees * assumedPrice) / 1e6;
+      : (fees * assumedPrice) / pricedUnits;
   return {
     cost,
     fees,
     revenue,
     margin: revenue === null ? null : revenue - cost,
     costPerMillion: busy ? dollars_per_million : null,
-    breakEvenPrice: busy && fees > 0 ? (cost / fees) * 1e6 : null,
+    breakEvenPrice: busy && fees > 0 ? (cost / fees) * pricedUnits : null,
   };
 }

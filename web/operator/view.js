@@ -38,8 +38,7 @@ export async function showOperator({ client, network }, _, stay) {
   const dashboard = new Dashboard(network, stay.signal);
   const signOut = quietButton("Sign out", () => signIn(""));
   const heading = await headingOf(client);
-  const head = pageHead(heading, "This gateway’s validator, live.", signOut);
-  const stale = note("bad", "The status could not be refreshed. The data below may be stale.");
+  const head = pageHead(heading, "This gateway’s validator.", signOut);
 
   const update = async () => {
     const token = tabStorage.getItem(tokenKey);
@@ -49,13 +48,8 @@ export async function showOperator({ client, network }, _, stay) {
     if (report === "denied") return signIn("Invalid token.");
     if (report === "disabled")
       return box.replaceChildren(head, card("", empty("gauge", "This gateway has no operator view.")));
-    stale.hidden = report !== "unavailable";
-    if (report === "unavailable") {
-      if (!box.contains(stale))
-        box.replaceChildren(head, note("bad", "The validator’s controller is not responding. Retrying…"));
-      return;
-    }
-    if (!box.contains(stale)) box.replaceChildren(head, stale, ...dashboard.parts);
+    if (!box.contains(dashboard.element)) box.replaceChildren(head, dashboard.element);
+    if (report === "unavailable") return dashboard.showOutage();
     dashboard.update(report);
     void client.meet(); // so that removed validators are known
   };
@@ -74,6 +68,7 @@ export async function showOperator({ client, network }, _, stay) {
     });
     const title = pageHead(heading, "Load, workers, shards and costs of this gateway’s validator.");
     box.replaceChildren(narrow(title, card("", ...(why ? [note("bad", why)] : []), credentials)));
+    if (why) input.querySelector("input").focus();
   }
 
   if (tabStorage.getItem(tokenKey) === null) signIn("");
