@@ -7,6 +7,7 @@
 //   staff -X PUT -d '{"amount": "12.50 DEMO"}' http://127.0.0.1:8000/orders/17   # bill an order at any price
 //   staff -X DELETE http://127.0.0.1:8000/orders/17                              # refund an order
 //   staff -X DELETE 'http://127.0.0.1:8000/orders/17?to=3'                       # refund it to account 3
+//   staff -X DELETE 'http://127.0.0.1:8000/orders/17?amount=2.50DEMO'            # refund a part of it
 //
 // Each paid order is shipped once, which here means one line in shipped.txt. Any process can be killed at any time, and
 // the wallet can be restored from an older backup. To use a `zef wallet serve` of your own, set WALLET (its URL), TOKEN,
@@ -30,16 +31,18 @@ const name = "Corner Bakery";
 const products = [
   { title: "Sourdough loaf", cents: 450n },
   { title: "Six croissants", cents: 720n },
-  { title: "Apple tart", cents: 1250n },
+  { title: "Apple tart", cents: 950n },
 ];
 
 const directory = process.argv[2] ?? "demo";
 const { WALLET, TOKEN, STAFF_TOKEN, ACCOUNT, GENESIS = `${directory}/genesis.json`, PORT = "8000" } = process.env;
 const { SHIPPED = WALLET ? "shipped.txt" : `${directory}/shipped.txt` } = process.env;
 
+const currencyOfNetwork = async () => (await Network.fromGenesis(readFileSync(GENESIS, "utf8"))).currency;
+
 /** The API counts base units. Without a currency, a cent is 100 of them. @param {bigint} cents */
 async function priceOf(cents) {
-  const { currency } = await Network.fromGenesis(readFileSync(GENESIS, "utf8"));
+  const currency = await currencyOfNetwork();
   const units = (cents * 10n ** BigInt(currency?.decimals ?? 4)) / 100n;
   return { units, text: formatAmount(units, currency) };
 }
@@ -87,15 +90,16 @@ async function invoiceFor(reference, terms = orders.rows.get(reference)) {
 }
 
 /**
- * Idempotent until the order is paid further, because the key follows from what it has received.
- * @param {string} reference @param {string} [to] by default, the account that paid
+ * Idempotent until the order is paid further, because the key follows from what it has received and from `amount`.
+ * @param {string} reference
+ * @param {{ to?: string, amount?: string }} terms by default, the account that paid gets all that remains
  */
-async function refund(reference, to) {
+async function refund(reference, { to, amount }) {
   const { paid } = await invoiceFor(reference);
   if (paid === "0" && shipped.rows.has(reference))
     throw new Error("The restored wallet has not read this order's payment yet. Try again shortly.");
-  const key = `refund ${paid} of ${reference}`;
-  return api(`/v1/invoices/${encodeURIComponent(reference)}/refunds`, { to }, { "Idempotency-Key": key });
+  const key = `refund ${amount ? `${amount} of ` : ""}${paid} of ${reference}`;
+  return api(`/v1/invoices/${encodeURIComponent(reference)}/refunds`, { to, amount }, { "Idempotency-Key": key });
 }
 
 /** Whether an order whose invoice a restore has lost is paid. One that cannot be billed must not stop the others. @param {string} reference */
@@ -145,6 +149,8 @@ const page = (html, status = 200) => ({
   body { max-width: 32rem; margin: 3rem auto; padding: 0 1rem; background: #fbf6ee; color: #33261a; font: 1rem/1.5 system-ui }
   form { display: flex; gap: 1rem; align-items: center; margin: 0.75rem 0; padding: 1rem; background: #fff; border-radius: 0.75rem }
   button { padding: 0.6rem 1.25rem; background: #8a4516; border: 0; border-radius: 0.5rem; color: #fff; font: inherit }
+  dl { display: grid; grid-template-columns: 1fr auto; gap: 0.25rem 1rem; padding: 1rem; background: #fff; border-radius: 0.75rem }
+  dd { margin: 0; text-align: right } h2 { line-height: 1.25 }
   form p { flex: 1; margin: 0 } strong { display: block } a { color: #8a4516 }
 </style><main><h1>${name}</h1>${html}</main></html>`,
 });
@@ -172,17 +178,42 @@ async function buy({ title, cents }) {
   return { status: 303, headers: { location: link } };
 }
 
+/** What has become of an order. `refunded` includes excess that is on its way back. @param {any} invoice @param {boolean} isShipped */
+function headlineOf({ status, link, paid_late, ...invoice }, isShipped) {
+  const [amount, paid, kept] = [
+    BigInt(invoice.amount),
+    BigInt(invoice.paid),
+    BigInt(invoice.paid) - BigInt(invoice.refunded),
+  ];
+  if (link && !isShipped) return paid > 0n ? "Partly paid" : "Not paid yet";
+  if (kept < paid && kept < amount)
+    return kept > 0n ? "We have refunded part of your payment" : "We have refunded your payment";
+  if (status === "settled" || isShipped) return "Thank you. Your order is paid.";
+  if (paid_late) return "Your payment arrived too late. Ask us for a refund.";
+  const end = status === "expired" ? "This order has expired" : "This order is cancelled";
+  return paid > 0n ? `${end}. Ask us to refund what you paid.` : end;
+}
+
 /** A customer's return proves nothing: only the invoice shows whether it is paid. @param {string} reference */
 async function orderPage(reference) {
-  const { status, description, link, paid, paid_late, refunded } = await invoiceFor(reference);
-  const rest = `<p>${escaped(description || "Your purchase")}, ${reference}</p><p><a href="/">Continue shopping</a></p>`;
-  if (paid !== "0" && refunded === paid && !link) return page(`<h2>We have refunded your payment</h2>${rest}`);
-  if (status === "settled" || shipped.rows.has(reference))
-    return page(`<h2>Thank you. Your order is paid.</h2>${rest}`);
-  if (paid_late) return page(`<h2>Your payment arrived too late. Ask us for a refund.</h2>${rest}`);
-  if (!link) return page(`<h2>This order can no longer be paid</h2>${rest}`);
+  const [invoice, currency] = [await invoiceFor(reference), await currencyOfNetwork()];
+  const { description, amount, paid, refunded, overpaid, due } = invoice;
+  const isShipped = shipped.rows.has(reference);
+  const link = isShipped ? null : invoice.link;
+  const sums = Object.entries({
+    Price: amount,
+    "Paid to us": paid,
+    "Sent back": refunded,
+    "Paid too much; ask us for a refund": overpaid,
+    "Still due": link && paid !== "0" ? due : "0",
+  }).flatMap(([term, units]) => (units === "0" ? [] : [`<dt>${term}</dt><dd>${formatAmount(units, currency)}</dd>`]));
+  const isExcessReturned = BigInt(paid) - BigInt(overpaid) > BigInt(amount);
   const reload = "<script>setTimeout(() => location.reload(), 2000)</script>";
-  return page(`<h2>Not paid yet</h2><p><a href="${escaped(link)}">Go to the checkout</a></p>${rest}${reload}`);
+  return page(`<h2>${headlineOf(invoice, isShipped)}</h2>
+    <p>${escaped(description || "Your purchase")}, ${reference}</p><dl>${sums.join("")}</dl>
+    ${isExcessReturned ? "<p>We received more than the price. The excess goes back to its payer, less the network’s fee.</p>" : ""}
+    ${link ? `<p><a href="${escaped(link)}">Go to the checkout</a></p>${reload}` : ""}
+    <p><a href="/">Continue shopping</a></p>`);
 }
 
 /** Staff can set any price and refund to any account. @param {import("node:http").IncomingMessage} request */
@@ -200,10 +231,12 @@ async function route(request) {
   const reference = /^\/orders\/[\w-]+$/.test(path) && path.replace("/orders/", "order ");
   if ((method === "PUT" || method === "DELETE") && !hasStaffToken(request))
     return data({ error: "Start the shop with STAFF_TOKEN, and send 'Authorization: Bearer <that token>'." }, 401);
-  if (method === "PUT" && reference)
-    return data(await invoiceFor(reference, { amount: /** @type {any} */ (await json(request)).amount }));
+  if (method === "PUT" && reference) {
+    const { amount, expires_in } = /** @type {any} */ (await json(request));
+    return data(await invoiceFor(reference, { amount, expires_in }));
+  }
   if (method === "DELETE" && reference)
-    return data(await refund(reference, new URLSearchParams(query).get("to") ?? undefined));
+    return data(await refund(reference, Object.fromEntries(new URLSearchParams(query))));
   if (method === "POST" && product) return buy(product);
   if (reference) return orderPage(reference);
   return path === "/" ? catalogue() : page('<p>There is no such page. <a href="/">Go to the shop</a></p>', 404);

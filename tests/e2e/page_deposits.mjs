@@ -59,7 +59,7 @@ async function aCheckoutWaitsForItsOwnCustomer(newPage) {
   const page = await newPage();
   await visit(page, `pay=${first}&amount=900&memo=order&invoice=1`);
   await appears(page, "dl", /Account exists.*Customer42/);
-  await appears(page, ".waiting", "Waiting for the payment");
+  await appears(page, "main", "No payment has this reference so far");
   await payFromOutside(second, 5000n, "order");
   await payFromOutside(first, 900n, "order");
   await appears(page, ".note.good", "900 went to account 1, for customer 42.");

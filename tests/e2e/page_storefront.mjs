@@ -13,10 +13,10 @@ const shop = process.env.ZEF_SHOP;
 const follow = (page, name) => page.getByRole("link", { name }).first().click();
 const isThanked = (page) => appears(page, "h2", "Your order is paid");
 
-async function buy(page) {
+async function buy(page, title = "Sourdough loaf", price = "4.50") {
   await page.goto(shop);
-  await press(page, "Buy: Sourdough loaf");
-  await appears(page, ".claims", /Corner Bakery4\.50 DEMOSourdough loaf\d+:\d\d left/);
+  await press(page, `Buy: ${title}`);
+  await appears(page, ".claims", `Corner Bakery${price} DEMO${title}Link expires`);
   assert.equal(await page.locator("textarea").count(), 0, "no checkout asks for a phrase");
 }
 
@@ -59,7 +59,7 @@ async function unlocksAtTheCheckout(newPage) {
 
 async function startsWithoutAWallet(newPage) {
   const page = await newPage();
-  await buy(page);
+  await buy(page, "Apple tart", "9.50"); // the faucet's grant covers the dearest product
   await appears(page, "dl", "Account exists");
   await inspect(page, "storefront-newcomer");
   await press(page, "Create a wallet");
@@ -71,7 +71,7 @@ async function startsWithoutAWallet(newPage) {
   await appears(page, ".note.warn", "exists only in this browser");
   await follow(page, "Back to the checkout");
   await press(page, "Get test money");
-  await press(page, "Pay 4.50 DEMO");
+  await press(page, "Pay 9.50 DEMO");
   await appears(page, ".note.good", "Paid");
   await inspect(page, "storefront-return");
   await follow(page, "Return to 127.0.0.1");
@@ -99,15 +99,15 @@ async function paysFromATerminal(newPage) {
   const link = new URLSearchParams(page.url().split("#")[1]);
   await payFromOutside(link.get("pay"), 4_500_000, "another order");
   await payFromOutside(link.get("pay"), 1, link.get("memo"));
-  await appears(page, ".note.warn", "has just received 0.000001 DEMO ");
+  await appears(page, ".note.warn", "0.000001 DEMO paid, 4.499999 DEMO due");
   await expand(page, "Pay in a terminal");
   await inspect(page, "storefront-terminal");
   const command = (await page.innerText("#command")).replace("zef", '"$ZEF"').replace("YOUR_ACCOUNT", "1");
-  assert.match(command, /&amount=4500000&.*&expires=\d+/);
+  assert.match(command, /&amount=4499999&.*&expires=\d+/);
   const before = await operationsOf("1");
   for (let i = 0; i < 2; ++i) await promisify(exec)(command, { env: { ...process.env, ZEF_DIR: directory } });
   assert.equal(await operationsOf("1"), before + 1n);
-  await appears(page, "main", "That is 0.000001 DEMO more than this link asked for");
+  await appears(page, ".note.good", "Paid. 4.50 DEMO");
   await follow(page, "Return to 127.0.0.1");
   await isThanked(page);
 }
@@ -119,17 +119,16 @@ async function countsPartsAndLatePayments(newPage) {
   await visit(page, "pay=1&amount=600000&memo=parts&invoice=1");
   await appears(page, "button", "Pay 0.60 DEMO");
   await payFromOutside("1", 400_000, "parts");
-  await appears(page, ".note.warn", "has just received 0.40 DEMO");
+  await appears(page, ".note.warn", "0.40 DEMO paid, 0.20 DEMO due");
   await visit(page, "pay=1&amount=200000&memo=parts&invoice=1&paid=400000&return=https://shop.example/7");
   await appears(page, "button", "Pay 0.20 DEMO");
   await appears(page, "a[href='https://shop.example/7']", "Ask the shop what is due");
   await payFromOutside("1", 200_000, "parts");
-  await appears(page, ".note.good", "Paid. 0.20 DEMO");
+  await appears(page, ".note.good", "Paid. 0.60 DEMO");
   await offersNoPayment(page);
 
-  // The tab remembers what it saw arrive.
   await page.reload();
-  await appears(page, ".note.good", "Paid. 0.20 DEMO");
+  await appears(page, ".note.good", "Paid. 0.60 DEMO");
 
   // Another browser finds the wallet's payment by its reference, whichever account made it.
   const other = await openFor(keys[1].publicKey, 500_000);
@@ -145,7 +144,7 @@ async function countsPartsAndLatePayments(newPage) {
   await visit(page, "pay=1&amount=600000&memo=late&expires=1");
   await appears(page, ".note.bad", "This invoice expired");
   await payFromOutside("1", 600_000, "late");
-  await appears(page, ".note.warn", "has just received 0.60 DEMO");
+  await appears(page, ".note.warn", "Late payment. 0.60 DEMO");
   await offersNoPayment(page);
 }
 

@@ -1,55 +1,94 @@
 // Unit tests of the checkout page's pure modules.
 import assert from "node:assert/strict";
+import { Buffer } from "node:buffer";
 import { execFileSync } from "node:child_process";
 import { test } from "node:test";
+import { createHash } from "node:crypto";
 import { setImmediate as settle } from "node:timers/promises";
 
 import { CreditChecks } from "../../web/checkout/credit_checks.js";
 import { fromWeb } from "./modules.mjs";
 
 const { payCommand } = await fromWeb("checkout/command.js");
-const { stateOf } = await fromWeb("checkout/state.js");
+const { standingOf } = await fromWeb("checkout/state.js");
+const { memoAbout } = await fromWeb("checkout/returns.js");
 const { useCurrencyOf } = await fromWeb("money.js");
 const { readLink } = await fromWeb("wallet/links.js");
 
-const from = (...senders) => senders.map((sender) => ({ sender, number: 0n }));
+const from = (...senders) => senders.map((sender) => ({ id: `${sender}:0` }));
 
-test("a credit that cannot be verified hides no later one, and counts once it can, unless it preceded the first read", async () => {
+test("a credit that cannot be verified hides no later one, and counts once it can, unless it was skipped", async () => {
   let stuck = () => Promise.reject(new Error("no validator returned it"));
-  const checks = new CreditChecks(({ sender }) => (sender === "1" ? stuck() : Promise.resolve(7n)));
-  await checks.update(from("0"));
+  const checks = new CreditChecks(({ id }) => (id === "1:0" ? stuck() : Promise.resolve(id)));
+  checks.skip(from("0"));
   await checks.update(from("1", "0"));
   let verify;
   stuck = () => new Promise((resolve) => (verify = resolve));
   await checks.update(from("2", "1"));
   await checks.update(from("3", "2", "1"));
-  assert.deepEqual(
-    checks.recent.map((it) => it.id),
-    ["2:0", "3:0"],
-  );
-  verify(5n);
+  assert.deepEqual([checks.found, checks.unverified], [["2:0", "3:0"], 1]);
+  verify("1:0");
   await settle();
-  assert.deepEqual(checks.recent.slice(2), [{ id: "1:0", amount: 5n }]);
+  assert.deepEqual([checks.found, checks.unverified], [["2:0", "3:0", "1:0"], 0]);
 });
 
-test("a checkout is open, paid or expired", () => {
-  const paying = (...amounts) => amounts.map((amount) => ({ id: `0:${amount}`, amount: BigInt(amount) }));
-  for (const [parameters, payments, state] of [
-    ["invoice=1", {}, "open"],
-    ["invoice=1", { untimed: paying(599) }, "open"],
-    ["invoice=1", { untimed: paying(601) }, "paid"],
-    ["invoice=1", { untimed: paying(200), punctual: paying(400) }, "paid"],
-    ["invoice=1", { untimed: paying(300), punctual: paying(300) }, "open"], // one payment from two sources
-    ["invoice=1&paid=700", { punctual: paying(600) }, "paid"],
-    ["expires=1", { untimed: paying(599) }, "expired"],
-    ["expires=1", { untimed: paying(600) }, "paid"],
-    ["expires=1", { own: paying(600) }, "paid"],
-    ["", { untimed: paying(600), punctual: paying(601) }, "open"], // other people have paid their share
-  ]) {
-    const link = readLink(new URLSearchParams(`pay=1&amount=600&memo=a&${parameters}`));
-    const found = stateOf(link, { untimed: [], punctual: [], own: [], ...payments }, 1000);
-    assert.equal(found, state, `${parameters} with ${Object.keys(payments)}`);
+/** For a link of 600, at the time 9 s. */
+function standing(parameters, evidence, paidBefore = 0n) {
+  const link = readLink(new URLSearchParams(`pay=1&amount=600&memo=a&${parameters}`));
+  return standingOf({ link, paidBefore }, { payments: [], returns: [], own: [], isPending: false, ...evidence }, 9000);
+}
+const paying = (...amounts) => amounts.map((amount, i) => ({ id: `0:${i}`, amount: BigInt(amount), statedMs: i }));
+const timed = (times) => [{ id: "0:0", amount: 600n, statedMs: null, ...times }];
+const back = (amount, fee = 0n) => [{ id: "1:0", amount, fee }];
+
+test("a link's state and what is due follow from the evidence", () => {
+  const rows = [
+    ["invoice=1", {}, "open", 600n],
+    ["invoice=1", { payments: paying(599) }, "open", 1n],
+    ["invoice=1", { payments: paying(200, 401) }, "paid", 0n],
+    ["invoice=1", { payments: paying(300), own: paying(300) }, "open", 300n], // one payment from two sources
+    ["invoice=1", { payments: paying(200), isPending: true }, "pending", 400n],
+    ["invoice=1", { payments: paying(600), isPending: true }, "paid", 0n],
+    ["invoice=1", { payments: paying(600), returns: back(1n) }, "refunded", 0n],
+    ["invoice=1", { payments: paying(200), returns: back(200n) }, "refunded", 400n],
+    ["invoice=1", { payments: paying(600, 600), returns: back(590n, 10n) }, "paid", 0n],
+    ["invoice=1", { payments: paying(600, 600), returns: back(591n, 10n) }, "refunded", 0n],
+    ["expires=5", { payments: paying(599) }, "expired", 1n],
+    ["expires=5", { isPending: true }, "pending", 600n],
+    ["expires=5", { payments: timed({ statedMs: 4000 }) }, "paid", 0n],
+    ["expires=5", { payments: timed({ statedMs: 5000 }) }, "late", 0n],
+    ["expires=5", { payments: timed({}) }, "late", 0n],
+    ["expires=5", { own: timed({}) }, "paid", 0n],
+    ["expires=5", { payments: timed({ statedMs: 8000, byMs: 4000 }) }, "paid", 0n], // what the tab saw comes first
+    ["expires=5", { payments: timed({ statedMs: 4000, afterMs: 6000, byMs: 7000 }) }, "late", 0n],
+    ["", { payments: paying(600, 601) }, "open", 600n], // other people have paid their share
+  ];
+  for (const [i, [parameters, evidence, state, due]] of rows.entries()) {
+    const found = standing(parameters, evidence);
+    assert.deepEqual([found.state, found.due], [state, due], `row ${i}`);
   }
+});
+
+test("a link for the rest does not count the payments that preceded it", () => {
+  const rows = [
+    [{ payments: paying(700) }, "open", 600n, true],
+    [{ payments: paying(300, 400, 100) }, "open", 500n, true],
+    [{ payments: paying(700, 600) }, "paid", 0n],
+    [{ own: paying(600) }, "paid", 0n],
+    [{ payments: paying(600) }, "open", 600n, false], // the shop has counted 700 that the search does not find
+  ];
+  for (const [i, [evidence, state, due, isCertain]] of rows.entries()) {
+    const found = standing("invoice=1", evidence, 700n);
+    assert.deepEqual([found.state, found.due], [state, due], `row ${i}`);
+    if (state === "open") assert.equal(found.isDueCertain, isCertain, `row ${i}`);
+  }
+});
+
+test("a refund's memo hashes a reference of over 56 bytes, as the shop does", async () => {
+  const memoOf = async (reference) => Buffer.from(await memoAbout("Refund: ", reference), "hex").toString();
+  const [fits, long] = ["é".repeat(28), `${"é".repeat(28)}1`];
+  assert.equal(await memoOf(fits), `Refund: ${fits}`);
+  assert.equal(await memoOf(long), `Refund: ${createHash("sha256").update(long).digest("hex").slice(0, 32)}`);
 });
 
 /** The arguments that a shell passes for the checkout's command, from the recipient on. */

@@ -1,40 +1,37 @@
 // @ts-check
-// Verifies each new credit once. One that cannot be verified is retried in the background, and never holds up later ones.
-
-import { inBatches } from "../wallet/batches.js";
-
-/**
- * @typedef {{ sender: string, number: bigint }} Credit
- * @typedef {{ id: string, amount: bigint }} Arrival
- * @typedef {Credit & { id: string }} Check
- */
+// Verifies each credit once. One that cannot be verified is retried in the background, and never holds up later ones.
 
 const failedMax = 128;
 
+/** @template {{ id: string }} Credit @template Payment */
 export class CreditChecks {
-  /** @type {Arrival[]} the payments that followed the first read */
-  recent = [];
-  isFirst = true;
+  /** @type {Payment[]} */
+  found = [];
+  /** How many credits have not been verified, although they should be. */
+  unverified = 0;
   /** @type {Set<string>} */
   #known = new Set();
-  /** @type {Check[]} */
+  /** @type {Credit[]} */
   #failed = [];
   #isRetrying = false;
 
-  /** @param {(credit: Credit) => Promise<bigint>} amountOf what a credit pays towards the invoice, by its certificate */
-  constructor(amountOf) {
-    this.amountOf = amountOf;
+  /** @param {(credit: Credit) => Promise<Payment | null>} paymentIn null if the credit's certificate shows that it is for something else */
+  constructor(paymentIn) {
+    this.paymentIn = paymentIn;
   }
 
-  /** Verifies the credits that are new. @param {Credit[]} listed newest first */
-  async update(listed) {
-    const fresh = listed
-      .map(({ sender, number }) => ({ sender, number, id: `${sender}:${number}` }))
-      .filter((it) => !this.#known.has(it.id));
-    for (const { id } of fresh) this.#known.add(id);
+  /** These credits will never be verified. @param {{ id: string }[]} credits */
+  skip(credits) {
+    for (const { id } of credits) this.#known.add(id);
+  }
+
+  /** Verifies the credits that are new. @param {Credit[]} credits */
+  async update(credits) {
+    const fresh = credits.filter((it) => !this.#known.has(it.id));
+    this.skip(fresh);
+    this.unverified += fresh.length;
     void this.#retry();
-    if (!this.isFirst) await this.#verify(fresh);
-    this.isFirst = false;
+    await this.#verify(fresh);
   }
 
   async #retry() {
@@ -44,13 +41,13 @@ export class CreditChecks {
     this.#isRetrying = false;
   }
 
-  /** @param {Check[]} checks */
-  async #verify(checks) {
-    const amounts = await inBatches(checks, (it) => this.amountOf(it).catch(() => null));
-    for (const [i, check] of checks.entries()) {
-      const amount = amounts[i];
-      if (amount === null) this.#failed.push(check);
-      else if (amount > 0n) this.recent.push({ id: check.id, amount });
-    }
+  /** @param {Credit[]} credits */
+  async #verify(credits) {
+    const verify = async (/** @type {Credit} */ credit) => {
+      const payment = await this.paymentIn(credit);
+      --this.unverified;
+      if (payment) this.found.push(payment);
+    };
+    await Promise.all(credits.map((it) => verify(it).catch(() => this.#failed.push(it))));
   }
 }

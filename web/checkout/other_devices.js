@@ -9,9 +9,10 @@ import { payCommand } from "./command.js";
 
 const qrLengthMax = 2300; // the capacity of a QR code
 
-/** @param {import("./view.js").Invoice} invoice */
-export function otherDevices(invoice) {
-  const command = payCommand(invoice);
+/** @param {import("./view.js").Invoice} invoice @param {bigint | null} due */
+export function otherDevices(invoice, due) {
+  const command = payCommand({ ...invoice, amount: due });
+  const url = linkFor(invoice, due);
   const terminal = more(
     "Pay in a terminal",
     make("code", { class: "key", id: "command" }, command),
@@ -19,10 +20,20 @@ export function otherDevices(invoice) {
   );
   return card(
     "Pay from another device",
-    location.href.length <= qrLengthMax ? qrPicture(location.href, "This payment link") : "",
+    url.length <= qrLengthMax ? qrPicture(url, "This payment link") : "",
     hint("Scan the code, or paste the link into “Send” in your own wallet."),
-    cluster(copyButton(location.href, "Copy link")),
+    cluster(copyButton(url, "Copy link")),
     command && terminal,
-    invoice.link.isInvoice && invoice.memo ? make("p", { class: "waiting" }, "Waiting for the payment") : "",
   );
+}
+
+/** The link to the rest, as the shop would write it now. @param {import("./view.js").Invoice} invoice @param {bigint | null} due */
+function linkFor({ amount, paidBefore }, due) {
+  if (amount === null || due === null || due === amount) return location.href;
+  const [site, ...fragment] = location.href.split("#");
+  const others = fragment
+    .join("#")
+    .split("&")
+    .filter((it) => !/^(amount|paid)=/.test(it));
+  return `${site}#${[...others, `amount=${due}`, `paid=${paidBefore + amount - due}`].join("&")}`;
 }

@@ -1,69 +1,185 @@
 // @ts-check
-// What the checkout reports: that it is paid or has expired, and payments that do not settle it.
+// What the checkout reports about a link (state.js). It states facts of the ledger, and leaves the order's state to the shop.
 
 import { payeeWords } from "../addresses.js";
-import { buttonLink, card } from "../components.js";
+import { buttonLink, card, listRow } from "../components.js";
 import { link as linkTo, make, note } from "../dom.js";
 import { timeText } from "../format.js";
 import { icon } from "../icons.js";
-import { actionRow, hint, strong } from "../layout.js";
+import { hint, strong } from "../layout.js";
 import { money } from "../money.js";
+import { creditsSearched } from "./ledger.js";
 import { totalOf } from "./state.js";
 
 /**
  * @typedef {import("./view.js").Invoice} Invoice
- * @typedef {import("./credit_checks.js").Arrival} Arrival
+ * @typedef {import("./state.js").Standing} Standing
+ * @typedef {Omit<import("./ledger.js").Findings, "payments" | "returns">} Coverage
+ * @typedef {Node | string} Part
+ * @typedef {(invoice: Invoice, standing: Standing, coverage: Coverage) => Part[]} Report
  */
 
-/** @param {Invoice} invoice @param {Arrival[]} payments @param {boolean} mayBeLate */
-export function paidCard(invoice, payments, mayBeLate) {
-  const { link, amount } = invoice;
-  const words = `${money(totalOf(payments))} went to ${payeeWords(invoice.to)}. The payment is final. `;
-  const excess = link.isInvoice && amount ? totalOf(payments) - amount : 0n;
-  const advice = "more than this link asked for. Only the shop knows what it has sent back.";
-  return card(
-    "",
-    make("div", { class: "emblem paid" }, icon("check")),
-    note("good", strong("Paid. "), words, linkTo(payments[0].id, "View payment")),
-    excess > 0n ? hint(`That is ${money(excess)} ${advice}`) : "",
-    mayBeLate ? hint("The invoice’s deadline has passed. Only the shop knows whether the payment was in time.") : "",
-    wayOn(invoice),
+const rowsMax = 10;
+
+/** @type {Report} */
+export function outcome(invoice, standing, coverage) {
+  const outage = note("warn", "Cannot reach the validators, so a payment or a refund may not show yet.");
+  const reports = { open, pending, paid, late, refunded, expired };
+  return [coverage.isReachable ? "" : outage, ...reports[standing.state](invoice, standing, coverage)];
+}
+
+/** @type {Report} */
+function open({ link }, standing) {
+  const { paid, due, isDueCertain } = standing;
+  if (!link.isInvoice) {
+    const words = `The recipient has just received ${money(paid)} with this reference. Other people may use the same link.`;
+    return paid > 0n ? [card("", note("", words), transfers(standing))] : [];
+  }
+  if (paid === 0n) return [];
+  const words =
+    due !== null && isDueCertain
+      ? [strong("Partly paid. "), `${money(paid)} paid, ${money(due)} due.`]
+      : [`The recipient has received ${money(paid)} with this reference.`];
+  return [card("", note("warn", ...words), transfers(standing))];
+}
+
+/** What the page cannot know about an invoice that it offers to pay. @type {Report} */
+export function limits(invoice, { state, paid }, { searched }) {
+  if (state !== "open" || !invoice.link.isInvoice) return [];
+  const search = invoice.memo === "" ? "" : searchWords(searched, paid);
+  return [hint(search, "This page cannot see whether the order is still open. ", askTheShop(invoice, "what is due"))];
+}
+
+/** @param {Coverage["searched"]} searched @param {bigint} paid */
+function searchWords(searched, paid) {
+  if (searched === "none") return "Earlier payments could not be checked. ";
+  if (searched === "last")
+    return `Only the recipient’s last ${creditsSearched} payments were checked for this reference. `;
+  return paid === 0n ? "No payment has this reference so far. " : "";
+}
+
+/** @type {Report} */
+function pending(_, standing) {
+  const words = "This wallet’s payment of this invoice is still pending. Do not pay it in another way.";
+  return [card("", emblem("attention", "clock"), make("p", {}, words), transfers(standing))];
+}
+
+/** @type {Report} */
+function paid(invoice, standing, coverage) {
+  const words = `${money(standing.paid)} went to ${payeeWords(invoice.to)}. The payment is final.`;
+  const { expiresMs } = invoice.link;
+  const wasSeenInTime = standing.payments.every(({ byMs = Infinity }) => expiresMs === null || byMs < expiresMs);
+  const isOver = expiresMs !== null && Date.now() >= expiresMs;
+  return closed(
+    invoice,
+    standing,
+    ["paid", "check"],
+    [
+      note("good", strong("Paid. "), words),
+      excessHint(standing, coverage),
+      isOver && !wasSeenInTime
+        ? hint("The link has expired. Only the shop knows whether the payment was in time.")
+        : "",
+    ],
   );
 }
 
-/** @param {Invoice} invoice */
-export function expiredCard(invoice) {
-  const words = `This invoice expired on ${timeText(invoice.link.expiresMs ?? 0)}. `;
-  return card(
-    "",
-    make("div", { class: "emblem expired" }, icon("clock")),
-    note("bad", words, "If you have not paid it, ask the seller for a new link."),
-    wayOn(invoice),
+/** @type {Report} */
+function late(invoice, standing, coverage) {
+  const words = `${money(standing.paid)} went to ${payeeWords(invoice.to)}, but the link expired on ${deadline(invoice)}.`;
+  const isUntimed = standing.payments.some(({ statedMs = null, afterMs = 0 }) => statedMs === null && afterMs === 0);
+  return closed(
+    invoice,
+    standing,
+    ["attention", "clock"],
+    [
+      note("warn", strong(isUntimed ? "This payment may be late. " : "Late payment. "), words),
+      excessHint(standing, coverage),
+      hint("Do not pay again. ", askTheShop(invoice, "to accept or refund it")),
+    ],
   );
 }
 
-/** Only the recipient knows what these payments mean: they may be partial, late, or another person's. @param {Invoice} invoice @param {Arrival[]} payments */
-export function arrivalNotice({ link }, payments) {
-  if (payments.length === 0) return [];
-  const words = `The recipient has just received ${money(totalOf(payments))} with this reference.`;
-  const view = linkTo(payments[0].id, "View payment");
-  return [
-    link.isInvoice
-      ? note("warn", words, actionRow(view))
-      : note("", words, " Other people may use the same link.", actionRow(view)),
-  ];
+/** @type {Report} */
+function refunded(invoice, standing) {
+  const { paid, kept, returns } = standing;
+  const fees = returns.some((it) => it.fee > 0n) ? ", which excludes the network’s fee" : "";
+  const words = `Of ${money(paid)}, the recipient has sent back ${money(totalOf(returns))}${fees}.`;
+  return closed(
+    invoice,
+    standing,
+    ["attention", "back"],
+    [
+      note("warn", strong(kept > 0n ? "Partly refunded. " : "Refunded. "), words),
+      hint("Do not pay this link again. ", askTheShop(invoice, "about the order")),
+    ],
+  );
 }
 
-/** The page cannot know of an earlier payment from elsewhere, a refund or a cancellation. @param {Invoice} invoice */
-export function shopHint({ link: { isInvoice, returnUrl } }) {
-  const ask = returnUrl
-    ? make("a", { href: returnUrl.href }, "Ask the shop what is due")
-    : "Ask the seller what is due";
-  return isInvoice ? [hint("Paid from another wallet already? ", ask, ".")] : [];
+/** @type {Report} */
+function expired(invoice, standing) {
+  const words = `This invoice expired on ${deadline(invoice)}. `;
+  const part = `The recipient has received ${money(standing.paid)} with this reference. `;
+  return closed(
+    invoice,
+    standing,
+    ["expired", "clock"],
+    [
+      standing.paid > 0n
+        ? note("bad", words, part, askTheShop(invoice, "to accept or refund it"))
+        : note("bad", words, "If you have not paid it, ask the seller for a new link."),
+    ],
+  );
 }
 
-/** @param {Invoice} invoice */
-const wayOn = ({ link: { returnUrl } }) =>
-  returnUrl
+/**
+ * The card of a link that offers no payment.
+ * @param {Invoice} invoice @param {Standing} standing @param {Parameters<typeof emblem>} sign @param {Part[]} parts
+ */
+function closed({ link: { returnUrl } }, standing, sign, parts) {
+  const wayOn = returnUrl
     ? make("a", { href: returnUrl.href, class: "button" }, `Return to ${returnUrl.host}`)
     : buttonLink("wallet", "Open the wallet", "wallet", true);
+  return [card("", emblem(...sign), ...parts, transfers(standing), wayOn)];
+}
+
+/** @param {Standing} standing @param {Coverage} coverage */
+function excessHint({ excess, returns, payments }, { areReturnsKnown }) {
+  const wasJustPaid = payments.every(({ byMs = 0, afterMs = byMs }) => afterMs > 0);
+  const unknown = areReturnsKnown || wasJustPaid ? "" : "Only the shop knows whether it has refunded any of it.";
+  if (excess === 0n) return unknown && hint(unknown);
+  const sentBack = `The recipient has sent back ${returns.length > 0 ? money(totalOf(returns)) : "nothing so far"}.`;
+  return hint(
+    `That is ${money(excess)} more than this link asked for. `,
+    (returns.length === 0 && unknown) || sentBack,
+  );
+}
+
+/** The transfers behind a report, each with a link to its certificate. @param {Standing} standing */
+function transfers({ payments, returns }) {
+  const rows = [
+    ...payments.slice(-rowsMax).map(({ id, amount, statedMs }) => {
+      const time = statedMs ? `${timeText(statedMs)}, as stated by the payer` : "";
+      return listRow("", linkTo(id, `Payment from account ${id.split(":")[0]}`), time, money(amount));
+    }),
+    ...returns.slice(-rowsMax).map(({ id, amount }) => listRow("", linkTo(id, "Sent back"), "", `−${money(amount)}`)),
+  ];
+  const earlier = Math.max(0, payments.length - rowsMax) + Math.max(0, returns.length - rowsMax);
+  if (earlier > 0) rows.unshift(listRow("", `${earlier} earlier`));
+  return rows.length > 0 ? make("ul", { class: "list transfers" }, ...rows) : "";
+}
+
+/** @param {Invoice} invoice @param {string} what */
+const askTheShop = ({ link: { returnUrl } }, what) =>
+  make(
+    "span",
+    {},
+    returnUrl ? make("a", { href: returnUrl.href }, `Ask the shop ${what}`) : `Ask the seller ${what}`,
+    ".",
+  );
+
+/** @param {string} tone @param {import("../icons.js").IconName} iconName */
+const emblem = (tone, iconName) => make("div", { class: `emblem ${tone}` }, icon(iconName));
+
+/** @param {Invoice} invoice */
+const deadline = ({ link }) => timeText(link.expiresMs ?? 0);

@@ -3,10 +3,9 @@
 // wallet, to merge its accounts, or to pay.
 
 import { sleep } from "../../sdk/quorum/gateways.js";
-import { sum } from "../../sdk/protocol/rules.js";
 import { buttonLink, card } from "../components.js";
 import { ask, fingerprint, form, link, make, text } from "../dom.js";
-import { cluster, hint, stack } from "../layout.js";
+import { cluster, hint, stack, strong } from "../layout.js";
 import { money } from "../money.js";
 import { amountField, amountOf } from "../wallet/amount_field.js";
 import { createUnseenWallet, newWalletCard } from "../wallet/begin_view.js";
@@ -14,7 +13,7 @@ import { confirmation } from "../wallet/confirm.js";
 import { faucetButton } from "../wallet/faucet.js";
 import { mergeOffer, paymentFee } from "../wallet/merge.js";
 import { backupNotice, live, payerChoice } from "../wallet/parts.js";
-import { memoBytes, refusePaid, reviewPayment } from "../wallet/payment_review.js";
+import { memoBytes, reviewPayment } from "../wallet/payment_review.js";
 import { requiresProtection } from "../wallet/protection.js";
 import { unlockForm } from "../wallet/unlock_view.js";
 
@@ -24,31 +23,29 @@ import { unlockForm } from "../wallet/unlock_view.js";
  * @typedef {import("./view.js").Invoice} Invoice
  * @typedef {import("../page.js").Stay} Stay
  * @typedef {(paid: import("../wallet/wallet.js").Signed, amount: bigint) => void} OnPaid
+ * @typedef {{ element: HTMLElement, follow: (standing: import("./state.js").Standing) => void }} Panel
  */
 
 const updateMs = 3000;
 const armMs = 600; // so that the second half of a double click in the shop cannot pay
 
 /**
- * `withdraw` ends the offer. If the user has pressed the button that pays, that attempt's outcome stays in sight.
- * @param {import("../page.js").App} app @param {Invoice} invoice @param {Stay} stay @param {OnPaid} onPaid
- * @returns {{ element: HTMLElement, withdraw: () => void }}
+ * `follow` changes the offer to what is due, or ends it. If the user has pressed the button that pays, that attempt's
+ * outcome stays in sight.
+ * @param {import("../page.js").App} app @param {Invoice} invoice @param {Stay} stay @param {OnPaid} onPaid @returns {Panel}
  */
 export function payPanel(app, invoice, stay, onPaid) {
-  const { wallet, faucet } = app;
-  let [shown, isReady, isPaying, isWithdrawn] = ["", false, false, false];
-  const panel = (/** @type {HTMLElement} */ element) => {
-    const withdraw = () => {
-      isWithdrawn = true;
-      for (const part of isPaying ? element.querySelectorAll("button, form, label") : [element]) part.remove();
-    };
-    return { element, withdraw };
-  };
-  if (!wallet) return panel(newcomerCard(app));
-  if (wallet.keyring.isLocked) {
-    const reset = hint(link("wallet", "Forgot your password?"));
-    return panel(card("Unlock your wallet to pay", unlockForm(wallet), reset));
-  }
+  const { wallet } = app;
+  if (wallet && !wallet.keyring.isLocked) return walletPanel(wallet, app.faucet, invoice, stay, onPaid);
+  const element = wallet
+    ? card("Unlock your wallet to pay", unlockForm(wallet), hint(link("wallet", "Forgot your password?")))
+    : newcomerCard(app);
+  return { element, follow: ({ state }) => void (state === "open" || element.remove()) };
+}
+
+/** @param {Wallet} wallet @param {string} faucet @param {Invoice} invoice @param {Stay} stay @param {OnPaid} onPaid @returns {Panel} */
+function walletPanel(wallet, faucet, invoice, stay, onPaid) {
+  let [shown, isReady, isPaying, wasPressed, isWithdrawn] = ["", false, false, false, false];
 
   /** @param {string} from @param {bigint} amount */
   const confirm = (from, amount) => {
@@ -56,28 +53,49 @@ export function payPanel(app, invoice, stay, onPaid) {
     const review = async () => {
       const reviewed = await reviewPayment(wallet, draft, (paid) => onPaid(paid, amount));
       if (isWithdrawn) throw new Error("this invoice is no longer open");
-      return { ...reviewed, sign: () => ((isPaying = true), reviewed.sign()) };
+      const sign = () => {
+        isPaying = wasPressed = true;
+        return reviewed.sign().finally(() => (isPaying = false));
+      };
+      return { ...reviewed, sign };
     };
     return confirmation(wallet, review, { scrolls: false });
   };
-  const box = stack(make("p", { class: "busy" }, "Reading your balance…"));
-  const armed = sleep(armMs);
-  const { status } = live(stay, updateMs, async () => {
+  const reading = () => make("p", { class: "busy" }, "Reading your balance…");
+  const box = stack(reading());
+  let armed = sleep(armMs);
+  const { status, refresh } = live(stay, updateMs, async () => {
     if (isReady || isPaying || isWithdrawn || wallet.busy > 0) return;
+    const wanted = invoice;
     await wallet.discover(); // another device may have paid the invoice from an account that is not listed here
     const accounts = await wallet.owned();
     const now = fingerprint(accounts.map((it) => [it.account, it.balance]));
     if (now === shown) return;
-    const able = accounts.filter((it) => it.balance >= costFrom(wallet, invoice, it.account));
-    const parts = await (able.length > 0
-      ? payParts(wallet, invoice, able, stay, confirm)
-      : fundingParts(wallet, faucet, invoice, accounts));
+    const able = accounts.filter((it) => it.balance >= costFrom(wallet, wanted, it.account));
+    const parts =
+      able.length > 0
+        ? await payParts(wallet, wanted, able, stay, confirm)
+        : fundingParts(wallet, faucet, wanted, accounts);
     await armed;
-    if (isPaying) return;
+    if (isPaying || wanted !== invoice) return;
     [shown, isReady] = [now, able.length > 0];
     box.replaceChildren(...parts);
   });
-  return panel(card("Pay with this browser’s wallet", status, box));
+  const element = card("Pay with this browser’s wallet", status, box);
+
+  /** @type {Panel["follow"]} */
+  const follow = ({ state, due }) => {
+    isWithdrawn = state !== "open" && !(state === "pending" && wasPressed);
+    if (isWithdrawn) {
+      for (const part of wasPressed ? element.querySelectorAll("button, form, label") : [element]) part.remove();
+    } else if (state === "open" && due !== invoice.amount && !isPaying) {
+      [invoice, armed] = [{ ...invoice, amount: due }, sleep(armMs)];
+      [shown, isReady, wasPressed] = ["", false, false];
+      box.replaceChildren(reading());
+      void refresh();
+    }
+  };
+  return { element, follow };
 }
 
 /** @param {Wallet} wallet @param {Invoice} invoice @param {string} from */
@@ -124,28 +142,35 @@ async function payParts(wallet, { amount, link: { from } }, able, stay, confirm)
 }
 
 /** For a wallet in which no single account can pay. @param {Wallet} wallet @param {string} faucet @param {Invoice} invoice @param {Account[]} accounts */
-async function fundingParts(wallet, faucet, invoice, accounts) {
-  const { link, to, amount, memo } = invoice;
-  // Its own pending payment may be why the wallet cannot pay.
-  if (link.isInvoice && amount && memo) await refusePaid(wallet, { to, amount, memo });
+function fundingParts(wallet, faucet, invoice, accounts) {
   const [richest] = accounts.toSorted((a, b) => Number(b.balance - a.balance));
   const offer =
     richest &&
     mergeOffer(wallet, accounts, richest.account, costFrom(wallet, invoice, richest.account), async () => "");
   if (offer) return [offer];
-  const total = sum(accounts.map((it) => it.balance));
   const sources = [
     buttonLink("cheques", "Claim a cheque", "receipt", true),
     buttonLink("receive", "Receive", "receive", true),
   ];
   return [
-    text(
-      total > 0n
-        ? `Your balance of ${money(total)} does not cover the amount and the fees.`
-        : "Your wallet is empty. Add money to pay.",
-    ),
+    text(...shortfall(wallet, invoice, richest, accounts.length)),
     faucet && faucetButton(faucet, wallet),
     cluster(...sources),
     ...backupNotice(wallet),
+  ];
+}
+
+/** What is missing, with the fee. @param {Wallet} wallet @param {Invoice} invoice @param {Account | undefined} richest @param {number} count of accounts */
+function shortfall(wallet, invoice, richest, count) {
+  if (!richest || richest.balance === 0n) {
+    const needed = invoice.amount === null ? "money" : `${money(invoice.amount)} and the fee`;
+    return [`Your wallet is empty. Add ${needed} to pay.`];
+  }
+  const { account, balance } = richest;
+  const cost = costFrom(wallet, invoice, account);
+  return [
+    strong(`You need ${money(cost - balance)} more. `),
+    `With the fee, this payment costs ${money(cost)}, and `,
+    count > 1 ? `your largest account, ${account}, has ${money(balance)}.` : `you have ${money(balance)}.`,
   ];
 }

@@ -9,11 +9,10 @@ import { timeText } from "../format.js";
 import { icon } from "../icons.js";
 import { cluster, hint, largeAmount } from "../layout.js";
 import { nameOf } from "../wallet/contacts.js";
-import { timeLeft } from "../wallet/links.js";
 import { memoBytes } from "../wallet/payment_review.js";
 
 /**
- * `show` updates the parts that follow the checkout's state and the time.
+ * `show` updates the parts that follow the checkout's state.
  * @param {import("../page.js").App} app @param {import("./view.js").Invoice} invoice
  * @returns {{ element: HTMLElement, show: (state: import("./state.js").State) => void, recipientNotOpen: Promise<void> }}
  */
@@ -22,14 +21,12 @@ export function summary(app, { link, to, address, amount, memo }) {
   let onNotOpen = () => {};
   /** @type {Promise<void>} */
   const recipientNotOpen = new Promise((resolve) => (onNotOpen = resolve));
-  const clock = make("span", { role: "timer", title: timeText(expiresMs ?? 0), hidden: "" });
+  // A countdown would claim that the order is open, which only the shop knows.
+  const clock = make("span", { hidden: "" }, badge("", `Link expires ${timeText(expiresMs ?? 0)}`, "clock"));
   const back = returnUrl && make("a", { href: returnUrl.href, class: "back" }, icon("back"), ` ${returnUrl.host}`);
   const show = (/** @type {import("./state.js").State} */ state) => {
-    if (state === "open" && expiresMs !== null) {
-      clock.replaceChildren(badge("accent", timeLeft(expiresMs - Date.now()), "clock"));
-      clock.hidden = false;
-    } else clock.remove();
-    if (state !== "open") back?.remove(); // the outcome has a button in its place
+    clock.hidden = state !== "open" || expiresMs === null;
+    if (state !== "open" && state !== "pending") back?.remove(); // the outcome has a button in its place
   };
   const claims = make(
     "div",

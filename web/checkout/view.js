@@ -1,6 +1,6 @@
 // @ts-check
 // The checkout page. It shows the invoice at once, with or without a wallet. While the invoice is open (state.js), it
-// offers a payment from this browser or from any other device.
+// offers to pay what is due, from this browser or from any other device.
 //
 // Once its own payment is executed, the page returns to the shop. It only offers a button if another device paid, the
 // shop opened it in a new window, or the wallet's phrase is not saved yet.
@@ -14,18 +14,19 @@ import { halves, stack } from "../layout.js";
 import { tabStorage } from "../storage.js";
 import { checkMemo, isExpired, readLink } from "../wallet/links.js";
 import { backupNotice } from "../wallet/parts.js";
-import { rememberPayments, watchPayments } from "./arrivals.js";
+import { EvidenceWatch } from "./evidence.js";
 import { otherDevices } from "./other_devices.js";
-import { arrivalNotice, expiredCard, paidCard, shopHint } from "./outcomes.js";
+import { limits, outcome } from "./outcomes.js";
 import { payPanel } from "./pay_panel.js";
 import { receiptSender } from "./shop_window.js";
-import { distinct, stateOf } from "./state.js";
+import { standingOf } from "./state.js";
 import { summary } from "./summary.js";
 
 /**
- * A payment link whose values are validated. `to` is a payee (addresses.js).
+ * A payment link whose values are validated. `to` is a payee (addresses.js). `paidBefore`: what the invoice had received
+ * when the shop made this link for the rest.
  * @typedef {{ link: import("../wallet/links.js").PaymentLink, to: string, address: string, amount: bigint | null,
- *             memo: string }} Invoice
+ *             memo: string, paidBefore: bigint }} Invoice
  */
 
 const returnMs = 2500;
@@ -43,7 +44,9 @@ async function invoiceOf(network, params) {
   const link = readLink(params);
   const to = await payeeOf(network, link.to);
   if (link.amount === 0n) throw new RangeError("the link asks for an amount of 0; ask the seller for a new link");
-  return { link, to, address: await payeeAddress(network, to), amount: link.amount, memo: checkMemo(link.memo, to) };
+  const [address, memo] = [await payeeAddress(network, to), checkMemo(link.memo, to)];
+  const paidBefore = BigInt(/^[0-9]{1,39}$/.exec(params.get("paid") ?? "")?.[0] ?? 0);
+  return { link, to, address, amount: link.amount, memo, paidBefore };
 }
 
 /** @type {import("../page.js").View} */
@@ -55,47 +58,38 @@ export async function showCheckout(app, params, stay) {
   tabStorage.setItem(storageKey, location.hash.slice(1));
 
   const result = make("div", { class: "stack", role: "status" }, make("p", { class: "busy" }, "Checking the invoice…"));
-  const [notices, offers] = [stack(), stack()];
-  const others = otherDevices(invoice);
-  void head.recipientNotOpen.then(() => (others.hidden = true));
-  /** @type {import("./arrivals.js").Arrivals} */
-  let seen = { own: [], untimed: [], punctual: [], late: [], isReachable: true };
-  /** @type {import("./state.js").Arrival[]} */
-  let paidHere = [];
-  /** @type {ReturnType<typeof payPanel> | undefined} */
+  const [here, footnote, elsewhere] = [stack(), stack(), stack()];
+  void head.recipientNotOpen.then(() => (elsewhere.hidden = true));
+  /** @type {import("./pay_panel.js").Panel | undefined} */
   let panel;
-  let isKnown = !link.isInvoice; // an invoice may be paid already
 
   const show = () => {
-    if (!isKnown || stay.over) return;
-    const own = distinct(paidHere, seen.own);
-    const state = stateOf(link, { ...seen, own }, Date.now());
-    const payments = distinct(own, seen.late, seen.punctual, seen.untimed);
+    if (!watch.isKnown || stay.over) return;
+    const { evidence } = watch;
+    const standing = standingOf(invoice, evidence, Date.now());
+    const { state, due } = standing;
     head.show(state);
-    if (state === "open" && !panel) offers.append((panel = payPanel(app, invoice, stay, onPaid)).element, others);
-    if (state !== "open") {
-      tabStorage.removeItem(storageKey);
-      others.remove();
-      panel?.withdraw();
+    if (state === "open") {
+      panel ??= payPanel(app, { ...invoice, amount: due }, stay, onPaid);
+      if (!here.contains(panel.element)) here.replaceChildren(panel.element);
     }
-    redraw(result, [state, state === "paid" && payments], () => {
-      if (state !== "paid") return state === "expired" ? [expiredCard(invoice)] : [];
-      rememberPayments(invoice, payments);
-      const mayBeLate = isExpired(link, Date.now()) && paidHere.length === 0 && seen.punctual.length === 0;
-      return [paidCard(invoice, payments, mayBeLate), ...(app.wallet ? backupNotice(app.wallet) : [])];
-    });
-    redraw(notices, [state, payments, seen.isReachable], () => {
-      if (state === "paid") return [];
-      const outage = note("warn", "Cannot reach the validators, so a payment may not show yet.");
-      return [...(seen.isReachable ? [] : [outage]), ...arrivalNotice(invoice, payments), ...shopHint(invoice)];
-    });
+    panel?.follow(standing);
+    redraw(footnote, [standing, evidence.searched], () => limits(invoice, standing, evidence));
+    redraw(elsewhere, [state, due], () => (state === "open" ? [otherDevices(invoice, due)] : []));
+    if (state !== "open" && state !== "pending") tabStorage.removeItem(storageKey);
+    const isQuiet = state === "pending" && here.hasChildNodes(); // the panel reports its own payment
+    redraw(result, [standing, evidence, isQuiet, isExpired(link, Date.now())], () => [
+      ...(isQuiet ? [] : outcome(invoice, standing, evidence)),
+      ...(standing.paid > 0n && state !== "open" && app.wallet ? backupNotice(app.wallet) : []),
+    ]);
   };
+  const watch = new EvidenceWatch(app, invoice, show);
 
   /** @type {import("./pay_panel.js").OnPaid} */
   const onPaid = async (paid, amount) => {
-    paidHere = [{ id: `${paid.request.account}:${paid.request.sequence_number}`, amount }];
+    watch.addOwn(paid.request, amount);
     sendReceipt(paid);
-    offers.remove();
+    here.remove();
     show();
     if (!link.returnUrl || window.opener || app.wallet?.keyring.unsavedPhrase) return;
     // Leaving earlier would stop the delivery of the certificate.
@@ -103,12 +97,8 @@ export async function showCheckout(app, params, stay) {
     if (execution.status === "fulfilled" && !stay.over) location.assign(link.returnUrl);
   };
 
-  show();
-  watchPayments(app, invoice, stay, (arrivals) => {
-    [seen, isKnown] = [arrivals, true];
-    show();
-  });
+  void watch.start(stay);
   void stay.every(tickMs, async () => show());
-  const body = halves(head.element, stack(result, notices, offers));
+  const body = halves(head.element, stack(result, here, footnote, elsewhere));
   return [make("div", { class: "wallet checkout", "data-needs-keys": "" }, body)];
 }

@@ -1,0 +1,104 @@
+// @ts-check
+// Gathers the evidence about a link, from the ledger and from this browser's wallet, and keeps it up to date.
+
+import { payeeIn } from "../../sdk/protocol/payees.js";
+import { isOpen } from "../wallet/journal.js";
+import { watchAccount } from "../watch.js";
+import { Ledger, noFindings } from "./ledger.js";
+import { standingOf } from "./state.js";
+
+/**
+ * @typedef {import("./state.js").Evidence & import("./ledger.js").Findings} Evidence
+ * @typedef {import("../wallet/journal.js").Payment} Entry
+ */
+
+const idOf = (/** @type {any} */ request) => `${request.account}:${request.sequence_number}`;
+
+export class EvidenceWatch {
+  /** Until the first read has ended, an invoice may be paid already. */
+  isKnown = false;
+  #findings = noFindings;
+  /** @type {Map<string, import("./state.js").Payment>} */
+  #own = new Map();
+  /** @type {Set<bigint>} the amounts whose references were looked up */
+  #asked = new Set();
+  /** @type {Set<string>} the entries that were seen unfinished */
+  #followed = new Set();
+  /** @type {Entry[]} those with the link's recipient and memo */
+  #entries = [];
+
+  /** @param {import("../page.js").App} app @param {import("./view.js").Invoice} invoice @param {() => void} onChange */
+  constructor({ client, wallet }, invoice, onChange) {
+    this.wallet = wallet;
+    this.invoice = invoice;
+    this.onChange = onChange;
+    // Nothing would tell a payment without a memo from others.
+    this.ledger = invoice.memo === "" ? null : new Ledger(client, invoice);
+  }
+
+  /** @returns {Evidence} */
+  get evidence() {
+    return { ...this.#findings, own: [...this.#own.values()], isPending: this.#entries.some(isOpen) };
+  }
+
+  /** @param {import("../page.js").Stay} stay */
+  async start(stay) {
+    this.isKnown = !this.invoice.link.isInvoice;
+    this.onChange();
+    this.#follow((await this.wallet?.payments.list().catch(() => [])) ?? []);
+    this.wallet?.payments.watch((journal) => this.#follow(journal), stay.signal);
+    await this.#read();
+    if (this.ledger) watchAccount(payeeIn(this.invoice.to).account, stay, () => this.#read());
+  }
+
+  /** This wallet has just paid the link. @param {any} request @param {bigint} amount */
+  addOwn(request, amount) {
+    const id = idOf(request);
+    this.#own.set(id, { id, amount, byMs: this.#own.get(id)?.byMs ?? Date.now() });
+  }
+
+  /** A payment that had ended before this view may be for an earlier link, so only its reference tells. @param {Entry[]} journal */
+  #follow(journal) {
+    const { to, amount, memo } = this.invoice;
+    this.#entries = journal.filter(
+      ({ pays }) => pays?.to === to && pays.memo === memo && (memo !== "" || amount === null || pays.amount === amount),
+    );
+    for (const entry of this.#entries) {
+      const { id, status, pays, result } = entry;
+      if (isOpen(entry)) this.#followed.add(id);
+      if (status === "done" && pays && result && this.#followed.has(id)) this.addOwn(result.request, pays.amount);
+    }
+    this.isKnown ||= this.evidence.isPending; // that needs no validator
+    this.#report();
+  }
+
+  /** A payment that the checkout shows needs no notice above it. */
+  #report() {
+    this.onChange();
+    for (const { id, status, result } of this.isKnown ? this.#entries : [])
+      if (status === "done" && result && this.#own.has(idOf(result.request)))
+        void this.wallet?.payments.acknowledge(id);
+  }
+
+  async #read() {
+    const { invoice, ledger } = this;
+    if (ledger) {
+      await this.#findOwn(invoice.amount);
+      const findings = await ledger.read(this.evidence.own);
+      await this.#findOwn(standingOf(invoice, { ...this.evidence, ...findings }, Date.now()).due);
+      this.#findings = findings;
+    }
+    this.isKnown = true;
+    this.#report();
+  }
+
+  /** The reference finds the wallet's payment of an amount at any age, whichever device made it. @param {bigint | null} amount */
+  async #findOwn(amount) {
+    const { link, to, memo } = this.invoice;
+    if (!this.wallet || !link.isInvoice || !amount || this.#asked.has(amount)) return;
+    const own = await this.wallet.history.invoicePayment({ to, amount, memo }).catch(() => undefined);
+    if (own === undefined || own?.isPending) return; // the next read asks again
+    this.#asked.add(amount);
+    if (own && !this.#own.has(own.id)) this.#own.set(own.id, { id: own.id, amount });
+  }
+}
