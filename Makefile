@@ -16,7 +16,7 @@ PREFIX ?= /usr/local
 
 .PHONY: help setup setup-build setup-package setup-test setup-stores setup-lint setup-arm64 build install package run test \
   long crash copies stores slow update join rehearsal model sim soak mutants repin forgeries bench measure format lint asan tsan fuzz arm64 graph reference \
-  thorough clean image kubernetes s3 hosted setup-image setup-kubernetes setup-s3 setup-hosted
+  thorough clean image kubernetes s3 hosted browsers setup-browsers setup-image setup-kubernetes setup-s3 setup-hosted
 
 help: ## what can be made
 	@sed -n 's/^\([a-z0-9]*\):.*## /  make \1|/p' $(MAKEFILE_LIST) | column -t -s '|'
@@ -24,7 +24,7 @@ help: ## what can be made
 setup: ## install all Debian packages that are missing, for whatever follows
 	@scripts/setup
 setup-build setup-package setup-test setup-stores setup-lint setup-arm64 setup-image setup-kubernetes setup-s3 \
-  setup-hosted: setup-%:
+  setup-hosted setup-browsers: setup-%:
 	@scripts/setup $*
 
 build: setup-build ## the release program build/zef
@@ -78,6 +78,10 @@ kubernetes: ## the image and the chart on a real cluster; SCENARIOS=Pool: only t
 hosted: setup-hosted build ## check the files for Cloud Run, Container Apps and Fargate offline (needs micromamba)
 	@ZEF="$(CURDIR)/build/zef" ZEF_SOURCE="$(CURDIR)" PYTHONPATH=tests/e2e PATH="$(CURDIR)/build/tools/hosted/bin:$$PATH" \
 		python3 -B tests/deploy/hosted.py
+
+browsers: setup-browsers build ## the web UI's main paths in Firefox and WebKitGTK, and over HTTPS behind nginx
+	@ZEF="$(CURDIR)/build/zef" ZEF_SOURCE="$(CURDIR)" NGINX="$(CURDIR)/tests/proxy/nginx/usr/sbin/nginx" \
+		python3 -B tests/e2e/browsers.py
 
 slow: setup-test ## ROUNDS=100 rounds of crashes and the drills, on a store with 20 to 40 ms of latency
 	@scripts/build release zef_measure zef_crash_rounds

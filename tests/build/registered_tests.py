@@ -13,6 +13,7 @@ RUN_ELSEWHERE = [
     "stores/upgrade.py",
     # By make thorough; .ci/stages gives the reasons.
     "deploy/hosted.py",
+    "e2e/browsers.py",
     "e2e/update.py Update EarlierClients",
     "kubernetes/scenarios.py",
     "stores/s3_servers.py",
