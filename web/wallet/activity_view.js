@@ -92,7 +92,7 @@ function entryRow(entry, names) {
       .slice(0, 3)
       .flat(),
     ...(names.own.length > 1 && !swap ? [`${isCredit ? "into" : "from"} account ${account}`] : []),
-    ...(entry.isBeforeSwap ? ["before the swap"] : []),
+    ...(entry.isBeforeSwap ? ["before the account was swapped"] : []),
     ...(ms ? [make("span", { class: "when", title: `${timeText(ms)}, ${source}` }, shortTimeText(ms))] : []),
   ];
   const total = totalOf(payments);

@@ -141,7 +141,7 @@ function submitBox(wallet, review, open, effect, key) {
 const reopen = (order, notices, open) =>
   open(order, notices).catch((error) => [
     ...notices,
-    note("warn", `The order’s state is unknown: ${error.message}.`),
+    note("bad", `The order’s state is unknown: ${error.message}.`),
     ask([], "Try again", () => open(order)),
   ]);
 

@@ -11,6 +11,7 @@ import { icon } from "../icons.js";
 import { emblem, hint, narrow, stack, strong } from "../layout.js";
 import { money } from "../money.js";
 import { createUnseenWallet, newWalletCard } from "./begin_view.js";
+import { claimAdvice } from "./intents.js";
 import { newIntent } from "./journal.js";
 import { attend } from "./notices.js";
 import { backupNotice, live, lostNotice } from "./parts.js";
@@ -80,7 +81,7 @@ async function claimInto(wallet, link, { cheque, amount, fee }, box) {
   const intent = newIntent({
     words: `claiming cheque ${cheque} for ${money(amount)}`,
     route: `claim=${cheque}`,
-    advice: "The money is not yours yet. The wallet keeps trying. If this stays, open the cheque’s link again.",
+    advice: `The money is not yours yet. ${claimAdvice}`,
   });
   /** @param {import("../../sdk/wallet/cheques.js").Using} using */
   const claim = (using) => wallet.written.cheques.claim({ link, owner, ...using });

@@ -20,6 +20,7 @@
  */
 
 const seenMax = 10_000;
+const depthMax = Number.MAX_SAFE_INTEGER;
 const skewMaxMs = 300_000; // by which a payer's clock may be ahead
 
 /** The request's ID, which is also the fragment of its page. @param {Entry} entry */
@@ -83,7 +84,13 @@ export function merged(lists, seen, nowMs) {
       const seenMs = seen[keyOf(entry)] ?? 0;
       second = Math.max(second, secondOf(entry));
       seenLastMs = Math.max(seenLastMs, seenMs);
-      return { entry: { ...entry, seenMs }, second, seenLastMs, depth: entries.length - i };
+      const isFunding = entry.kind === "Credit" && `${entry.sender}/${entry.number}` === entry.account;
+      return {
+        entry: { ...entry, seenMs },
+        second,
+        seenLastMs,
+        depth: isFunding && i === 0 ? depthMax : entries.length - i,
+      };
     });
   });
   return ranked

@@ -15,6 +15,9 @@ import { isKey, writeLink } from "./links.js";
  * @typedef {import("./wallet.js").Wallet} Wallet
  */
 
+/** A contended claim needs the key in its link. */
+export const claimAdvice = "The wallet keeps trying. If this stays, open the cheque’s link again.";
+
 /**
  * @param {{ id: string }} network @param {string} from @param {import("./journal.js").Terms} pays a key is 64 digits after "key:"
  * @param {Origin | null} [origin]
@@ -41,11 +44,10 @@ export async function adoptOldOrders(wallet) {
       records.push({ ...(await intentOf(wallet, order, state.terms?.[account])), order, status: "pending" });
   if (records.length === 0) return;
   await wallet.change((now) => {
-    if (records.some((it) => isRecorded(now, it.order ?? ""))) return; // another tab was faster
-    const current = records.filter(
-      (it) => it.status === "failed" || Object.values(now.orders).includes(it.order ?? ""),
-    );
-    now.journal = [...(now.journal ?? []), ...(now.undone ? current : current.filter((it) => it.status === "pending"))];
+    // Another tab may have been faster.
+    const stored = [...Object.values(now.orders), ...(now.undone ?? []).map((it) => it.order)];
+    const missing = records.filter(({ order = "" }) => stored.includes(order) && !isRecorded(now, order));
+    now.journal = [...(now.journal ?? []), ...missing];
     delete now.undone;
     delete now.terms;
   });
@@ -57,7 +59,8 @@ async function intentOf(wallet, order, origin) {
   const { account, sequence_number: number, operation } = requestOf(order);
   const [first, ...others] = withoutTag(operation.Transfer?.payments ?? [], account).map(readPayment);
   const isPayment = first?.account && others.length === 0 && (await wallet.state()).accounts.includes(account);
-  if (!isPayment) return newIntent({ words: `operation ${number} of account ${account}`, route: "wallet" });
+  const advice = wallet.keyring.has(orderIn(saved).owner) ? undefined : claimAdvice;
+  if (!isPayment) return newIntent({ words: `operation ${number} of account ${account}`, route: "wallet", advice });
   // If the opening has lost its number, the new account's ID may be another person's.
   const key = saved.transfer && orderIn(saved).request.operation.OpenAccount?.new_owner;
   const to = key ? `key:${key}` : payeeText({ account: first.account ?? "", customer: first.customer });

@@ -2,11 +2,12 @@
 // Shows the journal (journal.js). Each record has a notice above every view, unless the part of the page in which the user
 // has started it is still there, and shows it.
 
+import { memoOf } from "../../sdk/protocol/memos.js";
+import { sleep } from "../../sdk/quorum/gateways.js";
 import { redraw } from "../components.js";
 import { link, make, place, quietButton, remarks, sentence, showAgain, slowMs } from "../dom.js";
 import { icon } from "../icons.js";
 import { actionRow, strong } from "../layout.js";
-import { memoOf } from "../../sdk/protocol/memos.js";
 import { isOpen } from "./journal.js";
 
 /**
@@ -19,6 +20,9 @@ const readingMs = 1500;
 /** @type {Map<string, Element>} by the ID of the record that the element shows */
 const shownBy = new Map();
 
+/** @param {Element} [element] */
+const isInSight = (element) => !!element?.isConnected && !element.closest("[hidden], details:not([open])");
+
 /** Keeps the notices above the views up to date, until the tab is closed. @param {Wallet} wallet */
 export function showNotices(wallet) {
   const box = make("aside", { id: "payments", "aria-label": "Your payments", "aria-live": "polite" });
@@ -26,7 +30,7 @@ export function showNotices(wallet) {
   /** @type {Payment[]} */
   let payments = [];
   const draw = () => {
-    const due = payments.filter((it) => !shownBy.get(it.id)?.isConnected);
+    const due = payments.filter((it) => !isInSight(shownBy.get(it.id)));
     const states = due.map((it) => [it.id, isOpen(it) || it.status]);
     redraw(box, states, () => due.toReversed().map((it) => notice(wallet, it)));
   };
@@ -37,7 +41,7 @@ export function showNotices(wallet) {
   new MutationObserver(() => {
     for (const [id, element] of shownBy) if (!element.isConnected) shownBy.delete(id);
     draw();
-  }).observe(place("main"), { childList: true, subtree: true });
+  }).observe(place("main"), { childList: true, subtree: true, attributeFilter: ["hidden", "open"] });
 }
 
 /**
@@ -52,15 +56,23 @@ export async function attend(wallet, intent, element, sign) {
   let pending;
   const timer = setTimeout(() => {
     pending = notice(wallet, { ...intent, status: "pending" });
-    element.querySelector(".busy")?.after(pending);
+    (element.querySelector(".busy") ?? element).after(pending);
+    shownBy.set(intent.id, pending);
     pending.scrollIntoView({ block: "nearest" });
   }, slowMs);
+  let needsReads = false; // a payment's outcome and a failure are shown at once; any other view must first read the ledger
   try {
-    return await sign();
+    const done = await sign();
+    needsReads = !intent.pays;
+    return done;
   } finally {
     clearTimeout(timer);
     pending?.remove();
-    if (!pending && element.isConnected && !document.hidden) void wallet.payments.acknowledge(intent.id, readingMs);
+    const isShown = () => !needsReads || !document.querySelector("main[aria-busy=true], main :is(.busy, .note.bad)");
+    const isPrompt = !pending && element.isConnected && !document.hidden;
+    if (isPrompt) void wallet.payments.acknowledge(intent.id, sleep(readingMs).then(isShown));
+    if (needsReads) shownBy.delete(intent.id);
+    else shownBy.set(intent.id, element);
   }
 }
 

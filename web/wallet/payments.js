@@ -3,7 +3,6 @@
 //
 // The tab that signs a payment holds a lock with its ID. Whichever tab gets that lock next knows that the signer is gone.
 
-import { sleep } from "../../sdk/quorum/gateways.js";
 import { repeatOf } from "./entries.js";
 import { requestOf } from "./history.js";
 import { abandon, begin, doneWith, isOpen, paymentsIn, remove, update } from "./journal.js";
@@ -64,13 +63,14 @@ export class Payments {
 
   /**
    * Removes an ended payment, whose outcome the user has seen.
-   * @param {string} id @param {number} [readingMs] a reload within this time shows the outcome again
+   * @param {string} id
+   * @param {Promise<boolean>} [reading] whether the user has seen it. Until that is known, only a reload shows it again
    */
-  async acknowledge(id, readingMs = 0) {
+  async acknowledge(id, reading = Promise.resolve(true)) {
     this.#seen.add(id);
-    await sleep(readingMs);
-    if (this.#seen.has(id)) await this.wallet.change((state) => remove(state, id));
+    if ((await reading) && this.#seen.has(id)) await this.wallet.change((state) => remove(state, id));
     this.#seen.delete(id);
+    this.#hear([]);
   }
 
   /**

@@ -192,8 +192,8 @@ async function shortcuts(network, contacts, to) {
     ...contacts.map((it, i) => make("option", { value: it.name }, addresses[i])),
   );
   const buttons = contacts.slice(0, shortcutsMax).map(({ name, account }, i) => {
-    const button = quietButton(name, () => enter(to, addresses[i]));
-    button.prepend(avatar(account));
+    const button = quietButton("", () => enter(to, addresses[i]));
+    button.append(avatar(account), make("bdi", {}, name));
     return button;
   });
   return buttons.length > 0 ? [names, make("div", { class: "cluster chips" }, ...buttons)] : [names];
