@@ -1,7 +1,8 @@
 """The web wallet in Chromium: page.mjs has the everyday flows, page_occasional.mjs the rarer ones,
 page_accidents.mjs what can go wrong, page_accounts.mjs addresses, cheques and shared accounts,
 page_deposits.mjs deposit addresses and payment IDs,
-page_protection.mjs the rules of a public site, and page_storefront.mjs the example shop. The first and the last run
+page_pending.mjs slow payments, page_interruptions.mjs interrupted ones, page_recovery.mjs activity and old phrases,
+page_forms.mjs input and focus, page_protection.mjs the rules of a public site, and page_storefront.mjs the example shop. Several run
 on a network with a currency."""
 
 import json
@@ -73,16 +74,44 @@ class Protection(WalletTest):
         self.use_wallet("page_protection.mjs", self.network())
 
 
+class Pending(WalletTest):
+    def test_slow_payments_stay_in_sight(self):
+        self.use_wallet("page_pending.mjs", self.network(*CURRENCY))
+
+
+class Interruptions(WalletTest):
+    def test_a_sample_of_interrupted_payments_is_made_once(self):
+        self.use_wallet("page_interruptions.mjs", self.network(), KINDS="4", POINTS="1")
+
+
+class EveryInterruption(WalletTest):
+    """KINDS, POINTS and SEED select fewer; see page_interruptions.mjs."""
+
+    def node(self, *arguments, **environment):
+        """Prints its progress, and takes longer than the other scripts may."""
+        subprocess.run(
+            ["node", *arguments], env={"KINDS": "all", "POINTS": "all", **os.environ, **environment}, check=True
+        )
+
+    def test_every_interrupted_payment_is_made_once(self):
+        self.use_wallet("page_interruptions.mjs", self.network())
+
+
+class Recovery(WalletTest):
+    def test_activity_and_old_phrases_are_true(self):
+        self.use_wallet("page_recovery.mjs", self.network())
+
+
+class Forms(WalletTest):
+    def test_forms_take_what_people_type(self):
+        faucet = f"http://127.0.0.1:{free_port()}"
+        self.use_wallet("page_forms.mjs", self.network("--currency", "EUR:6", "--faucet", faucet), ZEF_FAUCET=faucet)
+
+
 class Storefront(WalletTest):
     def test_customers_buy_with_and_without_a_wallet(self):
         net = self.network("--live", *CURRENCY)
-        command = ["node", os.path.join(SOURCE, "examples", "shop", "shop.mjs"), net.dir]
-        environment = {**os.environ, "PORT": "0", "STAFF_TOKEN": "staff"}
-        with subprocess.Popen(command, stdout=subprocess.PIPE, text=True, env=environment) as shop:
-            try:
-                self.use_wallet("page_storefront.mjs", net, ZEF_SHOP=shop.stdout.readline().split()[-1])
-            finally:
-                shop.terminate()
+        self.use_wallet("page_storefront.mjs", net, ZEF_SHOP=self.example_shop(net))
 
 
 if __name__ == "__main__":
