@@ -1,17 +1,17 @@
-"""Runs the commands of README.md, docs/start/, docs/operate/ and docs/reference/configuration.md, and compares the
-output that the pages show.
+"""Runs the commands of README.md and of every page under docs/, and compares the output that the pages show.
 
     docs.py [--update] [--static] [GROUP or PAGE ...]
 
 --update rewrites shown output that differs. --static only checks directives, subcommands, flags and make targets. The
-groups are start, network, validator, guide and standalone; a page's path and fixture decide its group.
+groups are start (README.md and docs/start/), then network, validator and guide by a page's fixture, and standalone.
 
 An `sh` block holds commands. A `console` block holds `$ command` lines, each followed by its output, in which a line
 `...` matches any lines. Blocks in other languages are data. A command that ends in `&` runs in the background.
 Directives are HTML comments of the form `<!-- test: NAME ARGUMENT -->`, each on a line of its own.
 
 For the page:
-    use network           a running `zef net up --dir demo` after one payment, shared with other pages
+    use network           the tutorial's running network in `demo` after one payment, shared with other pages. $URL and
+                          $ID name it. docs/pay/ pays from accounts 2 to 6, and docs/integrate/ from 7 to 9
     use stopped network   the same network after Ctrl-C, which publishes its books
     use guide             the four validators of docs/operate/first-validator.md, shared with other pages. The page runs
                           twice: with alpha as one process, and as separate ones
@@ -51,12 +51,12 @@ from support import patience, run
 
 source = Path(os.environ["ZEF_SOURCE"])
 GROUPS = ("start", "network", "validator", "guide", "standalone")
-CONFIGURATION_PAGE = "docs/reference/configuration.md"
 GUIDE_PAGE = "docs/operate/first-validator.md"
 READY = r'"ready":true.*\n|Ctrl-C.*\n'
 NETWORK = """
 <!-- test: background -->
-<!-- test: run zef net up --dir demo --accounts 10 --public -->
+<!-- test: run zef net up --dir demo --accounts 10 --currency DEMO:6 --public -->
+<!-- test: run read -r _ URL _ ID < <(grep -oP 'connect a wallet with: \\K.*' "$LAST_STDOUT") -->
 <!-- test: run zef wallet transfer 0 1 1000 --dir demo -->
 """
 GUIDE_SECTION = "## Run separate processes"
@@ -80,8 +80,7 @@ UPDATE_PATIENCE_S = 3
 
 
 def page_names():
-    paths = [source / "README.md", *(source / "docs/start").rglob("*.md"), *(source / "docs/operate").rglob("*.md")]
-    return sorted([CONFIGURATION_PAGE, *(str(path.relative_to(source)) for path in paths)])
+    return sorted(str(path.relative_to(source)) for path in [source / "README.md", *(source / "docs").rglob("*.md")])
 
 
 def load(name):
@@ -89,7 +88,7 @@ def load(name):
 
 
 def group_of(page):
-    if not page.name.startswith(("docs/operate/", "docs/reference/")):
+    if page.name.startswith(("README.md", "docs/start/")):
         return "start"
     return page.fixture.split()[-1] if page.fixture else "standalone"
 
