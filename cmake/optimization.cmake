@@ -27,7 +27,7 @@ set(ZEF_HEADERS_common
   <variant> <vector> <fmt/core.h>)
 set(ZEF_HEADERS_protocol ${ZEF_HEADERS_common} <protocol/precompiled.h> <base/log.h> <codec/json.h> <net/flow.h> <net/rpc.h>
   <store/object_store.h>)
-set(ZEF_HEADERS_program ${ZEF_HEADERS_protocol} <http/client.h> <ledger/peer_messages.h> <ledger/shard_map.h>
+set(ZEF_HEADERS_program ${ZEF_HEADERS_protocol} <http/client.h> <ledger/peer_messages.h> <ledger/map/shard_map.h>
   <wallet/wallet.h> <rest/endpoint.h> <terminal/command.h>)
 
 if(ZEF_PCH AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")

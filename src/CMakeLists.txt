@@ -57,10 +57,15 @@ zef_module(shard USES base codec crypto protocol LIBRARIES Boost::headers TEST_L
 
 zef_layer(validator)
 
-# The worker's write-ahead log, fencing, takeover and failover, checkpoints, the shard map.
+# What a validator keeps in its store. The parts: keys, checksums and typed reads and writes (objects); the write-ahead log
+# (wal); who owns each shard (map); the detection of rollbacks (anchor); fencing, takeover, failover and replay (ownership);
+# checkpoints and garbage collection (checkpoints); the store's id, key, epochs and format (identity). The top level has the
+# internal messages, the votes on epochs and the external anchor.
 # The cold files are coroutines that wait for the store, a few times per takeover or pass.
-zef_module(ledger COLD "/(anchor|ballot_store|copies|epochs|external_[a-z]+|failover|fencing|footprint|formats|garbage[a-z_]*|objects|ownership|public_urls|rollback|roster|seat|store_id|takeover|voting|watermark)\\.cpp$"
-  USES base codec crypto protocol shard store LIBRARIES zstd::libzstd_shared Boost::headers PkgConfig::isal TEST_USES net)
+zef_module(ledger COLD "/(anchor|ballot_store|copies|epochs|external_[a-z]+|failover|fencing|footprint|formats|garbage[a-z_]*|(map_)?objects|ownership|public_urls|rollback|roster|seat|store_id(entity)?|takeover|voting|watermark)\\.cpp$"
+  USES base codec crypto protocol shard store LIBRARIES zstd::libzstd_shared Boost::headers PkgConfig::isal TEST_USES net
+  PARTS "objects" "wal: objects" "map: objects" "anchor: objects wal map" "ownership: objects wal map anchor"
+    "checkpoints: objects map anchor ownership" "identity: objects map anchor ownership checkpoints")
 
 # Idle accounts in the store: blocks, their cache, scans, compaction and repair.
 zef_module(tables USES base codec crypto protocol shard store ledger)

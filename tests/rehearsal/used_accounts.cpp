@@ -15,7 +15,7 @@
 #include "client/network_file.h"
 #include "crypto/batch_signer.h"
 #include "daemon/validator_key.h"
-#include "ledger/parallel.h"
+#include "ledger/objects/parallel.h"
 #include "migration/batch_link.h"
 #include "net/flow.h"
 #include "net/system_rng.h"

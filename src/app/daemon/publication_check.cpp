@@ -6,7 +6,7 @@
 
 #include "base/parallel.h"
 #include "books/last_head.h"
-#include "ledger/objects.h"
+#include "ledger/objects/objects.h"
 #include "store/open_store.h"
 
 namespace zef::daemon {

@@ -2,7 +2,7 @@
 
 #include <fmt/core.h>
 
-#include "ledger/store_id.h"
+#include "ledger/identity/store_id.h"
 #include "store/errors.h"
 #include "store/watched_store.h"
 #include "terminal/command.h"

@@ -1,8 +1,8 @@
 #include "daemon/store_guard.h"
 
 #include "base/log.h"
-#include "ledger/formats.h"
-#include "ledger/reserved_store.h"
+#include "ledger/identity/formats.h"
+#include "ledger/identity/reserved_store.h"
 #include "store/errors.h"
 
 namespace zef::daemon {

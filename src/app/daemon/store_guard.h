@@ -7,7 +7,7 @@
 #include <optional>
 #include <string>
 
-#include "ledger/store_id.h"
+#include "ledger/identity/store_id.h"
 #include "store/server_store.h"
 #include "terminal/command.h"
 

@@ -9,7 +9,7 @@
 #include "daemon/store_location.h"
 #include "daemon/store_setup.h"
 #include "files/files.h"
-#include "ledger/reserved_store.h"
+#include "ledger/identity/reserved_store.h"
 #include "net/flow.h"
 #include "store/memory_store.h"
 

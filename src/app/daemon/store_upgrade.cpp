@@ -2,7 +2,7 @@
 
 #include "daemon/anchor_setup.h"
 #include "daemon/store_access.h"
-#include "ledger/objects.h"
+#include "ledger/objects/objects.h"
 #include "store/file_markers.h"
 #include "store/open_store.h"
 #include "store/public_store.h"

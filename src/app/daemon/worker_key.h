@@ -10,7 +10,7 @@
 #include "daemon/process.h"
 #include "daemon/startup.h"
 #include "daemon/validator_key.h"
-#include "ledger/objects.h"
+#include "ledger/objects/objects.h"
 
 namespace zef::daemon {
 

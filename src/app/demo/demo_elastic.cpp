@@ -10,7 +10,7 @@
 #include "demo/demo_steps.h"
 #include "demo/drill_load.h"
 #include "demo/single_process.h"
-#include "ledger/shard_map.h"
+#include "ledger/map/shard_map.h"
 #include "localnet/local_network.h"
 #include "localnet/scratch_directory.h"
 #include "localnet/store_pin.h"

@@ -9,7 +9,7 @@
 #include "crypto/sealed.h"
 #include "demo/network_check.h"
 #include "demo/results.h"
-#include "ledger/shard_map.h"
+#include "ledger/map/shard_map.h"
 #include "protocol/effects.h"
 #include "store/open_store.h"
 #include "wallet/wallet.h"

@@ -3,7 +3,7 @@
 #include <fmt/core.h>
 
 #include "codec/json.h"
-#include "ledger/parallel.h"
+#include "ledger/objects/parallel.h"
 
 namespace zef::demo {
 namespace {

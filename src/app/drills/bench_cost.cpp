@@ -2,7 +2,7 @@
 #include "drills/commands.h"
 
 #include "drills/drill_stage.h"
-#include "ledger/checkpoint.h"
+#include "ledger/checkpoints/checkpoint.h"
 
 namespace zef::drills {
 

@@ -10,7 +10,7 @@
 
 #include "inspection/committee_watch.h"
 #include "inspection/fleet_access.h"
-#include "ledger/shard_map.h"
+#include "ledger/map/shard_map.h"
 
 namespace zef::inspection {
 

@@ -9,7 +9,7 @@
 #include "client/epochs_file.h"
 #include "controller/process_driver.h"
 #include "files/files.h"
-#include "ledger/epochs.h"
+#include "ledger/identity/epochs.h"
 #include "ledger/public_urls.h"
 #include "localnet/network_text.h"
 #include "localnet/store_pin.h"

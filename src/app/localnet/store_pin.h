@@ -1,10 +1,10 @@
 // The store of a local validator is initialised once. Its id is kept beside the validator's key, and every later start
-// checks it (ledger/store_id.h).
+// checks it (ledger/identity/store_id.h).
 //
 // Thread rule: the loop's thread.
 #pragma once
 
-#include "ledger/store_id.h"
+#include "ledger/identity/store_id.h"
 #include "localnet/network_directory.h"
 
 namespace zef::localnet {

@@ -8,7 +8,7 @@
 #include "daemon/store_access.h"
 #include "daemon/store_setup.h"
 #include "files/files.h"
-#include "ledger/reserved_store.h"
+#include "ledger/identity/reserved_store.h"
 
 namespace zef::setup {
 

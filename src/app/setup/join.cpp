@@ -9,7 +9,7 @@
 #include "daemon/store_access.h"
 #include "daemon/store_setup.h"
 #include "files/files.h"
-#include "ledger/reserved_store.h"
+#include "ledger/identity/reserved_store.h"
 #include "reconfig/descriptor.h"
 #include "reconfig/open_proposals.h"
 

@@ -4,7 +4,7 @@
 // Thread rule: the main thread; blocking.
 #pragma once
 
-#include "ledger/shard_map.h"
+#include "ledger/identity/store_identity.h"
 #include "setup/validator_directory.h"
 #include "wallet_app/session.h"
 

@@ -7,7 +7,7 @@
 #include "daemon/store_access.h"
 #include "daemon/store_setup.h"
 #include "files/files.h"
-#include "ledger/reserved_store.h"
+#include "ledger/identity/reserved_store.h"
 #include "migration/sweeper.h"
 #include "protocol/address.h"
 #include "protocol/vacant_seats.h"

@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "daemon/validator_key.h"
-#include "ledger/store_id.h"
+#include "ledger/identity/store_id.h"
 #include "setup/validator_directory.h"
 
 namespace zef::setup {

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "ledger/corrupt.h"
+#include "ledger/objects/corrupt.h"
 
 namespace zef::audit {
 namespace {

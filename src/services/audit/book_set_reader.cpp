@@ -9,7 +9,7 @@
 #include "audit/row_checker.h"
 #include "base/keyed_hash.h"
 #include "books/blocks.h"
-#include "ledger/corrupt.h"
+#include "ledger/objects/corrupt.h"
 
 namespace zef::audit {
 

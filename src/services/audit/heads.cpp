@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "crypto/sha256.h"
-#include "ledger/corrupt.h"
+#include "ledger/objects/corrupt.h"
 #include "protocol/epochs.h"
 
 namespace zef::audit {

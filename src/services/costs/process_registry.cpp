@@ -7,7 +7,7 @@
 #include "base/backoff.h"
 #include "base/concurrent.h"
 #include "base/log.h"
-#include "ledger/objects.h"
+#include "ledger/objects/objects.h"
 #include "ledger/pool.h"
 #include "store/errors.h"
 

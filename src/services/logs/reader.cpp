@@ -6,7 +6,7 @@
 #include <memory>
 #include <tuple>
 
-#include "ledger/read_ahead.h"
+#include "ledger/objects/read_ahead.h"
 #include "store/errors.h"
 
 namespace zef::logs {

@@ -2,8 +2,8 @@
 
 #include "audit/block_reader.h"
 #include "audit/heads.h"
-#include "ledger/corrupt.h"
-#include "ledger/parallel.h"
+#include "ledger/objects/corrupt.h"
+#include "ledger/objects/parallel.h"
 
 namespace zef::migration {
 namespace {

@@ -8,7 +8,7 @@
 #include "audit/public_reader.h"
 #include "books/history_scan.h"
 #include "books/public_files.h"
-#include "ledger/shared_reads.h"
+#include "ledger/objects/shared_reads.h"
 #include "migration/batch_link.h"
 
 namespace zef::migration {

@@ -1,7 +1,7 @@
 #include "migration/healer_status.h"
 
-#include "ledger/checksummed.h"
-#include "ledger/objects.h"
+#include "ledger/objects/checksummed.h"
+#include "ledger/objects/objects.h"
 
 namespace zef::migration {
 

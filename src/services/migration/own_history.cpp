@@ -3,7 +3,7 @@
 #include <fmt/core.h>
 
 #include "client/quorum/gathering.h"
-#include "ledger/parallel.h"
+#include "ledger/objects/parallel.h"
 
 namespace zef::migration {
 namespace {

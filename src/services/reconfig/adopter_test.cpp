@@ -6,8 +6,8 @@
 
 #include "base/unix_time.h"
 #include "client/testing/local_network.h"
+#include "ledger/identity/store_identity.h"
 #include "ledger/reports.h"
-#include "ledger/shard_map.h"
 #include "ledger/voting.h"
 #include "reconfig/duties.h"
 #include "store/memory_store.h"

@@ -16,7 +16,7 @@
 #include "balancer/admission.h"
 #include "balancer/route.h"
 #include "base/latency_summary.h"
-#include "ledger/directory.h"
+#include "ledger/map/directory.h"
 #include "net/rpc.h"
 
 namespace zef::balancer {

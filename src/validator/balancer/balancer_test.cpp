@@ -6,7 +6,7 @@
 #include "balancer/page_queue.h"
 #include "balancer/query_size.h"
 #include "ledger/balancer_calls.h"
-#include "ledger/ownership.h"
+#include "ledger/ownership/ownership.h"
 #include "worker/testing/test_validator.h"
 
 namespace zef::balancer {

@@ -1,6 +1,6 @@
 #include "books/block_parser.h"
 
-#include "ledger/corrupt.h"
+#include "ledger/objects/corrupt.h"
 
 namespace zef::books {
 

@@ -5,8 +5,8 @@
 
 #include <algorithm>
 
-#include "ledger/corrupt.h"
-#include "ledger/packed.h"
+#include "ledger/objects/corrupt.h"
+#include "ledger/objects/packed.h"
 #include "store/object_store.h"
 
 namespace zef::books {

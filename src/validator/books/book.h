@@ -1,7 +1,7 @@
 // A book: an immutable file with the history of many accounts over some period. It is sorted by shard and UID, so that
 // finding an account takes two reads (docs/internals/history-files.md).
 //
-//   book   = a packed object (ledger/packed.h), magic "ZEFBOOK\\0": header, filter, blocks
+//   book   = a packed object (ledger/objects/packed.h), magic "ZEFBOOK\\0": header, filter, blocks
 //   filter = a Bloom filter of the accounts, a section
 //   block  = BCS of vector<AccountSegment>, a section of some 64 KiB before it is compressed
 //

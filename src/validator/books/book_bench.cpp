@@ -6,7 +6,7 @@
 #include <random>
 
 #include "books/compactor.h"
-#include "ledger/ids.h"
+#include "ledger/objects/ids.h"
 #include "protocol/testing/fixture.h"
 
 namespace zef::books {

@@ -4,8 +4,8 @@
 #include <set>
 
 #include "books/block_parser.h"
-#include "ledger/corrupt.h"
-#include "ledger/parallel.h"
+#include "ledger/objects/corrupt.h"
+#include "ledger/objects/parallel.h"
 #include "protocol/uid_digest.h"
 #include "protocol/verification.h"
 

@@ -9,7 +9,7 @@
 #include <unordered_map>
 
 #include "books/account_segment.h"
-#include "ledger/ids.h"
+#include "ledger/objects/ids.h"
 #include "shard/shard.h"
 
 namespace zef::books {

@@ -4,8 +4,8 @@
 
 #include "crypto/sha256.h"
 #include "crypto/verify.h"
-#include "ledger/checksummed.h"
-#include "ledger/objects.h"
+#include "ledger/objects/checksummed.h"
+#include "ledger/objects/objects.h"
 
 namespace zef::books {
 

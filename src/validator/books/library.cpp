@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "base/parallel.h"
-#include "ledger/objects.h"
-#include "ledger/parallel.h"
+#include "ledger/objects/objects.h"
+#include "ledger/objects/parallel.h"
 
 namespace zef::books {
 namespace {

@@ -1,12 +1,12 @@
 // Looks things up in the books of a validator's own store, a block at a time. What was used last stays in memory.
 //
-// Thread rule: one executor; the rules of ledger/shared_reads.h.
+// Thread rule: one executor; the rules of ledger/objects/shared_reads.h.
 #pragma once
 
 #include "books/history_scan.h"
 #include "books/search.h"
-#include "ledger/checkpoint.h"
-#include "ledger/shared_reads.h"
+#include "ledger/checkpoints/checkpoint.h"
+#include "ledger/objects/shared_reads.h"
 
 namespace zef::books {
 

@@ -10,7 +10,7 @@
 
 #include "base/testing/manual_executor.h"
 #include "base/testing/seeded_rng.h"
-#include "ledger/objects.h"
+#include "ledger/objects/objects.h"
 #include "protocol/testing/fixture.h"
 #include "store/memory_store.h"
 #include "store/metered_store.h"

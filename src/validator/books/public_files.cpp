@@ -7,7 +7,7 @@
 
 #include "crypto/sha256.h"
 #include "crypto/verify.h"
-#include "ledger/corrupt.h"
+#include "ledger/objects/corrupt.h"
 
 namespace zef::books {
 namespace {

@@ -9,7 +9,7 @@
 //   certified/books/<hash of a book>  books/book.h, as they are in the private store
 //   states/tables/<hash of a table>   books/table.h: accounts as they were at some moment
 //
-// All are BCS, or packed objects (ledger/packed.h). All but `head` never change. Pure; any thread.
+// All are BCS, or packed objects (ledger/objects/packed.h). All but `head` never change. Pure; any thread.
 #pragma once
 
 #include <cstdint>
@@ -20,7 +20,7 @@
 
 #include "base/result.h"
 #include "crypto/keys.h"
-#include "ledger/ids.h"
+#include "ledger/objects/ids.h"
 #include "protocol/genesis.h"
 #include "protocol/signing.h"
 

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "crypto/sha256.h"
-#include "ledger/objects.h"
+#include "ledger/objects/objects.h"
 #include "store/errors.h"
 
 namespace zef::books {

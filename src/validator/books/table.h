@@ -1,7 +1,7 @@
 // A table: accounts of some shards as they were at one moment, in the order of their shards and UIDs, so that one is
 // found with two reads.
 //
-//   table = a packed object (ledger/packed.h), magic "ZEFTABLE": header, blocks
+//   table = a packed object (ledger/objects/packed.h), magic "ZEFTABLE": header, blocks
 //   block = BCS of vector<AccountRow>, a section of some 32 KiB before it is compressed
 //
 // The header lists each block's first account and SHA-256, so the header's hash authenticates each block separately. A

@@ -5,9 +5,9 @@
 
 #include "controller/controller.h"
 #include "controller/fleet.h"
-#include "ledger/objects.h"
+#include "ledger/map/roster.h"
+#include "ledger/objects/objects.h"
 #include "ledger/pool.h"
-#include "ledger/roster.h"
 #include "store/faulty_store.h"
 #include "store/metered_store.h"
 #include "worker/testing/test_validator.h"

@@ -9,9 +9,9 @@
 #include "base/log.h"
 #include "base/mutant.h"
 #include "controller/fleet_member.h"
-#include "ledger/fencing.h"
-#include "ledger/objects.h"
-#include "ledger/roster.h"
+#include "ledger/map/roster.h"
+#include "ledger/objects/objects.h"
+#include "ledger/ownership/fencing.h"
 #include "store/errors.h"
 
 namespace zef::controller {

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "controller/controller.h"
-#include "ledger/ownership.h"
+#include "ledger/ownership/ownership.h"
 #include "ledger/peer_messages.h"
 #include "net/rpc.h"
 

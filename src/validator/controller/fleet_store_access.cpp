@@ -6,7 +6,7 @@
 #include "base/log.h"
 #include "base/mutant.h"
 #include "controller/fleet_member.h"
-#include "ledger/parallel.h"
+#include "ledger/objects/parallel.h"
 
 namespace zef::controller {
 namespace {

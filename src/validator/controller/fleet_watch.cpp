@@ -3,7 +3,7 @@
 
 #include "base/mutant.h"
 #include "controller/fleet_member.h"
-#include "ledger/roster.h"
+#include "ledger/map/roster.h"
 
 namespace zef::controller {
 namespace {

@@ -7,7 +7,7 @@
 #include "base/log.h"
 #include "base/mutant.h"
 #include "codec/bcs.h"
-#include "ledger/objects.h"
+#include "ledger/objects/objects.h"
 
 namespace zef::controller {
 namespace {

@@ -24,7 +24,7 @@
 #include "base/result.h"
 #include "base/task.h"
 #include "codec/fields.h"
-#include "ledger/ids.h"
+#include "ledger/objects/ids.h"
 #include "store/object_store.h"
 
 namespace zef::controller {

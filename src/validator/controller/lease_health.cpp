@@ -4,7 +4,7 @@
 
 #include "base/unix_time.h"
 #include "controller/lease.h"
-#include "ledger/objects.h"
+#include "ledger/objects/objects.h"
 
 namespace zef::controller {
 namespace {

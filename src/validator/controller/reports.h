@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "base/executor.h"
-#include "ledger/ids.h"
+#include "ledger/objects/ids.h"
 
 namespace zef::controller {
 

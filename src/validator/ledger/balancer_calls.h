@@ -6,7 +6,7 @@
 #include <optional>
 
 #include "base/result.h"
-#include "ledger/ids.h"
+#include "ledger/objects/ids.h"
 #include "protocol/messages.h"
 
 namespace zef::ledger {

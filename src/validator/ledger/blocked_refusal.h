@@ -1,4 +1,4 @@
-// The refusal that workers and balancers give for a blocked shard (ledger/blocked.h). Pure.
+// The refusal that workers and balancers give for a blocked shard (ledger/objects/blocked.h). Pure.
 #pragma once
 
 #include <string>

@@ -4,12 +4,14 @@
 
 #include "base/check.h"
 #include "base/mutant.h"
-#include "ledger/ballot_store.h"
-#include "ledger/fencing.h"
-#include "ledger/formats.h"
-#include "ledger/objects.h"
-#include "ledger/rollback.h"
-#include "ledger/roster.h"
+#include "ledger/anchor/ballot_store.h"
+#include "ledger/anchor/rollback.h"
+#include "ledger/identity/formats.h"
+#include "ledger/identity/store_id.h"
+#include "ledger/map/map_objects.h"
+#include "ledger/map/roster.h"
+#include "ledger/objects/objects.h"
+#include "ledger/ownership/fencing.h"
 #include "store/conformance_probe.h"
 
 namespace zef::ledger {

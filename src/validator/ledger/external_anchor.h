@@ -3,7 +3,7 @@
 // Thread rule: that of the stores.
 #pragma once
 
-#include "ledger/anchor.h"
+#include "ledger/anchor/anchor.h"
 #include "store/forwarding_store.h"
 
 namespace zef::ledger {

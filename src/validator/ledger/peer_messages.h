@@ -3,7 +3,7 @@
 #pragma once
 
 #include "base/result.h"
-#include "ledger/ids.h"
+#include "ledger/objects/ids.h"
 #include "protocol/contacts.h"
 #include "protocol/epochs.h"
 #include "shard/records.h"

@@ -1,6 +1,6 @@
 #include "ledger/public_urls.h"
 
-#include "ledger/copies.h"
+#include "ledger/objects/copies.h"
 
 namespace zef::ledger {
 

@@ -3,9 +3,9 @@
 #include <utility>
 
 #include "base/unix_time.h"
-#include "ledger/ballot_store.h"
-#include "ledger/checksummed.h"
-#include "ledger/objects.h"
+#include "ledger/anchor/ballot_store.h"
+#include "ledger/objects/checksummed.h"
+#include "ledger/objects/objects.h"
 
 namespace zef::ledger {
 namespace {

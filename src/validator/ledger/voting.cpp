@@ -5,10 +5,10 @@
 #include "base/mutant.h"
 #include "base/unix_time.h"
 #include "crypto/batch_signer.h"
-#include "ledger/ballot_store.h"
+#include "ledger/anchor/ballot_store.h"
+#include "ledger/identity/seat.h"
+#include "ledger/map/shard_map.h"
 #include "ledger/reports.h"
-#include "ledger/seat.h"
-#include "ledger/shard_map.h"
 
 namespace zef::ledger {
 namespace {

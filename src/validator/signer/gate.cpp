@@ -8,9 +8,9 @@
 #include "base/log.h"
 #include "crypto/batch_signer.h"
 #include "crypto/verify.h"
-#include "ledger/ballot_store.h"
+#include "ledger/anchor/ballot_store.h"
 #include "ledger/external_key.h"
-#include "ledger/objects.h"
+#include "ledger/map/map_objects.h"
 #include "ledger/pool.h"
 
 namespace zef::signer {

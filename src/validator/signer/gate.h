@@ -20,7 +20,7 @@
 
 #include "base/log_digest.h"
 #include "crypto/signer.h"
-#include "ledger/store_id.h"
+#include "ledger/identity/store_id.h"
 #include "net/rpc.h"
 #include "signer/messages.h"
 #include "store/object_store.h"

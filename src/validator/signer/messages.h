@@ -4,7 +4,7 @@
 
 #include <optional>
 
-#include "ledger/ids.h"
+#include "ledger/objects/ids.h"
 #include "signer/allowed.h"
 
 namespace zef::signer {

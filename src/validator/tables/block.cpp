@@ -5,7 +5,7 @@
 #include <array>
 #include <charconv>
 
-#include "ledger/crc32c.h"
+#include "ledger/objects/crc32c.h"
 
 namespace zef::tables {
 namespace {

@@ -1,8 +1,8 @@
 #include "tables/compaction.h"
 
 #include "base/mutant.h"
-#include "ledger/garbage.h"
-#include "ledger/objects.h"
+#include "ledger/checkpoints/garbage.h"
+#include "ledger/objects/objects.h"
 #include "tables/scan.h"
 
 namespace zef::tables {

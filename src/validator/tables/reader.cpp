@@ -2,7 +2,7 @@
 
 #include "base/mutant.h"
 #include "base/parallel.h"
-#include "ledger/objects.h"
+#include "ledger/objects/objects.h"
 
 namespace zef::tables {
 

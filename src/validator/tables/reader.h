@@ -5,7 +5,7 @@
 // passed by reference must outlive the task.
 #pragma once
 
-#include "ledger/shared_reads.h"
+#include "ledger/objects/shared_reads.h"
 #include "store/object_store.h"
 #include "tables/block.h"
 

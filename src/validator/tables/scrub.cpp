@@ -1,6 +1,6 @@
 #include "tables/scrub.h"
 
-#include "ledger/objects.h"
+#include "ledger/objects/objects.h"
 
 namespace zef::tables {
 namespace {

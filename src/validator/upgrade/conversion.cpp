@@ -1,7 +1,7 @@
 #include "upgrade/conversion.h"
 
 #include "base/mutant.h"
-#include "ledger/objects.h"
+#include "ledger/objects/objects.h"
 #include "shard/received.h"
 #include "shard/records.h"
 #include "upgrade/old_wal.h"

@@ -4,7 +4,7 @@
 // Thread rule: one executor.
 #pragma once
 
-#include "ledger/checkpoint.h"
+#include "ledger/checkpoints/checkpoint.h"
 
 namespace zef::upgrade {
 

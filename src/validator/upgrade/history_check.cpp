@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "books/book.h"
-#include "ledger/objects.h"
+#include "ledger/objects/objects.h"
 #include "shard/snapshot.h"
 
 namespace zef::upgrade {

@@ -5,7 +5,7 @@
 #include <map>
 #include <vector>
 
-#include "ledger/takeover.h"
+#include "ledger/ownership/takeover.h"
 
 namespace zef::upgrade {
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "ledger/objects.h"
+#include "ledger/objects/objects.h"
 
 namespace zef::upgrade {
 namespace {

@@ -3,7 +3,7 @@
 // Thread rule: one executor.
 #pragma once
 
-#include "ledger/checkpoint_header.h"
+#include "ledger/checkpoints/checkpoint_header.h"
 #include "upgrade/history_index.h"
 
 namespace zef::upgrade {

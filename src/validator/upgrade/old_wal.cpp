@@ -1,6 +1,6 @@
 #include "upgrade/old_wal.h"
 
-#include "ledger/objects.h"
+#include "ledger/objects/objects.h"
 
 namespace zef::upgrade {
 namespace {

@@ -6,8 +6,8 @@
 
 #include <map>
 
-#include "ledger/checkpoint.h"
-#include "ledger/segment.h"
+#include "ledger/checkpoints/checkpoint.h"
+#include "ledger/wal/segment.h"
 
 namespace zef::upgrade {
 

@@ -2,7 +2,7 @@
 #include <gmock/gmock.h>
 
 #include "base/unix_time.h"
-#include "ledger/formats.h"
+#include "ledger/identity/formats.h"
 #include "store/forwarding_store.h"
 #include "worker/testing/two_workers.h"
 

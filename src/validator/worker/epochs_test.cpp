@@ -1,7 +1,7 @@
 // A validator's workers learn of an epoch through its store, and accounts move into it (docs/reference/epoch-rules.md).
 #include <gtest/gtest.h>
 
-#include "ledger/copies.h"
+#include "ledger/objects/copies.h"
 #include "protocol/testing/agreement.h"
 #include "store/memory_store.h"
 #include "store/metered_store.h"

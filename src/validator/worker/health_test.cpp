@@ -4,7 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "ledger/fencing.h"
+#include "ledger/ownership/fencing.h"
 #include "protocol/refusal_prefixes.h"
 #include "store/errors.h"
 #include "store/forwarding_store.h"

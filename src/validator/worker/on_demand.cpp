@@ -9,8 +9,8 @@
 #include "base/mutant.h"
 #include "base/text.h"
 #include "ledger/external_anchor.h"
-#include "ledger/fencing.h"
-#include "ledger/seat.h"
+#include "ledger/identity/seat.h"
+#include "ledger/ownership/fencing.h"
 #include "worker/state/lost_votes_record.h"
 
 namespace zef::worker {

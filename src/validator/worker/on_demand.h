@@ -3,7 +3,7 @@
 //   resting -> waking -> awake -> falling_asleep -> resting       after a failure: backing_off -> resting
 //
 // Each wake is an ordinary takeover by a new worker. No write reaches the store before the probe has passed, or if the
-// store lacks what the previous worker left (ledger/footprint.h). Before resting, the worker pays out fees, delivers
+// store lacks what the previous worker left (ledger/ownership/footprint.h). Before resting, the worker pays out fees, delivers
 // effects for at most 2 s, saves all groups, publishes for at most 8 s (3 s when stopping), and seals its WAL. At rest
 // there is no worker, timer or store request.
 //

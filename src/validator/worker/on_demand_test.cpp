@@ -5,7 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "audit/testing/local_audit.h"
-#include "ledger/objects.h"
+#include "ledger/objects/objects.h"
 #include "store/faulty_store.h"
 #include "store/metered_store.h"
 #include "worker/testing/test_validator.h"

@@ -1,7 +1,7 @@
 // Attempts and releases at a whole validator (docs/reference/protocol.md, rules P): restarts, shard moves and formats.
 #include <gtest/gtest.h>
 
-#include "ledger/formats.h"
+#include "ledger/identity/formats.h"
 #include "protocol/testing/test_attempt.h"
 #include "worker/testing/two_workers.h"
 

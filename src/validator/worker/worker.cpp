@@ -3,7 +3,7 @@
 #include "base/log.h"
 #include "base/mutant.h"
 #include "crypto/keys.h"
-#include "ledger/objects.h"
+#include "ledger/objects/objects.h"
 #include "worker/state/lost_votes_record.h"
 
 namespace zef::worker {

@@ -9,12 +9,12 @@
 #include <memory>
 
 #include "crypto/signer.h"
-#include "ledger/directory.h"
-#include "ledger/footprint.h"
-#include "ledger/garbage.h"
-#include "ledger/seat.h"
-#include "ledger/store_id.h"
-#include "ledger/takeover.h"
+#include "ledger/checkpoints/garbage.h"
+#include "ledger/identity/seat.h"
+#include "ledger/identity/store_id.h"
+#include "ledger/map/directory.h"
+#include "ledger/ownership/footprint.h"
+#include "ledger/ownership/takeover.h"
 #include "net/rpc.h"
 #include "protocol/genesis.h"
 #include "worker/health.h"

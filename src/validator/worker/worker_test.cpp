@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "ledger/fencing.h"
+#include "ledger/ownership/fencing.h"
 #include "protocol/testing/agreement.h"
 #include "worker/testing/two_workers.h"
 

@@ -3,7 +3,7 @@
 
 #include "daemon/process_usage.h"
 #include "demo/testbed.h"
-#include "ledger/parallel.h"
+#include "ledger/objects/parallel.h"
 #include "measurements/made_transfers.h"
 #include "net/rpc.h"
 #include "protocol/messages.h"

@@ -7,7 +7,7 @@
 #include <optional>
 
 #include "crypto/keys.h"
-#include "ledger/ids.h"
+#include "ledger/objects/ids.h"
 #include "localnet/child_process.h"
 #include "localnet/scratch_directory.h"
 #include "net/loop.h"

@@ -6,7 +6,7 @@
 
 #include "audit/auditor.h"
 #include "costs/bill.h"
-#include "ledger/objects.h"
+#include "ledger/map/map_objects.h"
 #include "store/errors.h"
 
 namespace zef::measurements {

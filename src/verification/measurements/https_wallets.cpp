@@ -3,7 +3,7 @@
 #include <fmt/core.h>
 
 #include "demo/direct_orders.h"
-#include "ledger/parallel.h"
+#include "ledger/objects/parallel.h"
 #include "protocol/batch_request.h"
 
 namespace zef::measurements {

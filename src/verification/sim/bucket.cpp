@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "ledger/anchor.h"
+#include "ledger/anchor/anchor.h"
 #include "store/errors.h"
 
 namespace zef::sim {

@@ -2,7 +2,7 @@
 // requests, against which the witness checks responses, and keeps all records to rebuild every shard at the end.
 // Reading the WAL keeps the checkers independent of the workers.
 //
-// A segment counts when all segments before it are there: that is what "confirmed" means (ledger/wal.h).
+// A segment counts when all segments before it are there: that is what "confirmed" means (ledger/wal/wal.h).
 // Thread rule: the simulation's thread.
 #pragma once
 
@@ -12,7 +12,7 @@
 #include <string>
 #include <unordered_map>
 
-#include "ledger/segment.h"
+#include "ledger/wal/segment.h"
 #include "shard/shard.h"
 #include "sim/epoch_entry.h"
 #include "sim/journal.h"

@@ -2,10 +2,11 @@
 
 #include <utility>
 
-#include "ledger/checkpoint.h"
-#include "ledger/fencing.h"
-#include "ledger/garbage.h"
-#include "ledger/ownership.h"
+#include "ledger/checkpoints/checkpoint.h"
+#include "ledger/checkpoints/garbage.h"
+#include "ledger/map/map_objects.h"
+#include "ledger/ownership/fencing.h"
+#include "ledger/ownership/ownership.h"
 
 namespace zef::sim {
 namespace {

@@ -2,8 +2,8 @@
 
 #include <array>
 
-#include "ledger/ownership.h"
-#include "ledger/roster.h"
+#include "ledger/map/roster.h"
+#include "ledger/ownership/ownership.h"
 #include "sim/genesis.h"
 
 namespace zef::sim {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "ledger/objects.h"
+#include "ledger/map/map_objects.h"
 #include "store/retrying_store.h"
 
 namespace zef::sim {

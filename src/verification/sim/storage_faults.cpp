@@ -2,7 +2,7 @@
 
 #include <array>
 
-#include "ledger/anchor.h"
+#include "ledger/anchor/anchor.h"
 
 namespace zef::sim {
 

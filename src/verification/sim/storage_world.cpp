@@ -1,6 +1,7 @@
 #include "sim/storage_world.h"
 
-#include "ledger/objects.h"
+#include "ledger/map/map_objects.h"
+#include "ledger/objects/objects.h"
 #include "sim/rival_voter.h"
 #include "sim/storage_faults.h"
 #include "worker/worker.h"

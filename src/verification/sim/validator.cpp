@@ -6,11 +6,11 @@
 #include <bitset>
 #include <utility>
 
+#include "ledger/anchor/rollback.h"
 #include "ledger/external_anchor.h"
-#include "ledger/ownership.h"
-#include "ledger/rollback.h"
-#include "ledger/roster.h"
-#include "ledger/shard_map.h"
+#include "ledger/identity/store_identity.h"
+#include "ledger/map/roster.h"
+#include "ledger/ownership/ownership.h"
 #include "sim/validator_processes.h"
 
 namespace zef::sim {

@@ -1,7 +1,7 @@
 // What a simulated validator's operator does in its store, and the alarms that reach that operator.
-#include "ledger/epochs.h"
+#include "ledger/identity/epochs.h"
+#include "ledger/identity/store_identity.h"
 #include "ledger/public_urls.h"
-#include "ledger/shard_map.h"
 #include "sim/validator.h"
 #include "upgrade/upgrade.h"
 #include "worker/worker.h"

@@ -9,7 +9,7 @@
 #include "client/genesis_file.h"
 #include "client/network_file.h"
 #include "daemon/store_guard.h"
-#include "ledger/store_id.h"
+#include "ledger/identity/store_id.h"
 #include "net/transport.h"
 #include "store/azure_store.h"
 #include "store/open_store.h"

@@ -4,7 +4,7 @@
 #include "cli/admin/fleet_flags.h"
 #include "cli/commands.h"
 #include "daemon/server_flags.h"
-#include "ledger/shard_map.h"
+#include "ledger/identity/store_identity.h"
 #include "logs/reader.h"
 #include "protocol/address.h"
 #include "store/open_store.h"

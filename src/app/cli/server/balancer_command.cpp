@@ -5,7 +5,7 @@
 #include "cli/commands.h"
 #include "daemon/process.h"
 #include "daemon/startup.h"
-#include "ledger/shard_map.h"
+#include "ledger/identity/store_identity.h"
 #include "metrics/roles.h"
 #include "net/asio_transport.h"
 

@@ -4,7 +4,7 @@
 #include <fmt/format.h>
 
 #include "files/descriptor.h"
-#include "ledger/crc32c.h"
+#include "ledger/objects/crc32c.h"
 #include "sqlite/database.h"
 
 namespace zef::audit {

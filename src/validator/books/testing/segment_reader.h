@@ -5,7 +5,7 @@
 #include <iterator>
 
 #include "books/book.h"
-#include "ledger/corrupt.h"
+#include "ledger/objects/corrupt.h"
 
 namespace zef::books {
 

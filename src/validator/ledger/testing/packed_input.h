@@ -1,7 +1,7 @@
 // Lets a fuzzer get past the hash of a packed object's header.
 #pragma once
 
-#include "ledger/packed.h"
+#include "ledger/objects/packed.h"
 
 namespace zef::ledger::testing {
 

@@ -11,9 +11,10 @@
 #include <utility>
 #include <vector>
 
-#include "ledger/checkpoint.h"
-#include "ledger/garbage.h"
-#include "ledger/takeover.h"
+#include "ledger/checkpoints/checkpoint.h"
+#include "ledger/checkpoints/garbage.h"
+#include "ledger/map/map_objects.h"
+#include "ledger/ownership/takeover.h"
 
 namespace zef::ledger::testing {
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "ledger/ids.h"
+#include "ledger/objects/ids.h"
 
 namespace zef::ledger::testing {
 

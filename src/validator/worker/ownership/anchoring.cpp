@@ -3,8 +3,8 @@
 #include <iterator>
 
 #include "base/mutant.h"
-#include "ledger/objects.h"
-#include "ledger/ownership.h"
+#include "ledger/objects/objects.h"
+#include "ledger/ownership/ownership.h"
 
 namespace zef::worker {
 namespace {

@@ -4,8 +4,8 @@
 // Thread rule: one executor.
 #pragma once
 
-#include "ledger/anchor.h"
-#include "ledger/watermark_writer.h"
+#include "ledger/anchor/anchor.h"
+#include "ledger/anchor/watermark_writer.h"
 
 namespace zef::worker {
 

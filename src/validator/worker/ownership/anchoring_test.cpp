@@ -1,10 +1,12 @@
 // What the anchor detects: stale objects, lost slots and restored backups.
 #include "worker/ownership/anchoring.h"
 
-#include "ledger/fencing.h"
-#include "ledger/objects.h"
-#include "ledger/ownership.h"
-#include "ledger/rollback.h"
+#include "ledger/anchor/rollback.h"
+#include "ledger/map/map_objects.h"
+#include "ledger/objects/objects.h"
+#include "ledger/ownership/fencing.h"
+#include "ledger/ownership/ownership.h"
+#include "ledger/wal/segment.h"
 #include "worker/state/lost_votes_record.h"
 #include "worker/testing/anchored_workers.h"
 

@@ -6,11 +6,11 @@
 
 #include "base/log.h"
 #include "base/mutant.h"
-#include "ledger/copies.h"
-#include "ledger/epochs.h"
-#include "ledger/fencing.h"
-#include "ledger/objects.h"
-#include "ledger/rollback.h"
+#include "ledger/anchor/rollback.h"
+#include "ledger/identity/epochs.h"
+#include "ledger/objects/copies.h"
+#include "ledger/objects/objects.h"
+#include "ledger/ownership/fencing.h"
 
 namespace zef::worker {
 

@@ -16,9 +16,9 @@
 #include <set>
 
 #include "base/backoff.h"
-#include "ledger/directory.h"
-#include "ledger/follow.h"
-#include "ledger/ownership.h"
+#include "ledger/map/directory.h"
+#include "ledger/ownership/follow.h"
+#include "ledger/ownership/ownership.h"
 #include "ledger/peer_messages.h"
 #include "net/transport.h"
 #include "protocol/genesis.h"

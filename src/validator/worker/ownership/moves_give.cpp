@@ -1,8 +1,8 @@
 // The giver's side of a planned move, and draining.
 #include "base/log.h"
 #include "base/mutant.h"
-#include "ledger/objects.h"
-#include "ledger/roster.h"
+#include "ledger/map/map_objects.h"
+#include "ledger/map/roster.h"
 #include "worker/ownership/moves.h"
 
 namespace zef::worker {

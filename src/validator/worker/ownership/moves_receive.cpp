@@ -1,7 +1,7 @@
 // The receiver's side of a planned move.
 #include "base/log.h"
 #include "base/mutant.h"
-#include "ledger/objects.h"
+#include "ledger/map/map_objects.h"
 #include "worker/ownership/moves.h"
 
 namespace zef::worker {

@@ -4,8 +4,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "ledger/ownership.h"
-#include "ledger/parallel.h"
+#include "ledger/objects/parallel.h"
+#include "ledger/ownership/ownership.h"
 #include "store/forwarding_store.h"
 #include "worker/testing/two_workers.h"
 

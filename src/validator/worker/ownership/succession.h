@@ -6,7 +6,8 @@
 
 #include <functional>
 
-#include "ledger/takeover.h"
+#include "ledger/identity/store_identity.h"
+#include "ledger/ownership/takeover.h"
 #include "net/transport.h"
 
 namespace zef::worker {

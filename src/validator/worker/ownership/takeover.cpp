@@ -5,10 +5,10 @@
 #include "base/log.h"
 #include "base/mutant.h"
 #include "base/parallel.h"
-#include "ledger/anchor.h"
-#include "ledger/fencing.h"
-#include "ledger/objects.h"
-#include "ledger/parallel.h"
+#include "ledger/anchor/anchor.h"
+#include "ledger/objects/objects.h"
+#include "ledger/objects/parallel.h"
+#include "ledger/ownership/fencing.h"
 
 namespace zef::worker {
 

@@ -8,10 +8,10 @@
 #include <optional>
 #include <span>
 
-#include "ledger/footprint.h"
-#include "ledger/seat.h"
-#include "ledger/store_id.h"
-#include "ledger/takeover.h"
+#include "ledger/identity/seat.h"
+#include "ledger/identity/store_id.h"
+#include "ledger/ownership/footprint.h"
+#include "ledger/ownership/takeover.h"
 #include "worker/ownership/succession.h"
 #include "worker/state/format_watch.h"
 #include "worker/state/lost_votes.h"

@@ -1,8 +1,8 @@
 #include "worker/publication/public_tables.h"
 
 #include "crypto/sha256.h"
-#include "ledger/checksummed.h"
-#include "ledger/objects.h"
+#include "ledger/objects/checksummed.h"
+#include "ledger/objects/objects.h"
 #include "tables/scan.h"
 #include "worker/state/slices.h"
 

@@ -6,8 +6,8 @@
 
 #include "base/log.h"
 #include "base/mutant.h"
-#include "ledger/fencing.h"
-#include "ledger/objects.h"
+#include "ledger/objects/objects.h"
+#include "ledger/ownership/fencing.h"
 #include "worker/upkeep/scrub.h"
 
 namespace zef::worker {

@@ -2,8 +2,8 @@
 
 #include "base/mutant.h"
 #include "base/parallel.h"
-#include "ledger/blocked.h"
 #include "ledger/blocked_refusal.h"
+#include "ledger/objects/blocked.h"
 
 namespace zef::worker {
 namespace {

@@ -5,7 +5,8 @@
 
 #include "base/testing/manual_executor.h"
 #include "base/testing/seeded_rng.h"
-#include "ledger/takeover.h"
+#include "ledger/identity/store_identity.h"
+#include "ledger/ownership/takeover.h"
 #include "net/testing/memory_transport.h"
 #include "protocol/testing/fixture.h"
 #include "store/memory_store.h"

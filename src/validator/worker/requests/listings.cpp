@@ -3,7 +3,7 @@
 #include <set>
 
 #include "base/mutant.h"
-#include "ledger/objects.h"
+#include "ledger/objects/objects.h"
 #include "net/flow_tag.h"
 #include "protocol/owned_pages.h"
 #include "shard/owner_search.h"

@@ -9,7 +9,7 @@
 #include <map>
 #include <memory>
 
-#include "ledger/directory.h"
+#include "ledger/map/directory.h"
 #include "ledger/peer_messages.h"
 #include "net/rpc.h"
 #include "worker/state/release.h"

@@ -14,7 +14,7 @@
 #include <memory>
 
 #include "base/log_digest.h"
-#include "ledger/watermark_writer.h"
+#include "ledger/anchor/watermark_writer.h"
 #include "net/rpc.h"
 #include "worker/requests/batches.h"
 #include "worker/requests/change_listings.h"

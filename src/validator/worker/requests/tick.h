@@ -17,7 +17,7 @@
 #include <vector>
 
 #include "crypto/signer.h"
-#include "ledger/wal.h"
+#include "ledger/wal/wal.h"
 #include "protocol/messages.h"
 #include "protocol/verification.h"
 #include "worker/requests/cold_reads.h"

@@ -9,7 +9,7 @@
 #include <string>
 
 #include "base/executor.h"
-#include "ledger/epochs.h"
+#include "ledger/identity/epochs.h"
 #include "protocol/messages.h"
 
 namespace zef::worker {

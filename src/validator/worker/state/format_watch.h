@@ -6,7 +6,7 @@
 
 #include "base/executor.h"
 #include "base/task.h"
-#include "ledger/formats.h"
+#include "ledger/identity/formats.h"
 
 namespace zef::worker {
 

@@ -4,7 +4,7 @@
 
 #include "base/log.h"
 #include "base/mutant.h"
-#include "ledger/fencing.h"
+#include "ledger/ownership/fencing.h"
 #include "worker/state/lost_votes_record.h"
 
 namespace zef::worker {

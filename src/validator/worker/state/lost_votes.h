@@ -12,7 +12,7 @@
 
 #include "base/executor.h"
 #include "base/task.h"
-#include "ledger/ids.h"
+#include "ledger/objects/ids.h"
 #include "protocol/types.h"
 #include "store/object_store.h"
 

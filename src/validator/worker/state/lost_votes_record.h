@@ -5,8 +5,8 @@
 
 #include <string>
 
-#include "ledger/anchor.h"
-#include "ledger/objects.h"
+#include "ledger/anchor/anchor.h"
+#include "ledger/objects/objects.h"
 #include "protocol/genesis.h"
 
 namespace zef::worker {

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "ledger/peer_messages.h"
-#include "ledger/wal.h"
+#include "ledger/wal/wal.h"
 #include "net/rpc.h"
 #include "protocol/messages.h"
 #include "shard/records.h"

@@ -6,7 +6,7 @@
 #include <memory>
 
 #include "books/journal.h"
-#include "ledger/checkpoint.h"
+#include "ledger/checkpoints/checkpoint.h"
 #include "shard/shard.h"
 
 namespace zef::worker {

@@ -6,7 +6,7 @@
 #include "base/log.h"
 #include "base/mutant.h"
 #include "books/compactor.h"
-#include "ledger/objects.h"
+#include "ledger/objects/objects.h"
 #include "worker/state/slices.h"
 
 namespace zef::worker {

@@ -7,8 +7,8 @@
 #include "base/log.h"
 #include "base/mutant.h"
 #include "base/parallel.h"
-#include "ledger/objects.h"
-#include "ledger/parallel.h"
+#include "ledger/map/map_objects.h"
+#include "ledger/objects/parallel.h"
 #include "store/errors.h"
 #include "worker/state/slices.h"
 

@@ -17,8 +17,8 @@
 #include <map>
 
 #include "base/task.h"
-#include "ledger/checkpoint.h"
-#include "ledger/watermark_writer.h"
+#include "ledger/anchor/watermark_writer.h"
+#include "ledger/checkpoints/checkpoint.h"
 #include "worker/state/shard_table.h"
 #include "worker/upkeep/bookkeeper.h"
 

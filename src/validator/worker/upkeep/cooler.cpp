@@ -2,7 +2,7 @@
 
 #include "base/log.h"
 #include "base/mutant.h"
-#include "ledger/objects.h"
+#include "ledger/objects/objects.h"
 #include "tables/scan.h"
 #include "worker/state/slices.h"
 

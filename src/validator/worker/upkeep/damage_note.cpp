@@ -1,7 +1,7 @@
 #include "worker/upkeep/damage_note.h"
 
-#include "ledger/checksummed.h"
-#include "ledger/objects.h"
+#include "ledger/objects/checksummed.h"
+#include "ledger/objects/objects.h"
 
 namespace zef::worker {
 namespace {

@@ -5,7 +5,7 @@
 
 #include <set>
 
-#include "ledger/checkpoint.h"
+#include "ledger/checkpoints/checkpoint.h"
 #include "shard/table_list.h"
 
 namespace zef::worker {

@@ -1,8 +1,8 @@
 #include "worker/upkeep/scrub_schedule.h"
 
 #include "base/mutant.h"
-#include "ledger/checksummed.h"
-#include "ledger/objects.h"
+#include "ledger/objects/checksummed.h"
+#include "ledger/objects/objects.h"
 
 namespace zef::worker {
 namespace {

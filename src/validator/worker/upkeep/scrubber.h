@@ -6,7 +6,7 @@
 
 #include <bitset>
 
-#include "ledger/directory.h"
+#include "ledger/map/directory.h"
 #include "tables/reader.h"
 #include "worker/upkeep/checkpointer.h"
 #include "worker/upkeep/damage_note.h"

@@ -1,13 +1,13 @@
 // What workers repair, and what damage costs where they cannot.
 #include "worker/upkeep/scrubber.h"
 
-#include "ledger/ballot_store.h"
-#include "ledger/copies.h"
-#include "ledger/fencing.h"
-#include "ledger/objects.h"
-#include "ledger/ownership.h"
-#include "ledger/seat.h"
-#include "ledger/store_id.h"
+#include "ledger/anchor/ballot_store.h"
+#include "ledger/identity/seat.h"
+#include "ledger/identity/store_id.h"
+#include "ledger/objects/copies.h"
+#include "ledger/objects/objects.h"
+#include "ledger/ownership/fencing.h"
+#include "ledger/ownership/ownership.h"
 #include "worker/testing/anchored_workers.h"
 
 namespace zef::worker {
