@@ -1,4 +1,4 @@
-"""Runs the commands of README.md and of every page under docs/, and compares the output that the pages show.
+"""Runs the commands of README.md, sdk/js/README.md and every page under docs/, and compares the output that they show.
 
     docs.py [--update] [--static] [GROUP or PAGE ...]
 
@@ -11,7 +11,7 @@ Directives are HTML comments of the form `<!-- test: NAME ARGUMENT -->`, each on
 
 For the page:
     use network           the tutorial's running network in `demo` after one payment, shared with other pages. $URL and
-                          $ID name it. docs/pay/ pays from accounts 2 to 6, and docs/integrate/ from 7 to 9
+                          $ID name it. Accounts 2 to 8 are reserved for docs/pay/, and 9 for docs/integrate/
     use stopped network   the same network after Ctrl-C, which publishes its books
     use guide             the four validators of docs/operate/first-validator.md, shared with other pages. The page runs
                           twice: with alpha as one process, and as separate ones
@@ -80,7 +80,8 @@ UPDATE_PATIENCE_S = 3
 
 
 def page_names():
-    return sorted(str(path.relative_to(source)) for path in [source / "README.md", *(source / "docs").rglob("*.md")])
+    manual = (str(path.relative_to(source)) for path in (source / "docs").rglob("*.md"))
+    return sorted(["README.md", "sdk/js/README.md", *manual])
 
 
 def load(name):

@@ -16,7 +16,7 @@ FIXTURE = re.compile(r"(network|stopped network|validator|guide)( private)?")
 VARIABLE = [
     (r"\d{4}-\d\d-\d\d([ T]\d\d:\d\d(:\d\d(\.\d+)?)?Z?)?|\b\d\d:\d\d:\d\d(\.\d+)?", "<time>"),
     (r"\b([0-9a-f]{16,}|[0-9a-f]{8})\b", "<hex>"),
-    (r"(?<![\w.-])(\d+(/\d+)*)-[0-9a-hjkmnp-tv-z]{4}(?![\w-])", r"\1-<check>"),
+    (r"(?<![\w.-])(\d+(/\d+)*(\.\d+)?|<hex>)-[0-9a-hjkmnp-tv-z]{4}(?![\w-])", r"\1-<check>"),
     (r"\b(127\.0\.0\.1|0\.0\.0\.0|localhost):\d+", "<address>"),
     (r'\b(pid |key_process":)\d+', "<pid>"),
     (r"\b\d[\d,.]* ?(µs|ms|s)\b", "<duration>"),
