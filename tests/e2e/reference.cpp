@@ -80,7 +80,7 @@ std::vector<FlagSet> shared_sets(const CLI::App& program) {
 
 std::string command_entry(const CLI::App& command, const std::vector<FlagSet>& sets) {
   const std::string path = cli::command_path(command);
-  std::vector<FlagHelp> own = cli::flag_help_of(command);
+  std::vector<FlagHelp> own = cli::ordered_flags_of(command);
   std::vector<std::string> links;
   for (std::size_t i = 0; i < sets.size(); ++i) {
     if (std::ranges::count(sets[i].commands, &command) == 0) continue;

@@ -167,7 +167,7 @@ TEST(Program, a_catch_up_checks_its_flags) {
 
 TEST(Program, help_and_version_are_also_commands) {
   EXPECT_EQ(run({"help"}).out, run({"--help"}).out);
-  EXPECT_EQ(run({"help", "wallet", "transfer"}).out, run({"wallet", "transfer", "--help"}).out);
+  EXPECT_EQ(run({"help", "net", "wait"}).out, run({"net", "wait", "--help"}).out);
   EXPECT_EQ(run({"version"}).out, run({"--version"}).out);
   EXPECT_EQ(run({"help", "status"}).status, 0);
 }

@@ -79,7 +79,7 @@ void describe(const CLI::App& app, std::string& page) {
   if (app.get_require_subcommand_min() == 0) {  // not of mere groups
     page += fmt::format(".SS {}\n{}\n.PP\nExample: {}\n", roff(synopsis_of(app)), roff(command_summary(app)),
                         roff(example_of(command_path(app))));
-    for (const FlagHelp& flag : flag_help_of(app)) {
+    for (const FlagHelp& flag : ordered_flags_of(app)) {
       const std::size_t value = std::min({flag.label.find(" N"), flag.label.find(" VALUE"), flag.label.size()});
       page += fmt::format(".TP\n\\fB{}\\fR{}\n{}\n", roff(flag.label.substr(0, value)), flag.label.substr(value),
                           roff(flag.text));

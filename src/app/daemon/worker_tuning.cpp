@@ -74,13 +74,15 @@ void WorkerTuning::add_to(CLI::App& app) {
       app, "--cool-after-s", options.tables.cool_after, 0, 86'400,
       "Seconds without a change after which an account may move from memory into the store's tables. 0: never");
   add_ranged(app, "--account-memory-mib", account_memory_mib, 1, 1'000'000,
-             "Memory in MiB for active accounts. At half of it they cool early, and at the limit orders of cold "
-             "accounts must retry");
+             "Memory in MiB for active accounts. From half of this limit, idle accounts move into the store's tables "
+             "early. At the limit, clients must retry orders for cold accounts");
   add_ranged(app, "--table-cache-mib", table_cache_mib, 0, 1'000'000,
-             "Memory in MiB for caching cold accounts. All accounts fit into about 200 bytes each");
-  add_ranged(app, "--cold-reads", options.tables.reads_max, std::size_t{1}, std::size_t{256},
-             "Maximum number of concurrent store reads for queries about cold accounts. Credits have as many again. "
-             "So do wallets' listings and owner searches, up to 16 each, and bulk queries, up to 4");
+             "Memory in MiB for caching cold accounts, which are idle accounts in the store's tables. Each takes about "
+             "200 bytes");
+  add_ranged(
+      app, "--cold-reads", options.tables.reads_max, std::size_t{1}, std::size_t{256},
+      "Maximum number of concurrent store reads for queries about cold accounts. The same limit applies separately to "
+      "credits, to wallets' listings (at most 16), to owner searches (at most 16) and to bulk queries (at most 4)");
   add_ranged(app, "--table-copies", table_copies, 1, int{shard::Table::copies_max},
              "Number of copies of each new table. With 1, a single lost object can cost the validator its key");
 }

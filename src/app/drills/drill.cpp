@@ -289,8 +289,7 @@ void add_drill_commands(Program& program) {
   auto [stopped, outage_app] =
       add_drill(program, group, "store-outage", "Pause the object store, and check that payments resume", store_outage);
   outage_app
-      .add_option("--store-pid", stopped.store_pids,
-                  "Process ID of the store's server, which is paused with SIGSTOP. Repeatable")
+      .add_option("--store-pid", stopped.store_pids, "Process ID of the store's server, which is paused with SIGSTOP")
       ->required();
   add_ranged(outage_app, "--seconds", stopped.outage_s, 1, 25, "Duration of the outage, in seconds");
   add_drill(program, group, "zombie", "Pause a worker until it is taken over, resume it, and check that it is fenced",

@@ -39,9 +39,8 @@ Result<void> check_order_path(WalletSession& session, const std::filesystem::pat
 }  // namespace
 
 CLI::Option* GroupOptions::add_to(CLI::App& app) {
-  CLI::Option* member =
-      app.add_option("--member", members,
-                     "Public key (from 'zef wallet key') or key file of a member of the group. Give 2 to 16 of them");
+  CLI::Option* member = app.add_option(
+      "--member", members, "Public key (from 'zef wallet key') or key file of one of the group's 2 to 16 members");
   app.add_option("--threshold", threshold, "Number of members who must approve each operation, from 1 to all of them");
   return member;
 }

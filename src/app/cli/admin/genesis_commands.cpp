@@ -257,15 +257,16 @@ void add_create(Program& program, CLI::App& genesis) {
       ->required();
   app.add_option("--name", flags.name, "Human-readable name of the network");
   add_currency_option(app, flags.currency);
-  app.add_option("--validator", flags.validators,
-                 "Add a validator, as NAME:KEY[:REWARD_KEY]. A key is 64 hexadecimal digits or a key file. Fees go to "
-                 "an account owned by REWARD_KEY, which only a key file may omit, to own the account itself");
+  app.add_option(
+      "--validator", flags.validators,
+      "Add a validator, as NAME:KEY[:REWARD_KEY]. A key is 64 hexadecimal digits or a key file. Fees go to an account "
+      "that REWARD_KEY owns. If KEY is a key file, REWARD_KEY may be omitted, and KEY then owns that account");
   app.add_option("--validators", flags.generate,
                  "Number of validators to add with newly generated, encrypted keys. Needs --keys-dir. 0: none");
   app.add_option("--keys-dir", flags.keys_dir, "Directory for the key files that --validators generates");
   app.add_option("--account", flags.accounts,
                  "Add an account, as KEY:BALANCE. The key is 64 hexadecimal digits or a key file, and the balance is "
-                 "in units unless it has the currency's code");
+                 "in the smallest unit or has the currency's code");
   app.add_option("--accounts", flags.wallet_accounts,
                  "Number of accounts to add with newly generated keys. Needs --wallet. 0: none");
   app.add_option("--balance", flags.balance, "Initial balance, in units, of each account that --accounts generates");
@@ -280,9 +281,9 @@ void add_create(Program& program, CLI::App& genesis) {
       ->each(sets(flags.has_load))
       ->default_str("")
       ->description(
-          "Lowest sustained load that you expect, in operations per second. With --unit-price and no --fee flag, "
-          "chooses the lowest fees that cover it. Unless all validators are on this machine, this or a --fee flag is "
-          "required");
+          "Lowest sustained load that you expect, in operations per second. With --unit-price and no --fee flag, the "
+          "command chooses the lowest fees that cover the costs at this load. A network with validators on other "
+          "machines needs this flag or a --fee flag");
   flags.passphrase.add_to(app);
   add_json_flag(app, flags.json);
 }

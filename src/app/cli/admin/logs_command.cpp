@@ -152,7 +152,7 @@ void add_logs_command(Program& program) {
   app.add_option("--name", wanted.name, "Show only lines from the process with this name, such as w0");
   daemon::add_level_option(app, "--level", flags.level, "Lowest severity of the lines to show");
   app.add_option("--account", wanted.account,
-                 "Show only lines that mention the account or instance with this UID or checked address");
+                 "Show only lines that mention the account or instance with this address or ID");
   app.add_option("--request", wanted.request, "Show only lines about the request with this hash or hash prefix");
   app.add_option("--grep", wanted.text, "Show only lines that contain this text");
   app.add_flag("--follow,-f", flags.follow, "Keep printing new lines until interrupted");

@@ -252,7 +252,7 @@ void add_net_commands(Program& program) {
              "them. Default: 3600");
   daemon::add_level_option(app, "--log-level", options.log_level, "Lowest severity that the network's processes log");
   app.add_flag("--public", options.publish,
-               "Make each validator publish its books for auditors, in validator-N/public. The setting persists");
+               "Make each validator publish its history for auditors, in validator-N/public. The setting persists");
   app.add_flag("--signer", options.signer,
                "Keep each validator's key in a separate signer process. Applies to this run only");
   options.gateway = true;

@@ -217,8 +217,8 @@ Result<ExitCode> move_shards(const OperatorFlags& flags) {
 
 void add_shards(Program& program) {
   CLI::App& group = add_group(program.app, "shards", "List and move the shards of a validator");
-  auto [list_app, list] =
-      add_command(program, group, "list", "List every shard with its owner and its latest checkpoint", list_shards);
+  auto [list_app, list] = add_command(
+      program, group, "list", "List every shard with the worker that owns it and its latest checkpoint", list_shards);
   add_fleet_flags(list_app, list);
   add_json_flag(list_app, list.json);
 

@@ -36,9 +36,9 @@ struct PublicFlags {
 
   void add_to(CLI::App& app) {
     app.add_option("--certified", parts.certified,
-                   "URL/certified, with --states, to publish at URL. Payments, balances and memos become public "
-                   "permanently");
-    app.add_option("--states", parts.states, "URL/states, beside the URL/certified of --certified");
+                   "Publish for auditors at a public URL, given here as URL/certified. Needs --states. Payments, "
+                   "balances and memos become public permanently");
+    app.add_option("--states", parts.states, "With --certified URL/certified: the matching location URL/states");
   }
   // Empty if none is given.
   [[nodiscard]] Result<ledger::PublicUrls> urls() const {
@@ -241,7 +241,7 @@ Result<void> note_present_head(StoreAccess& own, bool stops) {
   ZEF_TRY_ASSIGN(const auto& last, own.run(books::read_last_head(own.store())));
   if (last.head) return {};
   const std::string risk =
-      fmt::format("cannot read the last head in {}, so a new bucket may lack it and fork the history: {}",
+      fmt::format("cannot read the last public head in {}, so a new bucket may lack it and fork the history: {}",
                   urls->certified, head.error().message);
   if (!stops)
     return fail(ErrorKind::refused,
@@ -306,14 +306,13 @@ void add_store_commands(Program& program) {
   flags.guard.add_pin_to(app);
 
   auto [id_app, identified] = add_command(
-      program, group, "id", "Print the store's id. A store without one gets one, unless an id is pinned", run_id);
+      program, group, "id", "Print the store's id. Without --store-id, a store that has no id gets a new one", run_id);
   identified.add_to(id_app);
 
-  auto [upgrading, upgrade] = add_command(
-      program, group, "upgrade",
-      "Convert the store of an earlier release, and repeat the command if it is interrupted. Stop the validator first, "
-      "unless it already runs this release",
-      run_upgrade);
+  auto [upgrading, upgrade] = add_command(program, group, "upgrade",
+                                          "Convert a store that an earlier zef release wrote. If the validator still "
+                                          "runs that release, stop it first. Safe to repeat after an interruption",
+                                          run_upgrade);
   add_anchor_option(upgrading, upgrade.anchor);
   upgrade.add_to(upgrading);
 
@@ -335,7 +334,7 @@ void add_store_commands(Program& program) {
   enrol.add_to(enrolling);
 
   auto [publishing, publish] = add_command(
-      program, group, "publish", "Show or set where the validator publishes its books for auditors", run_publish);
+      program, group, "publish", "Show or set where the validator publishes its history for auditors", run_publish);
   add_nonempty(publishing, "url", publish.published.url,
                "URL of a publicly readable bucket or prefix, which receives certified/ and states/. Payments, balances "
                "and memos become public permanently. Default: show the present setting");

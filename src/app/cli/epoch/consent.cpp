@@ -224,8 +224,8 @@ Result<void> adopt_by_id(const VoteFlags& flags, const reconfig::ProposalId& id)
 
 void add_leave_behind_flag(CLI::App& app, bool& leave_behind) {
   app.add_flag("--leave-behind", leave_behind,
-               "Let the validator adopt although its sweep of the current epoch is incomplete. Lists the accounts "
-               "that may then stay locked permanently");
+               "Let the validator adopt the proposal although it has not migrated every account into the current "
+               "epoch. The command lists the accounts that may then stay locked permanently");
 }
 
 void add_propose_command(Program& program, CLI::App& group) {
@@ -241,8 +241,9 @@ void add_propose_command(Program& program, CLI::App& group) {
 }
 
 void add_withdraw_command(Program& program, CLI::App& group) {
-  auto [app, flags] = add_command(program, group, "withdraw",
-                                  "Take back the consent to a proposal, unless the validator has adopted it", withdraw);
+  auto [app, flags] =
+      add_command(program, group, "withdraw",
+                  "Take back the consent to a proposal that the validator has not adopted yet", withdraw);
   add_ballot_options(app, flags);
 }
 

@@ -207,7 +207,8 @@ Result<ExitCode> epoch_status(const EpochFlags& flags) {
 
 void add_sweep_commands(Program& program, CLI::App& group) {
   auto [sweep_app, swept] =
-      add_command(program, group, "sweep", "Do the sweep of the current epoch for all members", sweep);
+      add_command(program, group, "sweep",
+                  "Migrate the remaining accounts into the current epoch, on all members of the committee", sweep);
   add_rate_option(sweep_app, swept.rate);
   swept.key.add_to(sweep_app);
   swept.network.add_to(sweep_app);

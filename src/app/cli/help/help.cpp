@@ -62,12 +62,28 @@ bool shows_default(const CLI::Option& option) {
   return (*const_cast<CLI::Option&>(option).get_validator(0))(value).empty();  // CLI11 has no const accessor
 }
 
+// A description leaves out what this adds. It may end with a default that the flag's value cannot express.
 std::string option_text(const CLI::Option& option) {
-  std::string text = as_sentence(option.get_description()) + accepted_values(option.get_type_name());
+  const std::string description = as_sentence(option.get_description());
+  const std::size_t last_stop = std::min(description.find(". Default"), description.size() - 1);
+  std::string text = description.substr(0, last_stop + 1) + accepted_values(option.get_type_name());
   if (option.nonpositional() && takes_several(option)) text += " May be repeated.";
   if (!option.get_envname().empty()) text += fmt::format(" Environment variable: {}.", option.get_envname());
+  text += description.substr(last_stop + 1);
   if (shows_default(option)) text += fmt::format(" Default: {}.", option.get_default_str());
   return option.nonpositional() && option.get_required() ? text + " Required." : text;
+}
+
+// Removes the flags with these names from `flags`, and returns them in the order of the names.
+std::vector<FlagHelp> take_flags(std::vector<FlagHelp>& flags, std::string_view names) {
+  std::vector<FlagHelp> taken;
+  for (const std::string& name : split_value(std::string(names), ' ')) {
+    const auto found = std::ranges::find(flags, "--" + name, &FlagHelp::name);
+    if (found == flags.end()) continue;
+    taken.push_back(std::move(*found));
+    flags.erase(found);
+  }
+  return taken;
 }
 
 // A label that does not fit before `column` gets a line of its own.
@@ -75,6 +91,18 @@ std::string help_row(const std::string& label, std::string_view text, std::size_
   const bool fits = label.size() + 4 <= column;
   return (fits ? "" : "  " + label + "\n") +
          wrapped(fmt::format("  {:<{}}", fits ? label : "", column - 2), text, column, help_width);
+}
+
+std::string section_help(const FlagSection& section, const std::string& path, HelpDetail detail) {
+  if (section.is_rare && detail == HelpDetail::main_flags) {
+    std::vector<std::string> names;
+    for (const FlagHelp& flag : section.flags) names.push_back(flag.name());
+    return fmt::format("\n{}, which 'zef help {}' describes:\n{}", section.title, path.substr(path.find(' ') + 1),
+                       wrapped("  ", fmt::format("{}", fmt::join(names, " ")), 2, help_width));
+  }
+  std::string help = fmt::format("\n{}:\n", section.title);
+  for (const FlagHelp& flag : section.flags) help += help_row(flag.label, flag.text, 30);
+  return help;
 }
 
 }  // namespace
@@ -122,6 +150,32 @@ std::vector<FlagHelp> flag_help_of(const CLI::App& app) {
   return flags;
 }
 
+std::vector<FlagSection> flag_sections_of(const CLI::App& app) {
+  std::vector<FlagHelp> arguments;
+  std::vector<FlagHelp> rest;
+  for (const FlagHelp& flag : flag_help_of(app)) (flag.positional ? arguments : rest).push_back(flag);
+  const FlagOrder order = flag_order_of(command_path(app));
+  std::vector<FlagHelp> own = take_flags(rest, order.main);
+  const std::vector<FlagHelp> json = take_flags(rest, "json");
+  const std::vector<FlagHelp> shared = take_flags(rest, order.shared);
+  if (order.main.empty()) {
+    std::vector<FlagHelp> rare = take_flags(rest, order.rare);
+    own = std::exchange(rest, std::move(rare));
+  }
+  own.insert(own.end(), json.begin(), json.end());
+  std::vector<FlagSection> sections{
+      {"Arguments", arguments}, {"Flags", own}, {order.shared_title, shared}, {"Other flags", rest, true}};
+  std::erase_if(sections, [](const FlagSection& section) { return section.flags.empty(); });
+  return sections;
+}
+
+std::vector<FlagHelp> ordered_flags_of(const CLI::App& app) {
+  std::vector<FlagHelp> flags;
+  for (const FlagSection& section : flag_sections_of(app))
+    flags.insert(flags.end(), section.flags.begin(), section.flags.end());
+  return flags;
+}
+
 std::string command_path(const CLI::App& app) {
   return app.get_parent() == nullptr ? app.get_name() : command_path(*app.get_parent()) + " " + app.get_name();
 }
@@ -156,21 +210,8 @@ std::string help_of(const CLI::App& app, HelpDetail detail) {
     for (const CLI::App* command : section.commands)
       help += help_row(command->get_name(), first_sentence(command->get_description()), 16);
   }
-  std::string_view heading;
-  std::vector<std::string> further;
-  for (const FlagHelp& flag : flag_help_of(app)) {
-    if (flag.name() == "--version") continue;  // it is listed as a command
-    if (detail == HelpDetail::main_flags && !flag.positional && !is_main_flag(path, flag.name())) {
-      further.push_back(flag.name());
-      continue;
-    }
-    const std::string_view its = flag.positional ? "Arguments" : "Flags";
-    if (std::exchange(heading, its) != its) help += fmt::format("\n{}:\n", its);
-    help += help_row(flag.label, flag.text, 30);
-  }
-  if (!further.empty())
-    help += fmt::format("\nTuning and other flags, which 'zef help {}' describes:\n{}", path.substr(path.find(' ') + 1),
-                        wrapped("  ", fmt::format("{}", fmt::join(further, " ")), 2, help_width));
+  if (app.get_parent() != nullptr)  // the program's only flag, --version, is listed as a command
+    for (const FlagSection& section : flag_sections_of(app)) help += section_help(section, path, detail);
   if (!sections.empty()) help += fmt::format("\nRun '{} COMMAND --help' for a command's flags and an example.\n", path);
   if (app.get_parent() == nullptr) help += "\n" + wrapped("", exit_status_summary(), 0, help_width);
   return help;

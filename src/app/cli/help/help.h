@@ -23,8 +23,14 @@ struct ExitStatus {
 // A command line that shows typical use; empty for a mere group. `path` is like "zef wallet show".
 [[nodiscard]] std::string example_of(std::string_view path);
 
-// Whether --help describes this flag, rather than only naming it.
-[[nodiscard]] bool is_main_flag(std::string_view path, const std::string& flag);
+// The order of a command's flags in its help. Each list holds names without dashes, separated by spaces.
+struct FlagOrder {
+  std::string_view main;  // described first, in this order. Empty: all flags that the other lists do not name
+  std::string_view shared_title;
+  std::string_view shared;  // described next: they choose the wallet, validator or store for a family of commands
+  std::string rare;         // --help only names them
+};
+[[nodiscard]] FlagOrder flag_order_of(std::string_view path);
 
 struct CommandHeading {
   const char* parent;
@@ -47,8 +53,17 @@ struct FlagHelp {
   [[nodiscard]] std::string name() const { return label.substr(0, label.find_first_of(" ,")); }
   friend bool operator==(const FlagHelp&, const FlagHelp&) = default;
 };
-// Positional arguments first. Leaves out --help and hidden flags.
+// Positional arguments first, then in the order of registration. Leaves out --help and hidden flags.
 [[nodiscard]] std::vector<FlagHelp> flag_help_of(const CLI::App& app);
+
+struct FlagSection {
+  std::string_view title;
+  std::vector<FlagHelp> flags;
+  bool is_rare = false;  // --help only names these flags
+};
+// The flags of flag_help_of() in the order in which people need them. No section is empty.
+[[nodiscard]] std::vector<FlagSection> flag_sections_of(const CLI::App& app);
+[[nodiscard]] std::vector<FlagHelp> ordered_flags_of(const CLI::App& app);  // of all sections
 
 [[nodiscard]] std::string command_path(const CLI::App& app);     // "zef wallet show"
 [[nodiscard]] std::string synopsis_of(const CLI::App& app);      // "zef wallet show [ACCOUNTS...] [flags]"

@@ -4,7 +4,9 @@
 
 #include <algorithm>
 #include <cctype>
+#include <set>
 
+#include "base/text.h"
 #include "cli/program.h"
 
 namespace zef::cli {
@@ -22,6 +24,27 @@ bool is_fragment(const std::string& text) {
   constexpr std::array leaning{"And ", "Or ", "Of ", "It ", "Its ", "Their ", "Which", "Whose ", "The same"};
   return std::ranges::count(text, ' ') < 2 || std::islower(static_cast<unsigned char>(text.front())) != 0 ||
          std::ranges::any_of(leaning, starts_with);
+}
+
+// Whether a text has a word twice in a row, a sentence twice, or two sentences of a kind that the formatter adds.
+bool has_doubled_phrase(const std::string& text) {
+  const std::string lowered = lower(text) + " ";
+  const std::vector<std::string> words = terminal::split_value(lowered, ' ');
+  if (std::ranges::adjacent_find(words) != words.end()) return true;
+  constexpr std::pair<std::string_view, std::string_view> kinds[] = {
+      {"repeatable", "repeats"}, {"may be repeated", "repeats"}, {"can be repeated", "repeats"},
+      {"repeat it", "repeats"},  {"default:", "default"},        {"default for", "default"},
+      {"range:", "values"},      {"one of:", "values"},          {"environment variable", "variable"}};
+  std::set<std::string> seen;
+  for (std::size_t begin = 0; begin < lowered.size();) {
+    const std::size_t end = std::min(lowered.find(". ", begin), lowered.size());
+    std::string sentence = lowered.substr(begin, end - begin);
+    for (const auto& [start, kind] : kinds)
+      if (sentence.starts_with(start)) sentence = kind;
+    if (!seen.insert(sentence).second) return true;
+    begin = end + 2;
+  }
+  return false;
 }
 
 class Help : public ::testing::Test {
@@ -52,6 +75,45 @@ TEST_F(Help, has_no_empty_text_and_no_fragment) {
     for (const CLI::Option* option : command->get_options())
       EXPECT_FALSE(is_fragment(option->get_description()))
           << command_path(*command) << " " << option->get_name() << ": " << option->get_description();
+  }
+}
+
+TEST_F(Help, recognises_doubled_phrases) {
+  for (const char* text : {"Key to add. Repeatable. May be repeated.", "A leg. Repeatable, twice. May be repeated.",
+                           "Size. Default: none. Default: 0.", "Store. Required. Required.", "Name of the the shop."})
+    EXPECT_TRUE(has_doubled_phrase(text)) << text;
+  EXPECT_FALSE(has_doubled_phrase("Key to add. Range: 1 to 2. May be repeated. Default: 1. Required."));
+}
+
+TEST_F(Help, has_no_doubled_phrase) {
+  for (const CLI::App* command : commands) {
+    EXPECT_FALSE(has_doubled_phrase(command_summary(*command))) << command_summary(*command);
+    for (const FlagHelp& flag : flag_help_of(*command))
+      EXPECT_FALSE(has_doubled_phrase(flag.text)) << command_path(*command) << " " << flag.label << ": " << flag.text;
+  }
+}
+
+TEST_F(Help, shows_own_flags_before_shared_ones_and_only_names_rare_ones) {
+  const CLI::App& transfer = *subcommand_named(*subcommand_named(program.app, "wallet"), "transfer");
+  const std::string brief = help_of(transfer);
+  std::size_t at = 0;
+  for (const char* text :
+       {"Arguments:", "Flags:\n  --reference VALUE", "--memo VALUE", "--json", "Choosing the wallet:", "--wallet VALUE",
+        "Other flags, which 'zef help wallet transfer'", "--passphrase-fd"}) {
+    at = brief.find(text, at);
+    ASSERT_NE(at, std::string::npos) << text << " is missing or too early in:\n" << brief;
+  }
+  EXPECT_FALSE(brief.contains("--passphrase-fd N"));
+}
+
+TEST_F(Help, orders_only_flags_that_exist_and_describes_required_ones) {
+  for (const CLI::App* command : commands) {
+    const std::string path = command_path(*command);
+    for (const std::string& name : terminal::split_value(std::string(flag_order_of(path).main), ' '))
+      EXPECT_TRUE(name.empty() || command->get_option_no_throw("--" + name) != nullptr) << path << " --" << name;
+    for (const FlagSection& section : flag_sections_of(*command))
+      for (const FlagHelp& flag : section.flags)
+        EXPECT_FALSE(section.is_rare && flag.text.ends_with(" Required.")) << path << " " << flag.label;
   }
 }
 
@@ -93,6 +155,7 @@ TEST_F(Help, fits_a_screen_and_loses_no_flag) {
 TEST_F(Help, shows_defaults_and_accepted_values) {
   EXPECT_TRUE(flag_text("costs", "--hours N").ends_with(". Range: 1 to 10000. Default: 24."));
   EXPECT_TRUE(flag_text("worker", "--queries-max N").ends_with(". Default: 0."));
+  EXPECT_TRUE(flag_text("worker", "--checkpoint-log-slots N").contains(". Range: 0 to 1000000. Default: 320"));
   EXPECT_TRUE(flag_text("worker", "--log-format VALUE").ends_with(". One of: text, json. Default: text."));
   EXPECT_TRUE(flag_text("worker", "--genesis VALUE").ends_with(". Required."));
   EXPECT_TRUE(flag_text("worker", "--passphrase-fd N").ends_with("passphrase.")) << "-1 only marks it as unset";

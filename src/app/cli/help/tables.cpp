@@ -1,4 +1,4 @@
-// The parts of the help that no single command declares: exit statuses, examples, headings and main flags.
+// The parts of the help that no single command declares: exit statuses, examples, headings and the order of flags.
 #include <fmt/format.h>
 
 #include <utility>
@@ -71,7 +71,6 @@ constexpr std::pair<std::string_view, std::string_view> example_table[] = {
     {"zef wallet passphrase", "--new-passphrase-file new-passphrase --dir town"},
     {"zef wallet faucet", "--url http://127.0.0.1:9080 --dir town"},
     {"zef wallet backup", "backup.sqlite --dir town"},
-    {"zef wallet mark", "copy --dir town"},
     {"zef wallet restore", "--wallet restored.sqlite --phrase-file phrase.txt --dir town"},
     {"zef wallet import", "account.key --account 3 --dir town"},
     {"zef wallet cheque write", "4 2500 --url https://wallet.example.com/ --dir town"},
@@ -153,32 +152,81 @@ constexpr CommandHeading heading_table[] = {
     {"zef wallet", "Other payments", "cheque swap settle watch receipt verify serve"},
     {"zef wallet", "Accounts", "open adopt rotate give skip close"},
     {"zef wallet", "Shared accounts (multisig)", "share group approve"},
-    {"zef wallet", "Keys and backups", "key phrase passphrase rekey backup restore import export mark"},
+    {"zef wallet", "Keys and backups", "key phrase passphrase rekey backup restore import export"},
 };
 
-// For the commands with too many flags for one screen.
+// The flags that people need first, for commands that have many or register them in another order. --help describes
+// these, --json and the shared flags below, and only names the others.
 constexpr std::pair<std::string_view, std::string_view> main_flag_table[] = {
-    {"zef net up", "dir validators workers accounts balance store public signer gateway faucet live traffic json"},
-    {"zef validator", "config genesis key passphrase-file store store-id listen http-listen metrics"},
-    {"zef worker", "config name genesis key passphrase-file signer tls store store-id listen internal-listen metrics"},
+    {"zef net up", "dir validators workers accounts balance currency live gateway public signer store"},
+    {"zef wallet create", "network id wallet dir passphrase-file show-phrase"},
+    {"zef wallet restore", "network id wallet dir phrase-file passphrase-file account all"},
+    {"zef wallet transfer", "reference memo dry-run max-fee file out"},
+    {"zef wallet verify", "network id wallet dir genesis offline"},
+    {"zef wallet serve",
+     "tokens listen certificate certificate-key webhook webhook-secret-file shop-name wallet-url metrics"},
+    {"zef wallet close", "to burn dry-run max-fee out"},
+    {"zef validator", "config http-listen listen genesis key passphrase-file store store-id anchor"},
+    {"zef validator init", "name address anchor store accept-rollback-risk reward-key key passphrase-file signer"},
+    {"zef validator catch-up", "to from watch every rate config dir genesis network"},
+    {"zef worker",
+     "config name genesis key passphrase-file signer tls store store-id anchor listen internal-listen metrics"},
     {"zef balancer", "config listen tls-listen certificate certificate-key store store-id metrics"},
     {"zef controller",
-     "config tls workers-min workers-max workers-file stateful-set pool genesis network store metrics"},
+     "config workers-min workers-max workers-file stateful-set pool genesis network tls store store-id anchor metrics"},
     {"zef signer", "config genesis key passphrase-file tls listen pool approver store store-id metrics"},
-    {"zef genesis create", "out name validator account accounts wallet provider unit-price load"},
-    {"zef epoch propose", "config dir replace add remove address reward fees-by yes json"},
-    {"zef epoch approve", "config dir yes leave-behind with round approver-key"},
-    {"zef doctor", "config dir validator store tls genesis network url key passphrase-file signer bundle json"},
+    {"zef gateway", "config listen balancer genesis certificate certificate-key faucet dir validator metrics"},
+    {"zef faucet", "account listen gives a-day an-address certificate certificate-key behind-proxy"},
+    {"zef genesis create", "out name currency account accounts balance wallet load unit-price provider"},
+    {"zef genesis check", "provider unit-price load mode kms"},
+    {"zef store init", "genesis validator anchor accept-rollback-risk workers newcomer network"},
+    {"zef store publish", "off"},
+    {"zef status", "once html url"},
+    {"zef doctor", "bundle url key passphrase-file signer genesis network"},
+    {"zef epoch propose", "replace add remove address reward fees-by yes"},
+    {"zef epoch draft", "out replace add remove address reward fees-by"},
+    {"zef epoch approve", "yes leave-behind with round approver-key"},
+    {"zef epoch adopt", "with force approver-key"},
+    {"zef audit", "genesis dir watch resume html network offline metrics"},
+    {"zef drill crash", "times workers rate accounts store dir"},
+    {"zef drill store-outage", "store store-pid seconds workers rate accounts dir"},
 };
+
+// The flags that a family of commands shares.
+struct SharedFlags {
+  std::string_view commands;  // the words after "zef"
+  std::string_view title;
+  std::string_view described;
+  std::string_view rare;
+};
+constexpr SharedFlags shared_flag_table[] = {
+    {"wallet faucet", "Choosing the wallet", "wallet dir passphrase-file", "network id genesis"},
+    {"store", "Choosing the store", "config store store-id", ""},
+    {"status doctor logs workers shards costs", "Choosing the validator", "config dir validator store tls",
+     "certificate"},
+    {"epoch", "Choosing the validator", "config dir", "genesis network store store-id anchor accept-rollback-risk"},
+    {"drill", "", "", "stall-ms restart-after-ms"},
+};
+constexpr std::string_view rare_flags =
+    "passphrase-fd new-passphrase-fd keys-passphrase-fd phrase-fd store-threads instead";
 
 }  // namespace
 
 std::span<const CommandHeading> command_headings() { return heading_table; }
 
-bool is_main_flag(std::string_view path, const std::string& flag) {
+FlagOrder flag_order_of(std::string_view path) {
+  FlagOrder order{.rare = std::string(rare_flags)};
   for (const auto& [command, flags] : main_flag_table)
-    if (command == path) return fmt::format(" {} ", flags).contains(fmt::format(" {} ", flag.substr(2)));
-  return true;
+    if (command == path) order.main = flags;
+  for (const SharedFlags& family : shared_flag_table) {
+    for (const std::string& word : terminal::split_value(std::string(family.commands), ' ')) {
+      if (!fmt::format("{} ", path).starts_with(fmt::format("zef {} ", word))) continue;
+      order.shared_title = family.title;
+      order.shared = family.described;
+      order.rare = fmt::format("{} {}", family.rare, rare_flags);
+    }
+  }
+  return order;
 }
 
 std::span<const ExitStatus> exit_statuses() { return exit_status_table; }

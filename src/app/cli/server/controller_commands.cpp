@@ -205,8 +205,8 @@ void add_controller_commands(Program& program) {
            "Length in milliseconds of the window whose peak load decides whether a worker is removed");
   add_time(app, "--down-every-ms", policy.down_every, "Minimum time in milliseconds between removals of workers");
   app.add_option("--genesis", flags.genesis,
-                 "Genesis file of the network. With --network, the controller probes all validators, keeps its own "
-                 "level with them, and exports the zef_network metrics");
+                 "Genesis file of the network. With --network, the controller probes all validators, fetches what its "
+                 "own validator has missed, and exports the zef_network metrics");
   app.add_option("--network", flags.network,
                  "Path of network.json, which lists the validators' addresses. Needs --genesis");
   flags.healing.add_to(app);

@@ -62,7 +62,7 @@ void add_faucet_command(Program& program) {
   flags.add_to(app);
   flags.http.add_to(app, "Address for the faucet's public HTTP API");
   flags.metrics.add_to(app);
-  app.add_option("--account", flags.account, "Wallet account that pays the grants (UID or checked address)");
+  app.add_option("--account", flags.account, "Wallet account that pays the grants (address or ID)");
   add_ranged(app, "--gives", flags.gives, std::uint64_t{1}, std::uint64_t{1} << 60,
              "Amount in units of each grant. An account or key can receive one grant per day");
   app.add_option("--a-day", flags.a_day, "Maximum spending in units per 24 hours, including fees");

@@ -150,10 +150,9 @@ Result<void> run_gateway(const GatewayFlags& flags, const Startup& startup) {
 }  // namespace
 
 void WebFlags::add_to(CLI::App& app) {
-  app.add_option(
-      "--gateways", gateways,
-      "Fixed gateway URLs for the web UI, which then does not follow replaced validators: one per seat, with "
-      "'none' for a validator without a gateway. Default: the URLs in the network's directory");
+  app.add_option("--gateways", gateways,
+                 "Fixed gateway URLs for the web UI, which then does not follow replaced validators: one per seat, "
+                 "with 'none' for a validator without a gateway. Default: the URLs in the committee directory");
   app.add_option("--faucet", faucet, "URL of a faucet for the web wallet to offer (see 'zef faucet')");
   add_ranged(app, "--max-event-streams", events_max, 0, 1'000'000,
              "Maximum number of event streams. Above the limit, the client address with the most streams loses one. 0: "

@@ -136,10 +136,11 @@ Result<ExitCode> run_catch_up(const CatchUpFlags& flags) {
 }  // namespace
 
 void add_catch_up_command(Program& program, CLI::App& group) {
-  auto [app, flags] = add_command(program, group, "catch-up",
-                                  "Catch up the new validators of a proposal, or with --to one that lags. Only a "
-                                  "validator that runs without a controller or --network needs this",
-                                  run_catch_up);
+  auto [app, flags] = add_command(
+      program, group, "catch-up",
+      "Send new or lagging validators the history that they lack. Name a proposal's file for its new validators, or "
+      "one validator with --to. Only a validator that runs without a controller or --network needs this",
+      run_catch_up);
   app.add_option("file", flags.file, "Proposal file that has not been adopted yet");
   add_rate_option(app, flags.rate);
   add_nonempty(app, "--to", flags.to,

@@ -233,8 +233,8 @@ void add_validator_command(Program& program) {
                                  "Run a whole validator in one process, which rests while it is idle", run_single);
   app.add_option("--genesis", flags.genesis, "Genesis file of the network. Required");
   app.add_option("--network", flags.network,
-                 "Path of network.json. With it, the process probes all validators while it has clients, stays level "
-                 "with them, and exports the zef_network metrics");
+                 "Path of network.json. With it, the process probes all validators while it has clients, fetches what "
+                 "it has missed from them, and exports the zef_network metrics");
   flags.key.add_to(app);
   app.add_option("--tls", flags.tls, "With --signer: directory with the validator's ca.pem, w0.pem and w0.key");
   app.add_option(
@@ -251,11 +251,11 @@ void add_validator_command(Program& program) {
              "Seconds without a query after which the validator saves its state and stops using its store. Values "
              "below 120 are for tests. 0: never rest");
   app.add_flag("--raise-format", flags.raise_format,
-               "Run 'zef store upgrade' at start. No earlier release may run on the store afterwards");
+               "Upgrade the store at start, as 'zef store upgrade' does. The upgrade cannot be undone");
   add_ranged(app, "--max-connections", flags.connections_max, 1, 1'000'000,
              "Maximum number of client connections, counted separately for HTTP and the binary protocol");
   add_ranged(app, "--hold-ms", flags.hold_ms, 1'000, 600'000,
-             "Time in milliseconds for which a query waits for a wake");
+             "Time in milliseconds for which a query waits while the resting validator wakes");
   flags.healing.add_to(app);
   flags.web.add_to(app);
   flags.prices.add_to(app);

@@ -221,7 +221,7 @@ void add_validator_recover(Program& program, CLI::App& group) {
   add_nonempty(app, "directory", flags.directory, "Existing directory of the validator, with its zef.toml")->required();
   add_nonempty(app, "--store", flags.store, "URL of an empty object store, apart from the old one")->required();
   add_nonempty(app, "--anchor", flags.anchor,
-               "URL of an empty bucket or directory for the new store's external anchor. Required unless zef.toml has "
+               "URL of an empty bucket or directory for the new store's external anchor. Omit it only if zef.toml has "
                "no anchor and sets accept-rollback-risk");
   add_nonempty(app, "--address", flags.address,
                "New public address of the validator, as HOST:PORT, tls://HOST:PORT or https://HOST. Default: keep "
@@ -233,8 +233,8 @@ void add_validator_recover(Program& program, CLI::App& group) {
                "File of mode 0600 with the new key's passphrase or the HSM's PIN. Default: generate "
                "DIRECTORY.recovery-N.passphrase");
   add_nonempty(app, "--reward", flags.reward,
-               "Genesis account that receives the validator's fees from now on. Required if the old key owns the "
-               "present one and cannot hand it over. Default: keep the account");
+               "Genesis account that receives the validator's fees from now on. Needed if the old key owns the present "
+               "reward account and cannot hand it over. Default: keep the account");
 }
 
 }  // namespace zef::cli

@@ -290,9 +290,9 @@ void add_wallet_cheques(Program& program, CLI::App& wallet) {
       ->required();
   app->add_option("--url", fresh.url, url_help);
   app->add_flag("--dry-run", fresh.dry_run, "Show the fees and check the balance without signing. Needs no passphrase");
-  add_nonempty(*app, "--max-fee", fresh.max_fee,
-               "Sign nothing if the fee for writing exceeds this amount. 0: only if it is "
-               "free. Default: no limit");
+  add_nonempty(
+      *app, "--max-fee", fresh.max_fee,
+      "Refuse to sign if the fee for writing the cheque exceeds this amount. 0: only a free cheque. Default: no limit");
 
   auto [flags, add] = wallet_commands<ChequeFlags>(program, group);
   app = add("claim", "Claim a cheque, which becomes an account of this wallet", claim_cheque);
@@ -305,14 +305,16 @@ void add_wallet_cheques(Program& program, CLI::App& wallet) {
   app = add("cancel", "Take back the money of a cheque that is not claimed yet. Safe to repeat", cancel_cheque);
   app->add_option("cheque", flags.link, "ID, address or link of a cheque that this wallet's phrase wrote")->required();
 
-  app = add("list", "List the wallet's cheques and their states. Includes those that other copies wrote", list_cheques);
+  app = add("list",
+            "List the wallet's cheques and their states. Includes the cheques that other copies of the wallet wrote",
+            list_cheques);
   auto* offline = app->add_flag("--offline", flags.offline,
                                 "List the states last recorded in the wallet. Needs no validators and no passphrase");
   auto* links =
       app->add_flag("--links", flags.links, "Also print the secret link of each open cheque")->excludes(offline);
   app->add_option("--url", flags.url, url_help)->needs(links);
   app->add_option("--from", flags.accounts,
-                  "Also search the history of this account, such as a closed one that the wallet lacks. Repeatable")
+                  "Also search the history of this account, such as a closed one that the wallet lacks")
       ->allow_extra_args(false)
       ->excludes(offline);
 }

@@ -28,7 +28,8 @@ inline constexpr const char* show_phrase_help =
     "Show the recovery phrase even with --json or when stdout is not a terminal";
 
 inline constexpr const char* all_accounts_help =
-    "Add up to 100,000 accounts per key, even those that cannot pay a fee. Default: 20 of those, and 1,024 in all";
+    "Add up to 100,000 accounts per key. Default: add up to 1,024 per key, of which at most 20 are too poor to pay a "
+    "fee";
 inline constexpr const char* sole_signer_help =
     "Pay with fast orders, which need one round of votes instead of two. If another wallet signs for the account at "
     "the "

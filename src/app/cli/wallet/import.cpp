@@ -135,9 +135,8 @@ void add_wallet_import(Program& program, CLI::App& wallet) {
   CLI::App* app = add("import", "Import encrypted key files and the accounts that they own", import_keys);
   app->add_option("files", flags.files, "Encrypted key files, from 'zef wallet export --keys-to' or a validator's key")
       ->required();
-  app->add_option(
-         "--account", flags.accounts,
-         "Account to check for ownership, in addition to genesis accounts and accounts in the file names. Repeatable")
+  app->add_option("--account", flags.accounts,
+                  "Account to check for ownership, in addition to genesis accounts and accounts in the file names")
       ->allow_extra_args(false);
   auto* file = app->add_option("--keys-passphrase-file", flags.keys_passphrase.file,
                                "File (mode 0600) with the passphrase of the key files. Default: the wallet passphrase");

@@ -95,9 +95,7 @@ void add_instance_steps(InstanceFlags& flags, const auto& add) {
   CLI::App* app =
       add("accept", "Lock an account into a " + kind + " and wait for the decision. Safe to repeat", accept_instance);
   app->add_option("uid", flags.instance, id_help)->required();
-  app->add_option("--account", flags.accounts, "Account of this wallet to lock. Repeatable")
-      ->allow_extra_args(false)
-      ->required();
+  app->add_option("--account", flags.accounts, "Account of this wallet to lock")->allow_extra_args(false)->required();
   if (flags.swap)
     app->add_option("--at-least", flags.at_least,
                     "Accept only if the account to be received holds at least this amount before it pays its fee for "
@@ -141,7 +139,8 @@ void add_wallet_instances(Program& program, CLI::App& wallet) {
       program, add_group(wallet, "settle", "Make payments from several accounts atomically"));
   flags.swap = false;
   app = add("propose", "Propose a settlement, which the owner of every paying account must accept", propose_settlement);
-  app->add_option("--leg", flags.legs, "A payment of the settlement, as FROM:TO:AMOUNT. Repeatable, up to 256 times")
+  app->add_option("--leg", flags.legs,
+                  "One of the settlement's payments, as FROM:TO:AMOUNT. A settlement has at most 256")
       ->required();
   app->add_option("--account", flags.payer,
                   "Account of this wallet that pays the proposal fee. Default: the wallet's first paying account");

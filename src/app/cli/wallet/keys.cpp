@@ -168,6 +168,7 @@ void add_wallet_keys(Program& program, CLI::App& wallet) {
       ->required();
 
   app = add("mark", "Has no effect, because every wallet tags its transfers", mark);
+  app->group("");  // kept for existing scripts
   add_choice(*app, "as", flags.mark, {"copy", "original"}, "'copy' is accepted, and 'original' is refused");
 }
 

@@ -27,8 +27,8 @@ Result<void> print_group(const GroupFlags& flags) {
 
 void add_signing_options(CLI::App& command, OperationFlags& flags) {
   add_nonempty(command, "--max-fee", flags.max_fee,
-               "Sign nothing whose fee exceeds this amount, such as the fee that "
-               "--dry-run showed. 0: only free operations. Default: no limit");
+               "Refuse to sign if the fee exceeds this amount, such as the fee that --dry-run showed. 0: only free "
+               "operations. Default: no limit");
   flags.order.add_to(command);
 }
 
@@ -40,12 +40,11 @@ void add_wallet_operations(Program& program, CLI::App& wallet) {
       add("transfer", "Pay one or more accounts. The payment is final when the command succeeds", make_transfer);
   app->alias("send")->alias("pay");
   app->add_option("from", flags.account, "Paying account (address, ID or name)")->required();
-  CLI::Option* payments =
-      app->add_option("payments", flags.payments,
-                      "TO AMOUNT, 'TO everything', a payment link in quotes, or up to 254 TO:AMOUNT pairs. TO is an "
-                      "address, an account ID, a name or 'burn'. "
-                      "'key:KEY AMOUNT' opens an account for a public key (from 'zef wallet key'). A bare amount is in "
-                      "the smallest unit, and one with the currency's code, such as 12.50EUR, in whole coins");
+  CLI::Option* payments = app->add_option(
+      "payments", flags.payments,
+      "The payment, as TO AMOUNT. TO is an address, an account ID, a name or 'burn'. AMOUNT is in the smallest unit "
+      "(1250), has the currency's code (12.50EUR), or is 'everything'. Other forms: a payment link in quotes; up to "
+      "254 TO:AMOUNT pairs; key:KEY AMOUNT, which opens an account for a public key from 'zef wallet key'");
   payments->each([&given = flags, app, payments](const std::string& /*word*/) {
     const auto& order = app->parse_order();
     const auto first = std::ranges::find(order, payments);
@@ -64,12 +63,11 @@ void add_wallet_operations(Program& program, CLI::App& wallet) {
   add_removed_flag(*app, "--new-account", new_account_remedy);
   app->add_flag("--sole-signer", flags.sole_signer, sole_signer_help);
   add_choice(*app, "--wait", flags.wait, {"execution", "certificate"},
-             "When to print the result. certificate: as soon as the payment is final, one round trip before "
-             "balances show it");
-  add_nonempty(
-      *app, "--file", flags.file,
-      "CSV file with the columns recipient, amount, memo and reference. Each row is paid once, however often the "
-      "command is repeated. Upgrade all copies of the wallet first")
+             "When to print the result. With 'certificate', the command prints it as soon as the payment is final, one "
+             "round trip before balances show the payment");
+  add_nonempty(*app, "--file", flags.file,
+               "Pay the rows of this CSV file, which has the columns recipient, amount, memo and reference. Each row "
+               "is paid once, however often the command is repeated")
       ->excludes(payments, "--reference", "--memo", "--wait");
 
   app = add("open", "Open a child account for a new key of this wallet, another key or a group", open_account);
@@ -100,8 +98,9 @@ void add_wallet_operations(Program& program, CLI::App& wallet) {
   app->add_option("owner", flags.owner, "New owner's public key (from 'zef wallet key') or encrypted key file")
       ->required();
 
-  app = add("skip", "Skip an account's next operation number, which cancels other orders for it", skip_number);
-  app->add_option("account", flags.account, "Account whose next operation number to use (address, ID or name)")
+  app = add("skip", "Skip an account's next sequence number, which cancels every other order for that number",
+            skip_number);
+  app->add_option("account", flags.account, "Account whose next sequence number to skip (address, ID or name)")
       ->required();
   add_signing_options(*app, flags);
 
@@ -126,9 +125,8 @@ void add_wallet_share(Program& program, CLI::App& wallet) {
       share_account);
   app->add_option("account", flags.account, "Account to share (address, ID or name)")->required();
   CLI::Option* member = flags.group.add_to(*app);
-  app->add_option("--add", flags.add, "Public key to add to the account's current group. Repeatable")->excludes(member);
-  app->add_option("--remove", flags.remove, "Public key to remove from the account's current group. Repeatable")
-      ->excludes(member);
+  app->add_option("--add", flags.add, "Public key to add to the account's current group")->excludes(member);
+  app->add_option("--remove", flags.remove, "Public key to remove from the account's current group")->excludes(member);
   add_signing_options(*app, flags);
 
   auto [group_app, group] = add_command(program, wallet, "group",
@@ -142,7 +140,8 @@ void add_wallet_approve(Program& program, CLI::App& wallet) {
   CLI::App* app =
       add("approve", "Verify and approve an order file. The last approval submits it. Safe to repeat", approve_order);
   app->add_option("files", flags.files,
-                  "Order file, which is updated, and any copies of it whose approvals are to be merged in")
+                  "Order file to approve, which the command updates. Further files are copies, whose approvals it "
+                  "merges into the first")
       ->required();
   app->add_flag("--yes", flags.yes, "Approve the order without asking for confirmation");
   app->add_flag("--instead", instead_help);

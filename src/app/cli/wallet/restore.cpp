@@ -100,7 +100,7 @@ void print_recovery(const RestoreFlags& flags, const WalletSession& session, con
   warn_of_undiscovered(discovery_of(flags, found));
 }
 
-// For a cold wallet, which finds its keys when it reads an order.
+// For an offline wallet, which finds its keys when it reads an order.
 Exit restore_offline(const RestoreFlags& flags, const WalletFlags& files) {
   ZEF_TRY_ASSIGN(const auto& genesis, files.read_new_genesis());
   const net::Loop clock;
@@ -187,9 +187,8 @@ void add_wallet_restore(Program& program, CLI::App& wallet) {
                   "File descriptor from which to read the recovery phrase, up to end of file")
       ->check(CLI::NonNegativeNumber)
       ->excludes(file);
-  app->add_option(
-         "--account", flags.accounts,
-         "Additional account to check: a shared account, or any if validators cannot list accounts by key. Repeatable")
+  app->add_option("--account", flags.accounts,
+                  "Also check this account, such as a shared account that the search does not find")
       ->allow_extra_args(false);
   app->add_flag("--everywhere", flags.everywhere,
                 "Read the history of every account of the network, for validators that cannot list accounts by key. "

@@ -144,7 +144,8 @@ void add_wallet_serve(Program& program, CLI::App& wallet) {
   app->add_option("--webhook-secret-file", flags.webhook_secret,
                   "File (mode 0600) with the Base64 secrets that sign webhook events, one per line");
   add_ranged(*app, "--webhook-attempts", flags.retries.attempts_max, std::uint64_t{1}, std::uint64_t{1'000'000},
-             "Attempts after which a rejected webhook waits for a replay. The default lasts three days");
+             "Number of attempts to deliver an event, after which the event waits until you replay it. 440 attempts "
+             "take three days");
   app->add_option("--wallet-url", flags.checkout.wallet_url,
                   "URL of the web wallet that invoices' payment links open. Default: links are only the #pay fragment");
   app->add_option("--shop-name", flags.checkout.label, "Name of the shop, which payment links show to the customer");
@@ -153,7 +154,7 @@ void add_wallet_serve(Program& program, CLI::App& wallet) {
   app->add_flag("--sole-signer", flags.sole_signer, sole_signer_help);
   app->add_option("--ignore-account", flags.ignored,
                   "Account of the wallet that the shop does not serve, such as one that another wallet gave away or "
-                  "closed on purpose (UID or checked address). Repeatable");
+                  "closed on purpose (address or ID)");
 }
 
 }  // namespace zef::cli

@@ -219,8 +219,8 @@ Exit sync(const SyncFlags& flags) {
 void add_wallet_sync(Program& program, CLI::App& wallet) {
   auto [flags, add] = wallet_commands<SyncFlags>(program, wallet);
   CLI::App* app = add("adopt",
-                      "Add an account that a key of this wallet owns, alone or in a group. Name the group only if it "
-                      "is not recorded on the ledger",
+                      "Add an account that a key of this wallet owns, alone or in a group. --member and --threshold "
+                      "are needed only for a group that the ledger does not record",
                       adopt_account);
   app->add_option("account", flags.account, "ID of the account to add")->required();
   app->add_option("--label", flags.label, "Name for the account in this wallet");
@@ -235,7 +235,7 @@ void add_wallet_sync(Program& program, CLI::App& wallet) {
   auto* named =
       app->add_option("accounts", flags.accounts,
                       "Accounts to synchronise (addresses, IDs or names). Default: all, after a search for new ones");
-  app->add_flag("--all", flags.all, std::string(all_accounts_help) + ". Also search 1,000 unused keys instead of 20")
+  app->add_flag("--all", flags.all, std::string("Search 1,000 unused keys instead of 20. ") + all_accounts_help)
       ->excludes(named);
 }
 

@@ -117,8 +117,9 @@ void add_wallet_watch(Program& program, CLI::App& wallet) {
   app->add_option(
       "--cursor", flags.cursor,
       "File that records which payments were printed, so that the next run resumes there. Default: start from now");
-  add_ranged(*app, "--every", flags.every, 0.05, 86400.0,
-             "Polling interval, in seconds. Up to 5, validators also announce each payment at once");
+  add_ranged(
+      *app, "--every", flags.every, 0.05, 86400.0,
+      "Polling interval, in seconds. With an interval of 5 or less, validators also announce each payment at once");
   app->add_flag("--once", flags.once, "Print new payments once and exit, with status 3 if some may be missing");
 }
 
