@@ -144,7 +144,7 @@ class Watch(unittest.TestCase):
         bucket = self.upload(self.copy_first_head(1))
         web = f"http://127.0.0.1:{bucket.server_address[1]}/bucket/v"
         waiting = self.start(self.copy_first_head(0), web, "--offline", "--through", "newest")
-        wait_until(lambda: "waiting for later heads" in waiting.errors(), "the audit waits")
+        wait_until(lambda: "waiting for later public heads" in waiting.errors(), "the audit waits")
         paths, respond = [], bucket.respond
         bucket.respond = lambda method, url, *rest: paths.append(url.path) or respond(method, url, *rest)
         bucket.public = True
@@ -159,7 +159,7 @@ class Watch(unittest.TestCase):
         for interrupted in (True, False):
             (self.root / "errors").unlink(missing_ok=True)
             waiting = self.start(copy, "--offline", "--through", "newest")
-            wait_until(lambda: "waiting for later heads" in waiting.errors(), "the audit waits")
+            wait_until(lambda: "waiting for later public heads" in waiting.errors(), "the audit waits")
             if interrupted:
                 self.assertEqual(waiting.stop(signal.SIGINT), 8)
         done("audit", "mirror", self.buckets[0], copy, *self.genesis)

@@ -373,7 +373,7 @@ class Version5(WithCheque):
         self.assertEqual(self.accounts()["0"], before)
 
     def finish_cold_order(self):
-        """The cold wallet has signed the stored order. It then signs a new one."""
+        """The offline wallet has signed the stored order. It then signs a new one."""
         order, before = self.file("cold-order.json"), self.balance("1")
         paid = done("wallet", "approve", order, "--yes", "--dir", self.dir, "--json").json
         self.assertEqual((paid["account"], paid["sequence_number"]), ("0/4", 1))

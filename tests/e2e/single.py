@@ -146,7 +146,7 @@ class Single(unittest.TestCase):
             )
             first.ask_to_stop(signal.SIGCONT)
             code, text = get(first.line["gateway"] + "/v1/totals")
-            return code == 503 and "another instance" in text and get(first.line["gateway"] + "/readyz")[0] == 503
+            return code == 503 and "another process" in text and get(first.line["gateway"] + "/readyz")[0] == 503
 
         wait_until(first_refuses, "the first instance backs off")
         self.assertGreater(metric(first, "zef_validator_failed_wakes_total"), 0)

@@ -17,8 +17,8 @@ struct CommitteeFlags {
                            "File with the validators' addresses, which are asked for the current committee. Default: "
                            "network.json beside the genesis file");
     app.add_flag("--offline", offline,
-                 "Ask no validator, and trust that the newest known committee is still in office. The known epochs "
-                 "are those of network.json.epochs");
+                 "Ask no validator, and trust that the newest committee in the file network.json.epochs is still the "
+                 "current one");
   }
 
   // The network.json to use. With --offline it need not exist, because only the epochs beside it are read.

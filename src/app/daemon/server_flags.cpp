@@ -27,8 +27,8 @@ void LogFlags::add_form_to(CLI::App& app) {
 void LogFlags::add_to(CLI::App& app) {
   add_form_to(app);
   add_choice(app, "--log-to", keep, {"store", "stderr"},
-             "Destination of the service log: 'store' writes to stderr and to the object store, where 'zef logs' reads "
-             "it; 'stderr' writes to stderr only");
+             "Destination of the service log. It always goes to stderr, and with 'store' also to the object store, "
+             "where 'zef logs' reads it");
   app.add_option("--log-spool", spool,
                  "Directory that buffers log lines until they reach the store, so that the next process can ship them "
                  "after a crash. Default: buffer in memory");

@@ -286,9 +286,9 @@ std::string_view SingleValidator::state() const {
 }
 
 std::string SingleValidator::public_cause() const {
-  if (!backing_off()) return "this instance is stopping, or is waiting for its store";
-  return fmt::format("{}; this instance refuses queries for another {} s",
-                     lost() ? "another instance has taken over" : "the last wake failed",
+  if (!backing_off()) return "this process is stopping, or is waiting for its store";
+  return fmt::format("{}; this process refuses queries for another {} s",
+                     lost() ? "another process has taken over" : "the last wake failed",
                      std::chrono::ceil<std::chrono::seconds>(on_demand_.retry_after()).count());
 }
 
@@ -308,7 +308,7 @@ void SingleValidator::add_health_routes() {
                            reply.send(std::move(page));
                          });
   gateway_->router().add(
-      {.method = "GET", .path = "/v1/status", .summary = "Whether this instance is awake. It does not wake it"},
+      {.method = "GET", .path = "/v1/status", .summary = "Whether this process is awake. It does not wake it"},
       [this](const rest::Request& /*request*/, rest::Reply reply) {
         reply.send(rest::json_page({{"mode", "single"},
                                     {"state", state()},
@@ -331,10 +331,11 @@ SingleValidator::Metrics SingleValidator::metrics() const {
 void describe_single(metrics::Exposition& page, const SingleValidator::Metrics& now) {
   page.gauge("zef_validator_awake", "1 while the validator's worker serves; otherwise 0", now.awake);
   page.gauge("zef_validator_backing_off",
-             "1 while the process refuses queries because another instance took over or a wake failed; otherwise 0",
+             "1 while the process refuses queries because another process took over or a wake failed; otherwise 0",
              now.backing_off);
   page.counter("zef_validator_wakes_total", "Times that the process has taken over the shards", now.on_demand.wakes);
-  page.counter("zef_validator_failed_wakes_total", "Wakes that failed, and lives that another instance ended",
+  page.counter("zef_validator_failed_wakes_total",
+               "Wakes that failed, and awake periods that ended because another process took over",
                now.on_demand.failed_wakes + now.on_demand.losses);
 }
 

@@ -89,7 +89,7 @@ class SingleValidator {
   balancer::Options balancer_options();
   void add_health_routes();
   [[nodiscard]] bool backing_off() const { return on_demand_.retry_after() > Duration::zero(); }
-  [[nodiscard]] bool lost() const;  // it backs off because of another instance
+  [[nodiscard]] bool lost() const;  // it backs off because of another process
   [[nodiscard]] std::string_view state() const;
   [[nodiscard]] std::string public_cause() const;
 

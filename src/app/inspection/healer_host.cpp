@@ -54,7 +54,7 @@ void HealingFlags::add_to(CLI::App& app) {
     return parsed ? "" : parsed.error().message;
   };
   app.add_option("--gateway-url", gateway_url,
-                 "Public URL of this validator's gateway, which clients learn from the network's directory, or 'none'. "
+                 "Public URL of this validator's gateway, which clients learn from the committee directory, or 'none'. "
                  "Default: the validator's address if that is a URL, or else, for 'zef validator', the host of that "
                  "address with the port of --http-listen")
       ->check(check_gateway);

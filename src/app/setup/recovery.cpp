@@ -209,7 +209,7 @@ class Recovery {
     return {};
   }
 
-  // The consents give the new key its budget for the catch-up (H4), and the adoption waits for that (H9).
+  // The consents give the new key its budget for the catch-up (H4), and the adoption waits for that (E13).
   Result<void> print_propose_command() {
     protocol::Uid reward;
     if (has_proposal()) {

@@ -89,8 +89,8 @@ class Approving {
     if (order_.is_complete()) return fmt::format("next, an online wallet runs: zef wallet approve {}\n", file);
     if (order_.is_shared()) return fmt::format("next, another member runs: zef wallet approve {}\n", file);
     return fmt::format(
-        "this file is unsigned. If the order is signed already, bring back the file that the cold wallet has updated\n"
-        "next, on the machine with the key: zef wallet approve --offline {}\n",
+        "this file is unsigned. If the order is signed already, bring back the file that the offline wallet has "
+        "updated\nnext, on the machine with the key: zef wallet approve --offline {}\n",
         file);
   }
 

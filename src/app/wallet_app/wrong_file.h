@@ -1,5 +1,5 @@
-// Several small files travel between an online and a cold machine, and they are easily mixed up. This names the file that
-// a command was given in place of another. Thread rule: any thread; blocking.
+// Several small files travel between an online and an offline machine, and they are easily mixed up. This names the
+// file that a command was given in place of another. Thread rule: any thread; blocking.
 #pragma once
 
 #include <filesystem>

@@ -1,5 +1,5 @@
-// Contacts: each validator's signed statement of where clients reach it (docs/reference/epoch-rules.md, H14). The order
-// of fields is part of the wire format. protocol/directory.h has the rules. Pure.
+// Validator contacts: each validator's signed statement of where clients reach it (docs/reference/epoch-rules.md, H14).
+// The order of fields is part of the wire format. protocol/directory.h has the rules. Pure.
 #pragma once
 
 #include "protocol/signing.h"

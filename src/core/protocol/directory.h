@@ -1,5 +1,6 @@
-// The directory: what a client needs beside the genesis to reach today's committee (docs/reference/epoch-rules.md, H14).
-// Everything in it is signed, so any server may supply it. Pure; the thread rule is that of the network's epochs.
+// The committee directory: what a client needs beside the genesis to reach today's committee
+// (docs/reference/epoch-rules.md, H14). Everything in it is signed, so any server may supply it. Pure; the thread rule
+// is that of the network's epochs.
 #pragma once
 
 #include <optional>

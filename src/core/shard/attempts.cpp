@@ -2,8 +2,8 @@
 // epochs.cpp.
 //
 // An owner's attempt first collects Prepare votes, which commit a validator to nothing beyond that round. The owner then
-// releases the attempt, and each validator keeps the release as its lock. In round 0 a lock earns a final vote. In later
-// rounds it earns an Accept vote, and a certificate of those earns the final vote.
+// releases the attempt, and each validator keeps the release as its vote lock. In round 0 a lock earns a final vote. In
+// later rounds it earns an Accept vote, and a certificate of those earns the final vote.
 //
 // Safety. Call a request decided in round r if a quorum has cast final votes for it in round 0, or Accept votes in round
 // r. Every certificate of final votes implies a decision. A round certifies at most one attempt, because a validator

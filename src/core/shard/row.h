@@ -5,7 +5,7 @@
 //   value   = summary, then BCS of the account or instance; empty for an owner entry that was removed.
 //             An account with rounds (P2) ends with them.
 //   summary = bits (ULEB128) | 01, stamp u64, bits; the second form is for an account with a stamp (H1)
-//   bits    = 0, or for an open account: 4 * (epoch + 1) + 2 * (open vote) + (bound or inherited lock)
+//   bits    = 0, or for an open account: 4 * (epoch + 1) + 2 * (open vote) + (bound or inherited vote lock)
 //
 // Keys compare bytewise in the order of UIDs, and owner entries in the order of protocol::listed_before().
 #pragma once

@@ -1,5 +1,5 @@
 // One shard of a validator: the accounts whose UIDs hash to it, their effects for other shards (outboxes), and the
-// watermarks of received effects. Pure: it turns a message into an outcome, and never sends, sleeps or writes.
+// effect watermarks. Pure: it turns a message into an outcome, and never sends, sleeps or writes.
 //
 // Thread rule: one thread owns a shard. Everything is checked first, then the record is made and applied; live handling
 // and replay go through the same apply(), so a replayed shard is the same, bit for bit. The caller must make the

@@ -214,9 +214,9 @@ struct Shard::Loader {
 
   Result<void> check_rest() {
     if (!ascends(snapshot.watermarks, [](const auto& it) { return it.first; }))
-      return corrupt_snapshot("watermarks are not in ascending order");
+      return corrupt_snapshot("effect watermarks are not in ascending order");
     for (const auto& [source, watermark] : snapshot.watermarks) {
-      if (watermark < state.watermarks[source]) return corrupt_snapshot("a watermark moves backwards");
+      if (watermark < state.watermarks[source]) return corrupt_snapshot("an effect watermark moves backwards");
     }
     const auto itself = [](const auto& it) -> const auto& { return it; };
     if (!ascends(snapshot.fee_totals, [](const auto& it) -> const auto& { return it.first; }) ||

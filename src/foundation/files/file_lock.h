@@ -1,4 +1,4 @@
-// A lock that is released when its process exits for any reason. The lock belongs to the open file. The file is never
+// A file lock that is released when its process exits for any reason. The lock belongs to the open file. The file is never
 // removed, so that no process can hold the lock of a deleted file.
 #pragma once
 

@@ -1,7 +1,7 @@
 // The advice that providers put into their errors. Within a process, callers use the error's cause instead.
 //
 // A worker reports a store fault to other processes only as text, in which health/diagnosis.cpp recognises `archived`,
-// `of_anchor` and `lost_store`. Released workers send these phrases, so they must not change.
+// `of_anchor` and the file name in `lost_store`. Released workers send these phrases, so they must not change.
 #pragma once
 
 #include <string_view>

@@ -1,4 +1,4 @@
-// A stage: a lock on the keys of a local store that can be taken from a frozen process, so that such a process
+// A stage: a file lock on the keys of a local store that can be taken from a frozen process, so that such a process
 // cannot block a failover.
 //
 // A stage is one of 16 directories ~lock/stage-<n>, and its holder has the directory's flock. Each change that needs

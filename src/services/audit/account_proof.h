@@ -1,5 +1,5 @@
-// What differs in the audit of one account: the requests that answer its claims are looked up one by one, and the result is
-// a conditional balance instead of a ledger. Thread rule: that of the workspace.
+// What differs in the audit of one account: the requests that answer its published claims are looked up one by one, and
+// the result is a conditional balance instead of an audited ledger. Thread rule: that of the workspace.
 #pragma once
 
 #include "audit/auditor.h"

@@ -1,5 +1,5 @@
 // What an audit stores of each account: its certified requests, which all sources share unless they conflict; its position
-// in the ledger; and each source's view of it. Thread rule: that of the state file.
+// in the audited ledger; and each source's view of it. Thread rule: that of the state file.
 #pragma once
 
 #include <algorithm>

@@ -1,6 +1,7 @@
 // Audits what validators publish (books/public_files.h), with GET alone; docs/reference/audit-rules.md has the
-// rules. One *pass* replays each source's new heads (source.h), computes the ledger from all their requests (ledger.h),
-// reviews their claims (claims.h) and names each one's newest proven head. All state is on disk (workspace.h).
+// rules. One *pass* replays each source's new public heads (source.h), computes the audited ledger from all their requests
+// (ledger.h), reviews their published claims (claims.h) and names each one's newest proven head. All state is on disk
+// (workspace.h).
 //
 // Thread rule: one executor. One call at a time; an auditor whose call was cancelled can only be destroyed.
 #pragma once

@@ -1,5 +1,5 @@
 // Checks the entries of one book against what the audit knows. A new certified request becomes a fact, and a new credit a
-// claim; whatever is repeated must be identical.
+// published claim; whatever is repeated must be identical.
 //
 // Thread rule: that of the workspace.
 #pragma once

@@ -1,5 +1,5 @@
-// Looks up what bears on a claim, in an audit of all accounts (account_proof.h does it for one). A source is held only to
-// its own requests and to confirmed ones, so no forgery by another source can accuse it.
+// Looks up what bears on a published claim, in an audit of all accounts (account_proof.h does it for one). A source is
+// held only to its own requests and to confirmed ones, so no forgery by another source can accuse it.
 // Thread rule: that of the workspace.
 #pragma once
 

@@ -34,7 +34,7 @@ Ruling guilty(const AccountClaim& claim, std::string_view rule, std::string_view
 Ruling unanswered(const AccountClaim& claim, const Knowledge& known) {
   if (!known.overdue) return {.waits = true};
   const std::string why =
-      fmt::format("and this has had no answer for {} rounds, since head {}", overdue_age, claim.since);
+      fmt::format("and this has had no answer for {} publication rounds, since head {}", overdue_age, claim.since);
   return {.waits = true, .fault = guilty(claim, "overdue", why).fault};
 }
 

@@ -1,4 +1,4 @@
-// Decides whether a claim is answered, is a fault, or may still be answered. A book set's `seen` can only accuse.
+// Decides whether a published claim is answered, is a fault, or may still be answered. A book set's `seen` can only accuse.
 // Pure; any thread.
 #pragma once
 

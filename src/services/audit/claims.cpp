@@ -1,4 +1,4 @@
-// A claim is stored as its subject, then its kind (u8) and `since` (u64, big-endian; its top bit is
+// A published claim is stored as its subject, then its kind (u8) and `since` (u64, big-endian; its top bit is
 // `overtaken`). Subjects:
 //
 //   credit = source, 0, recipient's shard, sender, request number (descending), recipient, amount

@@ -1,6 +1,6 @@
-// What heads assert beyond certified requests, until the same source answers it. A request and the credit that it causes
-// answer each other: each pass sorts them on disk and cancels the pairs. What remains is compared with the facts
-// (claim_rules.h), and waits in the state file.
+// Published claims: what public heads assert beyond certified requests, until the same source answers it. A request and
+// the credit that it causes answer each other: each pass sorts them on disk and cancels the pairs. What remains is
+// compared with the facts (claim_rules.h), and waits in the state file.
 //
 // Thread rule: that of the state file.
 #pragma once

@@ -1,4 +1,4 @@
-// Writes the ledger of an audit into an SQLite database; docs/operate/auditing.md lists the columns. Released columns
+// Writes the audited ledger into an SQLite database; docs/operate/auditing.md lists the columns. Released columns
 // keep their place, so new ones go last. Thread rule: the main thread.
 #pragma once
 

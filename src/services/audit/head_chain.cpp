@@ -24,7 +24,8 @@ Task<Result<bool>> HeadChain::descend_to(std::uint64_t base) {
                                   {ErrorKind::corrupt, "the validator's signature is not valid"});
     if (signer != state_.key) break;
     if (state_.base == 1 && head->head.before != protocol::Hash())
-      co_return certified_->about(books::head_key(1), {ErrorKind::corrupt, "the first head names a predecessor"});
+      co_return certified_->about(books::head_key(1),
+                                  {ErrorKind::corrupt, "the first public head names a predecessor"});
     hashes_.put(key_of(state_.id, --state_.base), head->head.before);
   }
   co_return true;

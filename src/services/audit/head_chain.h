@@ -1,5 +1,5 @@
-// The hashes of one source's heads, linked backwards from the newest. Two heads of one key belong to one history only
-// once this chain connects them. Thread rule: that of the reader and the state file.
+// The hashes of one source's public heads, linked backwards from the newest. Two heads of one key belong to one history
+// only once this chain connects them. Thread rule: that of the reader and the state file.
 #pragma once
 
 #include "audit/heads.h"

@@ -88,7 +88,8 @@ class HeadSearch {
     const auto stray = [&](const Error& error) { return NewestHead{.stray = certified_.about(key, error).error()}; };
     auto head = decode_public_head(network_, *bytes);
     if (!head) co_return stray(head.error());
-    if (at != 0 && head->id.number != at) co_return stray({ErrorKind::corrupt, "contains a different head number"});
+    if (at != 0 && head->id.number != at)
+      co_return stray({ErrorKind::corrupt, "contains the number of a different public head"});
     auto signer = books::signer_of(network_, *head);
     if (!signer) {
       ZEF_CO_TRY(co_await learn_epochs());
@@ -136,7 +137,7 @@ class HeadSearch {
 Result<PublicHead> decode_public_head(const Network& network, ByteView bytes) {
   ZEF_TRY_ASSIGN(auto& head, books::decode_head(network, bytes));
   const HeadId id{head.head.number, crypto::sha256(bytes)};
-  if (id.number > SequenceNumber::max) return ledger::corrupt("the head number is out of range");
+  if (id.number > SequenceNumber::max) return ledger::corrupt("the public head's number is out of range");
   return PublicHead{std::move(head), id};
 }
 
@@ -149,8 +150,9 @@ Task<Result<NewestHead>> require_newest_head(PublicReader& certified, const Netw
   auto newest = co_await find_newest_head(certified, network);
   if (newest && newest->stray) co_return std::unexpected(*newest->stray);
   if (newest && !newest->key)
-    co_return fail(ErrorKind::corrupt,
-                   "no key of a known epoch has signed the heads; if this is a newcomer, retry after its adoption");
+    co_return fail(
+        ErrorKind::corrupt,
+        "no key of a known epoch has signed the public heads; if this is a newcomer, retry after its adoption");
   co_return newest;
 }
 
@@ -167,7 +169,7 @@ Task<Result<PublicHead>> read_linked_head(PublicReader& certified, const Network
   auto head = decode_public_head(network, bytes);
   if (!head || head->id != id)
     co_return certified.about(
-        key, {ErrorKind::corrupt, head ? "is not the head that the next one names" : head.error().message});
+        key, {ErrorKind::corrupt, head ? "is not the public head that the next one names" : head.error().message});
   co_return head;
 }
 

@@ -1,4 +1,4 @@
-// Finds and reads the heads that a validator has published, with the epochs that they depend on. Every reader of public
+// Finds and reads a validator's public heads, with the epochs that they depend on. Every reader of public
 // buckets starts here. Thread rule: that of the reader.
 #pragma once
 

@@ -1,6 +1,6 @@
-// The ledger: the largest set of confirmed requests (witnesses.h), from all sources, with gapless chains, opened accounts
-// and no overdraft. The union of two such sets is another, so the largest is unique, and does not depend on the order in
-// which requests are read.
+// The audited ledger: the largest set of confirmed requests (witnesses.h), from all sources, with gapless chains,
+// opened accounts and no overdraft. The union of two such sets is another, so the largest is unique, and does not
+// depend on the order in which requests are read.
 //
 // New requests enter on trial. settle() applies their effects, then withdraws the last request of an account that breaks a
 // rule until none is left. Withdrawn requests are tried again when others arrive.

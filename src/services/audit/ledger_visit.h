@@ -1,4 +1,4 @@
-// Reads the ledger back from the state file, for exports. Thread rule: that of the workspace.
+// Reads the audited ledger back from the state file, for exports. Thread rule: that of the workspace.
 #pragma once
 
 #include "audit/auditor.h"

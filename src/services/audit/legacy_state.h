@@ -1,5 +1,5 @@
-// The --resume files of earlier releases. Their audits proved less, so everything is read again; the saved heads and accounts
-// serve to report forks and history that has changed.
+// The --resume files of earlier releases. Their audits proved less, so everything is read again; the saved public heads
+// and accounts serve to report forks and history that has changed.
 //
 //   file  = BCS of a list of (URL, audit)
 //   audit = "ZEFAUDIT", version 1 to 3 (u16), BCS of its fields, SHA-256 of all before it

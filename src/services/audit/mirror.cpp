@@ -278,13 +278,13 @@ Task<Result<void>> Mirror::fill_in(PublicHead newest) {
   if (!lacking_.empty() && lacking_.front() == newest.id) {
     ZEF_CO_TRY_ASSIGN(const auto& next, co_await own_head(books::head_key(metrics_.head + 1)));
     if (!next || next->previous() != newest.id) {
-      metrics_.gaps.push_back(ahead + ", but no head links them; nothing was changed. Use a newer source");
+      metrics_.gaps.push_back(ahead + ", but no public head links them; nothing was changed. Use a newer source");
       co_return Result<void>();
     }
   }
   Result<void> copied = co_await copy_all(std::move(newest));
   if (!lacking_.empty()) co_return copied;
-  metrics_.gaps.push_back(ahead + ": the source is lagging or has deleted heads");
+  metrics_.gaps.push_back(ahead + ": the source is lagging or has deleted public heads");
   if (!copied && copied.error().kind == ErrorKind::not_found) co_return Result<void>();  // an old head's files expire
   co_return copied;
 }

@@ -1,6 +1,6 @@
-// Copies what a validator publishes into other buckets: every head, and the files of the rounds that a fresh audit replays.
-// Only what is missing or damaged there is read, and all hashes are checked. Heads are written after the files and newest
-// first, so a reader that follows them never meets half a copy.
+// Copies what a validator publishes into other buckets: every public head, and the files of the publication rounds that
+// a fresh audit replays. Only what is missing or damaged there is read, and all hashes are checked. Heads are written
+// after the files and newest first, so a reader that follows them never meets half a copy.
 //
 // A signed head or epoch in the mirror is evidence, and is never replaced. If the source contradicts one, the mirror stores
 // the source's object beside it and changes nothing else. A mirror whose heads extend the source's gets the files

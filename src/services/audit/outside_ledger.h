@@ -1,4 +1,4 @@
-// Explains the requests that are not in the ledger: which source waits for what, and which sources conflict.
+// Explains the requests that are not in the audited ledger: which source waits for what, and which sources conflict.
 // Thread rule: that of the workspace.
 #pragma once
 

@@ -1,5 +1,5 @@
-// Reads a source's heads in their order, each for what it changes, and finds the newest proven one. A claim dates from the
-// head in which it is first read, so repacking cannot renew it. Thread rule: that of the workspace.
+// Reads a source's public heads in their order, each for what it changes, and finds the newest proven one. A published
+// claim dates from the head in which it is first read, so repacking cannot renew it. Thread rule: that of the workspace.
 #pragma once
 
 #include "audit/book_checker.h"

@@ -1,5 +1,5 @@
-// Finds single certified requests in one head's books, through their indexes. Its caches are bounded, and work best if
-// requests are asked for by account. Thread rule: that of the reader.
+// Finds single certified requests in one public head's books, through their indexes. Its caches are bounded, and work
+// best if requests are asked for by account. Thread rule: that of the reader.
 #pragma once
 
 #include <map>

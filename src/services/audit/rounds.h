@@ -1,6 +1,6 @@
-// An audit's clock. A head's *age* is the greatest number of times that one shard's book set has changed since; a head that
-// changes nothing counts for every shard. So age follows publication periods for any number of workers, stops at rest,
-// and grows at least once in 1,024 heads. Thread rule: that of the reader.
+// An audit's clock. A public head's *age* is the greatest number of times that one shard's book set has changed since;
+// a head that changes nothing counts for every shard. So age follows publication periods for any number of workers,
+// stops at rest, and grows at least once in 1,024 heads. Thread rule: that of the reader.
 #pragma once
 
 #include "audit/heads.h"

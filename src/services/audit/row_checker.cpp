@@ -23,8 +23,9 @@ std::optional<Inconsistency> check_counters(Counters row, Counters least, Counte
       return wrong_state(
           fmt::format("the table row counts {} {}, but the books contain {}", row.*kind, name, most.*kind));
     if (row.*kind < least.*kind)
-      return wrong_state(fmt::format("the row of a new table counts {} {}, but an earlier head's books contain {}",
-                                     row.*kind, name, least.*kind));
+      return wrong_state(
+          fmt::format("the row of a new table counts {} {}, but an earlier public head's books contain {}", row.*kind,
+                      name, least.*kind));
   }
   return std::nullopt;
 }

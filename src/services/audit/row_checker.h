@@ -1,5 +1,6 @@
-// Checks a table row, after the books of its book set. A row is two running totals: it must follow from the account's first
-// `next` requests and first `received` credits. Its owner and fees become claims. Thread rule: that of the workspace.
+// Checks a public table's row, after the books of its book set. A row is two running totals: it must follow from the
+// account's first `next` requests and first `received` credits. Its owner and fees become published claims.
+// Thread rule: that of the workspace.
 #pragma once
 
 #include "audit/book_checker.h"

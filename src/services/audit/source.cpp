@@ -52,7 +52,7 @@ AuditFault Source::head_fault(std::string rule, std::string what, bool is_signed
 void Source::blame_fork(const HeadId& other) {
   state_->faults.add(head_fault(
       "fork",
-      fmt::format("the validator signed two histories: this source's heads contradict head {} with SHA-256 {}",
+      fmt::format("the validator signed two histories: this source's public heads contradict head {} with SHA-256 {}",
                   other.number, other.hash.hex()),
       true));
 }
@@ -96,8 +96,9 @@ Result<void> Source::identify() {
       is_other_seat || (saved && saved != newest_.key)) {
     if (!is_other_seat &&
         last_epoch_of(work_.network, seat, *newest_.key).epoch < last_epoch_of(work_.network, seat, *saved).epoch)
-      return fail(ErrorKind::refused,
-                  "a retired key has signed the newest head, but this URL served its successor before: check the URL");
+      return fail(
+          ErrorKind::refused,
+          "a retired key has signed the newest public head, but this URL served its successor before: check the URL");
     state_->is_named = false;
     state_ = nullptr;
     proven_.reset();

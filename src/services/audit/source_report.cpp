@@ -77,14 +77,16 @@ bool Source::is_stalled(const Statistics& newest) const {
 
 std::vector<std::string> Source::gaps(const Statistics& newest) const {
   if (has_unknown_key())
-    return {"no key of a known epoch has signed these heads; if this is a newcomer, audit it after its adoption"};
+    return {
+        "no key of a known epoch has signed these public heads; if this is a newcomer, audit it after its adoption"};
   const bool is_young = proven_ && proven_->age <= clean_age_max;
   const bool stalled = is_young && is_stalled(newest);
   Statistics lasting;  // what no later head explains
   for (const auto count : {&Statistics::evidence, &Statistics::oversized, &Statistics::unconfirmed})
     lasting.*count = newest.*count;
   std::vector<std::string> all = gaps_of(is_young && !stalled ? lasting : newest);
-  if (!is_young) all.push_back(fmt::format("no head of the last {} rounds is proven", clean_age_max));
+  if (!is_young)
+    all.push_back(fmt::format("no public head of the last {} publication rounds is proven", clean_age_max));
   if (stalled)
     all.push_back(fmt::format("the head after {} has been unproven for over an hour", proven_->record.number));
   if (const auto& head = unlinked_ ? unlinked_ : missing_link_)

@@ -221,7 +221,7 @@ TEST_F(SourceTest, a_mirror_restores_emptied_buckets_only_if_their_heads_extend_
   const Bytes head = bucket_.certified->get("head", std::nullopt).value()->bytes;
 
   const Mirror::Metrics unlinked = mirror(stale, bucket_).value();
-  EXPECT_THAT(unlinked.gaps, ::testing::ElementsAre(HasSubstr("no head links them")));
+  EXPECT_THAT(unlinked.gaps, ::testing::ElementsAre(HasSubstr("no public head links them")));
   const Mirror::Metrics forked = mirror(twin, bucket_).value();
   EXPECT_NE(forked.fork, "");
   EXPECT_EQ(unlinked.copied + forked.copied, 0U);

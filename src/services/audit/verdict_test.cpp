@@ -361,8 +361,9 @@ TEST_F(VerdictTest, a_missing_file_does_not_hide_a_table_that_was_wound_back) {
     EXPECT_THAT(resume(bucket_), StartsWith("table: "));
   }
   bucket_.publish();
-  EXPECT_THAT(resume(bucket_),
-              StartsWith("state: the row of a new table counts 0 credits, but an earlier head's books contain 1"));
+  EXPECT_THAT(
+      resume(bucket_),
+      StartsWith("state: the row of a new table counts 0 credits, but an earlier public head's books contain 1"));
 }
 
 TEST_F(VerdictTest, history_that_was_removed_or_rewritten_is_a_fault) {

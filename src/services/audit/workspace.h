@@ -1,9 +1,9 @@
 // What the parts of one audit share, and the records that they keep in its state file. Changing a record's fields changes
 // the format of --resume files. Thread rule: the executor's.
 //
-// A *source* is a URL at which a validator, or a mirror of it, publishes. A *head* is one of its signed, numbered
-// manifests. It names one catalog for each group of shards, and a catalog lists book sets: the history files (books)
-// and the table of account states (rows) of some shards.
+// A *source* is a URL at which a validator, or a mirror of it, publishes. A *public head* is one of its signed, numbered
+// statements of what it has published. It names one catalog for each group of shards, and a catalog lists book sets:
+// the history files (books) and the public table of account states (rows) of some shards.
 #pragma once
 
 #include <deque>

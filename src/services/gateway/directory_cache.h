@@ -1,5 +1,5 @@
-// The gateway's copy of its validator's directory (protocol/directory.h). The copy outlives an outage of the validator, so
-// that clients still find the other members. The gateway verifies nothing: its clients do.
+// The gateway's copy of its validator's committee directory (protocol/directory.h). The copy outlives an outage of the
+// validator, so that clients still find the other members. The gateway verifies nothing: its clients do.
 //
 // Thread rule: one executor.
 #pragma once

@@ -78,7 +78,7 @@ TEST_F(GatewayTest, each_query_of_a_batch_request_counts_against_the_limit) {
   const codec::Json items = post(16)->json()["items"];
   EXPECT_EQ(items.size(), 16U);
   EXPECT_EQ(std::count(items.begin(), items.end(), to_hex(codec::encode(balancer_.answer))), 4);
-  balancer_.answer = Refused{Unavailable{"another instance has taken over"}};
+  balancer_.answer = Refused{Unavailable{"another process has taken over"}};
   EXPECT_EQ(post(2)->status(), 503U);
   balancer_.answer = Refused{NotFound{}};
   EXPECT_EQ(post(2)->status(), 200U);

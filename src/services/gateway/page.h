@@ -1,5 +1,5 @@
 // The web UI: its embedded files and its network configuration. The UI verifies the responses of all validators in the
-// browser, and finds their gateways in the directory. Pure; any thread.
+// browser, and finds their gateways in the committee directory. Pure; any thread.
 #pragma once
 
 #include <optional>

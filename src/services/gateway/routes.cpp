@@ -324,7 +324,7 @@ std::expected<EncodedBatch, Problem> batch_in(const rest::Request& request) {
   return rest::problem(413, "TooLong", "a batch request is for short queries: send long ones to /v1/queries");
 }
 
-// A platform retries a request with status 503 at another instance, so a batch of such refusals has it too.
+// A platform retries a request with status 503 at another process, so a batch of such refusals has it too.
 net::Page page_of(const EncodedBatch& responses, Form form) {
   net::Page page = encoded_page(responses, form);
   if (std::ranges::all_of(responses.items, is_transient_refusal)) {

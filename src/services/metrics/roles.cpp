@@ -61,7 +61,7 @@ void describe_saving(Exposition& page, const worker::Metrics& worker) {
   page.counter("zef_garbage_deleted_total", {}, worker.garbage.checkpoints, {{"what", "checkpoint"}});
   page.counter("zef_garbage_deleted_total", {}, worker.garbage.books, {{"what", "book"}});
   page.counter("zef_garbage_deleted_total", {}, worker.garbage.tables, {{"what", "table"}});
-  page.counter("zef_public_heads_total", "Public heads (manifests) published for auditors", worker.public_heads);
+  page.counter("zef_public_heads_total", "Public heads published for auditors", worker.public_heads);
   page.gauge("zef_worker_working_rows", "Accounts and owner entries in memory", worker.working_rows);
   page.gauge("zef_tables_stored_bytes", "Bytes of the current tables of cold accounts, in all copies",
              worker.table_bytes);

@@ -1,4 +1,4 @@
-// The healer's duty to publish its validator's contact, and to exchange contacts with its peers
+// The healer's duty to publish its validator contact, and to exchange validator contacts with its peers
 // (docs/reference/epoch-rules.md, H14). Thread rule: the executor's thread.
 #pragma once
 

@@ -1,4 +1,4 @@
-// What the indexes of books and tables share. Pure; any thread.
+// What the indexes of books and public tables share. Pure; any thread.
 #pragma once
 
 #include <fmt/format.h>

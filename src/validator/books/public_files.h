@@ -5,7 +5,7 @@
 //                                     each names the one before by its SHA-256, so there is one history
 //   certified/head                    a copy of a recent one, for readers to begin with
 //   certified/epochs/<number>         Adoption: how that epoch began (docs/reference/epoch-rules.md); there before a head depends on it
-//   certified/catalogs/<SHA-256>      Catalog of one group of the shard map: the books with its history
+//   certified/catalogs/<SHA-256>      Catalog of one shard group: the books with its history
 //   certified/books/<hash of a book>  books/book.h, as they are in the private store
 //   states/tables/<hash of a table>   books/table.h: accounts as they were at some moment
 //

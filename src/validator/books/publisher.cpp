@@ -110,7 +110,7 @@ Task<Result<std::uint64_t>> Publisher::newest() {
     auto head = open_own_head(object->bytes);
     if (!head) co_return about(key, head.error());
     if (head->number != number || (newest_ && head->before != newest_->hash))
-      co_return fail(ErrorKind::corrupt, fmt::format("public {}: does not follow the previous head", key));
+      co_return fail(ErrorKind::corrupt, fmt::format("public {}: does not follow the previous public head", key));
     newest_ = {std::move(*head), crypto::sha256(object->bytes), store::content(object->bytes)};
   }
 }

@@ -1,4 +1,4 @@
-// Copies books and tables into the public buckets, then lists them in the next public head (books/public_files.h,
+// Copies books and public tables into the public buckets, then lists them in the next public head (books/public_files.h,
 // docs/operate/auditing.md). Workers publish concurrently: each replaces the book sets of its own shards, and one that
 // loses the race for a head builds on the winner's.
 //

@@ -1,4 +1,4 @@
-// A table: accounts of some shards as they were at one moment, in the order of their shards and UIDs, so that one is
+// A public table: accounts of some shards as they were at one moment, in the order of their shards and UIDs, so that one is
 // found with two reads.
 //
 //   table = a packed object (ledger/objects/packed.h), magic "ZEFTABLE": header, blocks

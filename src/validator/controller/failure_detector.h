@@ -2,7 +2,7 @@
 // positive costs availability, never safety (docs/internals/shard-map.md).
 //
 // A worker that still accepts connections is *busy*, and gets a longer timeout. A shard may stall each worker that
-// receives it, so a new owner's timeouts double for every suspect that has recently held its shards.
+// receives it, so a new shard owner's timeouts double for every suspect that has recently held its shards.
 //
 // A worker whose process is *gone* is suspect at once, even if it is a new owner. This applies to one worker per
 // `stall`, so that wrong evidence about many workers seals them no faster than silence would.

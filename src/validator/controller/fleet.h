@@ -1,4 +1,4 @@
-// The client through which controllers and operators reach a validator's workers. It discovers them by their heads,
+// The client through which controllers and operators reach a validator's workers. It discovers them by their worker heads,
 // polls their reports on the internal port, and sends commands. It reads the outcome of a move from the shard map,
 // whatever the workers respond.
 //

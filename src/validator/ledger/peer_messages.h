@@ -202,7 +202,7 @@ inline constexpr const char* damage = "damage";  // to stored objects; the shard
 inline constexpr const char* object_refused =
     "object_refused";                                      // the store refuses a read or deletion, but serves others
 inline constexpr const char* retired = "retired";          // the key has lost its seat, and serves only the sweep
-inline constexpr const char* backing_off = "backing_off";  // another instance of a single process has taken over
+inline constexpr const char* backing_off = "backing_off";  // another `zef validator` has taken over
 }  // namespace cause
 struct WorkerFault {
   std::string cause;

@@ -1,5 +1,6 @@
-// The objects behind a validator's report (protocol/reports.h) and contacts (protocol/contacts.h). None is needed for
-// safety, because the ballot alone decides which votes are allowed. A damaged object therefore reads as missing, and the next write replaces it.
+// The objects behind a validator's report (protocol/reports.h) and validator contacts (protocol/contacts.h). None is
+// needed for safety, because the ballot alone decides which votes are allowed. A damaged object therefore reads as
+// missing, and the next write replaces it.
 //
 // Object `epochs/consent`: a StoredConsent, with a checksum. Object `progress`: a HealerProgress, with a checksum.
 // Object `contacts`: Contacts, with a checksum.

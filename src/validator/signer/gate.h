@@ -1,6 +1,6 @@
 // The signer's server, which authorises signing requests.
 //
-// A worker is served if the transport has verified its certificate, and the store has an Active head with its id and
+// A worker is served if the transport has verified its certificate, and the store has an Active worker head with its id and
 // the certificate's name. The head is re-read every few seconds while the worker sends requests, so a sealed worker is
 // soon refused. During a store outage, which also stalls workers, a head is trusted for a minute. A pool's certificate
 // covers all its workers (ledger/pool.h).

@@ -2,7 +2,7 @@
 //
 // Each account has two cursors, for its requests and for its credits. A cursor waits for the WAL block that holds its
 // next entry. The oldest awaited block is read, and all its cursors advance until they need another. So a block is read
-// once for each group, or a few times if shards moved between workers, and memory holds one block and one book.
+// once for each shard group, or a few times if shards moved between workers, and memory holds one block and one book.
 //
 // Thread rule: one executor.
 #pragma once

@@ -1,4 +1,4 @@
-// Compares a group's books with its account states, before the upgrade gives up the history indexes.
+// Compares a shard group's books with its account states, before the upgrade gives up the history indexes.
 //
 // Thread rule: one executor.
 #pragma once

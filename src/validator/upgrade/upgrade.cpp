@@ -1,7 +1,7 @@
 // Why the upgrade loses nothing. It deletes no object, and it changes no state and no WAL position: a shard's new chain
 // has the bytes of the old one, with books in place of the index. It acts as a worker that has taken over all shards,
 // so the rules of takeover protect it from earlier workers, from later ones, and from their garbage collection. One
-// compare-and-set of a map group replaces its chains, after their books were read back and compared with their states.
+// compare-and-set of a shard group replaces its chains, after their books were read back and compared with their states.
 // From its first write to its last, `upgraded` keeps servers out, and makes a repeated upgrade take every step again.
 //
 // A store of format 5 needs no conversion, and keeps serving: the upgrade only fences the workers of earlier releases.

@@ -123,7 +123,7 @@ Task<Result<OnDemand::Visit>> OnDemand::enter() {
   for (std::optional<MonotonicTime> give_up;;) {
     const MonotonicTime now = world_.executor.now();
     if (unusable_) co_return fail(ErrorKind::unavailable, unusable_->message);
-    if (stopping_) co_return fail(ErrorKind::unavailable, "this instance is stopping");
+    if (stopping_) co_return fail(ErrorKind::unavailable, "this process is stopping");
     if (state_ == State::backing_off && now < back_off_until_) co_return fail(ErrorKind::unavailable, refusal_);
     if (state_ == State::resting || state_ == State::backing_off) scope_.spawn(live());
     if (state_ == State::awake && !fenced_) {
@@ -136,7 +136,7 @@ Task<Result<OnDemand::Visit>> OnDemand::enter() {
     if (!give_up) give_up = now + visit_wait_max;
     if (now >= *give_up)
       co_return fail(ErrorKind::unavailable,
-                     fmt::format("this instance is still waiting for its store (state: {})", name_of(state_)));
+                     fmt::format("this process is still waiting for its store (state: {})", name_of(state_)));
     co_await changed_.wait_for(*give_up - now);
   }
 }
@@ -274,7 +274,7 @@ Task<> OnDemand::live() {
   const bool lost = why.kind == ErrorKind::fenced;
   ++(lost ? metrics_.losses : metrics_.failed_wakes);
   refusal_ =
-      fmt::format("{}: {}", lost ? "another instance has taken over" : "this instance could not wake", why.message);
+      fmt::format("{}: {}", lost ? "another process has taken over" : "this process could not wake", why.message);
   if (!lost) last_faults_.push_back({cause::store, refusal_});
   const Duration pause = mutant("loser_wakes_at_once") ? Duration::zero() : back_off_.take(world_.rng);
   back_off_until_ = world_.executor.now() + pause;

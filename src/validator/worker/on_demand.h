@@ -4,8 +4,8 @@
 //
 // Each wake is an ordinary takeover by a new worker. No write reaches the store before the probe has passed, or if the
 // store lacks what the previous worker left (ledger/ownership/footprint.h). Before resting, the worker pays out fees, delivers
-// effects for at most 2 s, saves all groups, publishes for at most 8 s (3 s when stopping), and seals its WAL. At rest
-// there is no worker, timer or store request.
+// effects for at most 2 s, saves all shard groups, publishes for at most 8 s (3 s when stopping), and seals its WAL. At
+// rest there is no worker, timer or store request.
 //
 // Thread rule: one executor. Destruction at any moment is equivalent to a crash. Only the handler on_taken is called
 // from inside the worker.

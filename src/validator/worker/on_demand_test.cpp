@@ -366,7 +366,7 @@ TEST_F(OnDemandTest, an_instance_that_keeps_losing_backs_off_for_longer) {
     executor.stand_still(seconds(2));  // a pause: its next query waits for its head
     const auto refused = ask(*first, QueryAccount{net.uid(0), {}});
     ASSERT_FALSE(refused);
-    EXPECT_THAT(refused.error().message, HasSubstr("another instance has taken over"));
+    EXPECT_THAT(refused.error().message, HasSubstr("another process has taken over"));
     EXPECT_GE(first->life.retry_after(), longest / 2);
     EXPECT_LE(first->life.retry_after(), longest);
     executor.advance(longest);

@@ -254,7 +254,7 @@ constexpr Mutant mutant_table[] = {
     {"zombie_reports_lost_votes",
      "Z1: a replaced worker takes its successor's vote for a lost one",
      {"", 16, "voting", "stops voting", 400}},
-    {"damaged_group_stays", "a damaged map group is not replaced", {"storage", 84, "healing", "could be repaired"}},
+    {"damaged_group_stays", "a damaged shard group is not replaced", {"storage", 84, "healing", "could be repaired"}},
     {"stale_entry_stays", "an owner does not rewrite its stale entry", {"storage", 75, "healing", "could be repaired"}},
     {"cut_off_worker_runs_on",
      "a worker without a path to the store is not told of its failover",

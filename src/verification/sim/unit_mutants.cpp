@@ -55,7 +55,7 @@ constexpr Mutant unit_mutant_table[] = {
      {},
      "controller/Failover.does_not_happen_when_all_workers_lose_the_store"},
     {"map_without_checksums",
-     "heads and map groups have no checksum",
+     "heads and shard groups have no checksum",
      {},
      "ledger/MapEncoding.no_flipped_bit_changes_a_group_or_a_head"},
     {"withdrawal_keeps_round",

@@ -96,7 +96,7 @@ Result<void> await_newest(const AuditFlags& flags, AuditSession& session, AuditR
       waits = true;
     }
     if (!waits || report.faults() > 0 || session.loop().now() >= deadline) return {};
-    if (is_first) print_err("zef: waiting for later heads, for at most an hour\n");
+    if (is_first) print_err("zef: waiting for later public heads, for at most an hour\n");
     if (!session.pause(std::chrono::seconds(flags.every))) return {};
     auto next = session.advance();
     if (!next && next.error().kind == ErrorKind::cancelled) return {};
@@ -165,8 +165,8 @@ Result<ExitCode> run_mirror(const PublicationFlags& flags) {
   if (flags.json) print_json(codec::to_json(done));
   if (!done.fork.empty()) {
     print_err(
-        "zef: fork: the source contradicts a signed head or epoch of the mirror. The mirror keeps its history, and has "
-        "saved the source's version as {}; mirror the other history to a new location\n",
+        "zef: fork: the source contradicts a signed public head or epoch of the mirror. The mirror keeps its history, "
+        "and has saved the source's version as {}; mirror the other history to a new location\n",
         done.fork);
     return ExitCode::failed;
   }
@@ -218,16 +218,17 @@ void add_audit_commands(Program& program) {
   add_ranged(app, "--every", flags.every, 1, 86400,
              "With --watch or --through: seconds between checks for new publications");
   add_choice(app, "--through", flags.through, {"newest"},
-             "Wait, for at most an hour, until each source's current head is proven or a fault is found");
+             "Wait, for at most an hour, until each source's current public head is proven or a fault is found");
   app.add_flag("--votes", flags.votes, "Also list each member's share of the votes in each source's certificates");
   flags.metrics.add_to(app);
   add_json_flag(app, flags.json);
 
   auto [one, account] =
       add_command(program, app, "account", "Audit a single account without reading the whole history", run_account);
-  one.add_option("account", account.account, "UID or checked address of the account, such as 3/0/17")->required();
+  one.add_option("account", account.account, "Address or ID of the account, such as 3/0/17")->required();
   one.add_option("url", account.urls,
-                 "Public directory or bucket URL of each validator; only a quorum shows that no spending is omitted")
+                 "Public directory or bucket URL of each validator. Only a quorum of validators can show that no "
+                 "spending is omitted")
       ->required();
   one.add_option("--genesis", account.genesis, "Genesis file of the network")->required();
   account.committee.add_to(one);

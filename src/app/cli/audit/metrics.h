@@ -25,14 +25,14 @@ inline void describe_audit(metrics::Exposition& page, const audit::AuditResult& 
     gauge("zef_audit_clean", "1 if the source's verdict is clean; otherwise 0",
           source.verdict() == audit::AuditVerdict::clean);
     gauge("zef_audit_readable", "1 if the last pass could read the source; otherwise 0", !source.error);
-    gauge("zef_audit_newest_head", "Number of the source's newest head", statistics.newest_head);
-    gauge("zef_audit_proven_head", "Number of the source's newest proven head; 0 if there is none",
+    gauge("zef_audit_newest_head", "Number of the source's newest public head", statistics.newest_head);
+    gauge("zef_audit_proven_head", "Number of the source's newest proven public head; 0 if there is none",
           statistics.proven_head);
     gauge("zef_audit_behind_requests", "Requests of the ledger that the source has not published", statistics.behind);
     if (!source.proven_read_at) continue;
-    gauge("zef_audit_proven_age_rounds", "Publication rounds since the source's proven head", statistics.age);
+    gauge("zef_audit_proven_age_rounds", "Publication rounds since the source's proven public head", statistics.age);
     gauge("zef_audit_proven_age_seconds",
-          "Seconds since the auditor first read the source's proven head; grows at rest too",
+          "Seconds since the auditor first read the source's proven public head; grows at rest too",
           now - std::min(now, *source.proven_read_at));
   }
 }

@@ -40,7 +40,7 @@ std::string omissions_of(const AuditReport& report) {
   if (!report.quorum) return " The sources are not a quorum, so they may omit payments.";
   if (report.quorum_since_epoch == 0) return "";
   return fmt::format(
-      " The sources may omit payments from before epoch {}, unless their heads follow its sweep: ask the "
+      " The sources may omit payments from before epoch {}, unless their public heads follow its sweep: ask the "
       "operators whether it has finished.",
       report.quorum_since_epoch);
 }
@@ -50,7 +50,8 @@ std::string conclusion_of(const AuditReport& report) {
   switch (report.verdict()) {
     case audit::AuditVerdict::clean:
       return std::string("No faults: every request, credit and state follows from the genesis.") +
-             (report.sum(&audit::Statistics::age) == 0 ? "" : " Heads after the proven ones await their answers.") +
+             (report.sum(&audit::Statistics::age) == 0 ? ""
+                                                       : " Public heads after the proven ones await their answers.") +
              omissions_of(report);
     case audit::AuditVerdict::incomplete:
       return std::string("Incomplete: nothing wrong was found, but the listed items are unproven. Audit again ") +
@@ -268,7 +269,8 @@ std::string to_text(const AuditReport& report, const audit::ProvenAccount& proof
     if (proof.unconfirmed_credits > 0)
       text += fmt::format("not counted: {} in {} credits that too few sources publish\n",
                           currency.format(proof.unconfirmed_amount), grouped(proof.unconfirmed_credits));
-    if (report.ledger_requests > state.next.value()) text += "a later head shows that it has made that request\n";
+    if (report.ledger_requests > state.next.value())
+      text += "a later public head shows that it has made that request\n";
     if (state.next.value() > 0) text += fmt::format("the last request is {}\n", state.head.hex());
   }
   text += conflicts_text(report);

@@ -5,7 +5,8 @@
 // validators answer with final votes. Without rivals, that is all.
 //
 // Another copy of the key, or another member of the group, may want the same number. Then neither may get a quorum, and
-// validators report their round and what they are committed to: a *lock*, which is a released attempt, or a fast order.
+// validators report their round and what they are committed to: a *vote lock*, which is a released attempt, or a fast
+// order.
 //
 // - Without a commitment, the wallet waits for a random time, and tries again in a later round. The waits double, so one
 //   of the rivals soon has a round to itself.

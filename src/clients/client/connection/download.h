@@ -1,4 +1,4 @@
-// Reads a gateway's genesis or directory. Thread rule: the executor's thread.
+// Reads a gateway's genesis or committee directory. Thread rule: the executor's thread.
 #pragma once
 
 #include "base/task.h"

@@ -18,7 +18,7 @@ namespace zef::client {
 
 inline constexpr Duration resume_time_max = std::chrono::seconds(3);
 
-// Addresses from a public network's directory must not lead a client to its own machine or organisation.
+// Addresses from a public network's committee directory must not lead a client to its own machine or organisation.
 enum class AllowedHosts : std::uint8_t { any, public_only };
 
 [[nodiscard]] std::unique_ptr<net::Transport> make_transport(net::Loop& loop, AllowedHosts hosts = AllowedHosts::any);

@@ -1,4 +1,4 @@
-// Completes the order that an account brings from the previous epoch: its bound (E5) or its inherited lock (P7).
+// Completes the order that an account brings from the previous epoch: its bound (E5) or its inherited vote lock (P7).
 #include <fmt/core.h>
 #include <fmt/ranges.h>
 

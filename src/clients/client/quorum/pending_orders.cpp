@@ -1,4 +1,4 @@
-// S4: the locks and fast orders that validators keep for the next operation of an account. Each proves itself by its
+// S4: the vote locks and fast orders that validators keep for the next operation of an account. Each proves itself by its
 // signatures, so one validator's response is enough.
 #include "client/quorum/submission.h"
 

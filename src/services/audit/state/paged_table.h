@@ -1,5 +1,5 @@
-// A table that keeps neighbouring records in one row of the state file. Books, tables and sorted deliveries all visit
-// accounts in the order of their keys, so most accesses need no query. Thread rule: that of the file.
+// An SQLite table that keeps neighbouring records in one row of the state file. Books, tables and sorted deliveries all
+// visit accounts in the order of their keys, so most accesses need no query. Thread rule: that of the file.
 #pragma once
 
 #include "audit/state/state_file.h"

@@ -1,7 +1,7 @@
-// Why a checkpoint loses nothing. It covers all records of earlier epochs, which its owner has replayed, and those of
-// its own epoch before a confirmed position. So it holds what is truncated from the lineage, and the remaining lineage
-// holds the rest. It is published only after it is stored, by compare-and-set of an entry that its worker still owns at
-// that epoch. A replaced worker therefore cannot change the lineage that its successor has read.
+// Why a checkpoint loses nothing. It covers all records of earlier shard epochs, which the shard's owner has replayed,
+// and those of its own epoch before a confirmed position. So it holds what is truncated from the lineage, and the
+// remaining lineage holds the rest. It is published only after it is stored, by compare-and-set of an entry that its
+// worker still owns at that epoch. A replaced worker therefore cannot change the lineage that its successor has read.
 #include "ledger/checkpoints/checkpoint.h"
 
 #include <fmt/core.h>

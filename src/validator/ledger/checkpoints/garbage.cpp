@@ -1,14 +1,14 @@
 // Why nothing that is needed is deleted.
 //
-// Slots. In a live WAL, all slots below the lowest that any lineage covers are in checkpoints, because an owner
+// Slots. In a live WAL, all slots below the lowest that any lineage covers are in checkpoints, because a shard owner
 // truncates a lineage only when it publishes one. Later entries start with records that are not written yet. `trim` is
-// raised by compare-and-set of the Active head before the first deletion, so a sealer never probes a deleted slot, and
-// a worker that is being sealed stops trimming. A sealed WAL's head is read before the map, so every entry under which
-// it confirmed a record is in that map, or has been truncated since. The SEAL and the head are permanent: they fence
-// the worker if it resumes.
+// raised by compare-and-set of the Active worker head before the first deletion, so a sealer never probes a deleted
+// slot, and a worker that is being sealed stops trimming. A sealed WAL's head is read before the map, so every entry
+// under which it confirmed a record is in that map, or has been truncated since. The SEAL and the head are permanent:
+// they fence the worker if it resumes.
 //
 // Checkpoints. One is deleted when the map does not refer to it and never can. Either its worker has published a newer
-// one in this group (its compare-and-sets are sequential, each on the previous one's result), or the worker is sealed
+// one in this shard group (its compare-and-sets are sequential, each on the previous one's result), or the worker is sealed
 // and owns nothing in the group, so that its writes in flight fail.
 //
 // Books. The same argument holds, with the lists in each shard's newest checkpoint in place of the map. A worker

@@ -1,4 +1,4 @@
-// A store that a validator claims before its network's genesis exists. It has its id already, so the id can be pinned
+// A store that a validator reserves before its network's genesis exists. It has its id already, so the id can be pinned
 // from the start. set_up_store() (ledger/identity/store_id.h) later initialises it, once.
 //
 // Object `reserved`: the validator's public key. It is written before the id, and deleted by the initialisation. So an

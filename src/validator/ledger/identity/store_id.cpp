@@ -65,7 +65,7 @@ Task<Result<bool>> has_had_workers(store::ObjectStore& store) {
   co_return !keys.empty();
 }
 
-// Nothing that a server needs is written after the last group of the map.
+// Nothing that a server needs is written after the last shard group.
 Task<Result<bool>> is_initialised(store::ObjectStore& store) {
   ZEF_CO_TRY_ASSIGN(const bool begun, co_await has_object(store, network_key()));
   if (!begun) {

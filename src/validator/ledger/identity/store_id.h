@@ -30,7 +30,7 @@ Task<Result<bool>> is_initialised(store::ObjectStore& store);
 Task<Result<StoreId>> assign_store_id(store::ObjectStore& store, Rng& rng);
 
 // Initialises an empty store, or completes an interrupted initialisation, and returns the id. Idempotent. A store that
-// workers have used is only checked: creating a lost group of the map again would restart its shards from the genesis.
+// workers have used is only checked: creating a lost shard group again would restart its shards from the genesis.
 // Errors: refused (another validator's store, or the remains of an emptied one).
 Task<Result<StoreId>> set_up_store(store::ObjectStore& store, Rng& rng, StoreIdentity identity,
                                    std::vector<std::string> worker_names);

@@ -1,7 +1,7 @@
-// A cache of the shard map, for routing only: takeover, failover and garbage collection read every group themselves. It
-// may be stale, so callers request a refresh when a worker responds Moved or fails.
+// A cache of the shard map, for routing only: takeover, failover and garbage collection read every shard group
+// themselves. It may be stale, so callers request a refresh when a worker responds Moved or fails.
 //
-// A periodic refresh reads 16 groups and up to `heads_per_refresh` heads, so the total cost is not quadratic in the
+// A periodic refresh reads 16 groups and up to `heads_per_refresh` worker heads, so the total cost is not quadratic in the
 // workers. Its period doubles up to `idle_period` while there are no changes or requests. Each kind of requested
 // refresh runs at most once per `period_min`.
 //
@@ -38,7 +38,7 @@ class Directory {
   [[nodiscard]] const WorkerHead* owner_of(protocol::ShardId shard) const;
   // The shard's entry; nullptr before the first refresh.
   [[nodiscard]] const ShardEntry* entry_of(protocol::ShardId shard) const;
-  // What is wrong with the shard's group of the map; nullptr if it is intact.
+  // What is wrong with the shard group that holds the shard; nullptr if it is intact.
   [[nodiscard]] const std::string* damage_of(protocol::ShardId shard) const;
   [[nodiscard]] const MapSnapshot& snapshot() const { return map_.snapshot(); }
   [[nodiscard]] bool known() const { return !snapshot().entries.empty(); }

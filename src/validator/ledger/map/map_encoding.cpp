@@ -1,4 +1,4 @@
-// The stored form of map groups and worker heads (docs/reference/storage-formats.md).
+// The stored form of shard groups and worker heads (docs/reference/storage-formats.md).
 //
 // The checksum is part of the nonce, so every store format has it: five marker bytes, seven random bytes, and the
 // CRC-32C of the object with these last four bytes zeroed. Only the versions before store format 5 may
@@ -85,13 +85,13 @@ std::string_view entry_fault(const ShardEntry& entry) {
     if (!line.to) {
       if (i + 1 != entry.lineage.size()) return "an open lineage entry is not the last entry";
       if (line.worker != entry.owner || line.epoch != entry.epoch)
-        return "the open lineage entry does not belong to the owner";
+        return "the open lineage entry does not belong to the shard's owner";
     } else if (*line.to < line.from || (line.empty() && line.id == 0)) {
       return "a lineage entry covers no slots";
     }
   }
   const bool open = !entry.lineage.empty() && !entry.lineage.back().to;
-  if (open == (entry.owner == WorkerId{})) return "the owner does not match the open lineage entry";
+  if (open == (entry.owner == WorkerId{})) return "the shard's owner does not match the open lineage entry";
   return {};
 }
 

@@ -1,4 +1,4 @@
-// Reads, writes, encodes and validates the groups of the shard map and the heads of workers. The encoding is in
+// Reads, writes, encodes and validates shard groups and worker heads. The encoding is in
 // map_encoding.cpp. Thread rule: that of the store.
 #pragma once
 
@@ -13,7 +13,7 @@ namespace zef::ledger {
 // Whether decode_group accepts this entry.
 [[nodiscard]] bool is_valid_entry(const ShardEntry& entry);
 
-// Decodes a map group and checks its invariants: 64 entries, ascending epochs, the owner's open lineage entry last.
+// Decodes a shard group and checks its invariants: 64 entries, ascending epochs, the owner's open lineage entry last.
 // read_group fails with not_found if the group is missing.
 [[nodiscard]] Result<ShardGroup> decode_group(std::size_t group, ByteView bytes);
 // That check alone, for a group of any version that was decoded from `bytes`.

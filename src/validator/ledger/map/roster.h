@@ -1,6 +1,6 @@
 // Worker discovery. A worker without shards is not in the map, so a controller or a draining worker must list the
 // store, or read the *roster*: one object with the ids of the most recently started workers. The roster is only a hint:
-// the heads determine which workers are Active, and a missing or damaged roster counts as empty.
+// the worker heads determine which workers are Active, and a missing or damaged roster counts as empty.
 //
 // Format of `roster`: BCS(sequence of at most 64 worker ids), the newest last. Thread rule: one executor.
 #pragma once

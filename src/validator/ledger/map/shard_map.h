@@ -1,5 +1,5 @@
-// The shard map: which worker owns which shard, from which epoch on, and where the shard's records are. 16 objects of
-// 64 entries each, changed only by compare-and-set of an unchanged entry (docs/internals/shard-map.md, "The map").
+// The shard map: which worker owns which shard, from which shard epoch on, and where the shard's records are. 16 objects of
+// 64 entries each, changed only by compare-and-set of an unchanged entry (docs/internals/shard-map.md, "The shard map").
 #pragma once
 
 #include <array>
@@ -96,7 +96,7 @@ struct ShardGroup {
 // The distinct checkpoint objects that a group's entries refer to, ascending.
 [[nodiscard]] std::vector<CheckpointName> checkpoints_of(const ShardGroup& group);
 
-// A worker's *head* holds its addresses and whether its WAL accepts records. It changes only by compare-and-set.
+// A *worker head* holds a worker's addresses and whether its WAL accepts records. It changes only by compare-and-set.
 struct Active {
   static constexpr auto fields = codec::fields<>;
   friend bool operator==(const Active&, const Active&) = default;

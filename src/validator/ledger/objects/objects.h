@@ -1,4 +1,5 @@
-// Reads and writes the ledger's objects, with validation and errors that name the key. Thread rule: that of the store.
+// Reads and writes the objects of a validator's store, with validation and errors that name the key. Thread rule: that
+// of the store.
 #pragma once
 
 #include <fmt/core.h>

@@ -1,5 +1,6 @@
 // Failover: fences a failed worker by sealing its WAL, then reassigns its shards (docs/internals/shard-map.md). The
-// controller detects the failure and chooses the new owners, which replay the WAL. Declared in ledger/ownership/ownership.h.
+// controller detects the failure and chooses the new shard owners, which replay the WAL. Declared in
+// ledger/ownership/ownership.h.
 #include <algorithm>
 
 #include "base/log.h"

@@ -1,7 +1,7 @@
 // Why fencing is safe. The victim acknowledges slot j only when 0..j are in the store (Wal::slot_is_in_store). The
-// head leaves Active, by seal_worker's compare-and-set, before the first probe (a LIST is one), so `trim` is frozen and
-// no slot that a probe has seen can vanish. find_seal puts a SEAL only at a slot below which it has seen every slot
-// taken, and a SEAL is never deleted: the victim's own put_if_absent at k finds it and fences
+// worker head leaves Active, by seal_worker's compare-and-set, before the first probe (a LIST is one), so `trim` is
+// frozen and no slot that a probe has seen can vanish. find_seal puts a SEAL only at a slot below which it has seen
+// every slot taken, and a SEAL is never deleted: the victim's own put_if_absent at k finds it and fences
 // (Wal::settle_exists), so slot k is never confirmed, nor any after it.
 //
 // A slot that is known to have been confirmed counts as taken, even if the store has lost it. The SEAL goes beyond the
@@ -99,7 +99,7 @@ Task<Result<Slot>> find_seal(Sealer sealer, WorkerId victim, Slot from) {
   for (RetryBudget retries(sealer.executor);;) {
     if (slot == slot_max)
       co_return corrupt_object(head_key(victim),
-                               "this head, the watermark or a slot gives the WAL an impossible length");
+                               "this worker head, the watermark or a slot gives the WAL an impossible length");
     ZEF_CHECK(slot >= from);  // an earlier slot may be free only because it was trimmed or lost
     const std::string key = slot_key(victim, slot);
     // This sealer's SEAL for a slot always has the same bytes, so the write is idempotent.

@@ -42,7 +42,7 @@ Task<Result<Slot>> check_last_slots(Executor& executor, store::ObjectStore& stor
   if (missing == found.end()) co_return head.trim;
   const Slot slot = slot_at(static_cast<std::size_t>(missing - found.begin()));
   ZEF_CO_TRY_ASSIGN(const auto& now, co_await read_reaching_head(store, footprint));
-  if (now.trim > slot) co_return head.trim;  // another instance has collected it meanwhile
+  if (now.trim > slot) co_return head.trim;  // another process has collected it meanwhile
   co_return rolled_back(slot_key(footprint.worker, slot), "is lost, although the store confirmed it");
 }
 

@@ -1,9 +1,9 @@
 // Changes of shard ownership while workers run: in a failover (failover.cpp), when the recipient completes a
 // planned move, and when the source cancels one (docs/internals/shard-map.md).
 //
-// Invariant: an entry changes only by compare-and-set, and only if it has the expected owner and epoch. Each change
-// increments the epoch, closes the open lineage entry and appends the next. The entry alone (owner, epoch, nonce) shows
-// the outcome of an ambiguous write, whatever else has changed in its group.
+// Invariant: an entry changes only by compare-and-set, and only if it has the expected shard owner and shard epoch.
+// Each change increments the epoch, closes the open lineage entry and appends the next. The entry alone (owner, epoch,
+// nonce) shows the outcome of an ambiguous write, whatever else has changed in its shard group.
 //
 // Thread rule: one executor.
 #pragma once

@@ -2,9 +2,9 @@
 // segment's worker, slot, record numbers and previous hash. It requires the final SEAL unless the wanted ranges end
 // with hand-overs, in which case the worker may still be writing.
 //
-// A shard's records must be delivered in epoch order, but each WAL mixes many shards. WALs are read in an order that
-// suits all lineages, if one exists, as it does for successive generations of workers. A record that is read too early
-// waits in memory until the shard's earlier spans are complete.
+// A shard's records must be delivered in the order of its shard epochs, but each WAL mixes many shards. WALs are read
+// in an order that suits all lineages, if one exists, as it does for successive generations of workers. A record that
+// is read too early waits in memory until the shard's earlier spans are complete.
 #include <fmt/core.h>
 
 #include <algorithm>

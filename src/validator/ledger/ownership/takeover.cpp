@@ -1,8 +1,8 @@
-// Why takeover is safe. An entry changes owner only by compare-and-set of the version that was read (take_group), and
-// only after its owner was sealed at some slot k (seal_worker). So every record that the owner acknowledged lies in
-// [from, k) of its WAL, which the new lineage covers. A worker whose own head is not Active at the end must not serve
-// (begin_worker); if it is sealed later, its WAL fences it. Worker ids are never reused, so an entry with this worker
-// as its owner proves that one of its writes succeeded, whatever the response was.
+// Why takeover is safe. A shard's entry changes its owner only by compare-and-set of the version that was read
+// (take_group), and only after its owner was sealed at some slot k (seal_worker). So every record that the owner
+// acknowledged lies in [from, k) of its WAL, which the new lineage covers. A worker whose own head is not Active at the
+// end must not serve (begin_worker); if it is sealed later, its WAL fences it. Worker ids are never reused, so an entry
+// with this worker as its owner proves that one of its writes succeeded, whatever the response was.
 #include "ledger/ownership/takeover.h"
 
 #include <fmt/core.h>

@@ -1,4 +1,4 @@
-// Worker start-up and crash recovery: a worker creates its head, takes over the shards of earlier workers with its
+// Worker start-up and crash recovery: a worker creates its worker head, takes over the shards of earlier workers with its
 // name, and replays their WALs (docs/internals/shard-map.md). Every restart is such a takeover.
 #pragma once
 

@@ -1,4 +1,4 @@
-// A worker's use of the anchor: it claims shards there before it serves them, so that a stale map is detected (A4). It
+// A worker's use of the anchor: it records its shards there before it serves them, so that a stale map is detected (A4). It
 // also keeps a watermark, so that lost WAL slots are detected (A5).
 //
 // Thread rule: one executor.

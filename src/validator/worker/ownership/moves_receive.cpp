@@ -33,7 +33,7 @@ Task<TakeAnswer> Moves::prepare(Take take) {
     const ledger::ShardEntry& entry = (*entries)[i].entry;
     const std::uint64_t epoch = take.shards[i].epoch;
     if (entry.owner != take.giver || entry.epoch != epoch)
-      co_return TakeAnswer{"the shard map lists a different owner or epoch"};
+      co_return TakeAnswer{"the shard map lists a different shard owner or shard epoch"};
     const auto needed = ledger::first_needed_slot((*entries)[i], entry.lineage.back(), giver->value);
     if (!needed) co_return TakeAnswer{needed.error().message};
     from = std::min(from, *needed);

@@ -1,5 +1,6 @@
-// Periodically publishes this worker's books and account tables to the buckets configured in the store
-// (ledger/public_urls.h, docs/operate/auditing.md). Each round checkpoints first, so that the books are complete.
+// Periodically publishes this worker's books and public tables to the buckets configured in the store
+// (ledger/public_urls.h, docs/operate/auditing.md). Each publication round checkpoints first, so that the books are
+// complete.
 //
 // Payments never wait for a public bucket, and neither do checkpoints: what cannot be published now is published later.
 // Each round compares the shards with the public catalogs and publishes only the difference. An idle validator

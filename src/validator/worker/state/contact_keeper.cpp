@@ -12,7 +12,7 @@ namespace zef::worker {
 using namespace protocol;
 
 Task<Answer> ContactKeeper::respond(QueryContacts query, std::uint64_t shard_epoch) {
-  const Answer unavailable = Refused{Unavailable{"this validator cannot read or store its contacts"}};
+  const Answer unavailable = Refused{Unavailable{"this validator cannot read or store its validator contacts"}};
   if (std::exchange(shard_epoch_, shard_epoch) != shard_epoch || has_failed_) ++wanted_;
   if (!co_await await_store()) co_return unavailable;
   // An announcement of an epoch reaches only one worker. The healer repeats a contact that was not taken.
@@ -54,7 +54,7 @@ Task<> ContactKeeper::merge_with_store() {
     const std::uint64_t wanted = wanted_;
     Result<void> merged = co_await parts_.epochs.refresh();  // or a new member's contact would be dropped
     if (merged) merged = co_await ledger::change_contacts(parts_.store, merge);
-    if (!merged) log::debug("worker", "cannot keep the contacts: {}", merged.error().message);
+    if (!merged) log::debug("worker", "cannot keep the validator contacts: {}", merged.error().message);
     has_failed_ = !merged;
     next_merge_ = parts_.executor.now() + (has_failed_ ? store_gap : Duration::zero());
     served_ = wanted;

@@ -1,4 +1,4 @@
-// Keeps the validators' contacts (protocol/contacts.h), which healers bring and gateways read. They are cached, so a query
+// Keeps the validator contacts (protocol/contacts.h), which healers bring and gateways read. They are cached, so a query
 // without news costs no store request.
 //
 // Thread rule: one executor.

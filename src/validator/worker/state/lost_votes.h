@@ -3,7 +3,7 @@
 // certificates and serves queries.
 //
 // Workers share the finding through the store. A sealed worker does not know its successor's votes either, so a worker
-// records lost votes only if its own head is still Active after it saw the certificate (rule Z1).
+// records lost votes only if its own worker head is still Active after it saw the certificate (rule Z1).
 //
 // Thread rule: one executor.
 #pragma once

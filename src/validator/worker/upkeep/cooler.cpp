@@ -120,7 +120,7 @@ Task<> Cooler::cool_all() {
   co_await in_parallel(parts_.executor, shards.size(), compactions_at_a_time,
                        [&](std::size_t i) { return cool(shards[i]); });
   if (failure_ && !store::is_store_outage(*failure_))
-    log::warning("worker", "some idle accounts stay in memory until the next round: {}", failure_->message);
+    log::warning("worker", "some idle accounts stay in memory until the next pass: {}", failure_->message);
 }
 
 Task<> Cooler::cool(ShardId id) {
