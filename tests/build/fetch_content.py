@@ -1,4 +1,4 @@
-"""A project that takes zef by FetchContent, as docs/develop/cpp.md shows, builds only the libraries that it links."""
+"""A project that takes zef by FetchContent, as docs/integrate/cpp.md shows, builds only the libraries that it links."""
 import os
 import pathlib
 import re
@@ -12,7 +12,7 @@ source = pathlib.Path(os.environ["ZEF_SOURCE"])
 class Project(unittest.TestCase):
     def setUp(self):
         self.directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="zef-fetch-")))
-        snippet = re.search(r"```cmake\n(.*?)```", (source / "docs/develop/cpp.md").read_text(), re.S)[1]
+        snippet = re.search(r"```cmake\n(.*?)```", (source / "docs/integrate/cpp.md").read_text(), re.S)[1]
         (self.directory / "CMakeLists.txt").write_text(
             "cmake_minimum_required(VERSION 3.25)\nproject(pay LANGUAGES CXX)\n"
             f'add_executable(pay "{source}/examples/pay/main.cpp")\ninstall(TARGETS pay)\n{snippet}'

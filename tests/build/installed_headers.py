@@ -1,4 +1,4 @@
-"""libzef-dev installs exactly the headers that docs/develop/cpp.md supports, and those that they include."""
+"""libzef-dev installs exactly the headers that docs/integrate/cpp.md supports, and those that they include."""
 import os
 import pathlib
 import re
@@ -13,7 +13,7 @@ def includes_of(path):
 
 
 def supported():
-    section = (SOURCE / "docs/develop/cpp.md").read_text().split("## Supported headers")[1].split("\n## ")[0]
+    section = (SOURCE / "docs/integrate/cpp.md").read_text().split("## Supported headers")[1].split("\n## ")[0]
     rows = re.findall(r"^\| `(\w+)` \|(.*)", section, re.M)
     return {f"{module}/{name}" for module, names in rows for name in re.findall(r"`(\w+\.h)`", names)}
 
