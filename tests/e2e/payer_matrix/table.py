@@ -5,12 +5,13 @@ import re
 
 from .cells import ACCOUNTS, CLIENTS, OPERATIONS, SUPPORTED
 
-PAGE = "docs/develop/wallet.md"
+PAGE = "docs/pay/shared-accounts.md"
 SECTION = re.compile(r"(?<=<!-- payer-matrix -->\n).*?(?=<!-- /payer-matrix -->)", re.S)
 TITLES = {
     "cli": "CLI",
     "shop": "Merchant API",
     "js": "JavaScript",
+    "cold": "offline",
     "transfer": "Transfer",
     "reference": "Transfer with a reference",
     "payouts": "Payout file",
@@ -26,7 +27,7 @@ TITLES = {
 
 def table():
     def kinds(client, operation):
-        return ", ".join(it for it in ACCOUNTS if (client, it, operation) in SUPPORTED) or "none"
+        return ", ".join(TITLES.get(it, it) for it in ACCOUNTS if (client, it, operation) in SUPPORTED) or "none"
 
     lines = [["Accounts that support", *(TITLES[it] for it in CLIENTS)], ["---"] * (1 + len(CLIENTS))]
     lines += [[TITLES[operation], *(kinds(it, operation) for it in CLIENTS)] for operation in OPERATIONS]
