@@ -26,7 +26,7 @@ source = pathlib.Path(os.environ["ZEF_SOURCE"])
 cloud_run, container_apps, fargate = (
     (source / "deploy/hosted" / name).read_text() for name in ("cloud-run.yaml", "container-apps.bicep", "fargate.yaml")
 )
-guide = (source / "docs/operate/hosted.md").read_text()
+guide = (source / "docs/operate/deploy.md").read_text()
 refused = 4
 
 

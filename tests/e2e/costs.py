@@ -62,7 +62,7 @@ class Costs(unittest.TestCase):
 
 
 class Templates(unittest.TestCase):
-    """The price sheets describe what deploy/hosted and docs/operate/hosted.md create."""
+    """The price sheets describe what deploy/hosted and docs/operate/deploy.md create."""
 
     def text(self, path):
         return pathlib.Path(os.environ["ZEF_SOURCE"], path).read_text()
@@ -97,7 +97,7 @@ class Templates(unittest.TestCase):
         self.assertEqual(prices["million_puts"], million_puts)
 
     def test_soft_deletion_is_off_as_the_bills_state(self):
-        self.assertIn("--soft-delete-duration 0", self.text("docs/operate/hosted.md"))
+        self.assertIn("--soft-delete-duration 0", self.text("docs/operate/deploy.md"))
         bicep = self.text("deploy/hosted/container-apps.bicep")
         self.assertEqual(bicep.count("deleteRetentionPolicy: { enabled: false }"), bicep.count("'blobServices'"))
         for name in ("gcs", "azure-hot"):

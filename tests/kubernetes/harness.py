@@ -57,8 +57,8 @@ def merged(base, changes):
 
 
 def guide_block(heading, language):
-    """The first code block of that language below a heading of docs/operate/kubernetes.md."""
-    with open(os.path.join(source, "docs/operate/kubernetes.md")) as page:
+    """The first code block of that language below a heading of docs/operate/deploy.md."""
+    with open(os.path.join(source, "docs/operate/deploy.md")) as page:
         return re.search(rf"# {heading}\n.*?```{language}\n(.*?)```", page.read(), re.S)[1]
 
 
@@ -109,7 +109,7 @@ class Load:
 
 
 class Scenario(unittest.TestCase):
-    """Has a namespace with what docs/operate/kubernetes.md asks the operator to create."""
+    """Has a namespace with what docs/operate/deploy.md asks the operator to create."""
 
     maxDiff = None
 
@@ -238,7 +238,7 @@ class Scenario(unittest.TestCase):
 
     def stop_workers(self):
         """And the controllers, with the guide's command."""
-        self.shell(guide_block("Add an anchor", "sh").splitlines()[0])
+        self.shell(guide_block("Add an anchor in the cluster", "sh").splitlines()[0])
         self.assertEqual(self.pods("worker") + self.pods("controller"), [])
 
     def pay(self):

@@ -15,7 +15,7 @@ quick_controller = {"law-ms": 1000, "cool-down-ms": 1000, "down-window-ms": 3000
 
 
 class Guide(Scenario):
-    """The commands and values of docs/operate/kubernetes.md, on a directory from docs/operate/first-validator.md."""
+    """The commands and values of docs/operate/deploy.md, on a directory from docs/operate/first-validator.md."""
 
     def prepare(self):
         stores = ("--store", self.store, "--anchor", self.anchor)
@@ -35,14 +35,14 @@ class Guide(Scenario):
     def test_the_installed_validator_refuses_a_restored_store(self):
         with open(self.path("zef.toml"), "rb") as file:
             settings = tomllib.load(file)
-        values = yaml.safe_load(guide_block("Install", "yaml"))
+        values = yaml.safe_load(guide_block("Install the chart", "yaml"))
         for value, key in {"url": "store", "anchor": "anchor", "id": "store-id"}.items():
             if value in values["store"]:
                 values["store"][value] = settings[key]
         # This test stops all workers at once, so none has a successor.
         values = merged(merged(values, local), {"settings": {"worker": {"successor-wait-s": 1}}})
         self.write("values.yaml", json.dumps(values))
-        *install, check = guide_block("Install", "sh").splitlines()
+        *install, check = guide_block("Install the chart", "sh").splitlines()
         self.shell("\n".join(install))
         self.publish_names()
         self.settle()
@@ -81,7 +81,7 @@ class Unanchored(Scenario):
         unprotected = self.gauges()
         self.step("served without an anchor")
 
-        self.shell(guide_block("Add an anchor", "sh"))
+        self.shell(guide_block("Add an anchor in the cluster", "sh"))
         backup = Objects(self.store).backup()
         self.helm(few)
         self.settle()
