@@ -1,4 +1,4 @@
-# Prometheus alerting rules for zef validators. The `runbook` annotation is the path of the alert's page in the manual.
+# Prometheus alerting rules for zef validators. The `runbook` annotation names the alert's section of the manual.
 #
 # severity page: clients are affected or funds are at risk. severity ticket: investigate within a day.
 #
@@ -31,20 +31,20 @@ groups:
         labels: {severity: page}
         annotations:
           summary: '{{ $labels.validator }} has evidence of equivocation: conflicting requests were certified'
-          runbook: docs/operate/runbooks/double-signing.md
+          runbook: docs/incidents/alerts.md#double-signing
       - alert: ZefLostVotes
         expr: last_over_time(zef:lost_votes:max[7d]) > 0
         labels: {severity: page}
         annotations:
           summary: '{{ $labels.validator }} has stopped voting because its object store lost votes'
-          runbook: docs/operate/runbooks/lost-votes.md
+          runbook: docs/incidents/alerts.md#lost-votes
       - alert: ZefKeyRetired
         expr: max by (validator) (zef_fault{cause="retired"}) > 0 unless on (validator) zef_outgoing == 1
         for: 1m
         labels: {severity: page}
         annotations:
           summary: '{{ $labels.validator }} runs a key that has lost its seat, and gives clients no vote'
-          runbook: docs/operate/runbooks/key-retired.md
+          runbook: docs/incidents/alerts.md#key-retired
       - alert: ZefValidatorDown
         expr: >-
           (group by (validator) (zef:role:expected{role=~"worker|validator"})
@@ -57,7 +57,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: '{{ $labels.validator }} is down: it has no serving worker or balancer, or its public address gives no vote'
-          runbook: docs/operate/runbooks/validator-down.md
+          runbook: docs/incidents/alerts.md#validator-down
       - alert: ZefCannotSign
         expr: >-
           max by (validator, name) (zef_fault{cause="signer"}) > 0
@@ -66,14 +66,14 @@ groups:
         labels: {severity: page}
         annotations:
           summary: '{{ $labels.name }} of {{ $labels.validator }} cannot sign: the signer or its key is unavailable'
-          runbook: docs/operate/runbooks/cannot-sign.md
+          runbook: docs/incidents/alerts.md#cannot-sign
       - alert: ZefWakeFails
         expr: max by (validator) (zef_ready{role="validator"}) == 0
         for: 1m
         labels: {severity: page}
         annotations:
           summary: 'The single process of {{ $labels.validator }} is not ready to serve'
-          runbook: docs/operate/runbooks/wake-fails.md
+          runbook: docs/incidents/alerts.md#wake-fails
       # The short window keeps an outage that has ended from paging.
       - alert: ZefQueriesFail
         expr: >-
@@ -85,14 +85,14 @@ groups:
         labels: {severity: page}
         annotations:
           summary: 'More than 25 % of the queries to {{ $labels.validator }} get no response from a worker'
-          runbook: docs/operate/runbooks/queries-fail.md
+          runbook: docs/incidents/alerts.md#queries-fail
       - alert: ZefNoQuorum
         expr: min by (validator) (zef_network_quorum) < 1
         for: 30s
         labels: {severity: page}
         annotations:
           summary: '{{ $labels.validator }} cannot reach a quorum of validators, so payments cannot complete'
-          runbook: docs/operate/runbooks/no-quorum.md
+          runbook: docs/incidents/alerts.md#no-quorum
       # While another worker is ready, the controller fails over to it.
       - alert: ZefStoreTrouble
         expr: >-
@@ -102,7 +102,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: '{{ $labels.name }} of {{ $labels.validator }} cannot use its object store, but a worker can'
-          runbook: docs/operate/runbooks/store-trouble.md
+          runbook: docs/incidents/alerts.md#store-trouble
       - alert: ZefStoreTrouble
         expr: >-
           (max by (validator, role, name) (zef_store_trouble or zef_fault{cause="store"}) > 0
@@ -112,14 +112,14 @@ groups:
         labels: {severity: page}
         annotations:
           summary: '{{ $labels.name }} of {{ $labels.validator }} cannot read from or write to its object store'
-          runbook: docs/operate/runbooks/store-trouble.md
+          runbook: docs/incidents/alerts.md#store-trouble
       - alert: ZefStoreDamaged
         expr: max by (validator) (zef_fault{cause="damage"}) > 0
         for: 3m
         labels: {severity: page}
         annotations:
           summary: 'The store of {{ $labels.validator }} has a damaged, missing or stale object that cannot be repaired'
-          runbook: docs/operate/runbooks/store-damaged.md
+          runbook: docs/incidents/alerts.md#store-damaged
       # Without a leading controller, the workers' own counts decide.
       - alert: ZefShardsUnserved
         expr: >-
@@ -131,7 +131,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: '{{ $value }} shards of {{ $labels.validator }} have no live worker'
-          runbook: docs/operate/runbooks/shards-unserved.md
+          runbook: docs/incidents/alerts.md#shards-unserved
       - alert: ZefNoController
         expr: >-
           group by (validator) (zef:role:expected{role=~"worker|controller"})
@@ -140,14 +140,14 @@ groups:
         labels: {severity: page}
         annotations:
           summary: '{{ $labels.validator }} has no leading controller, so failover, autoscaling and healing have stopped'
-          runbook: docs/operate/runbooks/no-controller.md
+          runbook: docs/incidents/alerts.md#no-controller
       # Controllers that keep losing the lease may also keep restarting, so the series has gaps.
       - alert: ZefLeaseFlapping
         expr: max by (validator) (max_over_time(zef_controller_lease_takeovers[1m])) >= 3
         labels: {severity: page}
         annotations:
           summary: 'The controller lease of {{ $labels.validator }} is flapping, so failover and autoscaling are unreliable'
-          runbook: docs/operate/runbooks/lease-flapping.md
+          runbook: docs/incidents/alerts.md#lease-flapping
       # An auditor may have a Prometheus of its own.
       - alert: ZefNotMonitored
         expr: >-
@@ -157,7 +157,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: 'Prometheus has no metrics of any validator, so no other alert can fire'
-          runbook: docs/operate/runbooks/not-monitored.md
+          runbook: docs/incidents/alerts.md#not-monitored
       - alert: ZefPeersUnmonitored
         expr: >-
           group by (validator) (zef_controller_leads or zef_serving{role="validator"})
@@ -166,34 +166,34 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: 'No process of {{ $labels.validator }} probes the committee, so the loss of a quorum would go unnoticed'
-          runbook: docs/operate/runbooks/peers-unmonitored.md
+          runbook: docs/incidents/alerts.md#peers-unmonitored
       - alert: ZefPublicationFails
         expr: max by (validator, name) (zef_fault{cause="publication"}) > 0
         for: 30m
         labels: {severity: ticket}
         annotations:
           summary: 'Worker {{ $labels.name }} of {{ $labels.validator }} cannot publish for auditors'
-          runbook: docs/operate/runbooks/publication-fails.md
+          runbook: docs/incidents/alerts.md#publication-fails
       - alert: ZefAuditUnproven
         expr: min by (source) (zef_audit_clean) < 1
         for: 30m
         labels: {severity: ticket}
         annotations:
-          summary: 'The auditor cannot prove a recent head of {{ $labels.source }}'
-          runbook: docs/operate/runbooks/audit-unproven.md
+          summary: 'The auditor cannot prove a recent public head of {{ $labels.source }}'
+          runbook: docs/incidents/alerts.md#audit-unproven
       - alert: ZefAuditStopped
         expr: time() - max by (instance) (last_over_time(zef_audit_last_pass_timestamp_seconds[7d]) > 0) > 1800
         labels: {severity: page}
         annotations:
           summary: 'The auditor at {{ $labels.instance }} has stopped, as it does when it finds a fault'
-          runbook: docs/operate/runbooks/audit-stopped.md
+          runbook: docs/incidents/alerts.md#audit-stopped
       - alert: ZefProcessDown
         expr: up{job="zef", scales_to_zero!="true"} < 1
         for: 1m
         labels: {severity: ticket}
         annotations:
           summary: 'Prometheus cannot scrape {{ $labels.instance }} of {{ $labels.validator }}'
-          runbook: docs/operate/runbooks/process-down.md
+          runbook: docs/incidents/alerts.md#process-down
       - alert: ZefWorkerCrashed
         expr: >-
           zef_worker_replayed_at_start > 0
@@ -201,34 +201,34 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: 'Worker {{ $labels.name }} of {{ $labels.validator }} restarted after a crash'
-          runbook: docs/operate/runbooks/worker-crashed.md
+          runbook: docs/incidents/alerts.md#worker-crashed
       - alert: ZefValidatorLags
         expr: max by (peer) (zef_network_peer_behind) > 100
         for: 2m
         labels: {severity: ticket}
         annotations:
           summary: '{{ $labels.peer }} is {{ $value }} requests behind the other validators'
-          runbook: docs/operate/runbooks/validator-lags.md
+          runbook: docs/incidents/alerts.md#validator-lags
       - alert: ZefValidatorLags
         expr: max by (validator) (zef_healer_overdue) > 0
         labels: {severity: ticket}
         annotations:
           summary: '{{ $labels.validator }} has not caught up two minutes after a quorum responded'
-          runbook: docs/operate/runbooks/validator-lags.md
+          runbook: docs/incidents/alerts.md#validator-lags
       - alert: ZefSweepStalled
         expr: max by (validator) (zef_healer_sweep_stalled) > 0
         for: 1m
         labels: {severity: page}
         annotations:
           summary: 'The sweep of {{ $labels.validator }} makes no progress, so some accounts may be unable to pay'
-          runbook: docs/operate/runbooks/sweep-stalled.md
+          runbook: docs/incidents/alerts.md#sweep-stalled
       - alert: ZefValidatorSilent
         expr: max by (peer) (zef_network_peer_votes or zef_network_peer_answers) < 1
         for: 1m
         labels: {severity: ticket}
         annotations:
           summary: '{{ $labels.peer }} does not respond, or does not vote'
-          runbook: docs/operate/runbooks/validator-silent.md
+          runbook: docs/incidents/alerts.md#validator-silent
       - alert: ZefSlowAnswers
         expr: >-
           histogram_quantile(0.99, sum by (validator, le) (rate(zef_balancer_answer_seconds_bucket[5m]))) > 1
@@ -236,7 +236,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: 'The p99 query latency of {{ $labels.validator }} is above 1 s'
-          runbook: docs/operate/runbooks/slow-answers.md
+          runbook: docs/incidents/alerts.md#slow-answers
       - alert: ZefOverloaded
         expr: >-
           sum by (validator) (rate(zef_balancer_refused_total[5m]))
@@ -245,26 +245,26 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: '{{ $labels.validator }} rejects more than 5 % of client queries'
-          runbook: docs/operate/runbooks/overloaded.md
+          runbook: docs/incidents/alerts.md#overloaded
       - alert: ZefCheckpointsStale
         expr: max by (validator, name) (zef_checkpoint_age_seconds) > 900
         labels: {severity: ticket}
         annotations:
           summary: 'Worker {{ $labels.name }} of {{ $labels.validator }} has a checkpoint older than 15 minutes'
-          runbook: docs/operate/runbooks/checkpoints-stale.md
+          runbook: docs/incidents/alerts.md#checkpoints-stale
       - alert: ZefCertificateExpires
         expr: min by (validator, name) (zef_certificate_end_seconds) - time() < 14 * 86400
         labels: {severity: ticket}
         annotations:
           summary: 'The TLS certificate of {{ $labels.name }} of {{ $labels.validator }} expires within 14 days'
-          runbook: docs/operate/runbooks/certificate-expires.md
+          runbook: docs/incidents/alerts.md#certificate-expires
       # Renewal starts five minutes before expiry and is retried every minute.
       - alert: ZefStoreCredentialsExpire
         expr: min by (validator, name) (zef_store_credentials_end_seconds) - time() < 180
         labels: {severity: page}
         annotations:
           summary: 'The store credentials of {{ $labels.name }} of {{ $labels.validator }} expire within 3 minutes'
-          runbook: docs/operate/runbooks/store-credentials-expire.md
+          runbook: docs/incidents/alerts.md#store-credentials-expire
       # Only the leading controller exports costs, and a new leader starts after 30 s. last_over_time bridges that gap.
       # Without --unit-price there is no fee metric in dollars, and this alert never fires.
       - alert: ZefCostsExceedFees
@@ -275,4 +275,4 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: 'Costs of {{ $labels.validator }} have exceeded its fees for 6 hours and are now ${{ printf "%.2f" $value }} per hour'
-          runbook: docs/operate/runbooks/costs-exceed-fees.md
+          runbook: docs/incidents/alerts.md#costs-exceed-fees

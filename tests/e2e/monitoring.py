@@ -42,24 +42,27 @@ class Rules(unittest.TestCase):
         )
 
     def test_each_alert_has_its_runbook_and_each_runbook_its_alert(self):
-        directory = "docs/operate/runbooks"
-        annotated = {}
+        page = "docs/incidents/alerts.md"
+        annotated, urgent = {}, set()
         for rule in text_of("rules.yml").split("- alert: ")[1:]:
             alert = rule.split()[0]
-            page = "-".join(re.findall("[A-Z][a-z]*", alert.removeprefix("Zef"))).lower() + ".md"
-            self.assertEqual(re.findall(r"^ +runbook: (.*)$", rule, re.M), [f"{directory}/{page}"], alert)
-            annotated[page] = alert
+            anchor = "-".join(re.findall("[A-Z][a-z]*", alert.removeprefix("Zef"))).lower()
+            self.assertEqual(re.findall(r"^ +runbook: (.*)$", rule, re.M), [f"{page}#{anchor}"], alert)
+            annotated[anchor] = alert
+            if "severity: page" in rule:
+                urgent.add(alert)
         self.assertTrue(annotated)
 
-        pages = {path.name: path.read_text() for path in pathlib.Path(source, directory).glob("*.md")}
-        index = pages.pop("README.md")
-        for page in pages:
-            self.assertIn(f"]({page})", index, "the index must link to every runbook")
-        without_alert = {"lost-store.md", "stolen-key.md", "stuck-account.md"}
-        titles = {
-            page: text.splitlines()[0].removeprefix("# ") for page, text in pages.items() if page not in without_alert
-        }
-        self.assertEqual(titles, annotated)
+        _, index, *sections = pathlib.Path(source, page).read_text().split("\n## ")
+        described = {}
+        for section in sections:
+            heading, first_word = re.match(r"(.*)\s+(\S+)", section).groups()
+            described[heading.lower().replace(" ", "-")] = first_word.strip("`")
+        self.assertEqual(described, annotated, "each section starts with the name of its alert")
+
+        rows = re.compile(r"^\| \[(\w+)\]\(#([\w-]+)\)", re.M)
+        self.assertEqual({anchor: alert for alert, anchor in rows.findall(index)}, annotated, "the index is complete")
+        self.assertEqual({alert for alert, _ in rows.findall(index.split("severity `ticket`")[0])}, urgent)
 
 
 class Lender(http.server.BaseHTTPRequestHandler):

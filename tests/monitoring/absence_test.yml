@@ -21,28 +21,28 @@ tests:
           - exp_labels: {severity: page, validator: b}
             exp_annotations:
               summary: 'b is down: it has no serving worker or balancer, or its public address gives no vote'
-              runbook: docs/operate/runbooks/validator-down.md
+              runbook: docs/incidents/alerts.md#validator-down
       - eval_time: 2h
         alertname: ZefValidatorDown
         exp_alerts:
           - exp_labels: {severity: page, validator: b}
             exp_annotations:
               summary: 'b is down: it has no serving worker or balancer, or its public address gives no vote'
-              runbook: docs/operate/runbooks/validator-down.md
+              runbook: docs/incidents/alerts.md#validator-down
       - eval_time: 2h
         alertname: ZefNoController
         exp_alerts:
           - exp_labels: {severity: page, validator: b}
             exp_annotations:
               summary: 'b has no leading controller, so failover, autoscaling and healing have stopped'
-              runbook: docs/operate/runbooks/no-controller.md
+              runbook: docs/incidents/alerts.md#no-controller
       - eval_time: 2h
         alertname: ZefShardsUnserved
         exp_alerts:
           - exp_labels: {severity: page, validator: b}
             exp_annotations:
               summary: '1024 shards of b have no live worker'
-              runbook: docs/operate/runbooks/shards-unserved.md
+              runbook: docs/incidents/alerts.md#shards-unserved
       - {eval_time: 2h, alertname: ZefNotMonitored}
 
   - name: only one role vanishes, or a validator never comes up
@@ -64,25 +64,25 @@ tests:
           - exp_labels: {severity: page, validator: a}
             exp_annotations:
               summary: 'a is down: it has no serving worker or balancer, or its public address gives no vote'
-              runbook: docs/operate/runbooks/validator-down.md
+              runbook: docs/incidents/alerts.md#validator-down
           - exp_labels: {severity: page, validator: c}
             exp_annotations:
               summary: 'c is down: it has no serving worker or balancer, or its public address gives no vote'
-              runbook: docs/operate/runbooks/validator-down.md
+              runbook: docs/incidents/alerts.md#validator-down
       - eval_time: 6m
         alertname: ZefNoController
         exp_alerts:
           - exp_labels: {severity: page, validator: b}
             exp_annotations:
               summary: 'b has no leading controller, so failover, autoscaling and healing have stopped'
-              runbook: docs/operate/runbooks/no-controller.md
+              runbook: docs/incidents/alerts.md#no-controller
       - eval_time: 6m
         alertname: ZefShardsUnserved
         exp_alerts:
           - exp_labels: {severity: page, validator: b}
             exp_annotations:
               summary: '512 shards of b have no live worker'
-              runbook: docs/operate/runbooks/shards-unserved.md
+              runbook: docs/incidents/alerts.md#shards-unserved
 
   - name: nothing is scraped at all
     interval: 1m
@@ -96,7 +96,7 @@ tests:
           - exp_labels: {severity: page}
             exp_annotations:
               summary: 'Prometheus has no metrics of any validator, so no other alert can fire'
-              runbook: docs/operate/runbooks/not-monitored.md
+              runbook: docs/incidents/alerts.md#not-monitored
 
   - name: a single process needs no controller, and may vanish only if it scales to zero
     interval: 1m
@@ -117,7 +117,7 @@ tests:
           - exp_labels: {severity: page, validator: killed}
             exp_annotations:
               summary: 'killed is down: it has no serving worker or balancer, or its public address gives no vote'
-              runbook: docs/operate/runbooks/validator-down.md
+              runbook: docs/incidents/alerts.md#validator-down
       - {eval_time: 9m, alertname: ZefNoController}
       - {eval_time: 9m, alertname: ZefShardsUnserved}
       - {eval_time: 9m, alertname: ZefProcessDown}
@@ -133,5 +133,5 @@ tests:
           - exp_labels: {severity: page, validator: a}
             exp_annotations:
               summary: 'a has stopped voting because its object store lost votes'
-              runbook: docs/operate/runbooks/lost-votes.md
+              runbook: docs/incidents/alerts.md#lost-votes
       - {eval_time: 30m, alertname: ZefLostVotes}

@@ -18,12 +18,12 @@ tests:
         exp_alerts:
           - exp_labels: {severity: ticket, source: stuck}
             exp_annotations:
-              summary: 'The auditor cannot prove a recent head of stuck'
-              runbook: docs/operate/runbooks/audit-unproven.md
+              summary: 'The auditor cannot prove a recent public head of stuck'
+              runbook: docs/incidents/alerts.md#audit-unproven
       - eval_time: 45m
         alertname: ZefAuditStopped
         exp_alerts:
           - exp_labels: {severity: page, instance: exited}
             exp_annotations:
               summary: 'The auditor at exited has stopped, as it does when it finds a fault'
-              runbook: docs/operate/runbooks/audit-stopped.md
+              runbook: docs/incidents/alerts.md#audit-stopped

@@ -64,7 +64,7 @@ tests:
           - exp_labels: {severity: ticket, validator: a}
             exp_annotations:
               summary: 'a has not caught up two minutes after a quorum responded'
-              runbook: docs/operate/runbooks/validator-lags.md
+              runbook: docs/incidents/alerts.md#validator-lags
 
   - name: a worker that loses its store pages only once no other worker is ready
     interval: 15s
@@ -78,14 +78,14 @@ tests:
           - exp_labels: {severity: ticket, validator: a, role: worker, name: w0}
             exp_annotations:
               summary: 'w0 of a cannot use its object store, but a worker can'
-              runbook: docs/operate/runbooks/store-trouble.md
+              runbook: docs/incidents/alerts.md#store-trouble
       - eval_time: 3m
         alertname: ZefStoreTrouble
         exp_alerts:
           - exp_labels: {severity: page, validator: a, role: worker, name: w0}
             exp_annotations:
               summary: 'w0 of a cannot read from or write to its object store'
-              runbook: docs/operate/runbooks/store-trouble.md
+              runbook: docs/incidents/alerts.md#store-trouble
 
   - name: failed queries do not page once queries succeed again
     interval: 15s
@@ -121,14 +121,14 @@ tests:
           - exp_labels: {severity: page, validator: a}
             exp_annotations:
               summary: 'a has evidence of equivocation: conflicting requests were certified'
-              runbook: docs/operate/runbooks/double-signing.md
+              runbook: docs/incidents/alerts.md#double-signing
       - eval_time: 30s
         alertname: ZefStoreTrouble
         exp_alerts:
           - exp_labels: {severity: page, validator: a, role: worker, name: w0}
             exp_annotations:
               summary: 'w0 of a cannot read from or write to its object store'
-              runbook: docs/operate/runbooks/store-trouble.md
+              runbook: docs/incidents/alerts.md#store-trouble
       - eval_time: 2m
         alertname: ZefStoreCredentialsExpire
       - eval_time: 3m
@@ -137,35 +137,35 @@ tests:
           - exp_labels: {severity: page, validator: a, name: w1}
             exp_annotations:
               summary: 'The store credentials of w1 of a expire within 3 minutes'
-              runbook: docs/operate/runbooks/store-credentials-expire.md
+              runbook: docs/incidents/alerts.md#store-credentials-expire
       - eval_time: 1m
         alertname: ZefNoQuorum
         exp_alerts:
           - exp_labels: {severity: page, validator: a}
             exp_annotations:
               summary: 'a cannot reach a quorum of validators, so payments cannot complete'
-              runbook: docs/operate/runbooks/no-quorum.md
+              runbook: docs/incidents/alerts.md#no-quorum
       - eval_time: 1m
         alertname: ZefShardsUnserved
         exp_alerts:
           - exp_labels: {severity: page, validator: a}
             exp_annotations:
               summary: '256 shards of a have no live worker'
-              runbook: docs/operate/runbooks/shards-unserved.md
+              runbook: docs/incidents/alerts.md#shards-unserved
       - eval_time: 2m
         alertname: ZefProcessDown
         exp_alerts:
           - exp_labels: {severity: ticket, job: zef, validator: a, instance: w0}
             exp_annotations:
               summary: 'Prometheus cannot scrape w0 of a'
-              runbook: docs/operate/runbooks/process-down.md
+              runbook: docs/incidents/alerts.md#process-down
       - eval_time: 1m
         alertname: ZefWorkerCrashed
         exp_alerts:
           - exp_labels: {severity: ticket, validator: a, name: w1, instance: w1}
             exp_annotations:
               summary: 'Worker w1 of a restarted after a crash'
-              runbook: docs/operate/runbooks/worker-crashed.md
+              runbook: docs/incidents/alerts.md#worker-crashed
       - {eval_time: 1m, alertname: ZefValidatorLags}
       - eval_time: 3m
         alertname: ZefValidatorLags
@@ -173,28 +173,28 @@ tests:
           - exp_labels: {severity: ticket, peer: b}
             exp_annotations:
               summary: 'b is 500 requests behind the other validators'
-              runbook: docs/operate/runbooks/validator-lags.md
+              runbook: docs/incidents/alerts.md#validator-lags
       - eval_time: 9m
         alertname: ZefSlowAnswers
         exp_alerts:
           - exp_labels: {severity: ticket, validator: a}
             exp_annotations:
               summary: 'The p99 query latency of a is above 1 s'
-              runbook: docs/operate/runbooks/slow-answers.md
+              runbook: docs/incidents/alerts.md#slow-answers
       - eval_time: 9m
         alertname: ZefOverloaded
         exp_alerts:
           - exp_labels: {severity: ticket, validator: a}
             exp_annotations:
               summary: 'a rejects more than 5 % of client queries'
-              runbook: docs/operate/runbooks/overloaded.md
+              runbook: docs/incidents/alerts.md#overloaded
       - eval_time: 1m
         alertname: ZefCertificateExpires
         exp_alerts:
           - exp_labels: {severity: ticket, validator: a, name: w1}
             exp_annotations:
               summary: 'The TLS certificate of w1 of a expires within 14 days'
-              runbook: docs/operate/runbooks/certificate-expires.md
+              runbook: docs/incidents/alerts.md#certificate-expires
 
   - name: each remaining fault fires its alert
     interval: 1m
@@ -221,18 +221,18 @@ tests:
           - exp_labels: {severity: page, validator: a, name: w0}
             exp_annotations:
               summary: 'w0 of a cannot sign: the signer or its key is unavailable'
-              runbook: docs/operate/runbooks/cannot-sign.md
+              runbook: docs/incidents/alerts.md#cannot-sign
           - exp_labels: {severity: page, validator: a, name: signer}
             exp_annotations:
               summary: 'signer of a cannot sign: the signer or its key is unavailable'
-              runbook: docs/operate/runbooks/cannot-sign.md
+              runbook: docs/incidents/alerts.md#cannot-sign
       - eval_time: 1m
         alertname: ZefStoreTrouble
         exp_alerts:
           - exp_labels: {severity: page, validator: a, role: worker, name: w1}
             exp_annotations:
               summary: 'w1 of a cannot read from or write to its object store'
-              runbook: docs/operate/runbooks/store-trouble.md
+              runbook: docs/incidents/alerts.md#store-trouble
       - {eval_time: 20m, alertname: ZefPublicationFails}
       - eval_time: 4m
         alertname: ZefStoreDamaged
@@ -240,28 +240,28 @@ tests:
           - exp_labels: {severity: page, validator: a}
             exp_annotations:
               summary: 'The store of a has a damaged, missing or stale object that cannot be repaired'
-              runbook: docs/operate/runbooks/store-damaged.md
+              runbook: docs/incidents/alerts.md#store-damaged
       - eval_time: 31m
         alertname: ZefPublicationFails
         exp_alerts:
           - exp_labels: {severity: ticket, validator: a, name: w2}
             exp_annotations:
               summary: 'Worker w2 of a cannot publish for auditors'
-              runbook: docs/operate/runbooks/publication-fails.md
+              runbook: docs/incidents/alerts.md#publication-fails
       - eval_time: 2m
         alertname: ZefWakeFails
         exp_alerts:
           - exp_labels: {severity: page, validator: s}
             exp_annotations:
               summary: 'The single process of s is not ready to serve'
-              runbook: docs/operate/runbooks/wake-fails.md
+              runbook: docs/incidents/alerts.md#wake-fails
       - eval_time: 1m
         alertname: ZefLeaseFlapping
         exp_alerts:
           - exp_labels: {severity: page, validator: a}
             exp_annotations:
               summary: 'The controller lease of a is flapping, so failover and autoscaling are unreliable'
-              runbook: docs/operate/runbooks/lease-flapping.md
+              runbook: docs/incidents/alerts.md#lease-flapping
       - {eval_time: 8m, alertname: ZefLeaseFlapping}
       - eval_time: 6m
         alertname: ZefQueriesFail
@@ -269,29 +269,29 @@ tests:
           - exp_labels: {severity: page, validator: a}
             exp_annotations:
               summary: 'More than 25 % of the queries to a get no response from a worker'
-              runbook: docs/operate/runbooks/queries-fail.md
+              runbook: docs/incidents/alerts.md#queries-fail
       - eval_time: 6m
         alertname: ZefPeersUnmonitored
         exp_alerts:
           - exp_labels: {severity: ticket, validator: a}
             exp_annotations:
               summary: 'No process of a probes the committee, so the loss of a quorum would go unnoticed'
-              runbook: docs/operate/runbooks/peers-unmonitored.md
+              runbook: docs/incidents/alerts.md#peers-unmonitored
       - eval_time: 2m
         alertname: ZefValidatorSilent
         exp_alerts:
           - exp_labels: {severity: ticket, peer: b}
             exp_annotations:
               summary: 'b does not respond, or does not vote'
-              runbook: docs/operate/runbooks/validator-silent.md
+              runbook: docs/incidents/alerts.md#validator-silent
           - exp_labels: {severity: ticket, peer: c}
             exp_annotations:
               summary: 'c does not respond, or does not vote'
-              runbook: docs/operate/runbooks/validator-silent.md
+              runbook: docs/incidents/alerts.md#validator-silent
       - eval_time: 1m
         alertname: ZefCheckpointsStale
         exp_alerts:
           - exp_labels: {severity: ticket, validator: a, name: w0}
             exp_annotations:
               summary: 'Worker w0 of a has a checkpoint older than 15 minutes'
-              runbook: docs/operate/runbooks/checkpoints-stale.md
+              runbook: docs/incidents/alerts.md#checkpoints-stale

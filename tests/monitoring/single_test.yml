@@ -26,32 +26,32 @@ tests:
           - exp_labels: {severity: ticket, validator: blind}
             exp_annotations:
               summary: 'No process of blind probes the committee, so the loss of a quorum would go unnoticed'
-              runbook: docs/operate/runbooks/peers-unmonitored.md
+              runbook: docs/incidents/alerts.md#peers-unmonitored
       - eval_time: 2m
         alertname: ZefKeyRetired
         exp_alerts:
           - exp_labels: {severity: page, validator: idle}
             exp_annotations:
               summary: 'idle runs a key that has lost its seat, and gives clients no vote'
-              runbook: docs/operate/runbooks/key-retired.md
+              runbook: docs/incidents/alerts.md#key-retired
       - eval_time: 2m
         alertname: ZefSweepStalled
         exp_alerts:
           - exp_labels: {severity: page, validator: blind}
             exp_annotations:
               summary: 'The sweep of blind makes no progress, so some accounts may be unable to pay'
-              runbook: docs/operate/runbooks/sweep-stalled.md
+              runbook: docs/incidents/alerts.md#sweep-stalled
       - eval_time: 1m
         alertname: ZefValidatorDown
         exp_alerts:
           - exp_labels: {severity: page, validator: walled}
             exp_annotations:
               summary: 'walled is down: it has no serving worker or balancer, or its public address gives no vote'
-              runbook: docs/operate/runbooks/validator-down.md
+              runbook: docs/incidents/alerts.md#validator-down
       - eval_time: 1m
         alertname: ZefStoreTrouble
         exp_alerts:
           - exp_labels: {severity: page, validator: archived, role: worker, name: w0}
             exp_annotations:
               summary: 'w0 of archived cannot read from or write to its object store'
-              runbook: docs/operate/runbooks/store-trouble.md
+              runbook: docs/incidents/alerts.md#store-trouble

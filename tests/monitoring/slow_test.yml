@@ -23,7 +23,7 @@ tests:
           - exp_labels: {severity: ticket, validator: a}
             exp_annotations:
               summary: 'Costs of a have exceeded its fees for 6 hours and are now $0.75 per hour'
-              runbook: docs/operate/runbooks/costs-exceed-fees.md
+              runbook: docs/incidents/alerts.md#costs-exceed-fees
 
   - name: equivocation pages for a day, again for new evidence, and not for a moved shard or a restart
     interval: 4m
@@ -36,14 +36,14 @@ tests:
           - exp_labels: {severity: page, validator: a}
             exp_annotations:
               summary: 'a has evidence of equivocation: conflicting requests were certified'
-              runbook: docs/operate/runbooks/double-signing.md
+              runbook: docs/incidents/alerts.md#double-signing
       - eval_time: 23h
         alertname: ZefDoubleSigning
         exp_alerts:
           - exp_labels: {severity: page, validator: a}
             exp_annotations:
               summary: 'a has evidence of equivocation: conflicting requests were certified'
-              runbook: docs/operate/runbooks/double-signing.md
+              runbook: docs/incidents/alerts.md#double-signing
       - {eval_time: 25h, alertname: ZefDoubleSigning}
       - {eval_time: 26h, alertname: ZefDoubleSigning}
       - eval_time: 27h30m
@@ -52,7 +52,7 @@ tests:
           - exp_labels: {severity: page, validator: a}
             exp_annotations:
               summary: 'a has evidence of equivocation: conflicting requests were certified'
-              runbook: docs/operate/runbooks/double-signing.md
+              runbook: docs/incidents/alerts.md#double-signing
 
   - name: an auditor that has exited is still missed after a day
     interval: 5m
@@ -65,4 +65,4 @@ tests:
           - exp_labels: {severity: page, instance: exited}
             exp_annotations:
               summary: 'The auditor at exited has stopped, as it does when it finds a fault'
-              runbook: docs/operate/runbooks/audit-stopped.md
+              runbook: docs/incidents/alerts.md#audit-stopped

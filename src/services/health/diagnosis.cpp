@@ -25,6 +25,10 @@ constexpr Duration skew_max = minutes(10);  // stores refuse signed requests fro
 constexpr std::size_t names_max = 4;        // in one message
 constexpr std::size_t faults_max = 16;      // in one response
 
+// Workers of earlier zef releases name this page in another directory.
+constexpr std::string_view lost_store_page = "/lost-store.md";
+static_assert(store::advice::lost_store.ends_with(lost_store_page));
+
 template <class Unit>
 std::int64_t in(Duration time) {
   return std::chrono::duration_cast<Unit>(time).count();
@@ -54,7 +58,7 @@ Finding finding_of(const std::string& who, const ReportedFault& fault) {
     return failure(Cause::store_refuses_object, line);
   if (fault.cause == "store" && detail.starts_with(store::advice::of_anchor))
     return failure(Cause::anchor_unusable, line);
-  if (fault.cause == "store" && detail.contains(store::advice::lost_store)) return failure(Cause::store_foreign, line);
+  if (fault.cause == "store" && detail.contains(lost_store_page)) return failure(Cause::store_foreign, line);
   if (fault.cause == "store") return failure(Cause::store_refuses_writes, line);
   if (fault.cause == "damage") return failure(Cause::store_damaged, line);
   if (fault.cause == "retired") return failure(Cause::key_retired, line);
@@ -338,7 +342,7 @@ Findings diagnose(const Observation& seen, Purpose purpose) {
 
 Finding diagnose_store_error(const Error& error, Cause otherwise) {
   if (error.kind == ErrorKind::corrupt) return failure(Cause::store_damaged, error.message);
-  if (error.kind == ErrorKind::refused && !error.object.empty())  // ledger/identity_damage.h
+  if (error.kind == ErrorKind::refused && !error.object.empty())  // ledger/identity/identity_damage.h
     return failure(Cause::store_damaged, error.message);
   if (error.cause == ErrorCause::clock_skew) return failure(Cause::clock_skew, error.message);
   if (error.cause == ErrorCause::object_archived) return failure(Cause::store_refuses_object, error.message);

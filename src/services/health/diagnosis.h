@@ -12,7 +12,8 @@
 
 namespace zef::health {
 
-// As a process reports it. docs/internals/worker-health.md lists the causes; later releases may add more.
+// As a process reports it. docs/internals/architecture.md#worker-health lists the causes.
+// Later zef releases may add more.
 struct ReportedFault {
   std::string cause;
   std::string detail;

@@ -86,7 +86,12 @@ TEST_F(Diagnosis, tells_lost_votes_from_store_trouble) {
 }
 
 TEST_F(Diagnosis, tells_a_rollback_from_an_outage) {
-  all_workers_have({"store", "the store was emptied or rolled back (docs/operate/runbooks/lost-store.md)"});
+  all_workers_have({"store", "the store was emptied or rolled back (docs/incidents/lost-store.md)"});
+  EXPECT_THAT(status(), ElementsAre("failure store_foreign"));
+}
+
+TEST_F(Diagnosis, recognises_a_rollback_that_names_the_page_in_its_former_directory) {
+  all_workers_have({"store", "the store was emptied or rolled back (operate/runbooks/lost-store.md)"});
   EXPECT_THAT(status(), ElementsAre("failure store_foreign"));
 }
 

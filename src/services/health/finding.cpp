@@ -20,28 +20,27 @@ CauseInfo info_of(Cause cause) {
     case Cause::bad_file: return {"bad_file", files, "Correct the file, or the setting that names it"};
     case Cause::store_unreachable:
       return {"store_unreachable", store,
-              "Check --store, the network and the provider's status (docs/operate/runbooks/store-trouble.md)"};
+              "Check --store, the network and the provider's status (docs/incidents/alerts.md#store-trouble)"};
     case Cause::store_not_initialised:
       return {"store_not_initialised", store,
               "Check --store. Only for a key that has never voted, run 'zef validator join' or 'zef store init'"};
     case Cause::store_foreign:
-      return {
-          "store_foreign", store,
-          "Check --store, --store-id and --genesis. If the store was lost, follow docs/operate/runbooks/lost-store.md"};
+      return {"store_foreign", store,
+              "Check --store, --store-id and --genesis. If the store was lost, follow docs/incidents/lost-store.md"};
     case Cause::anchor_unusable:
-      return {"anchor_unusable", store, "Check --anchor and its credentials (docs/operate/rollback-protection.md)"};
+      return {"anchor_unusable", store, "Check --anchor and its credentials (docs/operate/object-stores.md)"};
     case Cause::store_damaged:
       return {"store_damaged", store,
               "Use the validator's own release, and keep its workers running. Never restore an older copy "
-              "(docs/operate/runbooks/store-damaged.md)"};
+              "(docs/incidents/alerts.md#store-damaged)"};
     case Cause::store_refuses_object:
       return {
           "store_refuses_object", store,
-          "Remove the rule, lock or missing permission that the store names (docs/operate/runbooks/store-trouble.md)"};
+          "Remove the rule, lock or missing permission that the store names (docs/incidents/alerts.md#store-trouble)"};
     case Cause::store_refuses_writes:
       return {"store_refuses_writes", store,
               "Check free space, quotas, write permission and the provider's status "
-              "(docs/operate/runbooks/store-trouble.md)"};
+              "(docs/incidents/alerts.md#store-trouble)"};
     case Cause::store_unsafe:
       return {"store_unsafe", store, "Use a store that enforces conditional writes (docs/operate/object-stores.md)"};
     case Cause::store_open: return {"store_open", store, "Block public access to the bucket"};
@@ -57,57 +56,57 @@ CauseInfo info_of(Cause cause) {
               "Supply credentials that may read, write, list and delete (docs/operate/object-stores.md)"};
     case Cause::credentials_expire:
       return {"credentials_expire", credentials,
-              "Restore the service that renews them (docs/operate/runbooks/store-credentials-expire.md)"};
+              "Restore the service that renews them (docs/incidents/alerts.md#store-credentials-expire)"};
     case Cause::key_retired:
       return {"key_retired", votes,
               "Run the seat's new key, if it has one, and stop this one only when its status shows that it may stop "
-              "(docs/operate/runbooks/key-retired.md)"};
+              "(docs/incidents/alerts.md#key-retired)"};
     case Cause::lost_votes:
       return {"lost_votes", votes,
-              "Replace the validator's key; a restart does not help (docs/operate/runbooks/lost-votes.md)"};
+              "Replace the validator's key; a restart does not help (docs/incidents/alerts.md#lost-votes)"};
     case Cause::equivocation:
       return {"equivocation", votes,
-              "Follow docs/operate/runbooks/double-signing.md, which ends with setting known-conflicts"};
+              "Follow docs/incidents/alerts.md#double-signing, which ends with setting known-conflicts"};
     case Cause::rollback_unprotected:
       return {"rollback_unprotected", votes,
               "Keep an anchor on another disk or in another bucket, or set accept-rollback-risk "
-              "(docs/operate/rollback-protection.md)"};
+              "(docs/operate/object-stores.md)"};
     case Cause::key_unusable:
       return {"key_unusable", signature,
-              "Check --key, its passphrase or PIN, and its permissions (docs/operate/signer.md)"};
+              "Check --key, its passphrase or PIN, and its permissions (docs/operate/keys.md)"};
     case Cause::signer_unavailable:
       return {"signer_unavailable", signature,
-              "Restart the signer, or restore its HSM or KMS (docs/operate/runbooks/cannot-sign.md)"};
+              "Restart the signer, or restore its HSM or KMS (docs/incidents/alerts.md#cannot-sign)"};
     case Cause::no_approver:
       return {"no_approver", signature,
-              "Create an approver's key, and restart the signer with it (docs/operate/signer.md)"};
+              "Create an approver's key, and restart the signer with it (docs/operate/keys.md)"};
     case Cause::fees_unspendable:
-      return {"fees_unspendable", signature, "Name a reward account that a wallet owns (docs/operate/signer.md)"};
+      return {"fees_unspendable", signature, "Name a reward account that a wallet owns (docs/operate/keys.md)"};
     case Cause::certificate_unusable:
       return {"certificate_unusable", certificates,
-              "Issue the certificate again (docs/operate/runbooks/certificate-expires.md)"};
+              "Issue the certificate again (docs/incidents/alerts.md#certificate-expires)"};
     case Cause::certificate_expires:
       return {"certificate_expires", certificates,
-              "Renew the certificate (docs/operate/runbooks/certificate-expires.md)"};
+              "Renew the certificate (docs/incidents/alerts.md#certificate-expires)"};
     case Cause::tls_mismatch:
       return {"tls_mismatch", certificates,
               "Pass this validator's certificate directory as --tls, and renew expired certificates"};
     case Cause::process_down:
       return {"process_down", workers,
-              "Start 'zef validator', or pass its address as --url (docs/operate/runbooks/validator-down.md)"};
+              "Start 'zef validator', or pass its address as --url (docs/incidents/alerts.md#validator-down)"};
     case Cause::worker_fault: return {"worker_fault", workers, "Read the worker's log with 'zef logs'"};
     case Cause::not_started: return {"not_started", workers, "Start the workers, or 'zef validator'"};
     case Cause::shards_unserved:
       return {"shards_unserved", workers,
-              "Start the workers and a controller, and read 'zef logs' (docs/operate/runbooks/shards-unserved.md)"};
+              "Start the workers and a controller, and read 'zef logs' (docs/incidents/alerts.md#shards-unserved)"};
     case Cause::worker_silent:
       return {"worker_silent", workers, "Unless the worker was stopped on purpose, read its log and restart it"};
     case Cause::lease_flapping:
       return {
           "lease_flapping", lease,
-          "Find out why controllers pause, restart or wait for the store (docs/operate/runbooks/lease-flapping.md)"};
+          "Find out why controllers pause, restart or wait for the store (docs/incidents/alerts.md#lease-flapping)"};
     case Cause::no_controller:
-      return {"no_controller", lease, "Start 'zef controller' (docs/operate/runbooks/no-controller.md)"};
+      return {"no_controller", lease, "Start 'zef controller' (docs/incidents/alerts.md#no-controller)"};
     case Cause::clock_skew:
       return {"clock_skew", clock, "Synchronise the clocks of both machines, for example with NTP"};
     case Cause::no_seat:
@@ -116,21 +115,21 @@ CauseInfo info_of(Cause cause) {
               "recover' (docs/operate/reconfiguration.md)"};
     case Cause::own_address_silent:
       return {"own_address_silent", peers,
-              "Check the balancers, the firewall and the published address (docs/operate/runbooks/validator-down.md)"};
+              "Check the balancers, the firewall and the published address (docs/incidents/alerts.md#validator-down)"};
     case Cause::no_quorum:
       return {"no_quorum", peers,
-              "Check this machine's network, then contact the other operators (docs/operate/runbooks/no-quorum.md)"};
+              "Check this machine's network, then contact the other operators (docs/incidents/alerts.md#no-quorum)"};
     case Cause::peer_down:
-      return {"peer_down", peers, "Contact that validator's operator (docs/operate/runbooks/validator-silent.md)"};
+      return {"peer_down", peers, "Contact that validator's operator (docs/incidents/alerts.md#validator-silent)"};
     case Cause::sweep_stalled:
       return {"sweep_stalled", peers,
-              "Start the outgoing validators, and keep them running (docs/operate/runbooks/sweep-stalled.md)"};
+              "Start the outgoing validators, and keep them running (docs/incidents/alerts.md#sweep-stalled)"};
     case Cause::validator_lags:
       return {"validator_lags", peers,
-              "If it does not catch up by itself, remove the obstacle (docs/operate/runbooks/validator-lags.md)"};
+              "If it does not catch up by itself, remove the obstacle (docs/incidents/alerts.md#validator-lags)"};
     case Cause::publication_failed:
       return {"publication_failed", publication,
-              "Check the public buckets and their credentials (docs/operate/runbooks/publication-fails.md)"};
+              "Check the public buckets and their credentials (docs/incidents/alerts.md#publication-fails)"};
     case Cause::timeout: return {"timeout", files, "Find the disk, device or service that hangs, or raise --timeout-s"};
   }
   return {"", files, ""};

@@ -27,7 +27,7 @@ enum class Check {
 
 enum class Severity { ok, skipped, warning, failure };
 
-// Scripts read these names (docs/operate/doctor.md). A cause precedes those that it can bring about.
+// Scripts read these names (docs/operate/monitoring.md#causes). A cause precedes those that it can bring about.
 enum class Cause {
   none,
   bad_file,
