@@ -147,7 +147,7 @@ void add_logs_command(Program& program) {
   app.add_option("--since", wanted.since, "Start of the period: an age (10m, 2h, 3d) or a UTC time (2026-12-24T03:05)");
   app.add_option("--until", wanted.until,
                  "End of the period: an age (10m, 2h, 3d) or a UTC time (2026-12-24T03:05). Default: no end");
-  add_choice(app, "--role", wanted.role, {"worker", "balancer", "controller"},
+  add_choice(app, "--role", wanted.role, {"validator", "worker", "balancer", "controller", "signer"},
              "Show only lines from processes with this role");
   app.add_option("--name", wanted.name, "Show only lines from the process with this name, such as w0");
   daemon::add_level_option(app, "--level", flags.level, "Lowest severity of the lines to show");

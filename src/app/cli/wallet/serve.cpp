@@ -131,7 +131,7 @@ void add_wallet_serve(Program& program, CLI::App& wallet) {
   app->add_option(
          "--tokens", flags.tokens,
          "JSON file (mode 0600) with the API tokens and their permissions, which is reloaded when it changes; see "
-         "docs/develop/shop.md")
+         "docs/reference/merchant-api.md")
       ->required();
   flags.http.add_to(*app, "Address of the merchant API");
   app->add_flag("--private-network", flags.http.private_network,
