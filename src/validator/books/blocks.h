@@ -1,12 +1,12 @@
-// What the indexes of books and tables share. Pure; any thread.
+// What the indexes of books and public tables share. Pure; any thread.
 #pragma once
 
 #include <fmt/format.h>
 
 #include <algorithm>
 
-#include "ledger/corrupt.h"
-#include "ledger/packed.h"
+#include "ledger/objects/corrupt.h"
+#include "ledger/objects/packed.h"
 #include "store/object_store.h"
 
 namespace zef::books {

@@ -1,7 +1,7 @@
 // Why the upgrade loses nothing. It deletes no object, and it changes no state and no WAL position: a shard's new chain
 // has the bytes of the old one, with books in place of the index. It acts as a worker that has taken over all shards,
 // so the rules of takeover protect it from earlier workers, from later ones, and from their garbage collection. One
-// compare-and-set of a map group replaces its chains, after their books were read back and compared with their states.
+// compare-and-set of a shard group replaces its chains, after their books were read back and compared with their states.
 // From its first write to its last, `upgraded` keeps servers out, and makes a repeated upgrade take every step again.
 //
 // A store of format 5 needs no conversion, and keeps serving: the upgrade only fences the workers of earlier releases.
@@ -10,14 +10,16 @@
 #include "base/log.h"
 #include "base/mutant.h"
 #include "books/book.h"
-#include "ledger/anchor.h"
-#include "ledger/copies.h"
-#include "ledger/fencing.h"
-#include "ledger/formats.h"
-#include "ledger/objects.h"
+#include "ledger/anchor/anchor.h"
+#include "ledger/identity/formats.h"
+#include "ledger/identity/seat.h"
+#include "ledger/identity/store_identity.h"
+#include "ledger/map/map_objects.h"
+#include "ledger/map/roster.h"
+#include "ledger/objects/copies.h"
+#include "ledger/objects/objects.h"
+#include "ledger/ownership/fencing.h"
 #include "ledger/public_urls.h"
-#include "ledger/roster.h"
-#include "ledger/seat.h"
 #include "upgrade/conversion.h"
 #include "upgrade/history_check.h"
 

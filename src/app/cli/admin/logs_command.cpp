@@ -4,7 +4,7 @@
 #include "cli/admin/fleet_flags.h"
 #include "cli/commands.h"
 #include "daemon/server_flags.h"
-#include "ledger/shard_map.h"
+#include "ledger/identity/store_identity.h"
 #include "logs/reader.h"
 #include "protocol/address.h"
 #include "store/open_store.h"
@@ -147,12 +147,12 @@ void add_logs_command(Program& program) {
   app.add_option("--since", wanted.since, "Start of the period: an age (10m, 2h, 3d) or a UTC time (2026-12-24T03:05)");
   app.add_option("--until", wanted.until,
                  "End of the period: an age (10m, 2h, 3d) or a UTC time (2026-12-24T03:05). Default: no end");
-  add_choice(app, "--role", wanted.role, {"worker", "balancer", "controller"},
+  add_choice(app, "--role", wanted.role, {"validator", "worker", "balancer", "controller", "signer"},
              "Show only lines from processes with this role");
   app.add_option("--name", wanted.name, "Show only lines from the process with this name, such as w0");
   daemon::add_level_option(app, "--level", flags.level, "Lowest severity of the lines to show");
   app.add_option("--account", wanted.account,
-                 "Show only lines that mention the account or instance with this UID or checked address");
+                 "Show only lines that mention the account or instance with this address or ID");
   app.add_option("--request", wanted.request, "Show only lines about the request with this hash or hash prefix");
   app.add_option("--grep", wanted.text, "Show only lines that contain this text");
   app.add_flag("--follow,-f", flags.follow, "Keep printing new lines until interrupted");

@@ -1,7 +1,7 @@
 // The receiver's side of a planned move.
 #include "base/log.h"
 #include "base/mutant.h"
-#include "ledger/objects.h"
+#include "ledger/map/map_objects.h"
 #include "worker/ownership/moves.h"
 
 namespace zef::worker {
@@ -33,7 +33,7 @@ Task<TakeAnswer> Moves::prepare(Take take) {
     const ledger::ShardEntry& entry = (*entries)[i].entry;
     const std::uint64_t epoch = take.shards[i].epoch;
     if (entry.owner != take.giver || entry.epoch != epoch)
-      co_return TakeAnswer{"the shard map lists a different owner or epoch"};
+      co_return TakeAnswer{"the shard map lists a different shard owner or shard epoch"};
     const auto needed = ledger::first_needed_slot((*entries)[i], entry.lineage.back(), giver->value);
     if (!needed) co_return TakeAnswer{needed.error().message};
     from = std::min(from, *needed);

@@ -3,7 +3,7 @@
 // certificates and serves queries.
 //
 // Workers share the finding through the store. A sealed worker does not know its successor's votes either, so a worker
-// records lost votes only if its own head is still Active after it saw the certificate (rule Z1).
+// records lost votes only if its own worker head is still Active after it saw the certificate (rule Z1).
 //
 // Thread rule: one executor.
 #pragma once
@@ -12,7 +12,7 @@
 
 #include "base/executor.h"
 #include "base/task.h"
-#include "ledger/ids.h"
+#include "ledger/objects/ids.h"
 #include "protocol/types.h"
 #include "store/object_store.h"
 
