@@ -1,7 +1,7 @@
 # What `make install` puts where, and the Debian packages of `make package`:
 #
 #   zef         the program, the manual page, completion for shells, systemd units, and what it is made of (SPDX)
-#   libzef-dev  the modules of `development` as libraries, for find_package(zef) (docs/develop/cpp.md)
+#   libzef-dev  the modules of `development` as libraries, for find_package(zef) (docs/integrate/cpp.md)
 
 set(development base files codec crypto protocol net http sqlite client wallet)
 

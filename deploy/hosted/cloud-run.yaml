@@ -1,4 +1,4 @@
-# One validator as a Cloud Run service that scales to zero; see docs/operate/hosted.md.
+# One validator as a Cloud Run service that scales to zero; see docs/operate/deploy.md#hosted-platforms.
 # It matches the schema of Google's API, but has not run on Cloud Run.
 # Replace PROJECT, REGION, BUCKET and STORE_ID_HEX.
 # On another Knative installation, point secretKeyRef at Kubernetes Secrets, name that cluster's buckets and service account,

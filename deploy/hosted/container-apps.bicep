@@ -1,5 +1,5 @@
 // One validator as an Azure container app that scales to zero, with its store, anchor and identity.
-// See docs/operate/hosted.md. It matches the types of Azure's API, but has not run on Container Apps.
+// See docs/operate/deploy.md#hosted-platforms. It matches the types of Azure's API, but has not run on Container Apps.
 
 @description('Prefix of the resources\' names.')
 @minLength(2)

@@ -1,4 +1,4 @@
-# One validator as a pool of workers on ECS Fargate, with its store, anchor and roles; see docs/operate/hosted.md.
+# One validator as a pool of workers on ECS Fargate, with its store, anchor and roles; see docs/operate/deploy.md#hosted-platforms.
 # It matches CloudFormation's resource schemas, but has not run on AWS.
 AWSTemplateFormatVersion: "2010-09-09"
 Description: A Zefchain validator with a pool of workers

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The books of a small exchange, on the merchant API of `zef wallet serve` (docs/develop/exchange.md).
+"""The books of a small exchange, on the merchant API of `zef wallet serve` (docs/integrate/exchange.md).
 
 One account holds all customers' money. The books have one entry for each of its transactions, under the payment's ID,
 so a transaction counts once however often it is reported. Any command may be killed and repeated.

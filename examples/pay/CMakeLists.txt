@@ -1,4 +1,4 @@
-# A standalone project. Build it against the libzef-dev package or zef's sources (docs/develop/cpp.md).
+# A standalone project. Build it against the libzef-dev package or zef's sources (docs/integrate/cpp.md).
 cmake_minimum_required(VERSION 3.25)
 project(pay LANGUAGES CXX)
 

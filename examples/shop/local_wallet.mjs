@@ -1,5 +1,5 @@
 // Runs `zef wallet serve` for the example shop on a local network. A real shop runs it as a service of its own
-// (docs/develop/shop-operations.md). ZEF overrides the program.
+// (docs/integrate/shop-operations.md). ZEF overrides the program.
 import { execFileSync, spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";

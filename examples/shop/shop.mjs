@@ -1,4 +1,4 @@
-// A bakery that sells through the merchant API (docs/develop/shop.md):
+// A bakery that sells through the merchant API (docs/integrate/shop.md):
 //
 //   zef net up --dir demo --live --currency DEMO:6
 //   export STAFF_TOKEN=$(openssl rand -hex 32)

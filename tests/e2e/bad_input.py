@@ -1,4 +1,4 @@
-"""Bad input: whatever is wrong, `zef` ends with the status that docs/operate/first-validator.md promises and says what to do.
+"""Bad input: whatever is wrong, `zef` ends with the status that docs/reference/exit-statuses.md promises and says what to do.
 
 Run one class with `bad_input.py Commands`, one case with `bad_input.py Commands.test_wrong_passphrase`.
 """

@@ -13,7 +13,7 @@ import jsonschema
 from support import Network, Server, done, patience, remove, temporary_folder, wait_until
 
 TOKEN = "0123456789abcdef" * 2
-# Defaults, except for paths and the retry rule of docs/develop/gateway.md.
+# Defaults, except for paths and the retry rule of docs/integrate/gateway.md.
 NGINX_CONFIGURATION = """
 daemon off; master_process off; pid {folder}/nginx.pid; events {{}}
 http {{

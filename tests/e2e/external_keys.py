@@ -1,4 +1,4 @@
-"""Validators whose key is in an HSM (SoftHSM) or in a KMS (a local server with AWS's API): docs/operate/signer.md."""
+"""Validators whose key is in an HSM (SoftHSM) or in a KMS (a local server with AWS's API): docs/operate/keys.md."""
 
 import base64
 import http.server

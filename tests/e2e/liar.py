@@ -22,7 +22,7 @@ token = "5a" * 32
 
 
 def open_sealed_key(path, passphrase):
-    """The seed in a key file (docs/reference/protocol.md, "Sealed keys")."""
+    """The seed in a key file (docs/reference/protocol.md, "Encrypted keys")."""
     with open(path) as file:
         sealed = json.load(file)
     salt, nonce, public, ciphertext = (

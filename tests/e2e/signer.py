@@ -1,4 +1,4 @@
-"""A signer that is started by hand, as docs/operate/signer.md has it: it says why it cannot begin, and serves once it can."""
+"""A signer that is started by hand, as docs/operate/keys.md has it: it says why it cannot begin, and serves once it can."""
 import os
 import shutil
 import unittest

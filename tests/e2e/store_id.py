@@ -187,7 +187,7 @@ class ByHand(unittest.TestCase):
                 if damaged:
                     path.write_bytes(damaged)
                 outcome = run(*worker, *pinned)
-                self.assert_refused(outcome, "runbooks/store-damaged.md")
+                self.assert_refused(outcome, "alerts.md#store-damaged")
                 self.assertNotIn("zef store init", outcome.err)
                 self.assertEqual(
                     run("doctor", "--json", *self.store, *self.genesis, *pinned).json["cause"], "store_damaged"

@@ -1,4 +1,4 @@
-// Tests the auditor against a validator that forges alone, and against conspiracies (docs/internals/simulation.md, "Forged publications").
+// Tests the auditor against a validator that forges alone, and against conspiracies (docs/internals/testing.md, "Forged publications").
 // A seed gives the same trial in any run, so a run can be split with --first.
 #include <fmt/format.h>
 

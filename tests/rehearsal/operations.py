@@ -10,7 +10,7 @@ REFUSED = 4
 
 
 def upgrade(deployment, organisation, _rng):
-    """docs/operate/rollback-protection.md, then upgrading.md"""
+    """docs/operate/object-stores.md#the-anchor, then upgrading.md"""
     organisation.stop()
     organisation.done("store", "anchor", organisation.anchor.url)
     organisation.edit("accept-rollback-risk = true", f'anchor = "{organisation.anchor.url}"\ntable-copies = 2')
@@ -164,7 +164,7 @@ def consent_to_recovery(deployment, organisation, proposal, rng):
 
 
 def recover(deployment, organisation, rng, vote=vote_on_recovery_file):
-    """docs/operate/runbooks/lost-store.md, for a stopped validator."""
+    """docs/incidents/lost-store.md, for a stopped validator."""
     organisation.create_buckets()
     places = (
         "--store",

@@ -63,7 +63,7 @@ class Organisation:
                 self.edit("[signer]", "[signer]\npool = true")
 
     def add_approver(self):
-        """docs/operate/signer.md, "Votes on epochs"."""
+        """docs/operate/keys.md, "Votes on epochs"."""
         key = (f"{self.name}/approver.key", "--passphrase-file", f"{self.name}.passphrase")
         approver = self.done("keys", "create", *key).out.strip()
         self.edit("[signer]", f'[signer]\napprover = "{approver}"')

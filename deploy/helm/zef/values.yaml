@@ -1,4 +1,4 @@
-# One validator; see docs/operate/kubernetes.md. Secrets and the genesis are named here, never contained.
+# One validator; see docs/operate/deploy.md#kubernetes. Secrets and the genesis are named here, never contained.
 
 image:
   repository: ""  # Required: where you pushed the output of `make image`.

@@ -106,7 +106,7 @@ Result<void> check_rollback_protection(const std::string& url, const std::string
   return fail(
       ErrorKind::refused,
       fmt::format("{}: {}. For a validator that guards nothing of value, set accept-rollback-risk instead "
-                  "(docs/operate/rollback-protection.md)",
+                  "(docs/operate/object-stores.md#the-anchor)",
                   risk,
                   url.empty() ? "set --anchor to a directory on another disk, or to another bucket. A store that is in "
                                 "use needs 'zef store anchor' first"

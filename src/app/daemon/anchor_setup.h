@@ -1,4 +1,4 @@
-// The external anchor of a process or command (docs/operate/rollback-protection.md).
+// The external anchor of a process or command (docs/operate/object-stores.md#the-anchor).
 //
 // Thread rule: the executor's thread.
 #pragma once

@@ -1,4 +1,4 @@
-// The service log of a server: to stderr, and into the validator's store, where `zef logs` finds it (docs/operate/logs.md).
+// The service log of a server: to stderr, and into the validator's store, where `zef logs` finds it (docs/operate/monitoring.md#logs).
 //
 //   const auto logs = ServerLogs::open(flags.log, {"worker", name});         // first of all: gathers from now on
 //   ...

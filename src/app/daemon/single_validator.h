@@ -1,4 +1,4 @@
-// Gateway, balancer and worker of a validator in one process (docs/operate/scale-to-zero.md). Gateway and balancer live
+// Gateway, balancer and worker of a validator in one process (docs/operate/scaling.md#scale-to-zero). Gateway and balancer live
 // as long as the process; the worker exists only while clients need it (worker/on_demand.h). They are connected in
 // memory, so the worker has no port.
 //

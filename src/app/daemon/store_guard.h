@@ -40,7 +40,7 @@ struct StoreGuard {
 // Follows every recommendation of `zef validator join`.
 inline constexpr const char* join_caution =
     "but only if the key has never voted: one that is restored from a backup would vote twice "
-    "(docs/operate/runbooks/lost-store.md)";
+    "(docs/incidents/lost-store.md)";
 
 // Appends that caution to the error for a server's unreadable genesis file, which recommends `zef validator join`.
 template <class T>

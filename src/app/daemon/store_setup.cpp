@@ -105,7 +105,7 @@ Result<void> check_setup_window(const std::string& until, WallTime now) {
   return fail(ErrorKind::refused,
               fmt::format("the permission to initialise a store ended on {} (--until). If this validator has run "
                           "before, pin its store's id instead, and never initialise another store for its key "
-                          "(docs/operate/runbooks/lost-store.md). For a new key, set today's date",
+                          "(docs/incidents/lost-store.md). For a new key, set today's date",
                           until));
 }
 

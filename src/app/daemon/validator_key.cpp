@@ -41,7 +41,7 @@ CLI::Option* KeyFlags::add_to(CLI::App& app) {
   CLI::Option* option =
       add_nonempty(app, "--key", key,
                    "Signing key of the validator: an encrypted key file, or the pkcs11:, awskms:// "
-                   "or gcpkms:// URI or the ARN of a key in an HSM or a cloud KMS (docs/operate/signer.md)");
+                   "or gcpkms:// URI or the ARN of a key in an HSM or a cloud KMS (docs/operate/keys.md)");
   passphrase.add_to(app);
   return option;
 }

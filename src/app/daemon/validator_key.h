@@ -1,4 +1,4 @@
-// Opens the validator's key: an encrypted file, or a key in an HSM or a KMS (docs/operate/signer.md).
+// Opens the validator's key: an encrypted file, or a key in an HSM or a KMS (docs/operate/keys.md).
 #pragma once
 
 #include <memory>

@@ -11,7 +11,7 @@ void add_bench_command(terminal::Program& program);
 void add_bench_cost_command(terminal::Program& program, CLI::App& bench);
 
 // `zef drill`: injects failures into a local network under steady load, and reports what the clients observed
-// (docs/operate/drills.md).
+// (docs/operate/monitoring.md#drills).
 void add_drill_commands(terminal::Program& program);
 
 }  // namespace zef::drills

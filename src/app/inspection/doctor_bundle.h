@@ -1,4 +1,4 @@
-// The sections of the bundle of `zef doctor` (docs/operate/doctor.md). No key, passphrase or credential file is read for
+// The sections of the bundle of `zef doctor` (docs/operate/monitoring.md#doctor). No key, passphrase or credential file is read for
 // it, no comment of the configuration and no value of an environment variable is copied, and the report redacts the rest.
 //
 // Thread rule: the main thread.

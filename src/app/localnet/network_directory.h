@@ -60,9 +60,9 @@ struct LocalNetworkOptions {
   std::optional<bool> wallet;                        // true: wallet.sqlite; false: accounts.seed
   // From now on, all validators publish their books in validator-<i>/public/.
   bool publish = false;
-  // Of this run only: a process beside the workers has the key and signs for them (docs/operate/signer.md).
+  // Of this run only: a process beside the workers has the key and signs for them (docs/operate/keys.md).
   bool signer = false;
-  // Of this run only: each validator has a gateway for programs (docs/develop/gateway.md).
+  // Of this run only: each validator has a gateway for programs (docs/integrate/gateway.md).
   bool gateway = false;
   std::string faucet;              // of this run: URL of a faucet that the gateways' pages name
   bool own_faucet = false;         // of this run: choose a port for a LocalFaucet, unless `faucet` is set

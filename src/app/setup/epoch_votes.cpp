@@ -83,7 +83,7 @@ Result<void> vote(const protocol::Network& network, const Voter& voter, const Ca
   if (lost) {
     const std::string why = fmt::format(
         "the store records lost votes of the key {}, so it may have forgotten an epoch vote too, and that key signs "
-        "none: the other validators must replace it (docs/operate/runbooks/lost-store.md)",
+        "none: the other validators must replace it (docs/incidents/lost-store.md)",
         key->public_key().hex());
     if (!voter.may_have_left) return fail(ErrorKind::refused, why);
     terminal::print_err("warning: {}\n", why);  // the rest of a local network votes without it

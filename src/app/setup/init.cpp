@@ -118,7 +118,7 @@ Result<void> check_store_for(const InitPlan& plan, const InitRequest& request, c
   if (unclaimed && is_present(directory.joined_path()))
     return fail(ErrorKind::refused,
                 "this store is empty, but the validator has joined a network: check the store's URL. If the store is "
-                "lost, the validator needs a new key (docs/operate/runbooks/lost-store.md)");
+                "lost, the validator needs a new key (docs/incidents/lost-store.md)");
   ZEF_TRY_ASSIGN(const bool initialised, access.run(ledger::is_initialised(access.store())));
   ZEF_TRY_ASSIGN(const bool used, access.run(ledger::has_had_workers(access.store())));
   if ((unclaimed || (initialised && !used)) && !plan.generates_key && !request.key_is_unused)
@@ -126,7 +126,7 @@ Result<void> check_store_for(const InitPlan& plan, const InitRequest& request, c
         ErrorKind::refused,
         "this store holds no votes, and a key that has voted with another store would vote twice. If the key has "
         "never voted, add --key-is-unused. Otherwise check the store's URL, or see "
-        "docs/operate/runbooks/lost-store.md");
+        "docs/incidents/lost-store.md");
   return check_new_store(plan.store);
 }
 
@@ -144,7 +144,7 @@ Result<void> check_anchor_for(const InitPlan& plan, const InitRequest& request, 
     return enrolled;
   return fail(ErrorKind::refused,
               fmt::format("this store has joined a network already: enrol it with 'zef store anchor', and set 'anchor' "
-                          "in {} (docs/operate/rollback-protection.md)",
+                          "in {} (docs/operate/object-stores.md#the-anchor)",
                           directory.config_path().string()));
 }
 

@@ -108,7 +108,7 @@ Result<void> check_reservation(const StoreSetup& setup, const ValidatorDirectory
   if (reserved && is_present(directory.joined_path()))
     return fail(ErrorKind::refused,
                 "this validator has joined before, but its store is a copy from before that, which lacks its votes: "
-                "find the live store, or see docs/operate/runbooks/lost-store.md");
+                "find the live store, or see docs/incidents/lost-store.md");
   return {};
 }
 

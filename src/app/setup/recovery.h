@@ -1,5 +1,5 @@
 // Replaces the key and the store of a validator whose store is lost or rolled back
-// (docs/operate/runbooks/lost-store.md). The process may be killed at any point: the next run continues.
+// (docs/incidents/lost-store.md). The process may be killed at any point: the next run continues.
 //
 // K1. The old store and anchor are never opened. The old key never votes: it only ends instances in a sweep, and
 //     transfers its reward accounts.

@@ -10,6 +10,7 @@
 #pragma once
 
 #include <deque>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -17,17 +18,20 @@
 #include <string_view>
 #include <vector>
 
-#include "client/account/arrivals_start.h"
 #include "client/quorum_driver.h"
 #include "protocol/payment_id.h"
 
 namespace zef::client {
 
+class CreditAlerts;
+class CreditReader;
+
 // A verified credit to one of the followed accounts.
 struct Arrival {
   Uid account;
-  ReceivedCredit credit;          // sender, sequence number and amount
-  std::vector<Payment> payments;  // the parts of the credit, which customer_of() and memo_of() read (protocol/payee.h)
+  ReceivedCredit credit;  // sender, sequence number and amount
+  std::vector<Payment>
+      payments;  // the parts of the credit, which customer_of() and memo_of() read (protocol/address.h)
   // The credit's median position in the validators' lists. A stable sort of an account's arrivals by rank approximates
   // the order in which they were paid, and keeps each sender's order.
   std::uint64_t rank = 0;
@@ -40,6 +44,8 @@ class Arrivals {
   // Follows these accounts. Unless resume() is called, credits received before the first successful next() are not
   // reported.
   Arrivals(QuorumDriver& quorum, std::vector<Uid> accounts);
+  Arrivals(Arrivals&&) noexcept;
+  ~Arrivals();
   // How resume() treats an account that the saved state lacks: `begin_now` reports only its future credits, and
   // `are_told_whole` all credits that it has ever received.
   enum class Others { begin_now, are_told_whole };
@@ -93,13 +99,7 @@ class Arrivals {
   void forget_changes() { changed_.clear(); }
 
  private:
-  struct Followed {
-    Uid account;
-    std::optional<StartingPoint> start;  // until the old credits have been read; `progress` is unused until then
-    ArrivalProgress progress;
-    MonotonicTime read_at = MonotonicTime::min();  // no credit that a quorum had executed by then is missing
-    bool is_due = false;
-  };
+  struct Followed;
   [[nodiscard]] Followed* find(const Uid& account);
   [[nodiscard]] bool is_current(const Followed& followed) const;
   void add_due(Followed& followed, bool is_urgent);

@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "protocol/directory.h"
+#include "protocol/contacts.h"
 
 namespace zef::client {
 

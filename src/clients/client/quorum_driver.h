@@ -125,6 +125,9 @@ struct AccountSummary {
   std::vector<std::pair<ValidatorIndex, AccountState>> answers;  // all valid responses
 };
 
+// Sender and sequence number. One request credits an account once, however many payments to it the request holds.
+using CreditId = std::pair<Uid, SequenceNumber>;
+
 // A credit, and the proof of the request that paid it.
 struct CertifiedCredit {
   ReceivedCredit credit;

@@ -1,4 +1,4 @@
-// What a wallet adds to the payments of a transfer (docs/develop/wallet.md). Both additions burn one unit and have a memo
+// What a wallet adds to the payments of a transfer (docs/pay/wallet.md). Both additions burn one unit and have a memo
 // of 8 bytes, so validators treat them as any other burn.
 //
 // The *tag* identifies the transfer. Without it, two copies of a key that make equal payments would sign one request, and

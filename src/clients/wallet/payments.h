@@ -10,7 +10,7 @@
 #include <set>
 #include <variant>
 
-#include "protocol/payee.h"
+#include "protocol/address.h"
 #include "wallet/references.h"
 
 namespace zef::wallet {
@@ -18,7 +18,7 @@ namespace zef::wallet {
 struct PaymentRequest {
   Uid from;
   // 1 to 254 payments. Each recipient must be `Burn`, or an account whose opening is certified and that is not closed.
-  // payment_to() makes the payment for a deposit address (protocol/payee.h).
+  // payment_to() makes the payment for a deposit address (protocol/address.h).
   std::vector<Payment> payments;
   // If set, an account is opened for this key, and replaces the recipient of the only payment.
   std::optional<PublicKey> key{};

@@ -1,5 +1,5 @@
 // Counts the sequential round trips of each operation in virtual time, from a wallet that has just been opened. The table in
-// docs/develop/latency.md has these numbers.
+// docs/integrate/cpp.md has these numbers.
 #include <cmath>
 #include <set>
 

@@ -1,4 +1,4 @@
-// Several short queries in one HTTP request to a gateway (docs/develop/gateway.md). Pure; any thread.
+// Several short queries in one HTTP request to a gateway (docs/integrate/gateway.md). Pure; any thread.
 #pragma once
 
 #include "protocol/messages.h"

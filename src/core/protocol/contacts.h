@@ -2,7 +2,10 @@
 // The order of fields is part of the wire format. protocol/directory.h has the rules. Pure.
 #pragma once
 
-#include "protocol/signing.h"
+#include <optional>
+
+#include "base/result.h"
+#include "protocol/epochs.h"
 
 namespace zef::protocol {
 
@@ -38,4 +41,28 @@ struct KnownContacts {
   static constexpr auto fields = codec::fields<&KnownContacts::contacts>;
 };
 
+struct CommitteeDirectory {
+  NetworkId network;
+  std::vector<Adoption> adoptions;  // of the epochs from 1 on
+  Contacts contacts;
+  friend bool operator==(const CommitteeDirectory&, const CommitteeDirectory&) = default;
+  static constexpr auto fields =
+      codec::fields<&CommitteeDirectory::network, &CommitteeDirectory::adoptions, &CommitteeDirectory::contacts>;
+};
+
+// What a user must get from a trusted source, written as NETWORK or NETWORK:EPOCH. Retired keys may have leaked, and can
+// then forge later epochs. They cannot forge a chain that has the hash of an epoch after their retirement.
+struct PinnedId {
+  NetworkId network;
+  std::optional<Hash> epoch;
+
+  // Errors: invalid_input.
+  [[nodiscard]] static Result<PinnedId> parse(std::string_view text);
+  [[nodiscard]] static PinnedId of_newest(const Network& network);
+  [[nodiscard]] std::string text() const;
+  [[nodiscard]] bool is_reached_by(const Network& known) const;
+};
+
 }  // namespace zef::protocol
+
+ZEF_CODEC_DECLARE(zef::protocol::CommitteeDirectory);

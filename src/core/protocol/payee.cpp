@@ -1,4 +1,4 @@
-#include "protocol/payee.h"
+#include "protocol/address.h"
 
 #include <fmt/core.h>
 

@@ -1,4 +1,4 @@
-// Rows on their way between a shard's memory and its tables (docs/internals/tables.md).
+// Rows on their way between a shard's memory and its tables (docs/internals/storage.md#tables).
 #include <unordered_set>
 
 #include "base/mutant.h"

@@ -142,7 +142,7 @@ struct GroupVoted {
   static constexpr auto fields = codec::fields<&GroupVoted::request, &GroupVoted::approved>;
 };
 
-// ---- store format 5 (docs/internals/tables.md)
+// ---- store format 5 (docs/internals/storage.md#tables)
 
 // A cold row becomes a working one. Precedes the first record that depends on it.
 struct Fetched {

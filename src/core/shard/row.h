@@ -1,4 +1,4 @@
-// The rows of a shard's tables, as keys and values (docs/internals/tables.md). Pure; any thread.
+// The rows of a shard's tables, as keys and values (docs/internals/storage.md#tables). Pure; any thread.
 //
 //   key     = 00 uid (an account) | 01 uid (an instance) | 02 owner, 255 - magnitude, uid (an owner entry)
 //   uid     = for each part: its length in bytes, then those bytes, big-endian

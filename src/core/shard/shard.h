@@ -203,7 +203,7 @@ class Shard {
   [[nodiscard]] ShardChanges working_changes(std::uint64_t since, const std::optional<Uid>& after, std::size_t limit,
                                              std::size_t* examined = nullptr) const;
 
-  // Tables (docs/internals/tables.md). All other methods see only working rows and the pinned row. If needs_read(),
+  // Tables (docs/internals/storage.md#tables). All other methods see only working rows and the pinned row. If needs_read(),
   // the caller must therefore search tables() first, and pin the row unless they prove it absent (T1).
   [[nodiscard]] const Tables& tables() const;
   [[nodiscard]] bool needs_read(RowId id) const;

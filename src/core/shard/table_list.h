@@ -1,4 +1,4 @@
-// The tables that hold a shard's cold rows, with the index of each (docs/internals/tables.md). The list is part of the
+// The tables that hold a shard's cold rows, with the index of each (docs/internals/storage.md#tables). The list is part of the
 // shard's state; the blocks are in the store. Pure; any thread.
 //
 //   list  = sequence of one or two tables, the newest first

@@ -12,7 +12,7 @@ inline constexpr std::string_view lacks_permission = "these credentials lack a p
 inline constexpr std::string_view wrong_clock =
     "the clock of this machine or of the store is wrong, and requests are signed with the time: synchronise it (NTP)";
 inline constexpr std::string_view of_anchor = "the anchor";  // begins an error of the external anchor
-inline constexpr std::string_view lost_store = "docs/operate/runbooks/lost-store.md";
+inline constexpr std::string_view lost_store = "docs/incidents/lost-store.md";
 inline constexpr std::string_view full = "the store is full";
 inline constexpr std::string_view archived =
     "the object is in an archive storage class: restore it, and remove the lifecycle rule that moved it";

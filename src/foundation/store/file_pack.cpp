@@ -52,7 +52,7 @@ struct PackRecordHeader {
 std::unexpected<StoreError> damaged_pack(std::string_view part, std::string_view path) {
   return store_fail(StoreErrorKind::corrupt,
                     fmt::format("{} of the pack {} is damaged. Nothing was changed. Do not restore it from a "
-                                "copy, which may lack votes (docs/operate/runbooks/store-damaged.md)",
+                                "copy, which may lack votes (docs/incidents/alerts.md#store-damaged)",
                                 part, path));
 }
 

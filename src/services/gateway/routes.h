@@ -1,4 +1,4 @@
-// The HTTP endpoints that map to a query of the protocol (docs/develop/gateway.md), and the translation in both
+// The HTTP endpoints that map to a query of the protocol (docs/integrate/gateway.md), and the translation in both
 // directions.
 //
 // Bodies are JSON, or the protocol's own bytes (BCS) for who verifies signatures: `application/octet-stream` as

@@ -1,4 +1,4 @@
-// The HTTP interfaces of the shop (docs/develop/shop.md) and the faucet (docs/develop/faucet.md). Pure; any thread.
+// The HTTP interfaces of the shop (docs/reference/merchant-api.md) and the faucet (docs/integrate/gateway.md#run-a-faucet). Pure; any thread.
 #pragma once
 
 #include "rest/endpoint.h"

@@ -1,4 +1,4 @@
-// Gives out a test network's money over HTTP and JSON (docs/develop/faucet.md): once per day to each account or key,
+// Gives out a test network's money over HTTP and JSON (docs/integrate/gateway.md#run-a-faucet): once per day to each account or key,
 // for a small proof of work. The account's history records the grants, so a crash loses none.
 //
 // Thread rule: the loop's thread; its writes block it. The session is unlocked and connected, and outlives the faucet.

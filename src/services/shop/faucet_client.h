@@ -1,4 +1,4 @@
-// The client side of a faucet (docs/develop/faucet.md). The faucet is not trusted: its grant counts only once a certificate
+// The client side of a faucet (docs/integrate/gateway.md#run-a-faucet). The faucet is not trusted: its grant counts only once a certificate
 // proves it. Thread rule: the executor's thread, which solving a challenge blocks.
 #pragma once
 

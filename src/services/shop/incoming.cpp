@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "base/parallel.h"
 #include "client/foreign_proof.h"
+#include "client/quorum/credit_reader.h"
 #include "client/receipt.h"
 #include "wallet/file/storage_failure.h"
 

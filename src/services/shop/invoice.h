@@ -63,7 +63,7 @@ struct Invoice {
 // `wanted` has a `created_at`, its deadline counts from then.
 [[nodiscard]] std::string_view first_difference(const Invoice& stored, const Invoice& wanted);
 
-// What payment links have in common (docs/develop/web-wallet.md#links).
+// What payment links have in common (docs/pay/web-wallet.md#links).
 struct Checkout {
   std::string wallet_url;         // of a web wallet; empty: links are fragments
   std::string label;              // the shop's name

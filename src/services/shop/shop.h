@@ -1,4 +1,4 @@
-// The merchant API: a wallet for a shop's back end, over HTTP and JSON (docs/develop/shop.md).
+// The merchant API: a wallet for a shop's back end, over HTTP and JSON (docs/reference/merchant-api.md).
 //
 //   served_accounts.h  the accounts, and whether the wallet still controls them
 //   incoming.h         follows incoming payments, expires invoices and keeps the wallet's history current

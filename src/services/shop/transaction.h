@@ -11,7 +11,7 @@
 
 #include "client/arrivals.h"
 #include "codec/json.h"
-#include "protocol/payee.h"
+#include "protocol/address.h"
 
 namespace zef::shop {
 

@@ -1,5 +1,5 @@
 // A book: an immutable file with the history of many accounts over some period. It is sorted by shard and UID, so that
-// finding an account takes two reads (docs/internals/history-files.md).
+// finding an account takes two reads (docs/internals/storage.md#history-files).
 //
 //   book   = a packed object (ledger/objects/packed.h), magic "ZEFBOOK\\0": header, filter, blocks
 //   filter = a Bloom filter of the accounts, a section

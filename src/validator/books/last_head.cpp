@@ -58,7 +58,7 @@ Task<Result<void>> check_bucket_continues(store::ObjectStore& certified, SignedH
   co_return fail(ErrorKind::refused,
                  fmt::format("the public bucket lacks head {}, which this validator has signed, and a second history "
                              "would be a fork: copy the old buckets there with 'zef audit mirror' "
-                             "(docs/operate/runbooks/publication-fails.md)",
+                             "(docs/incidents/alerts.md#publication-fails)",
                              head.number));
 }
 

@@ -1,5 +1,5 @@
 // The autoscaling policy: computes the number of workers from current and earlier measurements, and the operator's
-// settings (docs/operate/autoscaling.md).
+// settings (docs/operate/scaling.md).
 //
 // It scales up to the number at which utilisation is `target`. It scales down only if the window's peak load would
 // leave utilisation under `down_below`. Since down_below < target < up_above, a constant load causes no oscillation.

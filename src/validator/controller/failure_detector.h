@@ -1,5 +1,5 @@
 // Detects failed workers by timeout, which triggers failover. It uses only the observer's monotonic clock. A false
-// positive costs availability, never safety (docs/internals/shard-map.md).
+// positive costs availability, never safety (docs/internals/storage.md#the-shard-map).
 //
 // A worker that still accepts connections is *busy*, and gets a longer timeout. A shard may stall each worker that
 // receives it, so a new shard owner's timeouts double for every suspect that has recently held its shards.

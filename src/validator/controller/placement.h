@@ -1,5 +1,5 @@
 // Shard placement: plans failovers and the next few moves from the map, the reports and the moves in progress
-// (docs/operate/autoscaling.md). The caller repeats this as moves finish, until the plan is empty.
+// (docs/operate/scaling.md). The caller repeats this as moves finish, until the plan is empty.
 //
 // Priorities: failover (heaviest shard first, to the least loaded worker), draining, then rebalancing. Rebalancing
 // prefers the moves that remove the most imbalance per byte. Each lowers the sum of load^2 / cores, so it terminates.

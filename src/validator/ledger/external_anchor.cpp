@@ -20,7 +20,7 @@ namespace {
 constexpr std::size_t anchor_keys_max = 1'000'000;
 constexpr const char* lost_anchor_message =
     "missing or damaged in the external anchor. Check --anchor. If the anchor is lost and the store was not restored, "
-    "enrol the store again with 'zef store anchor' (docs/operate/rollback-protection.md)";
+    "enrol the store again with 'zef store anchor' (docs/operate/object-stores.md#the-anchor)";
 
 constexpr const char* after_crash_without_anchor =
     "start it with --accept-rollback-risk instead of --anchor, let it answer one query, and stop it";
@@ -28,7 +28,7 @@ constexpr const char* after_crash_with_anchor =
     "add --confirm-same-objects if this URL leads to the store itself, and not to a replica or a backup";
 
 std::unexpected<Error> refuse_anchor(std::string_view why) {
-  return fail(ErrorKind::refused, fmt::format("{} (docs/operate/rollback-protection.md)", why));
+  return fail(ErrorKind::refused, fmt::format("{} (docs/operate/object-stores.md#the-anchor)", why));
 }
 
 bool lists_url(const Enrolment& enrolment, const std::string& url) {

@@ -1,4 +1,4 @@
-// An anchor outside the store, which a restored backup does not roll back (docs/operate/rollback-protection.md).
+// An anchor outside the store, which a restored backup does not roll back (docs/operate/object-stores.md#the-anchor).
 //
 // Thread rule: that of the stores.
 #pragma once

@@ -1,5 +1,5 @@
 // Names of the workers of a pool: identical processes that share one certificate, and that a platform starts and stops
-// (docs/operate/autoscaling.md, "Pools"). Pure.
+// (docs/operate/scaling.md, "Pools"). Pure.
 #pragma once
 
 #include <algorithm>

@@ -1,7 +1,7 @@
 // The messages that a validator's key may sign: batch roots, which cover votes and account states, and public heads,
 // both for its own network only.
 //
-// A root's contents cannot be checked (docs/operate/signer.md), but an account owner's request, another network's
+// A root's contents cannot be checked (docs/operate/keys.md), but an account owner's request, another network's
 // message or arbitrary text is never signed. Pure; any thread. The checks do not allocate.
 #pragma once
 

@@ -122,9 +122,10 @@ Task<Result<void>> TableReader::read(const Address& first, std::span<const shard
     if (on_damage_) on_damage_(first.table);
   }
   ZEF_CO_TRY(reachable);
-  co_return fail(ErrorKind::corrupt, object_key(first.table, locations.front().part, 0) +
-                                         ": a block is damaged or missing in every copy. Restore this object, and no "
-                                         "other, from a copy of the store (docs/operate/backups.md)");
+  co_return fail(ErrorKind::corrupt,
+                 object_key(first.table, locations.front().part, 0) +
+                     ": a block is damaged or missing in every copy. Restore this object, and no "
+                     "other, from a copy of the store (docs/operate/object-stores.md#back-up-a-validator)");
 }
 
 void TableReader::offer(const TableId& table, std::size_t number, const Bytes& block) {

@@ -73,7 +73,7 @@ Task<Result<void>> check_history(store::ObjectStore& store, std::size_t group, c
       co_return fail(
           ErrorKind::corrupt,
           fmt::format("account {} has {} requests and {} credits, but its stored history has {} and {}. Its checkpoint "
-                      "was kept; see docs/operate/runbooks/store-damaged.md",
+                      "was kept; see docs/incidents/alerts.md#store-damaged",
                       account.text(), expected.requests, expected.credits, found.requests, found.credits));
   }
   co_return Result<void>{};

@@ -1,4 +1,4 @@
-// Converts the store of any earlier release to today's format (docs/internals/store-upgrade.md). No server includes
+// Converts the store of any earlier release to today's format (docs/reference/storage-formats.md#converting-a-store). No server includes
 // this module's readers of old objects. The upgrade needs neither a key nor the genesis.
 //
 // Thread rule: one executor.

@@ -1,4 +1,4 @@
-// The only worker of a validator, which exists while clients need it (docs/internals/single-process.md).
+// The only worker of a validator, which exists while clients need it (docs/internals/storage.md#the-single-process).
 //
 //   resting -> waking -> awake -> falling_asleep -> resting       after a failure: backing_off -> resting
 //

@@ -1,7 +1,7 @@
 // An account that moves from epoch to epoch (rules E3 to E8) as an explicit state machine, small enough to be searched
 // exhaustively.
 //
-// docs/internals/epochs-model.md describes and justifies the model. Votes and signed standings are never retracted, so
+// docs/internals/testing.md#the-model-of-epochs describes and justifies the model. Votes and signed standings are never retracted, so
 // the adversary, which also delivers all messages, is modelled as their set. It delivers any of them to any validator,
 // in any order, repeatedly or never. It also delivers the operators' decisions at any time, so the state omits who
 // knows them.

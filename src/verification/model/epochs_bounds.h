@@ -1,5 +1,5 @@
 // One sequence number of an account whose owner signs valid, invalid and unfunded requests: which requests bind the account,
-// how later standings narrow the bound, and funds for late locks (rules E3 to E7 and E12; docs/internals/epochs-model.md).
+// how later standings narrow the bound, and funds for late locks (rules E3 to E7 and E12; docs/internals/testing.md#the-model-of-epochs).
 //
 // Unlike the model in epochs_accounts.h, a validator here stores the two requests that a pair lists.
 //

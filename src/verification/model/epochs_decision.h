@@ -1,7 +1,7 @@
 // The committee's decision on the next epoch (rule E2) as an explicit state machine. It works like an instance (L4),
 // but has no leader: each operator sets its validator's round.
 //
-// What is modelled and why it is enough: docs/internals/epochs-model.md, and docs/internals/instances-model.md for instances. L4 itself is that of
+// What is modelled and why it is enough: docs/internals/testing.md#the-model-of-epochs, and docs/internals/testing.md#the-model-of-instances for instances. L4 itself is that of
 // model/instance_model.h.
 #pragma once
 

@@ -1,5 +1,5 @@
 // An account's history after the keys of retired committees have leaked: testimony (rule E11), and acknowledgements of
-// certificates for sequence numbers that a validator has forgotten (docs/internals/epochs-model.md).
+// certificates for sequence numbers that a validator has forgotten (docs/internals/testing.md#the-model-of-epochs).
 //
 // Epoch 0 has certified one true request, a payment or a closing. The owner signs any other request, and leaked keys sign any
 // certificate, standing or testimony.

@@ -1,5 +1,5 @@
 // A lineage of accounts across one change of epoch: which children get the window for late requests (rules E6 and E8;
-// docs/internals/epochs-model.md).
+// docs/internals/testing.md#the-model-of-epochs).
 //
 // A state holds one account, and every request of it opens a child. Once all validators have executed a request, the search
 // may continue with that child. A child never affects its parent, so this covers lineages of any length.

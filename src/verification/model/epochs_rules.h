@@ -1,4 +1,4 @@
-// The rules of epochs (docs/internals/epochs-model.md) that their models break on purpose, to see that the search would notice.
+// The rules of epochs (docs/internals/testing.md#the-model-of-epochs) that their models break on purpose, to see that the search would notice.
 #pragma once
 
 #include <optional>

@@ -1,4 +1,4 @@
-// The searches of epochs that zef_model offers, each with its bounds: docs/internals/epochs-model.md.
+// The searches of epochs that zef_model offers, each with its bounds: docs/internals/testing.md#the-model-of-epochs.
 //
 // `--old-bounds` and `--unchanged` apply to bounds and leaked-bounds. The first names the validators whose stores may hold a
 // bound from before store format 4. The second names those that do not follow `--rule old_certificate_is_evidence` or its

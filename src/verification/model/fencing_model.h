@@ -1,8 +1,8 @@
-// The fencing of a worker's log (docs/internals/shard-map.md, "Takeover" and "Planned moves") as an explicit state
+// The fencing of a worker's log (docs/internals/storage.md, "Takeover" and "Planned moves") as an explicit state
 // machine, small enough to be searched exhaustively: one worker that writes for one shard, two others that take the
 // shard by failover or a planned move, and a store that delivers what was sent late, repeatedly or never.
 //
-// What is modelled and why it is enough: docs/internals/fencing-model.md. In short: a request that was sent can arrive at any
+// What is modelled and why it is enough: docs/internals/testing.md#the-fencing-model. In short: a request that was sent can arrive at any
 // later moment, so it is a fact that is never used up; a process that crashes is one that takes no more steps.
 #pragma once
 

@@ -1,7 +1,7 @@
 // The instance protocol (docs/reference/protocol.md, rules L3 to L6) as an explicit state machine, small enough to be searched
 // exhaustively: 4 validators of equal weight, one of them Byzantine, and participants of whom nothing is assumed.
 //
-// What is modelled and why it is enough: docs/internals/instances-model.md. In short: certificates are never used up, so the
+// What is modelled and why it is enough: docs/internals/testing.md#the-model-of-instances. In short: certificates are never used up, so the
 // adversary (who also delivers all messages, in any order, any number of times or never) is the set of certificates
 // that can be formed from the votes cast so far. A quorum is 3 votes; the Byzantine validator votes for everything, so
 // 2 honest votes make a certificate.

@@ -1,6 +1,6 @@
-// zef_model: searches all states of the instance protocol (docs/internals/instances-model.md), of the fencing of a worker's log
-// (docs/internals/fencing-model.md), of accounts whose committee changes (docs/internals/epochs-model.md), of the
-// anchor (docs/internals/anchor-model.md), and of an account's rounds (docs/internals/attempts-model.md).
+// zef_model: searches all states of the instance protocol (docs/internals/testing.md#the-model-of-instances), of the fencing of a worker's log
+// (docs/internals/testing.md#the-fencing-model), of accounts whose committee changes (docs/internals/testing.md#the-model-of-epochs), of the
+// anchor (docs/internals/testing.md#the-anchor-model), and of an account's rounds (docs/internals/testing.md#the-model-of-attempts).
 //
 //   zef_model [--model instances|fencing|epochs|anchor|attempts|skipping] [--rule NAME] [--rounds 3] [--slots 3] [--in-flight 3] [--json]
 //   zef_model --search NAME [bounds of this search of epochs] [--rule NAME] [--json]

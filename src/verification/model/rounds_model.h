@@ -1,5 +1,5 @@
 // Termination of an instance once the next epoch is known (rules L3 and E9), as a game between one honest proposer and
-// an adversary that never stops (docs/internals/instances-model.md). Validators vote as in instance_model.h.
+// an adversary that never stops (docs/internals/testing.md#the-model-of-instances). Validators vote as in instance_model.h.
 //
 // Validators enter each round together, which QueryTimeout provides and the simulation checks. Of the certificates that
 // no validator holds, the game keeps the newest for each decision.

@@ -49,7 +49,7 @@ void Chronicle::created(const std::string& key, ByteView bytes) {
   }
 }
 
-// docs/internals/shard-map.md: an epoch has one owner, and ends with its hand-over.
+// docs/internals/storage.md#the-shard-map: an epoch has one owner, and ends with its hand-over.
 void Chronicle::check_writer(const std::string& worker, const ledger::LogRecord& record, const Epoch& epoch) {
   const auto at = [&] {
     return fmt::format("{}: shard {}, epoch {}", name_, record.shard.value(), record.shard_epoch);

@@ -1,4 +1,4 @@
-// Rules G1 and G2 (docs/internals/single-process.md). Freezes two garbage collectors of a short-lived worker at every
+// Rules G1 and G2 (docs/internals/storage.md#the-single-process). Freezes two garbage collectors of a short-lived worker at every
 // pair of their store requests. Meanwhile a later worker saves a checkpoint and is replaced. One collector resumes, the
 // clocks jump by days, and the other resumes. They must delete all garbage and nothing else.
 //

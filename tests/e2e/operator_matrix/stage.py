@@ -144,7 +144,7 @@ class Stage:
         member.stop()
 
     def recover(self):
-        """docs/operate/runbooks/lost-store.md, for a subject that is stopped."""
+        """docs/incidents/lost-store.md, for a subject that is stopped."""
         operations.recover(self, self.subject, self.rng)
         self.epoch += 1
 

@@ -21,7 +21,7 @@ UNPUBLISHED = Truth(
     alerts=("ZefPublicationFails",),
 )
 COOLING = (("cool-after-s", 1), ("account-memory-mib", 1), ("table-cache-mib", 0))
-REPAIR_SECONDS = 90  # runbooks/store-damaged.md: shards resume within a minute
+REPAIR_SECONDS = 90  # docs/incidents/alerts.md#store-damaged: shards resume within a minute
 
 
 @event(lockable="store")
@@ -68,7 +68,7 @@ def read_only_anchor(stage, oracle):
 
 @event(excluded=("unanchored", "s3", "resting"))
 def lost_anchor(stage, oracle):
-    """docs/operate/rollback-protection.md, "Limits"."""
+    """docs/operate/object-stores.md#the-anchor."""
     subject = stage.subject
     remove(subject.anchor.path / "anchor")
     stage.probe.attempt_payment()
@@ -179,7 +179,7 @@ def check_unpublished(stage, oracle):
     oracle.check_lasting("after more failures", UNPUBLISHED, [oracle.alerts, oracle.status])
     stage.subject.public.refuse_writes(False)
     stage.healthy = HEALTHY
-    stage.probe.must_pay()  # runbooks/publication-fails.md: the check follows the next payment
+    stage.probe.must_pay()  # docs/incidents/alerts.md#publication-fails: the check follows the next payment
 
 
 @event(lockable="public")

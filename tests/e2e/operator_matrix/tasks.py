@@ -27,7 +27,7 @@ def restart(stage, _oracle):
 
 @event(members=4)
 def catch_up(stage, _oracle):
-    """docs/operate/runbooks/validator-lags.md, with the name that the alert gives."""
+    """docs/incidents/alerts.md#validator-lags, with the name that the alert gives."""
     probe, subject, source = stage.probe, stage.subject, stage.peers[0]
     executed = probe.executed()
     subject.stop()

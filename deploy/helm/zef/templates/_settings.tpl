@@ -27,7 +27,7 @@
 {{- if hasKey $.Values.settings $key }}{{ fail (printf "remove settings.%s: use store.url, store.id and store.anchor" $key) }}{{ end -}}
 {{- end -}}
 {{- with include "zef.rollbackRisk" $ -}}
-{{- fail (printf "%s, so the key could sign twice after a restore: name another bucket (docs/operate/kubernetes.md#add-an-anchor), or set settings.accept-rollback-risk" .) -}}
+{{- fail (printf "%s, so the key could sign twice after a restore: name another bucket (docs/operate/deploy.md#add-an-anchor-in-the-cluster), or set settings.accept-rollback-risk" .) -}}
 {{- end -}}
 {{- end -}}
 {{- end }}

@@ -1,5 +1,5 @@
 // Whom a payment is for: an account, and perhaps one customer of its owner. The customer's number travels at the start of
-// the payment's memo field, exactly as in src/core/protocol/payee.h:
+// the payment's memo field, exactly as in src/core/protocol/address.h:
 //
 //   memo field = [ff 63 75 73, the number in 8 big-endian bytes] the payer's memo
 //

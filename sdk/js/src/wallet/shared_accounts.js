@@ -1,4 +1,4 @@
-// Shared accounts, which a group of keys owns (docs/develop/shared-accounts.md). Any signing call with `proposeTo` returns
+// Shared accounts, which a group of keys owns (docs/pay/shared-accounts.md). Any signing call with `proposeTo` returns
 // an order file. Members review and approve it, and any holder of enough approvals submits it.
 
 import { Overtaken } from "../account/contest.js";

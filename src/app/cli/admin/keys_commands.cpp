@@ -106,7 +106,7 @@ void add_keys_commands(Program& program) {
   auto [show, shown] = add_command(
       program, keys, "show", "Print the public key of a key file, or of a key in an HSM or a cloud KMS", show_key);
   show.add_option("file", shown.file,
-                  "Encrypted key file, or a pkcs11:, awskms:// or gcpkms:// URI (docs/operate/signer.md)")
+                  "Encrypted key file, or a pkcs11:, awskms:// or gcpkms:// URI (docs/operate/keys.md)")
       ->required();
   show.add_flag("--verify", shown.verify, "Decrypt the key file with its passphrase to check that the file is intact");
   shown.passphrase.add_to(show);

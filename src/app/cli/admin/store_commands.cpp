@@ -298,8 +298,9 @@ void add_store_commands(Program& program) {
   app.add_option("--config-map", flags.unattended.config_map,
                  "In a Kubernetes pod: name of the ConfigMap that records the store's id. If the ConfigMap exists, the "
                  "store is only checked against that id");
-  app.add_option("--anchor", flags.anchor,
-                 "URL of an external anchor in which to enrol the new store (docs/operate/rollback-protection.md)");
+  app.add_option(
+      "--anchor", flags.anchor,
+      "URL of an external anchor in which to enrol the new store (docs/operate/object-stores.md#the-anchor)");
   add_rollback_risk_flag(app, flags.accept_rollback_risk);
   flags.published.add_to(app);
   flags.store.add_to(app);

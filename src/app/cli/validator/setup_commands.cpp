@@ -67,7 +67,7 @@ void print_next_steps(const ValidatorInitFlags& flags, const ValidatorDirectory&
   else if (!flags.signer.empty())
     print_err(
         "Start 'zef signer', then restart the validator or its workers. Votes on epochs now need an approver "
-        "(docs/operate/signer.md).\n");
+        "(docs/operate/keys.md).\n");
 }
 
 std::string ask_for_anchor() {
@@ -139,7 +139,7 @@ Result<void> recover_validator(const RecoverFlags& flags) {
   if (!is_present(flags.directory / "zef.toml"))
     return fail(ErrorKind::not_found,
                 fmt::format("there is no {}: name the directory of the validator whose store is lost "
-                            "(docs/operate/runbooks/lost-store.md)",
+                            "(docs/incidents/lost-store.md)",
                             (flags.directory / "zef.toml").string()));
   ZEF_TRY_ASSIGN(const auto& directory, open_validator_directory(flags.directory));
   auto recovered = recover(directory, flags,
@@ -175,12 +175,12 @@ void add_validator_init(Program& program, CLI::App& group) {
                "URL of an empty object store (docs/operate/object-stores.md). Default: the subdirectory 'store'");
   add_nonempty(app, "--anchor", flags.anchor,
                "URL of an empty bucket or directory that is never backed up, with which the validator detects a "
-               "rolled-back store (docs/operate/rollback-protection.md). Required without --accept-rollback-risk. "
+               "rolled-back store (docs/operate/object-stores.md#the-anchor). Required without --accept-rollback-risk. "
                "Default: ask at a terminal");
   daemon::add_rollback_risk_flag(app, flags.accept_rollback_risk);
   flags.key.add_to(app)->description(
       "Existing signing key: an encrypted key file, or the URI of a key in an HSM or a cloud KMS "
-      "(docs/operate/signer.md). Default: generate a key file");
+      "(docs/operate/keys.md). Default: generate a key file");
   app.get_option("--passphrase-file")
       ->description(
           "File of mode 0600 with the key's passphrase or the HSM's PIN. Default: generate DIRECTORY.passphrase for a "

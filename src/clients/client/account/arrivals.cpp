@@ -8,6 +8,7 @@
 #include "base/mutant.h"
 #include "base/parallel.h"
 #include "client/account/account_probes.h"
+#include "client/account/arrivals_start.h"
 #include "client/quorum/credit_alerts.h"
 #include "client/quorum/proofs.h"
 #include "client/tags.h"
@@ -119,6 +120,17 @@ Arrival arrival_of(const Uid& account, ReceivedCredit credit, const Request* req
 }
 
 }  // namespace
+
+struct Arrivals::Followed {
+  Uid account;
+  std::optional<StartingPoint> start;  // until the old credits have been read; `progress` is unused until then
+  ArrivalProgress progress;
+  MonotonicTime read_at = MonotonicTime::min();  // no credit that a quorum had executed by then is missing
+  bool is_due = false;
+};
+
+Arrivals::Arrivals(Arrivals&&) noexcept = default;
+Arrivals::~Arrivals() = default;
 
 Arrivals::Arrivals(QuorumDriver& quorum, std::vector<Uid> accounts) : quorum_(quorum), epoch_(quorum.network().epoch) {
   for (Uid& account : accounts) {

@@ -23,9 +23,6 @@
 
 namespace zef::client {
 
-// Sender and sequence number. One request credits an account once, however many payments to it the request holds.
-using CreditId = std::pair<Uid, SequenceNumber>;
-
 inline constexpr std::size_t credit_pages_max = 4;  // per validator and read()
 inline constexpr Duration credit_answer_time_max = std::chrono::seconds(2);
 

@@ -6,6 +6,7 @@
 #include "client/connection/download.h"
 #include "client/quorum/verdict.h"
 #include "net/http_address.h"
+#include "protocol/directory.h"
 
 namespace zef::client {
 

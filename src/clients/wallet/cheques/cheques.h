@@ -1,4 +1,4 @@
-// Cheques: payments to a person who may have no account, refundable until they are claimed (docs/develop/cheques.md).
+// Cheques: payments to a person who may have no account, refundable until they are claimed (docs/pay/cheques.md).
 //
 // A cheque is a funded child account whose key is in a link (cheque_link.h) and follows from the writer's recovery phrase
 // (phrase_keys.h). It is open while it has executed no request. A claim and a cancellation both sign its request 0, and

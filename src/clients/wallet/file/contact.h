@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "protocol/payee.h"
+#include "protocol/address.h"
 
 namespace zef::wallet {
 

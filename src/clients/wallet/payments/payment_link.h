@@ -1,4 +1,4 @@
-// Reads a payment link (docs/develop/web-wallet.md#links), as web/wallet/links.js does. Anyone can write one, so nothing in
+// Reads a payment link (docs/pay/web-wallet.md#links), as web/wallet/links.js does. Anyone can write one, so nothing in
 // it is verified. Pure; any thread.
 #pragma once
 

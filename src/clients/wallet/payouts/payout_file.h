@@ -1,4 +1,4 @@
-// Reads a table of payouts as spreadsheets save it (docs/develop/payouts.md). Pure; any thread.
+// Reads a table of payouts as spreadsheets save it (docs/pay/payouts.md). Pure; any thread.
 #pragma once
 
 #include <string>

@@ -1,6 +1,6 @@
 // Shared accounts in a wallet: giving an account to a group, and proposing, reviewing, approving and submitting the
-// group's orders (docs/develop/shared-accounts.md). A wallet whose own keys reach the threshold needs no orders, and uses
-// the operations of Wallet. Accounts whose keys are offline use the same orders (docs/develop/cold-keys.md).
+// group's orders (docs/pay/shared-accounts.md). A wallet whose own keys reach the threshold needs no orders, and uses
+// the operations of Wallet. Accounts whose keys are offline use the same orders (docs/pay/shared-accounts.md#offline-keys).
 //
 // Invariants: an approved request is in the wallet's file before its approval is returned. No request that gives an account to a group
 // can be executed before the group's description is in the history of the account that signs it.

@@ -1,5 +1,5 @@
 // The anchor: a second record of who has served each shard and how long each WAL is. It never leads the store, so a
-// store that lacks what the anchor records has lost it (docs/internals/anchor.md).
+// store that lacks what the anchor records has lost it (docs/internals/storage.md#the-anchor).
 //
 // Its objects are the store's keys under `anchor/`. ExternalAnchor (ledger/external_anchor.h) keeps them elsewhere.
 //

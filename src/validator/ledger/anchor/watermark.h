@@ -1,4 +1,4 @@
-// A worker's watermark in the anchor: how many slots of its WAL the store has confirmed (docs/internals/anchor.md).
+// A worker's watermark in the anchor: how many slots of its WAL the store has confirmed (docs/internals/storage.md#the-anchor).
 //
 // It is one object that changes by compare-and-set. Where a provider allows one write per second and object, it rotates
 // instead (A10): version v goes to object v mod 32, and the highest version counts. Object 0 shows which form is in use,

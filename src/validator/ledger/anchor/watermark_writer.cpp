@@ -54,7 +54,7 @@ Task<Result<void>> WatermarkWriter::read_back() {
   else if (found.value.slots > slots_written_ && !found.value.closed && !mutant("foreign_watermark_accepted"))
     co_return fail(ErrorKind::fenced,
                    "the anchor has WAL slots of this worker that it has not written: its machine was reverted to a "
-                   "snapshot, or cloned (docs/operate/runbooks/lost-store.md)");
+                   "snapshot, or cloned (docs/incidents/lost-store.md)");
   if (found.value.slots < slots_) {
     // An external anchor without `owners` is another one, such as an emptied bucket. The right one may come back.
     ZEF_CO_TRY(co_await read_owners(parts_.store));

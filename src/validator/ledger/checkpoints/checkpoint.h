@@ -1,5 +1,5 @@
 // Checkpoints: the states of a worker's shards in one shard group, as one immutable object, and the map update that
-// publishes it (docs/internals/checkpoints.md). This module treats a state as opaque bytes.
+// publishes it (docs/internals/storage.md#checkpoints). This module treats a state as opaque bytes.
 //
 // A shard's checkpoint is a chain of objects: a full state, then increments. Objects hold only confirmed records. Only
 // the shard's owner at its shard epoch publishes one, and it truncates the lineage in the same compare-and-set. A

@@ -1,4 +1,4 @@
-// Garbage collection (docs/internals/checkpoints.md). Deletes WAL slots that no lineage covers, checkpoints that the
+// Garbage collection (docs/internals/storage.md#checkpoints). Deletes WAL slots that no lineage covers, checkpoints that the
 // map does not refer to, and books and tables that no current checkpoint lists.
 //
 // Slots are deleted in whole blocks of 64. A sealed WAL also loses its final partial block, and the slots beyond its
@@ -49,7 +49,7 @@ class GarbageCollector {
   Task<Result<void>> collect(Slot confirmed);
 
   // One pass for a short-lived worker that owns all shards, with the sightings in the store (rules G1 and G2 in
-  // docs/internals/single-process.md). It is skipped if any such worker ran a pass less than `since_last` ago. Also
+  // docs/internals/storage.md#the-single-process). It is skipped if any such worker ran a pass less than `since_last` ago. Also
   // deletes the objects of interrupted store probes. Returns whether a pass ran.
   Task<Result<bool>> collect_with_notes(Slot confirmed, Duration since_last);
 

@@ -1,5 +1,5 @@
 // The object `garbage`: which garbage short-lived workers have seen, and when, so that a grace period can span several
-// activations (docs/internals/single-process.md). It is only a hint. A missing or damaged object counts as empty, and a
+// activations (docs/internals/storage.md#the-single-process). It is only a hint. A missing or damaged object counts as empty, and a
 // wrong clock only shortens or lengthens the grace period.
 //
 // Format: BCS(GarbageNotes), replaced by compare-and-set. Thread rule: that of the store.

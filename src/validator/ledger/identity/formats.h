@@ -1,5 +1,5 @@
 // The store's format. Servers know today's and the one before, which lacks only the records of rules P.
-// `zef store upgrade` converts the stores of earlier releases (docs/internals/store-upgrade.md).
+// `zef store upgrade` converts the stores of earlier releases (docs/reference/storage-formats.md#converting-a-store).
 //
 // The object `format` keeps earlier releases out, but it does not show that the conversion is complete. The object
 // `upgraded` does, and an upgrade lowers it before any other write. Without it, a survey of the store decides.

@@ -19,7 +19,7 @@ namespace zef::ledger {
 [[nodiscard]] inline std::unexpected<Error> damaged_identity(std::string key, std::string_view what) {
   std::string message = fmt::format(
       "{}: {}. If only this object is affected, write it again, which keeps the validator's key "
-      "(docs/operate/runbooks/store-damaged.md)",
+      "(docs/incidents/alerts.md#store-damaged)",
       key, what);
   return std::unexpected(Error{ErrorKind::refused, std::move(message), ErrorCause::none, std::move(key)});
 }

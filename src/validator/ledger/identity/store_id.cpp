@@ -15,7 +15,7 @@ namespace {
 constexpr const char* store_id_key = "id";
 constexpr std::string_view lost_store_advice =
     "Check the store's URL. If the store is lost, do not initialise it again: the validator needs a new key "
-    "(docs/operate/runbooks/lost-store.md)";
+    "(docs/incidents/lost-store.md)";
 
 Task<Result<bool>> has_object(store::ObjectStore& store, std::string key) {
   ZEF_CO_TRY_ASSIGN(const auto& got, co_await get_object(store, std::move(key)));

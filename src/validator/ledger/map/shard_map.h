@@ -1,5 +1,5 @@
 // The shard map: which worker owns which shard, from which shard epoch on, and where the shard's records are. 16 objects of
-// 64 entries each, changed only by compare-and-set of an unchanged entry (docs/internals/shard-map.md, "The shard map").
+// 64 entries each, changed only by compare-and-set of an unchanged entry (docs/internals/storage.md, "The shard map").
 #pragma once
 
 #include <array>

@@ -13,14 +13,14 @@ std::unexpected<Error> corrupt_object(std::string_view key, std::string_view wha
       fmt::format("{}: {}. Nothing was changed{}", key, what,
                   tracks_votes && !mutant("advises_restoring_the_map")
                       ? ". Do not restore it from a copy: an older version can make the key sign twice "
-                        "(docs/operate/runbooks/store-damaged.md)"
+                        "(docs/incidents/alerts.md#store-damaged)"
                       : "; restore this object, and no other, from a copy of the store (never a whole .pack file), "
                         "then restart"));
 }
 
 std::unexpected<Error> stale_object(std::string_view key, std::string_view what) {
   return fail(ErrorKind::corrupt, fmt::format("{}: {}. The store was rolled back or has lost a write: reconnect the "
-                                              "right store, or replace the key (docs/operate/runbooks/lost-store.md)",
+                                              "right store, or replace the key (docs/incidents/lost-store.md)",
                                               key, what));
 }
 

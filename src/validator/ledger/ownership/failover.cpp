@@ -1,4 +1,4 @@
-// Failover: fences a failed worker by sealing its WAL, then reassigns its shards (docs/internals/shard-map.md). The
+// Failover: fences a failed worker by sealing its WAL, then reassigns its shards (docs/internals/storage.md#the-shard-map). The
 // controller detects the failure and chooses the new shard owners, which replay the WAL. Declared in
 // ledger/ownership/ownership.h.
 #include <algorithm>

@@ -1,4 +1,4 @@
-// Fencing. Sealing a worker's WAL ensures that none of its further writes can be confirmed (docs/internals/wal.md).
+// Fencing. Sealing a worker's WAL ensures that none of its further writes can be confirmed (docs/internals/storage.md#the-write-ahead-log).
 // Thread rule: one executor.
 #pragma once
 
@@ -27,7 +27,7 @@ Task<Result<Slot>> seal_worker(Sealer sealer, WorkerId victim, Slot known = 0);
 Task<Result<Slot>> measure_log(Sealer reader, WorkerHead head);
 
 // Reads the worker's own head. The SEAL fences only the WAL, so a worker calls this before any other write that could
-// harm its successor (docs/internals/wal.md). Errors: fenced (the head is missing or not Active, or the watermark is
+// harm its successor (docs/internals/storage.md#the-write-ahead-log). Errors: fenced (the head is missing or not Active, or the watermark is
 // closed), and those of the store. `known` saves requests if the watermark rotates.
 Task<Result<void>> check_active(store::ObjectStore& store, WorkerId self, Executor* executor = nullptr,
                                 StoredWatermark known = {});

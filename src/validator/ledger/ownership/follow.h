@@ -1,5 +1,5 @@
 // Tails a WAL that its worker is still writing. The recipient of a planned move uses it to read the source's records up
-// to the hand-over (docs/internals/shard-map.md). It reads every slot in order, and verifies the hash chain.
+// to the hand-over (docs/internals/storage.md#the-shard-map). It reads every slot in order, and verifies the hash chain.
 //
 // Thread rule: one executor.
 #pragma once

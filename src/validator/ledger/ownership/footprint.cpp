@@ -16,7 +16,7 @@ std::unexpected<Error> rolled_back(std::string_view key, std::string_view what) 
   return fail(
       ErrorKind::refused,
       fmt::format("{} {}: the store was emptied or rolled back. Do not restart this process on it, or the key may sign "
-                  "twice. Reconnect the right store, or replace the key (docs/operate/runbooks/lost-store.md)",
+                  "twice. Reconnect the right store, or replace the key (docs/incidents/lost-store.md)",
                   key, what));
 }
 

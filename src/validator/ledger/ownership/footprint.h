@@ -1,5 +1,5 @@
 // A footprint is what a worker has certainly left in its store. A process that outlives the worker keeps it, and so
-// detects a store that was emptied or rolled back (docs/internals/single-process.md, "Waking").
+// detects a store that was emptied or rolled back (docs/internals/storage.md, "Waking").
 //
 // Thread rule: that of the store.
 #pragma once

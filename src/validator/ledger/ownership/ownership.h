@@ -1,5 +1,5 @@
 // Changes of shard ownership while workers run: in a failover (failover.cpp), when the recipient completes a
-// planned move, and when the source cancels one (docs/internals/shard-map.md).
+// planned move, and when the source cancels one (docs/internals/storage.md#the-shard-map).
 //
 // Invariant: an entry changes only by compare-and-set, and only if it has the expected shard owner and shard epoch.
 // Each change increments the epoch, closes the open lineage entry and appends the next. The entry alone (owner, epoch,

@@ -1,5 +1,5 @@
 // Worker start-up and crash recovery: a worker creates its worker head, takes over the shards of earlier workers with its
-// name, and replays their WALs (docs/internals/shard-map.md). Every restart is such a takeover.
+// name, and replays their WALs (docs/internals/storage.md#the-shard-map). Every restart is such a takeover.
 #pragma once
 
 #include <functional>

@@ -1,5 +1,5 @@
 // A worker's write-ahead log (WAL). It batches records into segments and writes each to the next slot in the store.
-// Output that depends on a record may leave once the record is confirmed (docs/internals/wal.md).
+// Output that depends on a record may leave once the record is confirmed (docs/internals/storage.md#the-write-ahead-log).
 //
 // 1. A slot's bytes are frozen before the first send, so retries are identical.
 // 2. At most Options::in_flight_max PUTs are in flight.

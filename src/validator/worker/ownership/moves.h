@@ -1,5 +1,5 @@
 // Moves shards to and from a running worker: adoption of shards that the map assigns to it, planned moves, and failover
-// of sealed workers (docs/internals/shard-map.md).
+// of sealed workers (docs/internals/storage.md#the-shard-map).
 //
 // Invariants. A shard is served only at a shard epoch for which the map names this worker. Each epoch starts at most
 // once (known_), so a stale map cannot restore an old state. A hand-over removes the shard from the shard table, which

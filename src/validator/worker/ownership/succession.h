@@ -1,4 +1,4 @@
-// Keeps a process that could never serve from sealing the running worker of its name (docs/internals/shard-map.md,
+// Keeps a process that could never serve from sealing the running worker of its name (docs/internals/storage.md#the-shard-map,
 // "Takeover"). This protects availability only: sealing is always safe.
 //
 // Thread rule: one executor.

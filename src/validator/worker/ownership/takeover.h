@@ -1,4 +1,4 @@
-// A starting worker's takeover of the shards of earlier workers with its name (docs/internals/shard-map.md). A single
+// A starting worker's takeover of the shards of earlier workers with its name (docs/internals/storage.md#the-shard-map). A single
 // worker also checks the store against what its process remembers, which exposes a rollback without an anchor (A8).
 //
 // Thread rule: one executor.

@@ -5,7 +5,7 @@
 // Payments never wait for a public bucket, and neither do checkpoints: what cannot be published now is published later.
 // Each round compares the shards with the public catalogs and publishes only the difference. An idle validator
 // therefore adds nothing to its buckets, and any successor resumes an interrupted publication
-// (docs/internals/publication.md).
+// (docs/internals/storage.md#publication).
 //
 // Thread rule: one executor.
 #pragma once

@@ -1,5 +1,5 @@
 // What reading account history needs: each shard's list of books, and the cache of their blocks
-// (docs/internals/history-files.md). Bookkeeper (worker/upkeep/bookkeeper.h) extends it with writing and compaction.
+// (docs/internals/storage.md#history-files). Bookkeeper (worker/upkeep/bookkeeper.h) extends it with writing and compaction.
 //
 // Thread rule: one executor.
 #pragma once

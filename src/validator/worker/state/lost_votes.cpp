@@ -21,7 +21,7 @@ Task<Result<void>> LostVotes::refresh() {
   if (found && !std::exchange(confirmed_, true))
     log::error("worker",
                "this validator does not vote, because its store has lost votes. Replace its key "
-               "(docs/operate/runbooks/lost-store.md)");
+               "(docs/incidents/lost-store.md)");
   co_return Result<void>{};
 }
 
@@ -49,7 +49,7 @@ Task<> LostVotes::confirm(protocol::Uid account, protocol::SequenceNumber number
   log::error("worker",
              "a certificate contains a vote by this validator that is missing from its store: the store was lost or "
              "restored from an older copy. This validator has stopped voting permanently. Replace its key "
-             "(docs/operate/runbooks/lost-store.md)",
+             "(docs/incidents/lost-store.md)",
              {{"account", account.text()}, {"sequence_number", number.value()}});
   while (!co_await parts_.store.put_if_absent(object_, store::content(to_bytes("1"))))
     co_await sleep_for(parts_.executor, retry_delay);

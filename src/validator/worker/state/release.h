@@ -1,5 +1,5 @@
 // Output commit: everything that leaves a worker waits here until the records that it depends on are durable
-// (docs/internals/wal.md). One FIFO queue suffices, because record numbers only grow: a response without a record
+// (docs/internals/storage.md#the-write-ahead-log). One FIFO queue suffices, because record numbers only grow: a response without a record
 // depends on the newest record at the time it was computed. Signed responses also wait for their signature.
 //
 // Thread rule: one thread. The worker bounds the queue by refusing queries while it is long.

@@ -1,5 +1,5 @@
 // Writes account history into books, one per saved shard group, and compacts them so that lookups read few files
-// (docs/internals/history-files.md).
+// (docs/internals/storage.md#history-files).
 //
 // A checkpoint holds a shard's state and its book list in one object, which one compare-and-set commits to the shard
 // map. History and state therefore end at the same record after any crash or takeover. Books contain only durable

@@ -329,7 +329,7 @@ Task<Result<void>> Checkpointer::save(std::size_t group) {
     if (bytes->size() > store::object_size_max / 2)
       log::error("worker",
                  "the checkpoint of group {} has {} MiB, and cannot be saved beyond {} MiB: let idle accounts "
-                 "cool, or add workers (docs/operate/sizing.md)",
+                 "cool, or add workers (docs/operate/scaling.md)",
                  group, bytes->size() >> 20, store::object_size_max >> 20);
     for (const Taken& it : taken) sizes_[group][*object] += it.unpacked_bytes;
     ++metrics_.objects;

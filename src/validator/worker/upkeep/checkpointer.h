@@ -1,5 +1,5 @@
 // Checkpoints a worker's shards, which bounds the WAL replay after a restart or takeover. Shard groups are saved in
-// rotation, spread over the period (docs/internals/checkpoints.md).
+// rotation, spread over the period (docs/internals/storage.md#checkpoints).
 //
 // A group with no changes except fee totals and acknowledgements is skipped until the WAL has grown by 128 slots. This
 // only retains more WAL, and counts as a save in oldest_save(). Explicit saves are never skipped.

@@ -1,5 +1,5 @@
 // Moves idle rows from a worker's shards into tables, and finds the tables that this replaces
-// (docs/internals/tables.md). A compaction may be abandoned at any point: only the record Cooled commits it.
+// (docs/internals/storage.md#tables). A compaction may be abandoned at any point: only the record Cooled commits it.
 //
 // Thread rule: one executor.
 #pragma once

@@ -1,4 +1,4 @@
-// Workers whose accounts cool into tables (docs/internals/tables.md).
+// Workers whose accounts cool into tables (docs/internals/storage.md#tables).
 #include <gmock/gmock.h>
 
 #include "audit/testing/local_audit.h"

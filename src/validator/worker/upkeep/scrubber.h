@@ -1,5 +1,5 @@
 // Finds damage to a worker's stored state while the worker still has that state in memory, and repairs it
-// (docs/internals/anchor.md, "Scrubbing and repair").
+// (docs/internals/storage.md, "Scrubbing and repair").
 //
 // Thread rule: one executor.
 #pragma once

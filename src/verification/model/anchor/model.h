@@ -1,4 +1,4 @@
-// The anchor model (docs/internals/anchor-model.md): its rules, its bounds and its search. One thread.
+// The anchor model (docs/internals/testing.md#the-anchor-model): its rules, its bounds and its search. One thread.
 //
 // "No false alarm" also holds after a fault of `owners` or a watermark, and after the loss of a SEAL if no zombie
 // writes. Under any fault, no repair replaces an entry that follows the anchor with one that does not.

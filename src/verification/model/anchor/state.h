@@ -1,4 +1,4 @@
-// The state of the anchor model (docs/internals/anchor-model.md): one shard, its store and anchor, and the processes.
+// The state of the anchor model (docs/internals/testing.md#the-anchor-model): one shard, its store and anchor, and the processes.
 // States are compared as bytes, so no type has padding, and a process resets the fields that it no longer needs.
 #pragma once
 

@@ -1,4 +1,4 @@
-// An explicit-state model of rules P1 to P9, for one sequence number of one account (docs/internals/attempts-model.md).
+// An explicit-state model of rules P1 to P9, for one sequence number of one account (docs/internals/testing.md#the-model-of-attempts).
 //
 // A committee has three honest validators and a Byzantine one that signs everything, so two honest votes make a
 // certificate. The adversary delivers any message at any time. It holds an attempt and its secret for every request in

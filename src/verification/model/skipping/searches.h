@@ -1,4 +1,4 @@
-// An explicit-state model of rules H10 and H11, for one sequence number of one account (docs/internals/epochs-model.md).
+// An explicit-state model of rules H10 and H11, for one sequence number of one account (docs/internals/testing.md#the-model-of-epochs).
 //
 // A committee has three honest validators and a Byzantine one that signs everything, so two honest votes make a
 // certificate. The owner signs its requests as fast orders, as attempts of round 0, or as both. The adversary keeps every
