@@ -208,7 +208,10 @@ async function orderPage(reference) {
     "Still due": link && paid !== "0" ? due : "0",
   }).flatMap(([term, units]) => (units === "0" ? [] : [`<dt>${term}</dt><dd>${formatAmount(units, currency)}</dd>`]));
   const isExcessReturned = BigInt(paid) - BigInt(overpaid) > BigInt(amount);
-  const reload = "<script>setTimeout(() => location.reload(), 2000)</script>";
+  // It reloads only after a change, which this script's own text shows, so that a reader keeps their place.
+  const isSame = `page.includes("${invoice.status} ${paid}.")`;
+  const poll = `fetch("").then((it) => it.text()).then((page) => ${isSame} || location.reload())`;
+  const reload = `<script>setInterval(() => ${poll}, 2000)</script>`;
   return page(`<h2>${headlineOf(invoice, isShipped)}</h2>
     <p>${escaped(description || "Your purchase")}, ${reference}</p><dl>${sums.join("")}</dl>
     ${isExcessReturned ? "<p>We received more than the price. The excess goes back to its payer, less the network’s fee.</p>" : ""}

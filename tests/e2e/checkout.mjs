@@ -87,7 +87,8 @@ async function offersOnlyTheRest(newPage) {
   await inspect(page, "checkout-partly-paid");
 
   await order.has("paid", 2_000_000);
-  await shopShows(page, order, "Partly paid", "Price4.50 DEMOPaid to us2.00 DEMOStill due2.50 DEMO");
+  const shopTab = await page.context().newPage();
+  await shopShows(shopTab, order, "Partly paid", "Price4.50 DEMOPaid to us2.00 DEMOStill due2.50 DEMO");
   const rest = { route: (await order.invoice()).link.slice(1) };
   for (const link of [rest, order]) {
     await reopen(page, link);
@@ -100,7 +101,7 @@ async function offersOnlyTheRest(newPage) {
   await reopen(page, rest);
   await appears(page, ".note.good", "Paid. 4.50 DEMO");
   await offersNoPayment(page);
-  await shopShows(page, order, "Your order is paid", "Price4.50 DEMOPaid to us4.50 DEMO");
+  await appears(shopTab, "main", /Your order is paid.*Paid to us4\.50 DEMO/s); // it has followed the order
 }
 
 async function keepsAPartAfterTheDeadline(newPage) {
