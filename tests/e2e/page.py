@@ -1,9 +1,8 @@
 """The web wallet in Chromium: page.mjs has the everyday flows, page_occasional.mjs the rarer ones,
 page_accidents.mjs what can go wrong, page_accounts.mjs addresses, cheques and shared accounts,
-page_deposits.mjs deposit addresses and payment IDs,
-page_pending.mjs slow payments, page_interruptions.mjs interrupted ones, page_recovery.mjs activity and old phrases,
-page_forms.mjs input and focus, page_protection.mjs the rules of a public site, and page_storefront.mjs the example shop. Several run
-on a network with a currency."""
+page_deposits.mjs deposit addresses and payment IDs, page_pending.mjs slow payments, page_interruptions.mjs interrupted
+ones, page_recovery.mjs activity and old phrases, page_forms.mjs input and focus, page_protection.mjs the rules of a
+public site, and page_storefront.mjs the example shop. Several run on a network with a currency."""
 
 import json
 import os
