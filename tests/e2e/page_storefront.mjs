@@ -178,7 +178,7 @@ async function mergesTwoCheques(newPage) {
   await isThanked(page);
   await visit(page, "activity");
   await appears(page, ".entries", /(Cheque claimed.*\+3\.00 DEMO.*){2}/);
-  assert.equal(await page.locator(".entries li").count(), 4);
+  assert.equal(await page.locator(".entries li").count(), 5); // two claims, both sides of the merge, and the payment
   await inspect(page, "storefront-activity");
 }
 
