@@ -27,9 +27,9 @@ Json = dict[str, Any]
 SCHEMA = """
 CREATE TABLE IF NOT EXISTS entries(id, direction, customer, withdrawal, amount, fee, PRIMARY KEY(id, direction));
 CREATE INDEX IF NOT EXISTS entries_by_customer ON entries(customer, withdrawal);
-CREATE TABLE IF NOT EXISTS withdrawals(customer, name, recipient, amount, state, PRIMARY KEY(customer, name));
-CREATE VIEW IF NOT EXISTS unrecorded AS SELECT * FROM withdrawals AS w WHERE NOT EXISTS (
-  SELECT 1 FROM entries WHERE customer = w.customer AND withdrawal = w.name AND amount = '-' || w.amount);
+CREATE TABLE IF NOT EXISTS withdrawals(customer, name, recipient, amount, refused, PRIMARY KEY(customer, name));
+CREATE VIEW IF NOT EXISTS due AS SELECT customer, name, recipient, amount FROM withdrawals AS w
+  WHERE NOT refused AND NOT EXISTS (SELECT 1 FROM entries WHERE customer = w.customer AND withdrawal = w.name);
 CREATE TABLE IF NOT EXISTS cursor(one INTEGER PRIMARY KEY, after);
 INSERT OR IGNORE INTO cursor VALUES(1, 0);
 """
@@ -103,11 +103,11 @@ class Exchange:
 
     def balance(self, customer: int) -> int:
         """What the customer may withdraw: a withdrawal is deducted from its request on, and only once."""
-        entries = self.books.execute("SELECT amount FROM entries WHERE customer = ?", (str(customer),))
-        unrecorded = self.books.execute(
-            "SELECT amount FROM unrecorded WHERE customer = ? AND state != 'refused'", (str(customer),)
+        amounts = self.books.execute(
+            "SELECT amount FROM entries WHERE customer = :it UNION ALL SELECT '-' || amount FROM due WHERE customer = :it",
+            {"it": str(customer)},
         )
-        return sum(int(amount) for (amount,) in entries) - sum(int(amount) for (amount,) in unrecorded)
+        return sum(int(amount) for (amount,) in amounts)
 
     def withdraw(self, customer: int, name: str, recipient: str, amount: int) -> Json:
         """Only notes the request. Repeating it changes nothing."""
@@ -115,46 +115,74 @@ class Exchange:
             raise ValueError("a withdrawal needs a positive amount, and a name of up to 20 letters, digits and dashes")
         terms = (str(customer), name, recipient, str(amount))
         with self.books:  # the insertion locks the books, and an exception takes it back
-            is_new = self.books.execute("INSERT OR IGNORE INTO withdrawals VALUES(?, ?, ?, ?, 'due')", terms).rowcount
-            *stored, state = self.books.execute(
+            is_new = self.books.execute("INSERT OR IGNORE INTO withdrawals VALUES(?, ?, ?, ?, FALSE)", terms).rowcount
+            *stored, is_refused = self.books.execute(
                 "SELECT * FROM withdrawals WHERE customer = ? AND name = ?", terms[:2]
             ).fetchone()
-            if tuple(stored) != terms:
+            paid = self.books.execute(
+                "SELECT amount FROM entries WHERE customer = ? AND withdrawal = ?", terms[:2]
+            ).fetchone()
+            if tuple(stored) != terms or (paid and int(paid[0]) != -amount):
                 raise ValueError(f"another withdrawal of customer {customer} is named {name}")
-            if is_new and self.balance(customer) < 0:
+            if is_new and not paid and self.balance(customer) < 0:
                 raise ValueError(f"customer {customer} has less than {amount}")
-        return {"state": state}
+        return {"state": "sent" if paid else "refused" if is_refused else "due"}
 
-    def send(self, customer: str, name: str, recipient: str, amount: str) -> str:
-        """Returns the withdrawal's new state. After an exception it may have paid, or may pay later."""
-        memo = f"Withdrawal {customer}/{name}"
-        try:
-            if self.balance(int(customer)) < 0:  # restored books have accepted it, and the money has left since
-                self.call(f"payments/{urllib.parse.quote(memo, safe='')}")
-                return "due"  # the server is paying it, and its event will tell
-            self.call("payments", {"from": self.account, "to": recipient, "amount": amount, "memo": memo}, key=memo)
-        except Problem as problem:
-            if problem.status not in (400, 404, 422):
-                raise
-            print(f"{memo} is refused: {problem}", file=sys.stderr)
-            return "refused"
-        return "sent"
+    def send_next(self, customer: str) -> None:
+        """Sends the customer's oldest due withdrawal, under a key that counts the earlier ones in the books.
 
-    def sync(self) -> Json:
-        """A withdrawal that cannot be paid now delays neither the deposits nor the other withdrawals."""
-        self.follow_events()
-        delayed = []
-        due = self.books.execute("SELECT customer, name, recipient, amount FROM unrecorded WHERE state = 'due'")
-        for withdrawal in due.fetchall():
-            try:
-                state = self.send(*withdrawal)
-            except Problem as problem:
-                delayed.append(f"withdrawal {withdrawal[0]}/{withdrawal[1]} stays due: {problem}")
-                continue
+        Each key pays once. Books that lack a paid withdrawal therefore choose a used key, and cannot pay another.
+        """
+        with self.books:
+            self.books.execute("BEGIN")  # the three reads see the same books
+            oldest = self.books.execute(
+                "SELECT name, recipient, amount FROM withdrawals WHERE (customer, name) IN"
+                " (SELECT customer, name FROM due WHERE customer = ?) ORDER BY rowid",
+                (customer,),
+            ).fetchone()
+            (count,) = self.books.execute(
+                "SELECT count(*) FROM entries WHERE customer = ? AND withdrawal != ''", (customer,)
+            ).fetchone()
+            is_covered = self.balance(int(customer)) >= 0  # restored books may have accepted too much
+        if not oldest:
+            return
+        name, recipient, amount = oldest
+        order = {"from": self.account, "to": recipient, "amount": amount, "memo": f"Withdrawal {customer}/{name}"}
+        why = self.pay(order, f"withdrawal-{customer}-{count}") if is_covered else "the customer has too little"
+        if why:
+            print(f"withdrawal {customer}/{name} is refused: {why}", file=sys.stderr)
             with self.books:
                 self.books.execute(
-                    "UPDATE withdrawals SET state = ? WHERE customer = ? AND name = ?", (state, *withdrawal[:2])
+                    "UPDATE withdrawals SET refused = TRUE WHERE customer = ? AND name = ?", (customer, name)
                 )
+
+    def pay(self, order: Json, key: str) -> str:
+        """Returns why the order is wrong, if it is. After an exception it may have paid, or may pay later."""
+        try:
+            self.call("payments", order, key=key)
+        except Problem as problem:
+            if problem.status not in (400, 422):
+                raise
+            return "" if self.is_used(key) else str(problem)  # the events will bring the withdrawal that used it
+        return ""
+
+    def is_used(self, key: str) -> bool:
+        try:
+            return bool(self.call(f"payments/{key}"))
+        except Problem as problem:
+            if problem.status != 404:
+                raise
+            return False
+
+    def sync(self) -> Json:
+        """A withdrawal that cannot be paid now delays neither the deposits nor other customers' withdrawals."""
+        self.follow_events()
+        delayed = []
+        for (customer,) in self.books.execute("SELECT DISTINCT customer FROM due").fetchall():
+            try:
+                self.send_next(customer)
+            except Problem as problem:
+                delayed.append(f"a withdrawal of customer {customer} stays due: {problem}")
         self.follow_events()
         if delayed:
             raise ValueError("\n".join(delayed))

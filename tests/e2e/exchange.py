@@ -52,13 +52,22 @@ class Exchange(StatementCase):
         self.withdrawn[f"Withdrawal {customer}/{name}"] = amount
 
     def kill_while_paying(self, name, victim):
+        key = f"withdrawal-42-{sum(memo.startswith('Withdrawal 42/') for memo in self.withdrawn)}"
         self.withdraw(42, name, 700)
         syncing = self.start("sync")
-        wait_until(lambda: self.ask("GET", f"/v1/payments/Withdrawal%2042%2F{name}")[0] != 404, "it is being paid")
+        wait_until(lambda: self.ask("GET", f"/v1/payments/{key}")[0] != 404, "it is being paid")
         (self.server if victim == "server" else syncing).kill()
         syncing.communicate(timeout=patience)
         if victim == "server":
             self.serve()
+        self.await_sent(42, name, 700)
+
+    def await_sent(self, customer, name, amount):
+        def is_sent():
+            self.exchange("sync")
+            return self.exchange("withdraw", customer, name, self.address(7, "3"), amount) == {"state": "sent"}
+
+        wait_until(is_sent, f"withdrawal {name} is sent")
 
     def await_balances(self):
         def balances():
@@ -102,6 +111,7 @@ class Exchange(StatementCase):
         self.expected[42] += 77
         self.serve("--wallet", self.path("backup"))
         self.withdraw(CUSTOMERS[-1], "after-restore", 900)
+        self.await_sent(CUSTOMERS[-1], "after-restore", 900)
         self.await_balances()
 
         # Then the books lose as much, and customers repeat their requests.
@@ -149,14 +159,35 @@ class Exchange(StatementCase):
         self.await_balances()
         self.customers("open", 3)
         self.withdraw(42, "paid", 8000)
-        self.await_balances()
+        self.await_sent(42, "paid", 8000)
         self.exchange("reconcile")
 
         shutil.copy(self.path("books.backup"), self.path("books"))
         self.await_balances()
         self.assertEqual(self.attempt("withdraw", 42, "paid", 3, 9000), [])
-        self.assertIn("has less than", self.complaint)
+        self.assertIn("another withdrawal", self.complaint)
         self.assertEqual(self.exchange("reconcile")["customers"], self.expected.total())
+
+    def test_books_that_have_not_seen_a_withdrawal_cannot_pay_another(self):
+        self.expected, self.withdrawn = collections.Counter(), {}
+        self.serve()
+        self.deposit_for_all(9000)
+        self.await_balances()
+        shutil.copy(self.path("books"), self.path("books.backup"))
+        self.withdraw(42, "first", 9000)
+        self.await_sent(42, "first", 9000)
+        held = self.net.balance(1)
+
+        # As if the first were still waiting in the server, these books get no event of it.
+        shutil.copy(self.path("books.backup"), self.path("books"))
+        with contextlib.closing(sqlite3.connect(self.path("books"))) as books, books:
+            books.execute("UPDATE cursor SET after = ?", (self.get("events")["next"],))
+        self.assertEqual(self.exchange("withdraw", 42, "second", 3, 9000), {"state": "due"})
+        self.exchange("sync")
+        self.assertEqual(self.net.balance(1), held)
+        self.exchange("reconcile")
+        self.await_balances()
+        self.assertEqual(self.exchange("withdraw", 42, "second", 3, 9000), {"state": "refused"})
 
     def test_a_withdrawal_that_cannot_be_paid_now_delays_nothing_else(self):
         self.expected, self.withdrawn = collections.Counter(), {}
@@ -167,11 +198,12 @@ class Exchange(StatementCase):
         self.await_balances()
         self.exchange("withdraw", 0, "small", 3, 1000)
         self.exchange("withdraw", 42, "large", 3, 9000)
-        self.exchange("withdraw", 0, "later", 3, 1000)
+        self.exchange("withdraw", CUSTOMERS[-1], "later", 3, 1000)
         self.post("payments", "drain", {"from": "1", "to": "3", "amount": self.net.balance(1) - 8000})
         self.assertEqual(self.attempt("sync"), [])
-        self.assertRegex(self.complaint, r"^exchange: withdrawal 42/large stays due: [^\n]*\n$")
-        self.assertEqual(self.ask("GET", "/v1/payments/Withdrawal%200%2Flater")[0], 200)
+        self.assertRegex(self.complaint, r"^exchange: a withdrawal of customer 42 stays due: [^\n]*\n$")
+        for customer in (0, CUSTOMERS[-1]):
+            self.assertEqual(self.ask("GET", f"/v1/payments/withdrawal-{customer}-0")[0], 200)
 
 
 if __name__ == "__main__":

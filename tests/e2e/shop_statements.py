@@ -67,6 +67,20 @@ class StatementCase(ShopCase):
 
 
 class Statements(StatementCase):
+    def test_a_late_order_does_not_enter_the_exported_history_of_a_running_server(self):
+        self.serve()
+        self.statement("1", 0)
+        cold = ("--dir", self.net.dir, "--wallet", self.path("watcher"))
+        done("wallet", "create", *cold)
+        done("wallet", "adopt", 2, "--watch-only", *cold)
+        done("wallet", "transfer", 2, 1, 500, "--out", self.path("order"), *cold)
+        cut = datetime.datetime.now(datetime.timezone.utc).replace(microsecond=0) + datetime.timedelta(seconds=1)
+        wait_until(lambda: datetime.datetime.now(datetime.timezone.utc) > cut, "the period has ended")
+        self.customers("approve", self.path("order"), "--yes")
+        history = ("wallet", "history", 1, "--csv", "--dir", self.net.dir)
+        wait_until(lambda: "pay_2_0_0" in done(*history).out, "the wallet has the payment")
+        self.assertIn("pay_2_0_0", done(*history, "--from", cut.strftime("%FT%T")).out)
+
     def test_deposits_are_attributed_listed_and_found_under_the_payers_id(self):
         opening = self.net.balance("1")
         self.serve()

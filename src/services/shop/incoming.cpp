@@ -10,6 +10,7 @@
 #include "client/quorum/credit_reader.h"
 #include "client/receipt.h"
 #include "wallet/file/storage_failure.h"
+#include "wallet/file/wallet_file.h"
 
 namespace zef::shop {
 
@@ -393,6 +394,8 @@ Task<> Incoming::update_history(Uid account) {
       done = std::unexpected(synced.error());
     has_credits = done.has_value();
     if (done) never_synchronised_.erase(account);
+  } else {  // the history was current until now, and may have been exported
+    done = wallet::or_storage(co_await session_.wallet->file().save_sync_time(account, session_.loop.wall_now()));
   }
   if (!has_credits) {  // also after that failure: an account that cannot sign still sells
     const auto received = co_await session_.wallet->accounts().sync_received(account);
