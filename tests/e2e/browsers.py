@@ -3,8 +3,8 @@
 import re
 import unittest
 
-import web
 from support import wait_until
+from web import WebTest
 from webdriver import Firefox, WebKit
 
 PASSWORD = "correct horse"
@@ -12,7 +12,7 @@ PUBLIC_HOST = "wallet.test"
 KEY_OF_ZEROS = "3b6a27bcceb6a42d62a3a8d02a6f0d73653215771de243a63ac048a18b59da29"
 
 
-class MainPaths(web.WebTest):
+class MainPaths(WebTest):
     def setUp(self):
         super().setUp()
         self.net = self.network("--workers", "1", "--gateway", "--live", "--currency", "DEMO:6")

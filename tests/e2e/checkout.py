@@ -4,13 +4,13 @@ import json
 import os
 import unittest
 
-import page
+from page import CURRENCY, WalletTest
 from support import Server
 
 
-class CheckoutTest(page.WalletTest):
+class CheckoutTest(WalletTest):
     def check_out(self, flows):
-        net = self.network(*page.CURRENCY)
+        net = self.network(*CURRENCY)
         token, tokens = os.urandom(32).hex(), os.path.join(self.folder, "tokens.json")
         with open(os.open(tokens, os.O_WRONLY | os.O_CREAT, 0o600), "w") as file:
             json.dump([{"name": "shop", "token": token, "invoices": True, "pay_from": ["1"], "a_day": 10**9}], file)

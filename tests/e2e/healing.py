@@ -16,12 +16,13 @@ class Singles(Operators):
     def setUp(self):
         super().setUp()
         self.found_all(*NAMES)
-        self.servers = {}
+        self.servers, self.gateways = {}, {name: self.new_address() for name in NAMES}
         for name in NAMES:
             self.up(name)
 
     def up(self, name, *flags):
-        self.servers[name] = self.start(name, "--rest-after-s", 5, *flags)
+        """A gateway on another port would be news, which the validator wakes to publish."""
+        self.servers[name] = self.start(name, "--rest-after-s", 5, "--http-listen", self.gateways[name], *flags)
 
     def read(self, name, path):
         return json.loads(page(self.servers[name].line["gateway"] + path))

@@ -81,6 +81,7 @@ test("a pasted link loses the punctuation of its sentence, and keeps that of its
   for (const memo of ["thanks.", "(rent)", "now!", "why?", "a.b"])
     for (const end of ["", ".", ").", "”,"])
       assert.equal(read(linkIn(`https://a.example/#${writeLink({ to: "1", memo })}${end}`)).memo, memo);
+  assert.equal(read(linkIn("https://a.example/#pay=1&memo=Order%20(17).")).memo, "Order (17)");
   assert.deepEqual([read("pay=1&amount=5.").amount, read("pay=1-k7qm.").to], [5n, "1-k7qm"]);
 });
 

@@ -61,7 +61,12 @@ function unitsOf(text) {
 }
 
 /** A pasted link without the quotes, brackets and punctuation of its sentence. @param {string} text */
-const unwrapped = (text) => text.trim().replace(/^[<("“]|[>)"”.,;:!?]{1,4}$/g, "");
+function unwrapped(text) {
+  const inner = text.trim().replace(/^[<("“]/, "");
+  const bare = inner.replace(/[>)"”.,;:!?]{1,4}$/, "");
+  // A bracket that the link has opened belongs to it, as in the memo "Order (17)".
+  return /\([^)]*$/.test(bare) && inner[bare.length] === ")" ? `${bare})` : bare;
+}
 
 /** The fragment of a pasted payment link, without "#"; "" for any other text. @param {string} text */
 export const linkIn = (text) => /^(?:[^#\s]*#)?(pay=.+)$/.exec(unwrapped(text))?.[1] ?? "";
