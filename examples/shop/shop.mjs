@@ -38,11 +38,9 @@ const directory = process.argv[2] ?? "demo";
 const { WALLET, TOKEN, STAFF_TOKEN, ACCOUNT, GENESIS = `${directory}/genesis.json`, PORT = "8000" } = process.env;
 const { SHIPPED = WALLET ? "shipped.txt" : `${directory}/shipped.txt` } = process.env;
 
-const currencyOfNetwork = async () => (await Network.fromGenesis(readFileSync(GENESIS, "utf8"))).currency;
-
 /** The API counts base units. Without a currency, a cent is 100 of them. @param {bigint} cents */
 async function priceOf(cents) {
-  const currency = await currencyOfNetwork();
+  const { currency } = await Network.fromGenesis(readFileSync(GENESIS, "utf8"));
   const units = (cents * 10n ** BigInt(currency?.decimals ?? 4)) / 100n;
   return { units, text: formatAmount(units, currency) };
 }
@@ -196,17 +194,19 @@ function headlineOf({ status, link, paid_late, ...invoice }, isShipped) {
 
 /** A customer's return proves nothing: only the invoice shows whether it is paid. @param {string} reference */
 async function orderPage(reference) {
-  const [invoice, currency] = [await invoiceFor(reference), await currencyOfNetwork()];
-  const { description, amount, paid, refunded, overpaid, due } = invoice;
+  const invoice = await invoiceFor(reference);
+  const { description, amount, paid, overpaid } = invoice;
   const isShipped = shipped.rows.has(reference);
   const link = isShipped ? null : invoice.link;
   const sums = Object.entries({
-    Price: amount,
-    "Paid to us": paid,
-    "Sent back": refunded,
-    "Paid too much; ask us for a refund": overpaid,
-    "Still due": link && paid !== "0" ? due : "0",
-  }).flatMap(([term, units]) => (units === "0" ? [] : [`<dt>${term}</dt><dd>${formatAmount(units, currency)}</dd>`]));
+    amount: "Price",
+    paid: "Paid to us",
+    refunded: "Sent back",
+    overpaid: "Paid too much; ask us for a refund",
+    ...(link && paid !== "0" && { due: "Still due" }),
+  })
+    .filter(([field]) => invoice[field] !== "0")
+    .map(([field, term]) => `<dt>${term}</dt><dd>${invoice[`${field}_display`] ?? invoice[field]}</dd>`);
   const isExcessReturned = BigInt(paid) - BigInt(overpaid) > BigInt(amount);
   // It reloads only after a change, which this script's own text shows, so that a reader keeps their place.
   const isSame = `page.includes("${invoice.status} ${paid}.")`;
