@@ -363,7 +363,7 @@ export class Client {
    * network's ID, must come from a trusted source. Throws InvalidNetwork if the URL or the ID is wrong or the gateway lies,
    * and Unavailable unless a quorum responds.
    */
-  static connect(url: string | URL, id: string, options?: Omit<ClientOptions, "retired">): Promise<Client>;
+  static connect(url: string | { href: string }, id: string, options?: Omit<ClientOptions, "retired">): Promise<Client>;
   /**
    * A client with fixed gateways, which does not follow replaced validators. `gateways`: URLs in committee order, with ""
    * for a validator that has none. A URL may have a path.
