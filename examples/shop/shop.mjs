@@ -7,7 +7,8 @@
 //   staff -X PUT -d '{"amount": "12.50 DEMO"}' http://127.0.0.1:8000/orders/17   # bill an order at any price
 //   staff -X DELETE http://127.0.0.1:8000/orders/17                              # refund an order
 //   staff -X DELETE 'http://127.0.0.1:8000/orders/17?to=3'                       # refund it to account 3
-//   staff -X DELETE 'http://127.0.0.1:8000/orders/17?amount=2.50DEMO'            # refund a part of it
+//   staff -X DELETE -H 'Idempotency-Key: burnt-loaf' \
+//     'http://127.0.0.1:8000/orders/17?amount=2.50DEMO'                          # refund a part of it, once per key
 //
 // Each paid order is shipped once, which here means one line in shipped.txt. Any process can be killed at any time, and
 // the wallet can be restored from an older backup. To use a `zef wallet serve` of your own, set WALLET (its URL), TOKEN,
@@ -88,15 +89,22 @@ async function invoiceFor(reference, terms = orders.rows.get(reference)) {
 }
 
 /**
- * Idempotent until the order is paid further, because the key follows from what it has received and from `amount`.
+ * A refund of all that remains can be repeated safely. For a part, only the caller knows whether a request is a retry or a
+ * second refund, so it must name the refund.
  * @param {string} reference
  * @param {{ to?: string, amount?: string }} terms by default, the account that paid gets all that remains
+ * @param {string | string[]} [callersKey]
  */
-async function refund(reference, { to, amount }) {
+async function refund(reference, { to, amount }, callersKey) {
+  if (amount !== undefined && !callersKey) {
+    const message =
+      "Name this refund in an Idempotency-Key header. Use the same name to retry it, and a new one for another.";
+    throw Object.assign(new Error(message), { status: 400 });
+  }
   const { paid } = await invoiceFor(reference);
   if (paid === "0" && shipped.rows.has(reference))
     throw new Error("The restored wallet has not read this order's payment yet. Try again shortly.");
-  const key = `refund ${amount ? `${amount} of ` : ""}${paid} of ${reference}`;
+  const key = `refund ${callersKey ? `named ${callersKey}` : paid} of ${reference}`;
   return api(`/v1/invoices/${encodeURIComponent(reference)}/refunds`, { to, amount }, { "Idempotency-Key": key });
 }
 
@@ -239,7 +247,9 @@ async function route(request) {
     return data(await invoiceFor(reference, { amount, expires_in }));
   }
   if (method === "DELETE" && reference)
-    return data(await refund(reference, Object.fromEntries(new URLSearchParams(query))));
+    return data(
+      await refund(reference, Object.fromEntries(new URLSearchParams(query)), request.headers["idempotency-key"]),
+    );
   if (method === "POST" && product) return buy(product);
   if (reference) return orderPage(reference);
   return path === "/" ? catalogue() : page('<p>There is no such page. <a href="/">Go to the shop</a></p>', 404);
