@@ -15,6 +15,7 @@ function eventsOf(...reports) {
   const tracker = new ChangeTracker();
   return reports.flatMap((it) => tracker.update(it)).map(describeChange);
 }
+const network = { quorum: true, validators: [] };
 const both = report(["a", "b"], ["a", "a", "b"]);
 
 test("shards that a live worker hands over are a move", () => {
@@ -45,7 +46,7 @@ test("a silent worker's shards are not served, even if its last report is still 
     { state: "serves", accounts: 1, shards: 1000 },
     { state: "silent", accounts: 1, shards: 24 },
   ];
-  assert.deepEqual(alarms({ workers }), [{ tone: "bad", text: "No worker serves 24 of 1024 shards." }]);
+  assert.deepEqual(alarms({ workers, network }), [{ tone: "bad", text: "No worker serves 24 of 1024 shards." }]);
 });
 
 test("each warning and each validator that does not vote is an alarm, but one that rests is not", () => {
@@ -67,8 +68,15 @@ test("each warning and each validator that does not vote is an alarm, but one th
   );
 });
 
+test("a status without a survey of the validators is a warning", () => {
+  assert.deepEqual(
+    alarms({ mode: "single", state: "serves" }).map((it) => it.tone),
+    ["warn"],
+  );
+});
+
 test("a single process serves all shards or none", () => {
-  assert.deepEqual(alarms({ mode: "single", state: "rests", workers: [] }), []);
+  assert.deepEqual(alarms({ mode: "single", state: "rests", workers: [], network }), []);
   assert.match(alarms({ mode: "single", state: "faulty", workers: [] })[0].text, /1024 of 1024/);
 });
 

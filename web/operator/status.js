@@ -55,6 +55,10 @@ export function alarms(status) {
   if (store_is_open) failures.push("The private store is publicly readable.");
   if (served < shardCount) failures.push(`No worker serves ${shardCount - served} of ${shardCount} shards.`);
   if (network?.quorum === false) failures.push("No quorum of validators is responding. Payments cannot be confirmed.");
+  if (!network)
+    warnings.push(
+      "The controller has not probed the validators, so they may not be voting. If this stays, start it with --genesis and --network.",
+    );
   for (const { name, answers, trouble, conflicts = 0 } of network?.validators ?? []) {
     if (conflicts > 0) failures.push(`${name} has evidence of equivocation by at least a third of the committee.`);
     const isExplained = trouble && failures.some((it) => it.includes(trouble));
