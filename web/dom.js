@@ -2,7 +2,7 @@
 // What all views are made of. Texts of others stay text: nothing here takes HTML.
 
 import { readPayment, textOfMemo, withoutTag } from "../sdk/index.js";
-import { money } from "./money.js";
+import { currency, money } from "./money.js";
 import { withoutHidden } from "./plain_text.js";
 
 /**
@@ -17,9 +17,17 @@ export const slowMs = 3000;
 export function make(name, attributes, ...children) {
   const element = document.createElement(name);
   for (const [key, value] of Object.entries(attributes)) element.setAttribute(key, value);
-  element.append(...children);
+  element.append(...(name === "p" || name === "strong" ? children.flatMap(withWholeAmounts) : children));
   return element;
 }
+
+/** Keeps each amount in a text on one line with its currency code. @param {Node | string} part @returns {(Node | string)[]} */
+function withWholeAmounts(part) {
+  if (typeof part !== "string" || !currency) return [part];
+  const pieces = part.split(new RegExp(`(?<![\\d,.])(\\d[\\d,.]{0,20} ${currency.code})`));
+  return pieces.map((it, i) => (i % 2 ? make("data", { value: it }, it) : it));
+}
+
 export const place = (/** @type {string} */ id) => /** @type {HTMLElement} */ (document.getElementById(id));
 /** The absolute URL of a path or a "#route" of this site, which may be below a proxy's sub-path. @param {string} path */
 export const siteUrl = (path) => new URL(path, new URL(".", location.href)).href;

@@ -69,6 +69,7 @@ zef_script_test(e2e/page/Accounts page.py ARGUMENTS Accounts LABELS e2e long TIM
 zef_script_test(e2e/page/Deposits page.py ARGUMENTS Deposits LABELS e2e long TIMEOUT 600)
 zef_script_test(e2e/page/Protection page.py ARGUMENTS Protection LABELS e2e long TIMEOUT 600)
 zef_script_test(e2e/page/Pending page.py ARGUMENTS Pending LABELS e2e long TIMEOUT 600)
+zef_script_test(e2e/page/Repeats page.py ARGUMENTS Repeats LABELS e2e long TIMEOUT 600)
 zef_script_test(e2e/page/Interruptions page.py ARGUMENTS Interruptions LABELS e2e long TIMEOUT 600)
 zef_script_test(e2e/page/EveryInterruption page.py ARGUMENTS EveryInterruption LABELS e2e long TIMEOUT 21600)
 zef_script_test(e2e/page/Recovery page.py ARGUMENTS Recovery LABELS e2e long TIMEOUT 600)

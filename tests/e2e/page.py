@@ -75,7 +75,12 @@ class Protection(WalletTest):
 
 class Pending(WalletTest):
     def test_slow_payments_stay_in_sight(self):
-        self.use_wallet("page_pending.mjs", self.network(*CURRENCY))
+        self.use_wallet("page_pending.mjs", self.network(*CURRENCY), ZEF_FLOWS="Pending")
+
+
+class Repeats(WalletTest):
+    def test_a_payment_of_another_tab_or_device_is_not_made_again_unasked(self):
+        self.use_wallet("page_pending.mjs", self.network(*CURRENCY), ZEF_FLOWS="Repeats")
 
 
 class Interruptions(WalletTest):

@@ -111,15 +111,19 @@ async function losesRaces(newPage) {
   await end();
   assert.equal(await operationsOf(account), 3n);
 
-  // Two tabs sign equal payments at once. Without a reference, they are two.
+  // Two tabs sign equal payments at once. The second needs the user's word.
   const tabs = [page, await page.context().newPage()];
   for (const tab of tabs) await visit(tab, "pay=1&amount=14&memo=order-3").then(() => check(tab));
   await Promise.all(tabs.map((tab) => press(tab, "Sign and send")));
-  for (const tab of tabs) await appears(tab, ".ask", "Paid.");
+  for (const tab of tabs) {
+    await appears(tab, ".ask", /Paid\.|Pay a second time/);
+    if (await tab.getByRole("button", { name: "Pay a second time" }).count()) await press(tab, "Pay a second time");
+    await appears(tab, ".ask", "Paid.");
+  }
   await until(async () => (await operationsOf(account)) === 5n);
   await tabs[1].close();
 
-  // An order loses to an equal payment while the tab is closed. Its notice stays until the payment has been made.
+  // An order loses to another payment while the tab is closed. Its notice stays until the payment has been made.
   await visit(page, "pay=1&amount=15");
   await check(page);
   let wasSent = false;
@@ -128,7 +132,7 @@ async function losesRaces(newPage) {
   await until(() => wasSent);
   await page.goto("about:blank");
   await end();
-  await elsewhere(15, "");
+  await elsewhere(16, "");
   await visit(page, "wallet");
   await appears(page, ".notice.bad", "Not sent: 15 to account 1");
   await inspect(page, "failed");

@@ -37,7 +37,7 @@ async function takesWhatPeopleType(newPage) {
   for (const [link, filled] of [
     [`${home}/#pay=${address}.`, [address, "7", "typed"]],
     [`(${home}/#pay=${address}&amount=2000000).`, [address, "2.00", "typed"]],
-    [`${home}/#pay=${address}&memo=thanks%2E.`, [address, "7", "thanks."]],
+    [`${home}/#pay=${address}&memo=thanks.`, [address, "7", "thanks."]],
   ]) {
     await visit(page, "pay");
     await fill(page, "Amount", "7");

@@ -1,4 +1,5 @@
-// What the web wallet says while a payment is slow, and after it has ended unseen. Called by page.py.
+// What the web wallet says while a payment is slow, after it has ended unseen, and before it is made twice.
+// Called by page.py.
 import assert from "node:assert/strict";
 
 import { appears, fill, inspect, press, until } from "./browser.mjs";
@@ -137,10 +138,88 @@ async function theOrdersOfAnEarlierReleaseGetNotices(newPage) {
   await inspect(page, "ended");
 }
 
-await run([
-  aPendingPaymentIsNotMadeTwice,
-  aPaymentWithoutAConnectionIsNotSent,
-  twoValidatorsStop,
-  aSlowReviewSaysThatNothingIsSent,
-  theOrdersOfAnEarlierReleaseGetNotices,
-]);
+const rent = "pay=1&amount=4500000&memo=rent";
+const dropReleases = (query, route) => (query.SubmitRelease ? route.abort() : route.continue());
+const equalWords = "An equal payment was made from another device";
+
+async function offersOnlyASecondPayment(page, words) {
+  await appears(page, ".ask .note.bad", words);
+  assert.deepEqual(await page.locator(".ask button").allInnerTexts(), ["Pay a second time"]);
+}
+
+async function anotherDevicePaysTheSame(newPage) {
+  const { phrase, keys, account } = await newUser(50_000_000);
+  const elsewhere = () =>
+    client.pay({ from: account, key: keys[0], to: "1", amount: 4_500_000, memoText: "rent", save() {} });
+  const page = await newPage();
+  await restore(page, phrase);
+
+  // The tab is closed with a saved order, or before it has one.
+  for (const handle of [dropReleases, () => {}]) {
+    await visit(page, rent);
+    await check(page);
+    const end = await intercept(page, handle);
+    await press(page, "Sign and send");
+    await appears(page, "main .notice", "Pending");
+    if (handle === dropReleases) await until(() => savedOrders(page));
+    await page.goto("about:blank");
+    await end();
+    await elsewhere();
+    await visit(page, rent);
+    await appears(page, "#payments", equalWords);
+    assert.deepEqual(await page.locator(".notice a").allInnerTexts(), ["View that payment"]);
+    await check(page);
+    await offersOnlyASecondPayment(page, equalWords);
+    await inspect(page, "equal");
+    await press(page, "Dismiss");
+    await until(async () => (await notices(page)).length === 0);
+  }
+
+  // The tab stays open, and would sign again at the next number.
+  await visit(page, rent);
+  await check(page);
+  let race;
+  await intercept(page, async (query, route) => {
+    if (query.SubmitRelease) await (race ??= elsewhere());
+    await route.continue();
+  });
+  await press(page, "Sign and send");
+  await offersOnlyASecondPayment(page, equalWords);
+  assert.equal(await operationsOf(account), 3n);
+  await signAndSend(page, "Pay a second time");
+  assert.equal(await operationsOf(account), 4n);
+}
+
+async function anOpenReviewLearnsOfAnotherTab(newPage) {
+  const { phrase, account } = await newUser(20_000_000);
+  const first = await newPage();
+  await restore(first, phrase);
+  const [second, third] = [await first.context().newPage(), await first.context().newPage()];
+  for (const tab of [first, second, third]) await visit(tab, rent).then(() => check(tab));
+  const end = await intercept(first, dropReleases);
+  await press(first, "Sign and send");
+  await until(() => savedOrders(first));
+  await press(second, "Sign and send");
+  await offersOnlyASecondPayment(second, "The earlier one may still be made");
+  await end();
+
+  // The record is gone before the last tab signs.
+  await appears(third, "#payments", "Paid: 4.50 DEMO");
+  await third.evaluate("document.querySelector('#payments button')?.click()");
+  await until(async () => (await notices(third)).length === 0 && (await savedOrders(third)) === 0);
+  await press(third, "Sign and send");
+  await offersOnlyASecondPayment(third, "The earlier one is final");
+  assert.equal(await operationsOf(account), 1n);
+}
+
+const flows = {
+  Pending: [
+    aPendingPaymentIsNotMadeTwice,
+    aPaymentWithoutAConnectionIsNotSent,
+    twoValidatorsStop,
+    aSlowReviewSaysThatNothingIsSent,
+    theOrdersOfAnEarlierReleaseGetNotices,
+  ],
+  Repeats: [anotherDevicePaysTheSame, anOpenReviewLearnsOfAnotherTab],
+};
+await run(flows[process.env.ZEF_FLOWS]);

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 
 import { abandon, begin, endOrder, newIntent, paymentsIn, remove, saveOrder } from "../../web/wallet/journal.js";
+import { Repeated, restoreOrders, wouldDouble } from "../../web/wallet/journal.js";
 
 const paying = (amount) => newIntent({ words: "", route: "", pays: { to: "1", amount, memo: "" } });
 const statuses = (state) => paymentsIn(state).map((it) => it.status);
@@ -44,6 +45,36 @@ test("a repetition replaces a failure, but no payment that is made or open", () 
   assert.deepEqual(statuses(state), ["failed", "done", "signing", "signing"]);
   begin(state, paying(5n));
   assert.deepEqual(statuses(state), ["done", "signing", "signing", "signing"]);
+});
+
+test("a review's intent begins only beside the equal payments of which it has warned", () => {
+  const first = paying(5n);
+  const state = stateWith(first);
+  assert.throws(() => begin(state, { ...paying(5n), known: [] }), Repeated);
+  begin(state, { ...paying(6n), known: [] });
+  begin(state, { ...paying(5n), known: [first.id] });
+  assert.equal(statuses(state).length, 3);
+});
+
+test("a failure is doubled only if an equal payment was made in its place", () => {
+  const failed = { ...paying(5n), status: "failed" };
+  assert.deepEqual(
+    [failed, { ...failed, equal: "3:0" }].map((it) => wouldDouble(it, paying(5n))),
+    [false, true],
+  );
+});
+
+test("a pending record gets back the order that another release has deleted, after the account's newer one", () => {
+  const intent = paying(5n);
+  const state = stateWith(intent);
+  saveOrder(state, intent.id, "3", "order");
+  state.orders[3] = "newer";
+  for (const saved of ["newer", "order", undefined]) {
+    restoreOrders(state, () => "3");
+    assert.equal(state.orders[3], saved);
+    endOrder(state, "3", { status: "done" });
+  }
+  assert.deepEqual(statuses(state), ["done"]);
 });
 
 test("the record of a lock follows its proposal", () => {

@@ -8,13 +8,13 @@ import { isChequeLink, keepLink, keptLink } from "../../web/cheque_handover.js";
 import { withoutHidden } from "../../web/plain_text.js";
 import { inBatches } from "../../web/wallet/batches.js";
 import { contactNamed, nameOf, withContact } from "../../web/wallet/contacts.js";
-import { idOf, merged, repeatOf, withOpeningTimes, withSeen } from "../../web/wallet/entries.js";
 import { IdleTimer } from "../../web/wallet/idle.js";
 import { isLoopback } from "../../web/wallet/protection.js";
 import { checkNewPassword, decrypt, encrypt } from "../../web/wallet/vault.js";
 import { fromWeb } from "./modules.mjs";
 
 const { addressIn, checkMemo, isExpired, isKey, keyIn, linkIn, readLink, writeLink } = await fromWeb("wallet/links.js");
+const { idOf, merged, paymentsTo, withOpeningTimes, withSeen } = await fromWeb("wallet/entries.js");
 const { Proposals } = await fromWeb("wallet/proposals.js");
 
 const read = (fragment) => readLink(new URLSearchParams(fragment));
@@ -77,11 +77,15 @@ test("a pasted payment link is recognised as a URL or a fragment", () => {
   for (const text of ["1-k7qm", "repay=1", "https://a.example/#cheque=3/0", "#pay="]) assert.equal(linkIn(text), "");
 });
 
-test("a pasted link loses the punctuation of its sentence, and keeps that of its memo", () => {
-  for (const memo of ["thanks.", "(rent)", "now!", "why?", "a.b"])
-    for (const end of ["", ".", ").", "”,"])
-      assert.equal(read(linkIn(`https://a.example/#${writeLink({ to: "1", memo })}${end}`)).memo, memo);
-  assert.equal(read(linkIn("https://a.example/#pay=1&memo=Order%20(17).")).memo, "Order (17)");
+test("a pasted link loses the punctuation of its sentence, and has the memo that it has when it is opened", () => {
+  for (const memo of ["thanks.", "(rent)", "now!", "why?", "a.b", "Order (17)", "Order (17)."])
+    for (const fragment of [writeLink({ to: "1", memo }), `pay=1&memo=${encodeURIComponent(memo)}`]) {
+      const url = `https://a.example/#${fragment}`;
+      assert.equal(read(fragment).memo, memo);
+      for (const text of [url, `<${url}>`, `(${url}).`, `“${url}”,`, `${url}&amount=5!`])
+        assert.equal(read(linkIn(text)).memo, memo, text);
+    }
+  for (const end of [".", ").", "”,"]) assert.equal(linkIn(`#pay=1&amount=5${end}`), "pay=1&amount=5");
   assert.deepEqual([read("pay=1&amount=5.").amount, read("pay=1-k7qm.").to], [5n, "1-k7qm"]);
 });
 
@@ -207,13 +211,18 @@ test("a restored account's first undated operations follow the credit that funde
   assert.deepEqual(merged([{ entries: [funding] }, { entries: [cheque] }], {}, 60_000).map(idOf), ["0/2:0", "0:9"]);
 });
 
-test("a failed payment is repeated only by a later equal one, or by one with its reference", () => {
-  const tagged = (tag, ...entry) => ({ ...sent(...entry), tag });
-  const failed = tagged("aa", 3n, payment("1", 4n));
-  for (const other of [sent(4n, payment("1", 5n)), sent(2n, payment("1", 4n)), tagged("bb", 3n, payment("1", 4n))])
-    assert.equal(repeatOf(failed, [other]), undefined);
-  for (const repeat of [sent(4n, payment("1", 4n)), tagged("aa", 3n, payment("1", 4n))])
-    assert.equal(repeatOf(failed, [repeat]), repeat);
+test("payments are found by their payee and memo, also in a batch, and a key's through its account", () => {
+  const opening = (number, owner, funding) => ({ ...sent(number, payment(`5/${number}`, funding)), owner });
+  const operations = [
+    sent(0n, payment("2", 1n, "61"), payment("1", 2n, "61")),
+    sent(1n, payment("1", 3n, "62"), { ...payment("1", 4n, "61"), customer: 7n }, payment(null, 9n, "61")),
+    opening(2n, "aa", 0n),
+    sent(3n, payment("5/2", 5n)),
+    opening(4n, "bb", 6n),
+  ];
+  const found = (to, memo) => paymentsTo(operations, { to, memo }).map((it) => `${it.id} ${it.amount}`);
+  assert.deepEqual([found("1", "a"), found("1.7", "a"), found("1", "")], [["5:0 2"], ["5:1 4"], []]);
+  assert.deepEqual([found("key:aa", ""), found("key:bb", "")], [["5:2 0", "5:3 5"], ["5:4 6"]]);
 });
 
 test("the wallet does not choose to receive into an account that may leave it", async () => {

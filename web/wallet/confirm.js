@@ -6,8 +6,8 @@ import { sleep } from "../../sdk/quorum/gateways.js";
 import { FeeTooHigh } from "../../sdk/index.js";
 import { ask, errorNote, form, note, sentence } from "../dom.js";
 import { stack, strong } from "../layout.js";
-import { repeats } from "./journal.js";
-import { attend } from "./notices.js";
+import { Repeated } from "./journal.js";
+import { attend, equalWords } from "./notices.js";
 import { Failed } from "./payments.js";
 
 /**
@@ -32,17 +32,24 @@ export const reviewForm = (fields, action) =>
 /** @param {Wallet} wallet @param {() => Promise<Review>} review checks the operation and describes it */
 export async function confirmation(wallet, review, { scrolls = true } = {}) {
   const box = stack();
+  const doubles = wallet.payments.doubles();
 
   /** @param {Node[]} notices */
   const show = async (notices) => {
-    const shown = await withRepetition(wallet, await review());
+    const reviewed = await review();
+    const { intent } = reviewed;
+    await wallet.payments.findEquals(intent);
+    const earlier = await doubles(intent);
+    const known = (intent.known = earlier.map((it) => it.id));
+    const shown = withRepetition(reviewed, earlier[0]);
     let isSigned = false;
+    const sign = async () => {
+      if ((await doubles(intent)).some((it) => !known.includes(it.id))) throw new Repeated();
+      return shown.sign();
+    };
     const action = () => {
       isSigned = true;
-      return attend(wallet, shown.intent, box, shown.sign).then(
-        (signed) => shown.done(signed.request, signed),
-        recover,
-      );
+      return attend(wallet, intent, box, sign).then((signed) => shown.done(signed.request, signed), recover);
     };
     void keepFresh(shown, () => box.isConnected && !isSigned);
     box.replaceChildren(ask([...notices, ...shown.parts], shown.label, action));
@@ -52,9 +59,8 @@ export async function confirmation(wallet, review, { scrolls = true } = {}) {
   /** @param {Error} error @returns {Promise<Node[]>} */
   const recover = async (error) => {
     const { cause } = error instanceof Failed ? error : { cause: error };
-    if (!(cause instanceof FeeTooHigh || cause instanceof Outdated))
-      throw new Error(`${sentence(error.message)} Nothing was sent`);
-    const what = cause instanceof FeeTooHigh ? "The fee has changed." : sentence(cause.message);
+    const what = changeOf(cause);
+    if (!what) throw new Error(`${sentence(error.message)} Nothing was sent`);
     const notice = note("bad", `${what} Nothing was sent.`);
     return show([notice]).then(
       () => [],
@@ -66,12 +72,19 @@ export async function confirmation(wallet, review, { scrolls = true } = {}) {
   return box;
 }
 
-/** Marks a review that repeats a payment whose outcome the user has not seen. @param {Wallet} wallet @param {Review} review */
-async function withRepetition(wallet, review) {
-  const { intent, parts } = review;
-  const earlier = (await wallet.payments.list()).find((it) => it.status !== "failed" && repeats(it, intent));
+/** What has changed since the review; "" for any other cause of a failure. @param {unknown} cause */
+function changeOf(cause) {
+  if (cause instanceof FeeTooHigh) return "The fee has changed.";
+  if (cause instanceof Repeated) return "This would have been a repetition.";
+  return cause instanceof Outdated ? sentence(cause.message) : "";
+}
+
+/** Marks a review that repeats a payment. @param {Review} review @param {import("./journal.js").Payment} [earlier] @returns {Review} */
+function withRepetition(review, earlier) {
   if (!earlier) return review;
-  const state = earlier.status === "done" ? "The earlier one is final." : "The earlier one may still be made.";
+  const { intent, parts } = review;
+  const own = earlier.status === "done" ? "The earlier one is final." : "The earlier one may still be made.";
+  const state = earlier.equal ? equalWords : own;
   const warning = note("bad", strong(`You have already ${intent.pays ? "sent this payment" : "done this"}. `), state);
   return { ...review, parts: [...parts, warning], label: intent.pays ? "Pay a second time" : "Do it a second time" };
 }

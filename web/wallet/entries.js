@@ -1,6 +1,9 @@
 // @ts-check
 // Entries of the activity list, with their order and their dates. Pure.
 
+import { toHex, utf8 } from "../../sdk/foundation/bytes.js";
+import { payeeText } from "../../sdk/protocol/payees.js";
+
 /**
  * An operation of one of the wallet's accounts, or a credit to one. `sender` and `number` identify the certified request.
  * `kind`: "Credit", a "Cheque" that it wrote, its "Claim" of one, or the protocol's name of the operation. `other` in a payment is the recipient (null: burned), or the
@@ -99,16 +102,17 @@ export function merged(lists, seen, nowMs) {
 }
 
 /**
- * The executed operation that makes the same payments as a failed one: later, or at its number with its reference.
- * @param {Entry} failed @param {Entry[]} executed
+ * The payments to a payee or a key with a memo, each with its operation. A key is paid through an account that these
+ * operations have opened for it.
+ * @param {Entry[]} operations @param {{ to: string, memo: string }} terms as in journal.js
  */
-export function repeatOf(failed, executed) {
-  const text = (/** @type {Entry} */ it) =>
-    JSON.stringify(it.payments.map((p) => [p.other, String(p.amount), p.memo, String(p.customer)]));
-  const isRepeat = (/** @type {Entry} */ it) =>
-    it.account === failed.account &&
-    it.kind === failed.kind &&
-    (it.number > failed.number || (!!it.tag && it.tag === failed.tag)) &&
-    text(it) === text(failed);
-  return failed.payments.length > 0 ? executed.find(isRepeat) : undefined;
+export function paymentsTo(operations, { to, memo }) {
+  const opened = operations.filter((it) => `key:${it.owner}` === to).map((it) => it.payments[0].other);
+  const isPayee = (/** @type {Payment} */ { other, customer = null }) =>
+    other !== null && (opened.includes(other) || payeeText({ account: other, customer }) === to);
+  return operations.flatMap((entry) =>
+    entry.payments
+      .filter((it) => isPayee(it) && it.memo === toHex(utf8(memo)))
+      .map(({ amount }) => ({ id: idOf(entry), amount, statedMs: entry.statedMs })),
+  );
 }

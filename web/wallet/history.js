@@ -11,7 +11,7 @@ import { receivedPlace } from "../../sdk/protocol/rules.js";
 import { readTransfer } from "../../sdk/protocol/tags.js";
 import { feeWithTags } from "../fees.js";
 import { inBatches } from "./batches.js";
-import { idOf, merged, withOpeningTimes, withSeen } from "./entries.js";
+import { idOf, merged, paymentsTo, withOpeningTimes, withSeen } from "./entries.js";
 import { invoiceReference } from "./links.js";
 
 /**
@@ -81,6 +81,17 @@ export class History {
     const all = [...known, ...fetched.map((it) => this.entryOf(it))];
     this.#operations.set(account, all.slice(-cachedMax));
     return all.filter((it) => it.number >= first && it.number < next).reverse();
+  }
+
+  /**
+   * An account's payments to a payee with a memo, from a number on, as far back as the cache reaches.
+   * @param {{ account: string, number: bigint }} since @param {{ to: string, memo: string }} terms
+   * @param {bigint} [next] the number at which the search ends; by default, the account's next one
+   */
+  async paymentsSince({ account, number }, terms, next) {
+    next ??= (await this.client.latest(account))?.next ?? 0n;
+    if (next <= number) return [];
+    return paymentsTo(await this.operations(account, next, Math.min(Number(next - number), cachedMax)), terms);
   }
 
   /** Tells cheques, claims and swaps from other operations. @param {Entry[]} operations of one account, newest first */

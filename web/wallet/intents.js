@@ -19,15 +19,21 @@ import { isKey, writeLink } from "./links.js";
 export const claimAdvice = "The wallet keeps trying. If this stays, open the cheque’s link again.";
 
 /**
- * @param {{ id: string }} network @param {string} from @param {import("./journal.js").Terms} pays a key is 64 digits after "key:"
+ * @param {{ id: string }} network @param {{ account: string, sequence_number: bigint }} request as it was quoted
+ * @param {import("./journal.js").Terms} pays a key is 64 digits after "key:"
  * @param {Origin | null} [origin]
  */
-export async function paymentIntent(network, from, pays, origin) {
+export async function paymentIntent(network, { account: from, sequence_number: number }, pays, origin) {
   const key = isKey(pays.to) && pays.to.slice("key:".length);
   const to = key ? `key:${await checkedKey(key)}` : await payeeAddress(network, pays.to);
   const words = `${money(pays.amount)} to ${key ? `the key ${key.slice(0, 12)}…` : payeeWords(pays.to)}`;
   const link = writeLink({ ...pays, to, from, isInvoice: origin?.isInvoice, expiresMs: origin?.expiresMs });
-  return newIntent({ words, pays, route: (origin?.isInvoice && origin.fragment) || link });
+  return newIntent({
+    words,
+    pays,
+    since: { account: from, number },
+    route: (origin?.isInvoice && origin.fragment) || link,
+  });
 }
 
 /** Gives a record to each order and failure that an earlier release has stored. @param {Wallet} wallet */
@@ -65,5 +71,5 @@ async function intentOf(wallet, order, origin) {
   const key = saved.transfer && orderIn(saved).request.operation.OpenAccount?.new_owner;
   const to = key ? `key:${key}` : payeeText({ account: first.account ?? "", customer: first.customer });
   const pays = { to, amount: first.amount, memo: textOfMemo(first.memo) ?? "" };
-  return paymentIntent(wallet.client.network, account, pays, origin);
+  return paymentIntent(wallet.client.network, orderIn(saved).request, pays, origin);
 }

@@ -11,21 +11,27 @@
 /**
  * `words`: a noun phrase. `route`: the view that makes it again; unless it `pays`, also the view of its result. `advice`: what
  * a pending one needs. `swap`: the lock that it signs. `to` is a payee (addresses.js) or "key:KEY", and `memo` is text.
+ * `since`: the paying account, and its next number at the review. `known`: the IDs of the records that the review warned of.
  * @typedef {{ to: string, amount: bigint, memo: string }} Terms
  * @typedef {{ id: string, words: string, route: string, pays?: Terms, advice?: string,
- *             swap?: { instance: string, account: string } }} Intent
+ *             swap?: { instance: string, account: string }, since?: { account: string, number: bigint },
+ *             known?: string[] }} Intent
  *
  * "failed": it can never execute. "stalled": a shared account's order, which may still execute, needs its members.
  * @typedef {{ request: any, proof?: any }} Result
  * @typedef {{ status: "done", result?: Result } | { status: "failed" | "stalled", why: string }} Ending
  *
- * `order`: the wallet's saved order. `file`: a shared account's.
+ * `order`: the wallet's saved order. `file`: a shared account's. `equal`: the ID of an operation that has made the same
+ * payment in its place.
  * @typedef {Intent & { status: "signing" | "pending" | Ending["status"], order?: string, file?: string, why?: string,
- *                      result?: Result }} Payment
+ *                      result?: Result, equal?: string }} Payment
  * @typedef {import("./wallet.js").State} State
  */
 
 const endedMax = 200;
+
+/** The intent repeats something of which its review has not warned. */
+export class Repeated extends Error {}
 
 /** @param {Omit<Intent, "id">} what @returns {Intent} */
 export const newIntent = (what) => ({ id: crypto.randomUUID(), ...what });
@@ -41,6 +47,10 @@ export const isSamePayment = ({ pays }, { to, amount, memo }) =>
 export const repeats = (first, second) =>
   second.pays ? isSamePayment(first, second.pays) : first.words === second.words;
 
+/** Whether an intent would do a second time what a record has done, or may still do. @param {Payment} record @param {Intent} intent */
+export const wouldDouble = (record, intent) =>
+  (record.status !== "failed" || !!record.equal) && repeats(record, intent);
+
 /** The records, oldest first. That of a lock follows its proposal. @param {State} state @returns {Payment[]} */
 export const paymentsIn = ({ journal = [], swaps }) =>
   journal.map((payment) => {
@@ -51,8 +61,14 @@ export const paymentsIn = ({ journal = [], swaps }) =>
     return swap.locks.some((it) => it.account === payment.swap?.account) ? { ...payment, status: "pending" } : payment;
   });
 
-/** Records an intent, in the place of the failures that it repeats. @param {State} state @param {Intent} intent */
+/**
+ * Records an intent, in the place of the failures that it repeats. Throws Repeated if another tab has begun the same since
+ * the review.
+ * @param {State} state @param {Intent} intent
+ */
 export function begin(state, intent) {
+  const rivals = paymentsIn(state).filter((it) => isOpen(it) && repeats(it, intent));
+  if (rivals.some((it) => intent.known?.includes(it.id) === false)) throw new Repeated();
   const ended = paymentsIn(state).filter((it) => !isOpen(it));
   const repeated = ended.filter((it) => it.id === intent.id || (it.status !== "done" && repeats(it, intent)));
   for (const { id } of [...repeated, ...ended.slice(0, -endedMax)]) remove(state, id);
@@ -82,6 +98,15 @@ export function endOrder(state, account, ending) {
   if (payment) update(state, payment.id, ending);
   delete state.orders[account];
   delete state.certified?.[account];
+}
+
+/**
+ * Saves the orders of pending records again. A tab of a release without a journal deletes an order, and leaves its record.
+ * @param {State} state @param {(order: string) => string} accountOf
+ */
+export function restoreOrders(state, accountOf) {
+  for (const { status, order } of state.journal ?? [])
+    if (status === "pending" && order) state.orders[accountOf(order)] ??= order;
 }
 
 /** Fails a record, unless something of it can still execute. @param {State} state @param {string} id @param {string} why */

@@ -41,7 +41,7 @@ export async function reviewKeyPayment(wallet, draft, onPaid) {
   const amount = draft.amount === "max" ? await keyAmountMax(wallet, draft) : draft.amount;
   if (amount < 1n) throw new NotPossible(`the minimum amount is ${money(1n)}`);
   const operation = opening(wallet, draft, amount);
-  const { fee, cost } = await wallet.check(from, operation);
+  const { fee, cost, request } = await wallet.check(from, operation);
   const [existing] = await client.accountsOf([key], { limit: 1 });
   const parts = [
     text(`Account ${from} opens a new account with `, strong(money(amount)), " for this public key:"),
@@ -59,13 +59,13 @@ export async function reviewKeyPayment(wallet, draft, onPaid) {
         )
       : "",
   ];
-  const done = (/** @type {any} */ request) => {
+  const done = (/** @type {any} */ final) => {
     onPaid();
-    const { OpenAccount, Transfer } = request.operation; // a transfer, if it was signed again and then resumed
+    const { OpenAccount, Transfer } = final.operation; // a transfer, if it was signed again and then resumed
     const account = OpenAccount?.new_id ?? Transfer.payments[0].recipient.Account.uid;
     return [later(addressOf(client.network, account).then((it) => [paid(amount, it)]))];
   };
-  const intent = await paymentIntent(client.network, from, { to: `key:${key}`, amount, memo: "" }, draft.link);
+  const intent = await paymentIntent(client.network, request, { to: `key:${key}`, amount, memo: "" }, draft.link);
   const sign = () =>
     wallet.sign(from, operation, { intent, feeMax: fee, guard: async () => refuseExpired(draft.link) });
   return { amount, intent, parts, label: "Sign and send", sign, done };

@@ -60,12 +60,14 @@ function unitsOf(text) {
   }
 }
 
-/** A pasted link without the quotes, brackets and punctuation of its sentence. @param {string} text */
+/**
+ * A pasted link without the quotes, brackets and punctuation of its sentence. A memo at its end stays whole, as when the link
+ * is opened.
+ * @param {string} text
+ */
 function unwrapped(text) {
-  const inner = text.trim().replace(/^[<("“]/, "");
-  const bare = inner.replace(/[>)"”.,;:!?]{1,4}$/, "");
-  // A bracket that the link has opened belongs to it, as in the memo "Order (17)".
-  return /\([^)]*$/.test(bare) && inner[bare.length] === ")" ? `${bare})` : bare;
+  const inner = text.trim().replace(/^[<("“](?:(.*)[>)"”][.,;:!?]{0,3}$)?/, "$1");
+  return /&memo=[^&]*$/.test(inner) ? inner : inner.replace(/[>)"”.,;:!?]{1,4}$/, "");
 }
 
 /** The fragment of a pasted payment link, without "#"; "" for any other text. @param {string} text */

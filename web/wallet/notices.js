@@ -17,6 +17,8 @@ import { isOpen } from "./journal.js";
 
 const readingMs = 1500;
 
+export const equalWords = "An equal payment was made from another device or tab.";
+
 /** @type {Map<string, Element>} by the ID of the record that the element shows */
 const shownBy = new Map();
 
@@ -31,7 +33,7 @@ export function showNotices(wallet) {
   let payments = [];
   const draw = () => {
     const due = payments.filter((it) => !isInSight(shownBy.get(it.id)));
-    const states = due.map((it) => [it.id, isOpen(it) || it.status]);
+    const states = due.map((it) => [it.id, isOpen(it) || it.status, it.equal]);
     redraw(box, states, () => due.toReversed().map((it) => notice(wallet, it)));
   };
   wallet.payments.watch((now) => {
@@ -96,12 +98,14 @@ function notice(wallet, payment) {
  * The tone, icon, heading and explanation of a notice, and its link.
  * @param {Payment} payment @returns {[string, import("../icons.js").IconName, string, string, HTMLAnchorElement | ""]}
  */
-function wordingOf({ status, pays, route, advice, why = "", result }) {
+function wordingOf({ status, pays, route, advice, why = "", result, equal }) {
   if (status === "done") {
     const operation = `${result?.request.account}:${result?.request.sequence_number}`;
     return ["good", "check", pays ? "Paid" : "Done", "It is final.", link(pays ? operation : route, "View")];
   }
   if (status === "stalled") return ["warn", "alert", "Not finished", sentence(why), link(route, "Review the order")];
+  if (status === "failed" && equal)
+    return ["warn", "alert", "Not sent from here", equalWords, link(equal, "View that payment")];
   if (status === "failed")
     return [
       "bad",

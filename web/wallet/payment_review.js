@@ -115,7 +115,7 @@ export async function reviewPayment(wallet, draft, onPaid) {
     return [paidNote(amount, `${payeeWords(to)}. The payment is final.`, actionRow(...next))];
   };
   const label = origin?.isInvoice ? `Pay ${money(amount)}` : "Sign and send";
-  const intent = await paymentIntent(client.network, from, { to, amount, memo: draft.memo }, origin);
+  const intent = await paymentIntent(client.network, quote.request, { to, amount, memo: draft.memo }, origin);
   const sign = async () => wallet.sign(from, operation, { intent, feeMax: fee, guard, key: key() });
   return { amount, intent, parts, label, sign, refresh: async () => (quote = await newQuote()), done };
 }

@@ -3,17 +3,24 @@
 //
 // The tab that signs a payment holds a lock with its ID. Whichever tab gets that lock next knows that the signer is gone.
 
-import { repeatOf } from "./entries.js";
-import { requestOf } from "./history.js";
-import { abandon, begin, doneWith, isOpen, paymentsIn, remove, update } from "./journal.js";
+import {
+  abandon,
+  begin,
+  doneWith,
+  isOpen,
+  paymentsIn,
+  remove,
+  Repeated,
+  repeats,
+  update,
+  wouldDouble,
+} from "./journal.js";
 
 /**
  * @typedef {import("./journal.js").Payment} Payment
  * @typedef {import("./journal.js").Intent} Intent
  * @typedef {import("./journal.js").Result} Result
  */
-
-const repeatsSearched = 64;
 
 /** A payment has ended without being made. `cause` is the error of the call that signed it. */
 export class Failed extends Error {}
@@ -30,6 +37,8 @@ export class Payments {
   #seen = new Set();
   /** @type {Set<string>} the records whose signer this tab watches */
   #watched = new Set();
+  /** @type {Map<string, Payment>} the ended records that this tab has heard of, also once they are removed */
+  #ended = new Map();
   #otherTabs;
 
   /** @param {import("./wallet.js").Wallet} wallet @param {string} name of the wallet */
@@ -107,30 +116,67 @@ export class Payments {
         return done;
       });
     } catch (cause) {
-      const { result, why = /** @type {Error} */ (cause).message } = (await ending) ?? {};
-      if (result) return result;
-      throw new Failed(why, { cause });
+      const ended = await ending;
+      if (ended?.result) return ended.result;
+      // A saved order fails only when validators respond, so this search does not delay the news of an outage.
+      const hasEqual = ended?.order && (await this.#findEqual(ended).catch(() => false));
+      throw new Failed(ended?.why ?? /** @type {Error} */ (cause).message, {
+        cause: hasEqual ? new Repeated() : cause,
+      });
     } finally {
       this.#waiting.delete(intent.id);
     }
   }
 
-  /** Turns a failure into a payment if another device has made it since, so that its notice does not ask for a second one. */
-  async findRepeats() {
-    const { client, history } = this.wallet;
-    for (const { id, status, order, pays } of await this.list()) {
-      if (status !== "failed" || !order || !pays) continue;
-      const entry = history.entryOf(requestOf(order));
-      const next = (await client.latest(entry.account))?.next ?? 0n;
-      const repeat = repeatOf(entry, await history.operations(entry.account, next, repeatsSearched));
-      const done = repeat && doneWith(await client.certified(repeat.account, repeat.number));
-      if (done) await this.wallet.change((state) => update(state, id, done));
-    }
+  /**
+   * For a review that opens now. The function lists the records that an intent would double: those of `list`, and those that
+   * have ended since, which the user may have seen only in another tab.
+   * @returns {(intent: Intent) => Promise<Payment[]>}
+   */
+  doubles() {
+    const old = new Set(this.#ended.keys());
+    return async (intent) => {
+      const listed = await this.list();
+      return [...listed, ...[...this.#ended.values()].filter((it) => !old.has(it.id))].filter((it) =>
+        wouldDouble(it, intent),
+      );
+    };
+  }
+
+  /**
+   * Marks the failures whose payment another device has made, so that nothing asks for a second one.
+   * @param {Intent} [intent] only those that this repeats
+   */
+  async findEquals(intent) {
+    for (const it of await this.list())
+      if (it.status === "failed" && !it.equal && (!intent || repeats(it, intent))) await this.#findEqual(it);
+  }
+
+  /**
+   * Throws Repeated if the account has made an equal payment between the review and this request, unless the user wants a
+   * second one.
+   * @param {Intent} intent @param {{ sequence_number: bigint }} request
+   */
+  async refuseEqual(intent, request) {
+    if (!intent.known?.length && (await this.#findEqual(intent, request.sequence_number)))
+      throw new Repeated("an equal payment came first");
+  }
+
+  /** @param {Intent} intent @param {bigint} [next] */
+  async #findEqual({ id, pays, since }, next) {
+    if (!pays || !since) return false;
+    const made = await this.wallet.history.paymentsSince(since, pays, next);
+    const equal = made.find((it) => it.amount === pays.amount)?.id;
+    if (equal) await this.wallet.change((state) => update(state, id, { equal }));
+    return !!equal;
   }
 
   /** @param {Payment[]} ended */
   #hear(ended) {
-    for (const payment of ended) this.#waiting.get(payment.id)?.(payment);
+    for (const payment of ended) {
+      this.#ended.set(payment.id, payment);
+      this.#waiting.get(payment.id)?.(payment);
+    }
     this.list().then(
       (payments) => this.#listeners.forEach((listener) => listener(payments)),
       () => {}, // the store is closed, and the page is about to reload

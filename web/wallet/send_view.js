@@ -71,7 +71,9 @@ async function sendForm(wallet, link, payer) {
     memo: field(
       "Memo",
       { name: "memo", value: link.memo },
-      "Optional and public. Up to 64 bytes, or 52 for a deposit address.",
+      /[>)"”.,;:!?]$/.test(link.memo)
+        ? "Public. The link’s memo ends in punctuation. Remove any that belongs to the sentence around the link."
+        : "Optional and public. Up to 64 bytes, or 52 for a deposit address.",
     ),
   };
   /** @type {HTMLInputElement[]} */

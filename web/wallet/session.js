@@ -43,7 +43,7 @@ export async function startSession(app, wallet) {
 async function resumeRepeatedly(wallet) {
   for (;;) {
     await wallet.resume().catch(() => {}); // the next round retries
-    if (!document.hidden) await wallet.payments.findRepeats().catch(() => {});
+    if (!document.hidden) await wallet.payments.findEquals().catch(() => {});
     await sleep(resumeMs);
   }
 }

@@ -10,7 +10,7 @@ import { inBatches } from "./batches.js";
 import { keyOf } from "./entries.js";
 import { Groups } from "./groups.js";
 import { History, proofOf, requestOf } from "./history.js";
-import { doneWith, endOrder, saveOrder, update } from "./journal.js";
+import { doneWith, endOrder, restoreOrders, saveOrder, update } from "./journal.js";
 import { Keyring, storedForm } from "./keyring.js";
 import { Payments } from "./payments.js";
 import { Proposals } from "./proposals.js";
@@ -245,11 +245,15 @@ export class Wallet {
    * @returns {Promise<Signed>}
    */
   sign(account, operation, { intent, feeMax, guard, key }) {
+    const check = async (/** @type {any} */ request) => {
+      await this.payments.refuseEqual(intent, request);
+      await guard?.(request);
+    };
     /** @param {(done: Signed) => void} onFinal */
     const work = async (onFinal) => {
       await this.prepare(account, key);
       const save = async (/** @type {string} */ order) => {
-        await guard?.(requestOf(order)).catch(async (error) => {
+        await check(requestOf(order)).catch(async (error) => {
           await this.change((state) => saveOrder(state, intent.id, account, null));
           throw error;
         });
@@ -289,16 +293,17 @@ export class Wallet {
 
   /** Resumes pending orders, submissions and open swaps, unless another tab does. Only a contended order needs its key, so a locked wallet resumes the others. */
   async resume() {
-    const accounts = Object.keys((await this.state()).orders);
+    const { orders } = await this.state();
     const instances = this.keyring.isLocked ? [] : await this.proposals.open();
-    const submitted = (await this.payments.list()).filter((it) => it.file && it.status === "pending");
-    if (accounts.length + instances.length + submitted.length === 0) return;
+    const pending = (await this.payments.list()).filter((it) => it.status === "pending" && (it.order || it.file));
+    if (Object.keys(orders).length + instances.length + pending.length === 0) return;
     await navigator.locks.request(nameOf(this.client), { ifAvailable: true }, async (lock) => {
       if (lock === null) return;
+      const state = await this.change((it) => restoreOrders(it, (order) => requestOf(order).account));
       // Whatever fails here stays pending, and the next call retries it.
-      for (const account of accounts) await this.#finish(account).catch(() => {});
+      for (const account of Object.keys(state.orders)) await this.#finish(account).catch(() => {});
       for (const instance of instances) await this.proposals.advance(instance).catch(() => {});
-      for (const { id } of submitted) await this.approvals.complete(id).catch(() => {});
+      for (const { id } of pending.filter((it) => it.file)) await this.approvals.complete(id).catch(() => {});
     });
   }
 

@@ -26,8 +26,8 @@ const signingOf = ({ network }, { key, group }) =>
 const proofOf = (certificate, { account }) => ({ account, earlier: [], certificate, lock: null });
 
 /** @param {Request} request */
-const lostNumber = ({ account, sequence_number }) =>
-  new LostRace(`account ${account} executed a different request as operation ${sequence_number}`);
+const lostNumber = ({ account }) =>
+  new LostRace(`another operation of account ${account} came first, perhaps from another device`);
 
 /** @param {Request} lock */
 export const whyLocked = ({ account, operation }) =>
