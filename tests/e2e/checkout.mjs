@@ -10,10 +10,10 @@ const { ZEF_SHOP: shop, WALLET, TOKEN } = process.env;
 const price = 4_500_000;
 let orders = 0;
 
-async function call(method, url, token, body) {
+async function call(method, url, token, body, headers) {
   const response = await fetch(url, {
     method,
-    headers: { Authorization: `Bearer ${token}` },
+    headers: { Authorization: `Bearer ${token}`, ...headers },
     body: JSON.stringify(body),
   });
   const result = await response.json();
@@ -35,7 +35,7 @@ async function newOrder(terms = {}) {
     invoice,
     has,
     pay: (amount = price) => payFromOutside("1", amount, memo),
-    refund: (query = "") => call("DELETE", url + query, "staff"),
+    refund: (query = "", headers) => call("DELETE", url + query, "staff", undefined, headers),
     cancel: () => call("POST", `${invoiceUrl}/cancel`, TOKEN, {}),
   };
 }
@@ -132,7 +132,8 @@ async function showsRefundsOfItsOwnPayment(newPage) {
   await press(page, "Pay 4.50 DEMO");
   await appears(page, ".note.good", "Paid. 4.50 DEMO");
   await order.has("status", "settled");
-  await order.refund("?amount=1.50DEMO");
+  await assert.rejects(order.refund("?amount=0.75DEMO"), /Idempotency-Key/);
+  for (const key of ["first", "second", "first"]) await order.refund("?amount=0.75DEMO", { "Idempotency-Key": key });
   await appears(page, ".note.warn", "Partly refunded. Of 4.50 DEMO, the recipient has sent back 1.50 DEMO.");
   await shopShows(page, order, "We have refunded part", "Price4.50 DEMOPaid to us4.50 DEMOSent back1.50 DEMO");
   await inspect(page, "shop-partly-refunded");
@@ -209,9 +210,31 @@ async function offersNothingWhilePending(newPage) {
   await inspect(page, "checkout-failed");
 }
 
+async function countsWhatArrivesForALinkToTheRest(newPage) {
+  const page = await newPage();
+  const rest = { route: "pay=2&amount=1500000&memo=assigned&invoice=1&paid=3000000" }; // the 3.00 had another memo
+  await visit(page, rest.route);
+  await page.locator("svg.qr").waitFor();
+  await payFromOutside("2", 1_500_000, "assigned");
+  await appears(page, ".note.good", "Paid. 1.50 DEMO");
+  await offersNoPayment(page);
+  await page.reload();
+  await appears(page, ".note.good", "Paid. 1.50 DEMO");
+
+  await reopen(page, rest);
+  await appears(page, ".note.warn", "This invoice may be paid already");
+  await claimsNoPayment(page);
+  await offersNoPayment(page);
+  await inspect(page, "checkout-unclear");
+}
+
 async function findsAnOldPaymentOrSaysHowFarItLooked(newPage) {
   const { page } = await customer(newPage, 10_000_000);
-  const [own, other] = [await newOrder(), await newOrder()];
+  const [own, other, shared] = [await newOrder(), await newOrder(), await newOrder()];
+  await shared.pay(2_000_000);
+  await visit(page, shared.route);
+  await press(page, "Pay 2.50 DEMO");
+  await shared.has("status", "settled");
   await visit(page, own.route);
   await press(page, "Pay 4.50 DEMO");
   await own.has("status", "settled");
@@ -229,6 +252,9 @@ async function findsAnOldPaymentOrSaysHowFarItLooked(newPage) {
   await appears(page, ".note.good", "Paid. 4.50 DEMO");
   await reopen(page, other);
   await appears(page, "main", "Only the recipient’s last 64 payments were checked");
+  await reopen(page, shared);
+  await appears(page, ".note.warn", "may be paid already. The recipient has received 2.50 DEMO");
+  await offersNoPayment(page);
   await own.refund();
   await reopen(page, own);
   await appears(page, ".note.warn", /^Refunded\./);
@@ -242,6 +268,7 @@ const flows = {
     showsExcess,
     neverClaimsThatAnOrderIsOpen,
     offersNothingWhilePending,
+    countsWhatArrivesForALinkToTheRest,
     findsAnOldPaymentOrSaysHowFarItLooked,
   ],
 };

@@ -35,7 +35,11 @@ test("a credit that cannot be verified hides no later one, and counts once it ca
 /** For a link of 600, at the time 9 s. */
 function standing(parameters, evidence, paidBefore = 0n) {
   const link = readLink(new URLSearchParams(`pay=1&amount=600&memo=a&${parameters}`));
-  return standingOf({ link, paidBefore }, { payments: [], returns: [], own: [], isPending: false, ...evidence }, 9000);
+  return standingOf(
+    { link, paidBefore },
+    { payments: [], returns: [], own: [], sent: [], isPending: false, searched: "last", ...evidence },
+    9000,
+  );
 }
 const paying = (...amounts) => amounts.map((amount, i) => ({ id: `0:${i}`, amount: BigInt(amount), statedMs: i }));
 const timed = (times) => [{ id: "0:0", amount: 600n, statedMs: null, ...times }];
@@ -70,17 +74,31 @@ test("a link's state and what is due follow from the evidence", () => {
 });
 
 test("a link for the rest does not count the payments that preceded it", () => {
+  const seen = (follows, amount) => [{ id: "9:0", amount, follows }];
+  const dust = Array.from({ length: 60 }, (_, i) => 1000 + 2 * i * i);
   const rows = [
-    [{ payments: paying(700) }, "open", 600n, true],
-    [{ payments: paying(300, 400, 100) }, "open", 500n, true],
+    [{ payments: paying(700) }, "open", 600n],
+    [{ payments: paying(300, 400, 100) }, "open", 500n],
+    [{ payments: paying(100, 700) }, "open", 500n], // the first payer's clock is fast
+    [{ payments: paying(100, 700), own: seen(undefined, 100n) }, "open", 400n],
     [{ payments: paying(700, 600) }, "paid", 0n],
     [{ own: paying(600) }, "paid", 0n],
-    [{ payments: paying(600) }, "open", 600n, false], // the shop has counted 700 that the search does not find
+    // The shop has counted 700 that the search does not find.
+    [{ payments: paying(600) }, "unclear", null],
+    [{ payments: paying(800) }, "paid", 0n],
+    [{ payments: seen("700", 600n) }, "paid", 0n],
+    [{ payments: seen("700", 200n) }, "open", 400n],
+    [{ payments: seen("0", 700n) }, "open", 600n], // the tab saw it arrive for the first link
+    [{ payments: paying(...dust) }, "unclear", null, BigInt(dust.reduce((a, b) => a + b)) - 1n], // too many sums to try
+    // This wallet's payments from before the search.
+    [{ sent: paying(700) }, "open", 600n],
+    [{ sent: paying(250) }, "unclear", null, 0n],
+    [{ sent: paying(250, 350) }, "paid", 0n, 0n],
+    [{ sent: paying(250), payments: timed({ amount: 250n, afterMs: 0 }) }, "open", 350n, 0n],
   ];
-  for (const [i, [evidence, state, due, isCertain]] of rows.entries()) {
-    const found = standing("invoice=1", evidence, 700n);
+  for (const [i, [evidence, state, due, paidBefore = 700n]] of rows.entries()) {
+    const found = standing("invoice=1", evidence, paidBefore);
     assert.deepEqual([found.state, found.due], [state, due], `row ${i}`);
-    if (state === "open") assert.equal(found.isDueCertain, isCertain, `row ${i}`);
   }
 });
 

@@ -2,10 +2,10 @@
 // Gathers the evidence about a link, from the ledger and from this browser's wallet, and keeps it up to date.
 
 import { payeeIn } from "../../sdk/protocol/payees.js";
+import { inBatches } from "../wallet/batches.js";
 import { isOpen } from "../wallet/journal.js";
 import { watchAccount } from "../watch.js";
 import { Ledger, noFindings } from "./ledger.js";
-import { standingOf } from "./state.js";
 
 /**
  * @typedef {import("./state.js").Evidence & import("./ledger.js").Findings} Evidence
@@ -20,8 +20,8 @@ export class EvidenceWatch {
   #findings = noFindings;
   /** @type {Map<string, import("./state.js").Payment>} */
   #own = new Map();
-  /** @type {Set<bigint>} the amounts whose references were looked up */
-  #asked = new Set();
+  /** @type {import("./state.js").Payment[] | undefined} until the wallet's history has been searched */
+  #sent;
   /** @type {Set<string>} the entries that were seen unfinished */
   #followed = new Set();
   /** @type {Entry[]} those with the link's recipient and memo */
@@ -38,7 +38,12 @@ export class EvidenceWatch {
 
   /** @returns {Evidence} */
   get evidence() {
-    return { ...this.#findings, own: [...this.#own.values()], isPending: this.#entries.some(isOpen) };
+    return {
+      ...this.#findings,
+      own: [...this.#own.values()],
+      sent: this.#sent ?? [],
+      isPending: this.#entries.some(isOpen),
+    };
   }
 
   /** @param {import("../page.js").Stay} stay */
@@ -81,24 +86,23 @@ export class EvidenceWatch {
   }
 
   async #read() {
-    const { invoice, ledger } = this;
-    if (ledger) {
-      await this.#findOwn(invoice.amount);
-      const findings = await ledger.read(this.evidence.own);
-      await this.#findOwn(standingOf(invoice, { ...this.evidence, ...findings }, Date.now()).due);
-      this.#findings = findings;
+    if (this.ledger) {
+      if (!this.#sent) await this.#searchWallet().catch(() => {}); // the next read tries again
+      this.#findings = await this.ledger.read([...this.evidence.own, ...this.evidence.sent]);
     }
     this.isKnown = true;
     this.#report();
   }
 
-  /** The reference finds the wallet's payment of an amount at any age, whichever device made it. @param {bigint | null} amount */
-  async #findOwn(amount) {
-    const { link, to, memo } = this.invoice;
-    if (!this.wallet || !link.isInvoice || !amount || this.#asked.has(amount)) return;
-    const own = await this.wallet.history.invoicePayment({ to, amount, memo }).catch(() => undefined);
-    if (own === undefined || own?.isPending) return; // the next read asks again
-    this.#asked.add(amount);
+  /** Finds the wallet's payments, whichever device made them: of this link at any age, and recent ones of any amount. */
+  async #searchWallet() {
+    const { wallet, invoice } = this;
+    const { link, to, amount, memo } = invoice;
+    if (!wallet || !link.isInvoice || !amount) return;
+    const own = await wallet.history.invoicePayment({ to, amount, memo });
+    if (own?.isPending) return;
     if (own && !this.#own.has(own.id)) this.#own.set(own.id, { id: own.id, amount });
+    const search = (/** @type {string} */ account) => wallet.history.paymentsSince({ account, number: 0n }, invoice);
+    this.#sent = (await inBatches((await wallet.state()).accounts, search)).flat();
   }
 }

@@ -16,7 +16,7 @@ import { totalOf } from "./state.js";
  * were searched.
  * @typedef {{ payments: import("./state.js").Payment[], returns: import("./state.js").Return[], isReachable: boolean,
  *             searched: "all" | "last" | "none", areReturnsKnown: boolean }} Findings
- * @typedef {{ id: string, afterMs?: number, byMs?: number }} Sighting
+ * @typedef {{ id: string, afterMs?: number, byMs?: number, follows?: string }} Sighting
  */
 
 /** Each costs one query before the checkout offers a payment. */
@@ -38,11 +38,12 @@ export class Ledger {
   #isWhole = true;
 
   /** @param {any} client @param {import("./view.js").Invoice} invoice it has a memo */
-  constructor(client, { link, to, address, memo }) {
+  constructor(client, { link, to, address, memo, paidBefore }) {
     const { account, customer } = payeeIn(to);
     this.client = client;
     this.account = account;
     this.memo = memo;
+    this.paidBefore = String(paidBefore);
     this.isInvoice = link.isInvoice;
     this.storageKey = `sightings ${address} ${memo}`;
     this.returns = new Returns(client, account);
@@ -94,7 +95,8 @@ export class Ledger {
     this.#listedMs = startMs;
 
     // Of two sightings of a credit, the first counts.
-    const sightings = wanted.map(({ id }) => ({ id, afterMs, byMs: Date.now() }));
+    const follows = isFirst ? undefined : this.paidBefore;
+    const sightings = wanted.map(({ id }) => ({ id, afterMs, byMs: Date.now(), follows }));
     const lists = [isFirst ? this.#remembered() : [], sightings, own];
     const verified = Promise.all(lists.map((it) => this.checks.update(it)));
     this.checks.skip(credits);
@@ -103,7 +105,7 @@ export class Ledger {
 
   /** For a reload, after which the payments may be too old for the search. @param {Sighting[]} payments */
   #remember(payments) {
-    const sightings = payments.map(({ id, afterMs, byMs }) => ({ id, afterMs, byMs }));
+    const sightings = payments.map(({ id, afterMs, byMs, follows }) => ({ id, afterMs, byMs, follows }));
     tabStorage.setItem(this.storageKey, JSON.stringify(sightings));
   }
 

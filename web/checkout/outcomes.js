@@ -3,11 +3,12 @@
 
 import { payeeWords } from "../addresses.js";
 import { buttonLink, card, listRow } from "../components.js";
-import { link as linkTo, make, note } from "../dom.js";
+import { link as linkTo, make, more, note } from "../dom.js";
 import { timeText } from "../format.js";
 import { icon } from "../icons.js";
 import { hint, strong } from "../layout.js";
 import { money } from "../money.js";
+import { writeLink } from "../wallet/links.js";
 import { creditsSearched } from "./ledger.js";
 import { totalOf } from "./state.js";
 
@@ -24,20 +25,20 @@ const rowsMax = 10;
 /** @type {Report} */
 export function outcome(invoice, standing, coverage) {
   const outage = note("warn", "Cannot reach the validators, so a payment or a refund may not show yet.");
-  const reports = { open, pending, paid, late, refunded, expired };
+  const reports = { open, pending, paid, late, refunded, expired, unclear };
   return [coverage.isReachable ? "" : outage, ...reports[standing.state](invoice, standing, coverage)];
 }
 
 /** @type {Report} */
 function open({ link }, standing) {
-  const { paid, due, isDueCertain } = standing;
+  const { paid, due } = standing;
   if (!link.isInvoice) {
     const words = `The recipient has just received ${money(paid)} with this reference. Other people may use the same link.`;
     return paid > 0n ? [card("", note("", words), transfers(standing))] : [];
   }
   if (paid === 0n) return [];
   const words =
-    due !== null && isDueCertain
+    due !== null
       ? [strong("Partly paid. "), `${money(paid)} paid, ${money(due)} due.`]
       : [`The recipient has received ${money(paid)} with this reference.`];
   return [card("", note("warn", ...words), transfers(standing))];
@@ -108,7 +109,7 @@ function refunded(invoice, standing) {
   return closed(
     invoice,
     standing,
-    ["attention", "back"],
+    ["attention", "coins"],
     [
       note("warn", strong(kept > 0n ? "Partly refunded. " : "Refunded. "), words),
       hint("Do not pay this link again. ", askTheShop(invoice, "about the order")),
@@ -128,6 +129,22 @@ function expired(invoice, standing) {
       standing.paid > 0n
         ? note("bad", words, part, askTheShop(invoice, "to accept or refund it"))
         : note("bad", words, "If you have not paid it, ask the seller for a new link."),
+    ],
+  );
+}
+
+/** The shop's next link may be just as unclear, so a way to pay remains. @type {Report} */
+function unclear(invoice, standing) {
+  const { address: to, memo } = invoice;
+  const words = `The recipient has received ${money(standing.paid)} with this reference, and perhaps more that this page cannot find.`;
+  return closed(
+    invoice,
+    standing,
+    ["attention", "info"],
+    [
+      note("warn", strong("This invoice may be paid already. "), words),
+      hint(askTheShop(invoice, "what is due")),
+      more("If something is still due", linkTo(writeLink({ to, memo }), "Send it with this reference")),
     ],
   );
 }
