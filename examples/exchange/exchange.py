@@ -104,7 +104,8 @@ class Exchange:
     def balance(self, customer: int) -> int:
         """What the customer may withdraw: a withdrawal is deducted from its request on, and only once."""
         amounts = self.books.execute(
-            "SELECT amount FROM entries WHERE customer = :it UNION ALL SELECT '-' || amount FROM due WHERE customer = :it",
+            "SELECT amount FROM entries WHERE customer = :it "
+            "UNION ALL SELECT '-' || amount FROM due WHERE customer = :it",
             {"it": str(customer)},
         )
         return sum(int(amount) for (amount,) in amounts)

@@ -1,4 +1,5 @@
-"""Deposit addresses and payment IDs on the command line. The payer matrix has the other clients and kinds of account."""
+"""Deposit addresses and payment IDs on the command line.
+The payer matrix has the other clients and kinds of account."""
 import csv
 import datetime
 import io

@@ -54,7 +54,8 @@ def partition(deployment, organisation, rng, seconds, others=0):
 
 
 def rot(deployment, organisation, rng):
-    """The doctor has the workers repair the damage (docs/incidents/alerts.md#store-damaged). A crash then proves the repair."""
+    """The doctor has the workers repair the damage (docs/incidents/alerts.md#store-damaged).
+    A crash then proves the repair."""
     for pattern in map(re.compile, ("tables/.*-0$", "checkpoints/", "workers/.*/log/")):
         key = wait_for(functools.partial(organisation.store.rot, pattern.match, rng), f"there is a {pattern.pattern}")
         deployment.history.say(f"  a bit flips in {key}")

@@ -1,4 +1,5 @@
-"""Runs a network under production conditions and judges it (make rehearsal; docs/internals/testing.md#the-rehearsal)."""
+"""Runs a network under production conditions and judges it
+(make rehearsal; docs/internals/testing.md#the-rehearsal)."""
 import argparse
 import pathlib
 import resource
