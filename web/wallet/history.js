@@ -86,10 +86,9 @@ export class History {
   /**
    * An account's payments to a payee with a memo, from a number on, as far back as the cache reaches.
    * @param {{ account: string, number: bigint }} since @param {{ to: string, memo: string }} terms
-   * @param {bigint} [next] the number at which the search ends; by default, the account's next one
    */
-  async paymentsSince({ account, number }, terms, next) {
-    next ??= (await this.client.latest(account))?.next ?? 0n;
+  async paymentsSince({ account, number }, terms) {
+    const next = (await this.client.latest(account))?.next ?? 0n;
     if (next <= number) return [];
     return paymentsTo(await this.operations(account, next, Math.min(Number(next - number), cachedMax)), terms);
   }

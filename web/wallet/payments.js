@@ -158,14 +158,14 @@ export class Payments {
    * @param {Intent} intent @param {{ sequence_number: bigint }} request
    */
   async refuseEqual(intent, request) {
-    if (!intent.known?.length && (await this.#findEqual(intent, request.sequence_number)))
-      throw new Repeated("an equal payment came first");
+    if (intent.known?.length || request.sequence_number === intent.since?.number) return;
+    if (await this.#findEqual(intent)) throw new Repeated("an equal payment came first");
   }
 
-  /** @param {Intent} intent @param {bigint} [next] */
-  async #findEqual({ id, pays, since }, next) {
+  /** @param {Intent} intent */
+  async #findEqual({ id, pays, since }) {
     if (!pays || !since) return false;
-    const made = await this.wallet.history.paymentsSince(since, pays, next);
+    const made = await this.wallet.history.paymentsSince(since, pays);
     const equal = made.find((it) => it.amount === pays.amount)?.id;
     if (equal) await this.wallet.change((state) => update(state, id, { equal }));
     return !!equal;
