@@ -6,7 +6,7 @@ import { createServer } from "node:http";
 import { test } from "node:test";
 
 import { AllowedHosts, gatewayUrl, isPrivateHost } from "../src/connection/allowed_hosts.js";
-import { CommitteeDirectory, Contact } from "../src/connection/contacts.js";
+import { CommitteeDirectory } from "../src/connection/contacts.js";
 import { pinnedIdOf } from "../src/connection/directory.js";
 import { Client, decode, encode, InvalidNetwork, Network, types, Unavailable } from "../src/index.js";
 import { Committee, keys, seeded } from "./committee.js";
@@ -19,7 +19,7 @@ async function serve(t) {
   world.honest = () => ({ network: network.id, adoptions: committee.decisions, contacts: world.contacts });
   world.contactOf = async (key, gateway, issued_ms = 1n) => {
     const contact = { validator: key.publicKey, issued_ms, address: "host:1", gateway };
-    return { contact, signature: await network.sign(key, contact, "Contact", Contact) };
+    return { contact, signature: await network.sign(key, contact, "Contact", types.Contact) };
   };
   world.start = async (seat, key, issued) => {
     const at = world.servers.length;

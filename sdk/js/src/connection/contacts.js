@@ -1,19 +1,17 @@
 // The validators' signed contacts, and the gateways that follow from them (docs/reference/epoch-rules.md, H14).
 
-import { encode, fixed, hexOf, list, Reader, struct, text, u64 } from "../foundation/bcs.js";
-import { Adoption, BatchSignature, Hash, NewEpoch } from "../protocol/types.js";
+import { encode, hexOf, list, Reader, struct } from "../foundation/bcs.js";
+import { Adoption, Contact, Hash, NewEpoch, SignedContacts } from "../protocol/types.js";
 import { gatewayUrl } from "./allowed_hosts.js";
 
-/** @typedef {{ validator: string, issued_ms: bigint, address: string, gateway: string }} Contact */
+/** @typedef {{ validator: string, issued_ms: bigint, address: string, gateway: string }} KnownContact */
 
-export const Contact = struct({ validator: fixed(32), issued_ms: u64, address: text, gateway: text });
-const SignedContacts = list(struct({ contact: Contact, signature: BatchSignature }), 0, 512);
 export const CommitteeDirectory = struct({ network: Hash, adoptions: list(Adoption), contacts: SignedContacts });
 
 const isPlain = (/** @type {string} */ url) => /^[!-~]{0,300}$/.test(url);
 
 export class Contacts {
-  /** @type {Map<string, Contact>} by public key */
+  /** @type {Map<string, KnownContact>} by public key */
   #known = new Map();
 
   /** @param {import("../protocol/network.js").Network} network */

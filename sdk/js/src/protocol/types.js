@@ -17,7 +17,7 @@ export const Uid = {
   read: (reader) => parts.read(reader).join("/"),
 };
 
-export const BatchSignature = struct({ signature: fixed(64), index: u32, size: u32, path: list(Hash, 0, 16) });
+const BatchSignature = struct({ signature: fixed(64), index: u32, size: u32, path: list(Hash, 0, 16) });
 
 const Payment = struct({ recipient: variant({ Burn: nothing, Account: struct({ uid: Uid }) }), amount: u64, memo: bytes });
 const Functionality = variant({
@@ -192,8 +192,8 @@ const Report = struct({
   lock: option(struct({ what: Approve, votes })),
 });
 
-const Contact = struct({ validator: PublicKey, issued_ms: u64, address: text, gateway: text });
-const Contacts = list(struct({ contact: Contact, signature: fixed(64) }), 0, 512);
+export const Contact = struct({ validator: PublicKey, issued_ms: u64, address: text, gateway: text });
+export const SignedContacts = list(struct({ contact: Contact, signature: BatchSignature }), 0, 512);
 export const Query = variant({
   SubmitOrder: struct({ order: RequestOrder }),
   SubmitProof,
@@ -246,7 +246,7 @@ export const Query = variant({
     credential: struct({ introduction: Introduction, signature: BatchSignature }),
   }),
   QueryReport: struct({ fresh: bool }),
-  QueryContacts: struct({ shown: Contacts }),
+  QueryContacts: struct({ shown: SignedContacts }),
 });
 
 const why = struct({ why: text });
@@ -320,7 +320,7 @@ export const Answer = variant({
   PendingLock: struct({ lock: Release }),
   ChangesPages: struct({ pages: list(struct({ page: ChangesPage, signature: BatchSignature }), 0, 1024) }),
   SignedReport: struct({ report: Report, signature: BatchSignature, prompted_ms: u64 }),
-  KnownContacts: struct({ contacts: Contacts }),
+  KnownContacts: struct({ contacts: SignedContacts }),
 });
 
 export const Genesis = struct({
