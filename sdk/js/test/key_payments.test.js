@@ -104,7 +104,7 @@ test("a resumed payment is lost if another request has taken either number", asy
     [
       at("SubmitRelease", 0n),
       { OpenAccount: { new_id: "0/0", new_owner: keys[1].publicKey, funding: 0n } },
-      /different/,
+      /another operation of account 0 came first/,
     ],
     [at("SubmitAttempt", 1n), transfer(payment("1", 5000n)), /0\/0 was opened, but nothing was paid into it/],
   ])

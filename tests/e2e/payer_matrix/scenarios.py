@@ -550,8 +550,9 @@ def in_browser(case, payer, oracle, action):
     invoice, other = (invoice_for(action, it) for it in (42, 43))
     given = {
         "CHROMIUM": shutil.which("chromium"),
-        "ZEF_NETWORK": json.dumps(case.stage.net.line),
+        "ZEF_NETWORK": json.dumps(case.stage.with_web_ui()),
         "ZEF_PHRASE": case.phrase,
+        "ZEF_FIRST_GATEWAY": case.stage.net.line["gateway"],
         "ZEF_LINK": invoice.link[1:],
     }
     assert given["CHROMIUM"], "chromium is missing; run scripts/setup test"

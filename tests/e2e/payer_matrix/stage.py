@@ -66,6 +66,15 @@ class Stage(contextlib.ExitStack):
         urls = [known[seat] if it.is_online else f"http://{it.address}" for seat, it in self.seats.items()]
         return (urls, self.ledger.retired) if self.is_changed else (urls, {})
 
+    def with_web_ui(self):
+        """The network's line, whose first gateway has a fixed list. Without healers, the directory has no contacts."""
+        first, *others = self.net.line["validators"]
+        gateways = [it["gateway"] for it in (first, *others)]
+        flags = ("--balancer", first["address"], "--genesis", self.file("genesis.json"), "--gateways", *gateways)
+        server = Server("gateway", "--listen", "127.0.0.1:0", *flags, err=os.path.join(self.directory, "web.log"))
+        self.callback(server.kill)
+        return self.net.line | {"validators": [first | {"gateway": server.ready()["gateway"]}, *others]}
+
     def start_newcomer(self, seat):
         """Returns its flags for the draft, its relay and its gateway."""
         path = os.path.join(self.directory, f"newcomer-{seat}")

@@ -8,4 +8,4 @@ async function paysTheInvoice(newPage) {
   await signAndSend(page, `Pay ${new URLSearchParams(process.env.ZEF_LINK).get("amount")}`);
 }
 
-await run([paysTheInvoice]);
+await run([paysTheInvoice], [process.env.ZEF_FIRST_GATEWAY]);
