@@ -89,7 +89,7 @@ class Interruptions(WalletTest):
 
 
 class EveryInterruption(WalletTest):
-    """KINDS, POINTS and SEED select fewer; see page_interruptions.mjs."""
+    """KINDS, POINTS and SEED select fewer; see page_interruptions.mjs. So does a smaller number of VALIDATORS."""
 
     def node(self, *arguments, **environment):
         """Prints its progress, and takes longer than the other scripts may."""
@@ -98,7 +98,7 @@ class EveryInterruption(WalletTest):
         )
 
     def test_every_interrupted_payment_is_made_once(self):
-        self.use_wallet("page_interruptions.mjs", self.network())
+        self.use_wallet("page_interruptions.mjs", self.network("--validators", os.environ.get("VALIDATORS", 4)))
 
 
 class Recovery(WalletTest):

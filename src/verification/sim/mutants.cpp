@@ -226,7 +226,7 @@ constexpr Mutant mutant_table[] = {
      {"groups", 12, "S3", "omits a group order"}},
     {"refusal_is_failure",
      "a signed order that is refused for now is reported as failed",
-     {"epochs", 45, "reports", "reported as failed"}},
+     {"epochs", 33, "reports", "reported as failed"}},
     {"queries_not_retried",
      "a read gives up at the first transient refusal",
      {"flood", 23, "bystander", "misses its deadline"}},
