@@ -726,6 +726,7 @@ export const types: {
   AskedTimeout: Type;
   Asking: Type;
   Attempt: Type;
+  Contact: Type;
   Genesis: Type;
   Group: Type<Group>;
   Hash: Type<Hex>;
@@ -739,6 +740,7 @@ export const types: {
   Request: Type<Request>;
   RequestOrder: Type;
   RoundVote: Type;
+  SignedContacts: Type;
   Standing: Type;
   Testimony: Type;
   Uid: Type<Uid>;

@@ -9,7 +9,7 @@
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace zef;
   using namespace zef::protocol;
-  static const testing::TestNetwork net;
+  static const protocol::testing::TestNetwork net;
   if (const auto id = PinnedId::parse(as_text({data, size})))
     ZEF_CHECK(PinnedId::parse(id->text()).value().text() == id->text());
   auto directory = codec::decode<CommitteeDirectory>({data, size});
