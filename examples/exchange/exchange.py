@@ -10,6 +10,7 @@ The environment names the server (EXCHANGE_API), its token (EXCHANGE_TOKEN) and 
 import argparse
 import collections
 import datetime
+import fcntl
 import json
 import os
 import re
@@ -47,6 +48,7 @@ class Problem(Exception):
 class Exchange:
     def __init__(self, books: str, api: str, token: str, account: str) -> None:
         self.api, self.token, self.account = api, token, account
+        self.lock = os.open(f"{books}.lock", os.O_CREAT | os.O_WRONLY, 0o600)
         self.books = sqlite3.connect(books, timeout=60)
         self.books.executescript(SCHEMA)
 
@@ -144,11 +146,13 @@ class Exchange:
             (count,) = self.books.execute(
                 "SELECT count(*) FROM entries WHERE customer = ? AND withdrawal != ''", (customer,)
             ).fetchone()
-            is_covered = self.balance(int(customer)) >= 0  # restored books may have accepted too much
+            entries = self.books.execute("SELECT amount FROM entries WHERE customer = ?", (customer,))
+            held = sum(int(amount) for (amount,) in entries)
         if not oldest:
             return
         name, recipient, amount = oldest
         order = {"from": self.account, "to": recipient, "amount": amount, "memo": f"Withdrawal {customer}/{name}"}
+        is_covered = int(amount) <= held  # restored books may have accepted too much
         why = self.pay(order, f"withdrawal-{customer}-{count}") if is_covered else "the customer has too little"
         if why:
             print(f"withdrawal {customer}/{name} is refused: {why}", file=sys.stderr)
@@ -177,6 +181,7 @@ class Exchange:
 
     def sync(self) -> Json:
         """A withdrawal that cannot be paid now delays neither the deposits nor other customers' withdrawals."""
+        fcntl.flock(self.lock, fcntl.LOCK_EX)  # until the process ends: no run may send what another has refused
         self.follow_events()
         delayed = []
         for (customer,) in self.books.execute("SELECT DISTINCT customer FROM due").fetchall():

@@ -94,7 +94,11 @@ test("a link for the rest does not count the payments that preceded it", () => {
     [{ sent: paying(700) }, "open", 600n],
     [{ sent: paying(250) }, "unclear", null, 0n],
     [{ sent: paying(250, 350) }, "paid", 0n, 0n],
-    [{ sent: paying(250), payments: timed({ amount: 250n, afterMs: 0 }) }, "open", 350n, 0n],
+    [{ sent: paying(250), payments: timed({ amount: 250n, afterMs: 0 }) }, "unclear", null, 0n],
+    [{ sent: paying(250), payments: timed({ amount: 250n, afterMs: 0 }), searched: "all" }, "open", 350n, 0n],
+    // The page learns only now of the payment that the shop has counted.
+    [{ own: paying(700) }, "unclear", null],
+    [{ payments: seen("700", 700n) }, "unclear", null],
   ];
   for (const [i, [evidence, state, due, paidBefore = 700n]] of rows.entries()) {
     const found = standing("invoice=1", evidence, paidBefore);

@@ -1,6 +1,7 @@
 // @ts-check
 // Gathers the evidence about a link, from the ledger and from this browser's wallet, and keeps it up to date.
 
+import { Unavailable } from "../../sdk/index.js";
 import { payeeIn } from "../../sdk/protocol/payees.js";
 import { inBatches } from "../wallet/batches.js";
 import { isOpen } from "../wallet/journal.js";
@@ -86,11 +87,12 @@ export class EvidenceWatch {
   }
 
   async #read() {
+    let isComplete = true; // otherwise the next read tries again
     if (this.ledger) {
-      if (!this.#sent) await this.#searchWallet().catch(() => {}); // the next read tries again
+      if (!this.#sent) await this.#searchWallet().catch((error) => (isComplete = !(error instanceof Unavailable)));
       this.#findings = await this.ledger.read([...this.evidence.own, ...this.evidence.sent]);
     }
-    this.isKnown = true;
+    this.isKnown ||= isComplete;
     this.#report();
   }
 

@@ -43,16 +43,18 @@ export function standingOf({ link, paidBefore }, evidence, nowMs) {
   // The payers' times cannot tell which payments preceded the link, so as many count as fit into its `paid`.
   const mayPrecede = payments.filter((it) => !isOwn(it) && it.follows !== String(paidBefore));
   const part = partWithin(mayPrecede, paidBefore);
-  const earlier = part ?? paidBefore;
+  // A payment that seemed to follow the link may have been the shop's `paid`, which this page saw late.
+  const isDoubtful = part !== paidBefore && partWithin(payments, paidBefore) === paidBefore;
+  const earlier = isDoubtful ? paidBefore : (part ?? paidBefore);
   const price = link.isInvoice && link.amount !== null ? link.amount + earlier : null;
   const paid = totalOf(payments);
   const kept = paid - sum(returns.map((it) => it.amount + it.fee));
 
   // The shop may have counted payments that the search does not find: with another memo, or beside an old one of this wallet.
   const hasOld =
-    evidence.searched !== "all" &&
-    payments.some((it) => it.afterMs === undefined && sent.some(({ id }) => id === it.id));
-  const isClear = price === null || ((part === 0n || part === paidBefore) && !(hasOld && paid > earlier));
+    evidence.searched !== "all" && payments.some((it) => !it.afterMs && sent.some(({ id }) => id === it.id));
+  const isClear =
+    price === null || ((part === 0n || part === paidBefore) && !isDoubtful && !(hasOld && paid > earlier));
 
   const settles = (/** @type {Payment[]} */ some) => (price === null ? some.some(isOwn) : totalOf(some) >= price);
   /** @returns {State} */
