@@ -4,7 +4,7 @@
 
 #include <string_view>
 
-struct sockaddr;
+struct sockaddr;  // NOLINT(readability-identifier-naming): POSIX
 
 namespace zef {
 
