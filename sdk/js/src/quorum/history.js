@@ -4,6 +4,7 @@ import { Unavailable } from "../foundation/errors.js";
 import { readAddress } from "../protocol/address.js";
 import { readPayment } from "../protocol/payees.js";
 import { identifiedPayments } from "../protocol/payment_ids.js";
+import { requestsIn } from "../protocol/proofs.js";
 import { creditsTo, sum } from "../protocol/rules.js";
 import { timeOf } from "../protocol/tags.js";
 import { listCredits } from "./catch_up.js";
@@ -47,7 +48,8 @@ export async function* wholePagesOf(client, account, from, to) {
 }
 
 /** All those requests, with retries. @param {Client} client @param {string} account @param {bigint} from @param {bigint} to */
-export const wholeHistory = (client, account, from, to) => client.again(() => collect(wholePagesOf(client, account, from, to)));
+export const wholeHistory = (client, account, from, to) =>
+  client.again(() => collect(wholePagesOf(client, account, from, to)));
 
 /** @param {AsyncGenerator<any[]>} pages */
 async function collect(pages) {
@@ -70,10 +72,12 @@ export async function credits(client, account, limit) {
     if (client.weigh(answered, (it) => it) >= client.network.quorum) return hints;
     throw new Unavailable(`too few validators listed the credits of account ${account}`);
   });
+  const backed = hints.filter((it) => it.backed);
+  const executed = sharingProofs(client, backed.slice(0, limit));
   const certify = async (/** @type {import("./catch_up.js").Hint} */ hint) => {
     const { sender, number, listedBy } = hint;
     const isHeld = client.weigh([...client.gateways.keys()], (it) => listedBy.has(it)) >= client.network.quorum;
-    const found = (!isHeld && (await executeListed(client, account, hint))) || (hint.backed && (await client.executed(sender, number)));
+    const found = (!isHeld && (await executeListed(client, account, hint))) || (hint.backed && (await executed(hint)));
     if (!found) return [];
     const payments = identifiedPayments(found.request)
       .filter((it) => it.recipient.Account?.uid === account)
@@ -84,9 +88,38 @@ export async function credits(client, account, limit) {
     const amount = sum(payments.map((it) => it.amount));
     return amount > 0n ? [{ sender, number, amount, payments, time: timeOf(found.request) }] : [];
   };
-  const backed = hints.filter((it) => it.backed);
   const all = await Promise.all([...backed.slice(0, limit), ...hints.slice(backed.length)].map(certify));
   return all.flat().slice(0, limit);
+}
+
+/**
+ * Returns a function that fetches the certified request of each of these hints. One proof can vouch for 256 requests of a
+ * sender. So hints that may share one are fetched oldest first, and one more at once for each proof that fell short.
+ * @param {Client} client @param {import("./catch_up.js").Hint[]} hints
+ */
+function sharingProofs(client, hints) {
+  const spanOf = (/** @type {import("./catch_up.js").Hint} */ it) => `${it.sender} ${it.number / 256n}`;
+  /** @type {Map<string, bigint[]>} */
+  const numbers = new Map();
+  for (const hint of hints) numbers.set(spanOf(hint), [...(numbers.get(spanOf(hint)) ?? []), hint.number]);
+  const fetchSpan = async (/** @type {string} */ sender, /** @type {bigint[]} */ due) => {
+    /** @type {Map<bigint, { request: any }>} */
+    const found = new Map();
+    due.sort((a, b) => Number(a - b));
+    for (let width = 1; due.length > 0; width *= 2) {
+      for (const it of await Promise.all(due.splice(0, width).map((number) => client.executed(sender, number))))
+        for (const request of it ? requestsIn(it.proof) : []) found.set(request.sequence_number, { request });
+      due = due.filter((number) => !found.has(number));
+    }
+    return found;
+  };
+  /** @type {Map<string, ReturnType<typeof fetchSpan>>} */
+  const spans = new Map();
+  return async (/** @type {import("./catch_up.js").Hint} */ hint) => {
+    const span = spanOf(hint);
+    if (!spans.has(span)) spans.set(span, fetchSpan(hint.sender, numbers.get(span) ?? []));
+    return (await spans.get(span))?.get(hint.number);
+  };
 }
 
 /**
