@@ -77,7 +77,8 @@ struct HistoryEntry {
   // Only transfers state a time, and nothing verifies it. An event that was `first_seen` happened at an unknown earlier time.
   enum class TimeSource { signed_here, stated_by_payer, first_seen };
   TimeSource time_source = TimeSource::first_seen;
-  std::optional<Balance> balance;  // the account's balance afterwards; set only by Accounts::statement()
+  std::optional<Balance> balance;            // the account's balance afterwards; set only by Accounts::statement()
+  std::optional<std::uint64_t> stated_at{};  // of a credit: the Unix seconds that its payer states
 };
 
 // The result of Accounts::sync().

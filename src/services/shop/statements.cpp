@@ -79,13 +79,11 @@ Result<AccountHistory> Statements::history_of(const Uid& account) {
         history.operations.push_back(debits_of(session_.quorum->network(), *entry.request, time));
       continue;
     }
-    const auto proof = ours.find_proof(entry.sender, number);
-    const protocol::Request* request = proof ? protocol::vouched_request(*proof, number) : nullptr;
     client::Arrival arrival{.account = account,
                             .credit = {entry.sender, number, entry.amount},
                             .payments = std::move(entry.payments),
                             .ids = std::move(entry.ids),
-                            .stated_at = request != nullptr ? client::time_of(request->operation) : std::nullopt};
+                            .stated_at = entry.stated_at};
     history.credits.emplace_back(std::move(arrival), time);
   }
   return history;

@@ -385,7 +385,7 @@ Task<void> Arrivals::follow(Followed& followed, CreditReader& reader, Reading& r
       std::uint64_t& rank = sender_ranks[id.first];
       rank = std::max(rank, ranks[id]);
       changed_.insert(&followed);
-      const Request* request = vouched_request(certified.proof, id.second);
+      const Request* request = vouched_request(*certified.proof, id.second);
       if (const Amount paid = amount_paid(request, followed.account, certified.credit.amount); paid != Amount(0))
         reading.arrivals.push_back(arrival_of(followed.account, {id.first, id.second, paid}, request, rank));
     }

@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 #include <gtest/gtest.h>
 
+#include "client/account/arrivals_start.h"
 #include "client/testing/local_network.h"
 #include "codec/json.h"
 #include "migration/sweeper.h"

@@ -13,20 +13,30 @@ namespace zef::client {
 namespace {
 
 constexpr std::size_t certificates_at_once_max = 64;
+constexpr std::size_t proven_bytes_max = 64U << 20;
 
 CreditId id_of(const ReceivedCredit& credit) { return {credit.sender, credit.sequence_number}; }
 
+// The requests of a sender that one proof may span, by the first of them.
+CreditId proof_span_of(const CreditId& id) {
+  return {id.first, SequenceNumber(id.second.value() - id.second.value() % proof_requests_max)};
+}
+
+Amount amount_credited(const Request& request, const Hash& hash, const Uid& recipient) {
+  for (const Effect& effect : effects_of(request, hash))
+    if (target_of(effect) == recipient) return amount_of(effect);
+  return Amount(0);
+}
+
 }  // namespace
 
-Amount amount_credited(const Network& network, const Proof& proof, SequenceNumber number, const Uid& recipient) {
-  const auto requests = requests_of(network, proof);
-  ZEF_CHECK(requests);
-  for (const auto& item : *requests) {
-    if (item.request->sequence_number != number) continue;
-    for (const Effect& effect : effects_of(*item.request, item.hash))
-      if (target_of(effect) == recipient) return amount_of(effect);
+std::vector<std::vector<CreditId>> group_by_proof(const FoundCredits& found, const std::vector<CreditId>& ids) {
+  std::vector<std::vector<CreditId>> groups;
+  for (const CreditId& id : ids) {
+    if (groups.empty() || found.at(groups.back().back()).proof != found.at(id).proof) groups.emplace_back();
+    groups.back().push_back(id);
   }
-  return Amount(0);
+  return groups;
 }
 
 struct CreditReader::Reading {
@@ -36,6 +46,7 @@ struct CreditReader::Reading {
   CreditsRead result;
   std::map<CreditId, std::unique_ptr<Event>> lookups;    // one per credit, shared by all lists; set when it has ended
   std::map<CreditId, std::set<ValidatorIndex>> deniers;  // a quorum for each
+  std::map<CreditId, std::size_t> proofs_fetched;        // by proof_span_of()
   std::set<std::size_t> running;
   Event changed;
 
@@ -124,10 +135,11 @@ Task<bool> CreditReader::pass_page(Reading& reading, ListPart& list, std::vector
   };
   std::size_t width = 1;
   for (auto hint = page.begin(); hint != page.end(); ++hint) {
-    if (!is_settled(*hint)) {
+    if (!is_settled(*hint) && !take_proven(reading, id_of(*hint))) {
       const auto count = std::min(width, static_cast<std::size_t>(page.end() - hint));
-      const ItemFlow flow = [&](std::size_t i) { return certify(reading, hint[static_cast<std::ptrdiff_t>(i)]); };
-      co_await in_parallel(quorum_.executor(), count, count, flow);
+      const std::vector<ReceivedCredit> due = choose_lookups(reading, {&*hint, count});
+      const ItemFlow flow = [&](std::size_t i) { return certify(reading, due[i]); };
+      co_await in_parallel(quorum_.executor(), due.size(), count, flow);
       width = std::min(2 * width, certificates_at_once_max);
       list.unverified = !is_settled(*hint);
       if (list.unverified) co_return false;
@@ -141,19 +153,61 @@ Task<bool> CreditReader::pass_page(Reading& reading, ListPart& list, std::vector
   co_return true;
 }
 
+// Lookups that may all return the same proof run one at a time, and one more at once for each proof that fell short. The
+// limit applies within one list, so that a false entry cannot delay the lists of other validators.
+std::vector<ReceivedCredit> CreditReader::choose_lookups(Reading& reading, std::span<const ReceivedCredit> hints) {
+  std::vector<ReceivedCredit> due;
+  std::map<CreditId, std::size_t> chosen;
+  for (const ReceivedCredit& hint : hints) {
+    const CreditId id = id_of(hint);
+    if (reading.result.found.contains(id) || reading.known(id) || take_proven(reading, id)) continue;
+    const CreditId span = proof_span_of(id);
+    if (chosen[span]++ <= reading.proofs_fetched[span]) due.push_back(hint);
+  }
+  return due;
+}
+
+bool CreditReader::take_proven(Reading& reading, const CreditId& id) {
+  const auto proven = proven_.find(reading.account);
+  if (proven == proven_.end()) return false;
+  auto credit = proven->second.extract(id);
+  if (!credit) return false;
+  reading.result.found.insert(std::move(credit));
+  return true;
+}
+
+// The proof is verified. Its later credits wait until a list has them, since only that shows their execution.
+void CreditReader::note_proof(Reading& reading, const CreditId& id, Proof fetched) {
+  const auto proof = std::make_shared<const Proof>(std::move(fetched));
+  const auto requests = requests_of(quorum_.network(), *proof);
+  ZEF_CHECK(requests);
+  ++reading.proofs_fetched[proof_span_of(id)];
+  FoundCredits later;
+  for (const auto& item : *requests) {
+    const SequenceNumber number = item.request->sequence_number;
+    const Amount amount = number < id.second ? Amount(0) : amount_credited(*item.request, item.hash, reading.account);
+    if (amount == Amount(0)) continue;
+    FoundCredits& credits = number == id.second ? reading.result.found : later;
+    credits.emplace(CreditId(id.first, number), FoundCredit{{id.first, number, amount}, proof});
+  }
+  if (later.empty()) return;
+  if (proven_bytes_ > proven_bytes_max) {
+    proven_.clear();
+    proven_bytes_ = 0;
+  }
+  proven_bytes_ += codec::encode(*proof).size();
+  proven_[reading.account].merge(later);
+}
+
 Task<void> CreditReader::certify(Reading& reading, ReceivedCredit hint) {
   const CreditId id = id_of(hint);
-  if (reading.known(id)) co_return;
   std::unique_ptr<Event>& lookup = reading.lookups[id];
   if (lookup) co_return co_await lookup->wait();
   lookup = std::make_unique<Event>(quorum_.executor());
-  if (auto proof =
-          co_await (alerts_ != nullptr ? alerts_->fetch_proof(id) : quorum_.fetch_proof(id.first, id.second))) {
-    hint.amount = amount_credited(quorum_.network(), *proof, hint.sequence_number, reading.account);
-    if (hint.amount != Amount(0)) reading.result.found.emplace(id, CertifiedCredit{std::move(hint), std::move(*proof)});
-  } else {
+  if (auto proof = co_await (alerts_ != nullptr ? alerts_->fetch_proof(id) : quorum_.fetch_proof(id.first, id.second)))
+    note_proof(reading, id, std::move(*proof));
+  else
     co_await ask_for_denials(reading, id);
-  }
   lookup->set();
 }
 
@@ -162,12 +216,15 @@ Task<void> CreditReader::ask_for_denials(Reading& reading, CreditId id) {
     reading.deniers.emplace(std::move(id), std::move(deniers));
 }
 
-Task<void> CreditReader::execute_credit(Reading& reading, CreditId id, std::set<CreditId>& unexecuted) {
-  const auto done = co_await quorum_.execute(reading.result.found.at(id).proof);
-  if (done)
-    unexecuted.erase(id);
-  else if (done.error().refusal)
-    co_await ask_for_denials(reading, std::move(id));
+// The credits share a proof.
+Task<void> CreditReader::execute_credits(Reading& reading, std::vector<CreditId> ids, std::set<CreditId>& unexecuted) {
+  const auto done = co_await quorum_.execute(*reading.result.found.at(ids.front()).proof);
+  for (const CreditId& id : ids) {
+    if (done)
+      unexecuted.erase(id);
+    else if (done.error().refusal)
+      co_await ask_for_denials(reading, id);
+  }
 }
 
 // A sender and a faulty validator could show a certificate to the recipient alone, and the money would never arrive. So a
@@ -183,10 +240,10 @@ Task<void> CreditReader::keep_executed(Reading& reading) {
     if (listed[id] <= members_.network().committee.faulty_max()) unexecuted.insert(id);
   if (unexecuted.empty()) co_return;
   if (result.answered >= members_.network().committee.quorum()) {
-    const std::vector<CreditId> ids(unexecuted.begin(), unexecuted.end());
-    const ItemFlow flow = [&](std::size_t i) { return execute_credit(reading, ids[i], unexecuted); };
+    const auto groups = group_by_proof(result.found, std::vector<CreditId>(unexecuted.begin(), unexecuted.end()));
+    const ItemFlow flow = [&](std::size_t i) { return execute_credits(reading, groups[i], unexecuted); };
     TaskScope scope;
-    auto executions = in_parallel(quorum_.executor(), ids.size(), certificates_at_once_max, flow);
+    auto executions = in_parallel(quorum_.executor(), groups.size(), certificates_at_once_max, flow);
     co_await spawn_and_wait(quorum_.executor(), scope, std::move(executions), credit_answer_time_max);
   }
   for (const CreditId& id : unexecuted) result.found.erase(id);

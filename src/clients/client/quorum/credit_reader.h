@@ -9,12 +9,16 @@
 // quorum of other validators denies it. Should a quorum execute it after all, it includes an honest one of those, whose
 // list then gets the entry.
 //
+// One proof can vouch for 256 requests of a sender. The reader fetches and verifies it once for all the credits in it.
+//
 // Thread rule: the executor's thread. Tasks must not outlive the reader, nor the reader the driver.
 #pragma once
 
 #include <functional>
 #include <map>
+#include <memory>
 #include <set>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -36,16 +40,22 @@ struct ListPart {
   bool unverified = false;  // the entry at `position` has no certificate that could be verified
 };
 
+struct FoundCredit {
+  ReceivedCredit credit;
+  std::shared_ptr<const Proof> proof;  // shared by the credits that it vouches for
+};
+using FoundCredits = std::map<CreditId, FoundCredit>;
+
 struct CreditsRead {
-  std::map<CreditId, CertifiedCredit> found;  // new, verified, and executed by at least one honest validator
-  std::vector<ListPart> lists;                // by validator index
+  FoundCredits found;           // new, verified, and executed by at least one honest validator
+  std::vector<ListPart> lists;  // by validator index
   Weight answered = 0;
   bool more = false;  // lists of more than f weight continue
 };
 
-// What the request with this number credits to the recipient; 0 if nothing. The proof is verified.
-[[nodiscard]] Amount amount_credited(const Network& network, const Proof& proof, SequenceNumber number,
-                                     const Uid& recipient);
+// Divides ascending IDs of found credits into runs that share a proof.
+[[nodiscard]] std::vector<std::vector<CreditId>> group_by_proof(const FoundCredits& found,
+                                                                const std::vector<CreditId>& ids);
 
 class CreditAlerts;
 
@@ -64,9 +74,12 @@ class CreditReader {
   struct Reading;
   Task<void> read_list(Reading& reading, std::size_t validator);
   Task<bool> pass_page(Reading& reading, ListPart& list, std::vector<ReceivedCredit> page);
+  std::vector<ReceivedCredit> choose_lookups(Reading& reading, std::span<const ReceivedCredit> hints);
+  bool take_proven(Reading& reading, const CreditId& id);
+  void note_proof(Reading& reading, const CreditId& id, Proof fetched);
   Task<void> certify(Reading& reading, ReceivedCredit hint);
   Task<void> ask_for_denials(Reading& reading, CreditId id);
-  Task<void> execute_credit(Reading& reading, CreditId id, std::set<CreditId>& unexecuted);
+  Task<void> execute_credits(Reading& reading, std::vector<CreditId> ids, std::set<CreditId>& unexecuted);
   Task<void> wait_for_lists(Reading& reading);
   Task<void> keep_executed(Reading& reading);
 
@@ -75,6 +88,8 @@ class CreditReader {
   Duration timeout_;
   CreditAlerts* alerts_;  // may have fetched a certificate already
   std::set<std::size_t> slow_;
+  std::map<Uid, FoundCredits> proven_;  // by recipient: in a fetched proof, and not met in a list yet
+  std::size_t proven_bytes_ = 0;        // of the proofs that were added since it was last emptied
 };
 
 }  // namespace zef::client

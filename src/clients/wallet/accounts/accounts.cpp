@@ -82,6 +82,7 @@ HistoryEntry entry_of(const StoredCredit& stored, const Request* request) {
   entry.amount = stored.credit.amount;
   entry.payments = payments_of(request, stored.recipient);
   entry.ids = payment_ids(request, stored.recipient);
+  if (request != nullptr) entry.stated_at = time_of(request->operation);
   return entry;
 }
 
@@ -114,14 +115,22 @@ Result<std::vector<HistoryEntry>> Accounts::history(const Uid& uid, std::size_t 
   ZEF_TRY(view(uid));
   ZEF_TRY_ASSIGN(auto& events, file_.events(uid, skip, limit));
   std::vector<HistoryEntry> entries;
+  std::map<CreditId, std::size_t> credits;  // in this order, each proof is read once
   for (StoredEvent& event : events) {
     if (auto* request = std::get_if<StoredRequest>(&event)) {
       entries.push_back(entry_of(drivers_.network(), std::move(*request)));
       continue;
     }
-    const StoredCredit& received = std::get<StoredCredit>(event);
-    const auto proof = find_proof(received.credit.sender, received.credit.sequence_number);
-    entries.push_back(entry_of(received, proof ? vouched_request(*proof, received.credit.sequence_number) : nullptr));
+    const ReceivedCredit& credit = std::get<StoredCredit>(event).credit;
+    credits.emplace(CreditId(credit.sender, credit.sequence_number), entries.size());
+    entries.emplace_back();
+  }
+  std::optional<Proof> proof;
+  for (const auto& [id, index] : credits) {
+    if (!proof || proof->account != id.first || vouched_request(*proof, id.second) == nullptr)
+      proof = find_proof(id.first, id.second);
+    entries[index] =
+        entry_of(std::get<StoredCredit>(events[index]), proof ? vouched_request(*proof, id.second) : nullptr);
   }
   return entries;
 }

@@ -21,26 +21,31 @@ ValidatorIndex cursor_of(const Network& network, const ValidatorConnection& vali
       static_cast<std::uint16_t>(validator.index().value() + protocol::committee_size_max * (since % 256)));
 }
 
-Task<void> save_credit(WalletFile& file, Uid account, CertifiedCredit certified, Result<void>& result) {
-  std::vector<StoredCredit> credits{{.recipient = std::move(account), .credit = std::move(certified.credit)}};
-  if (auto saved = co_await file.save_credits(std::move(credits), std::move(certified.proof)); !saved) result = saved;
+// The credits share a proof.
+Task<void> save_group(WalletFile& file, Uid account, const FoundCredits& found, const std::vector<CreditId>& ids,
+                      Result<void>& result) {
+  std::vector<StoredCredit> credits;
+  for (const CreditId& id : ids) credits.push_back({.recipient = account, .credit = found.at(id).credit});
+  if (auto saved = co_await file.save_credits(std::move(credits), *found.at(ids.front()).proof); !saved) result = saved;
 }
 
 // Concurrently, so that they share one commit.
-Task<Result<void>> save_credits(Executor& executor, WalletFile& file, Uid account,
-                                std::map<CreditId, CertifiedCredit> found) {
+Task<Result<void>> save_credits(Executor& executor, WalletFile& file, Uid account, FoundCredits found) {
+  std::vector<CreditId> ids;
+  for (const auto& [id, credit] : found) ids.push_back(id);
+  const auto groups = group_by_proof(found, ids);
   Result<void> result;
-  auto next = found.begin();
-  const ItemFlow flow = [&](std::size_t) { return save_credit(file, account, std::move((next++)->second), result); };
-  co_await in_parallel(executor, found.size(), found.size(), flow);
+  const ItemFlow flow = [&](std::size_t i) { return save_group(file, account, found, groups[i], result); };
+  co_await in_parallel(executor, groups.size(), groups.size(), flow);
   co_return result;
 }
 
-Task<void> deliver(QuorumDriver& quorum, CreditId id, CreditsRead& read, std::uint64_t& delivered) {
-  if (co_await quorum.execute(read.found.at(id).proof))
-    ++delivered;
+// The credits share a proof.
+Task<void> deliver(QuorumDriver& quorum, std::vector<CreditId> ids, CreditsRead& read, std::uint64_t& delivered) {
+  if (co_await quorum.execute(*read.found.at(ids.front()).proof))
+    delivered += ids.size();
   else
-    read.found.erase(id);
+    for (const CreditId& id : ids) read.found.erase(id);
 }
 
 // Has a quorum execute the new credits that less than a quorum has listed, so that they count in the balance. Removes from
@@ -55,8 +60,9 @@ Task<bool> deliver_new(QuorumDriver& quorum, QuorumDriver& members, CreditsRead&
   for (const auto& [id, credit] : read.found)
     if (listed[id] < members.network().committee.quorum()) due.push_back(id);
   const std::size_t before = read.found.size();
-  co_await in_parallel(quorum.executor(), due.size(), deliveries_at_once,
-                       [&](std::size_t i) { return deliver(quorum, due[i], read, delivered); });
+  const auto groups = group_by_proof(read.found, due);
+  co_await in_parallel(quorum.executor(), groups.size(), deliveries_at_once,
+                       [&](std::size_t i) { return deliver(quorum, groups[i], read, delivered); });
   co_return read.found.size() == before;
 }
 

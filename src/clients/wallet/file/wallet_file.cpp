@@ -307,14 +307,14 @@ Task<Result<void>> WalletFile::save_history(std::vector<Proof> proofs, SequenceN
 
 Task<Result<void>> WalletFile::save_credits(std::vector<StoredCredit> credits, Proof proof) {
   return write([this, credits = std::move(credits), proof = std::move(proof)]() -> Result<void> {
-    const Bytes encoded = codec::encode(proof);
     for (const StoredCredit& one : credits) {
       const Request* request = vouched_request(proof, one.credit.sequence_number);
       const Amount paid = amount_paid(request, one.recipient, one.credit.amount);
       ZEF_TRY_ASSIGN(const std::uint64_t at_ms, time_for(*database_, one.recipient.text(), request, now_ms()));
-      ZEF_TRY(database_->run("INSERT OR IGNORE INTO received VALUES (?,?,?,?,?,?)", one.recipient.text(),
-                             one.credit.sender.text(), one.credit.sequence_number.value(), std::to_string(paid.value()),
-                             encoded, at_ms));
+      ZEF_TRY(database_->run("INSERT OR IGNORE INTO received (uid, sender, number, amount, at_ms) VALUES (?,?,?,?,?)",
+                             one.recipient.text(), one.credit.sender.text(), one.credit.sequence_number.value(),
+                             std::to_string(paid.value()), at_ms));
+      ZEF_TRY(keep_credit_proof(*database_, proof, one.credit.sequence_number));
     }
     return {};
   });
@@ -457,10 +457,7 @@ std::optional<Proof> WalletFile::find_proof(const Uid& account, SequenceNumber a
         return std::move(*proof);
     }
   }
-  const auto received = database_->first("SELECT proof FROM received WHERE sender = ? AND number = ? LIMIT 1",
-                                         read_bytes, account.text(), at.value());
-  if (received && *received)
-    if (auto proof = codec::decode<Proof>(**received)) return std::move(*proof);
+  if (auto received = find_credit_proof(*database_, account, at)) return received;
   if (account.depth() >= Uid::depth_max) return std::nullopt;
   auto started = instance(account.child(at));
   if (started && *started && (*started)->start) return std::move((*started)->start);

@@ -8,6 +8,7 @@
 //                 quorum, 3 over: another request was certified at its number. A proof of several requests is stored
 //                 with the newest of them only
 //   received      credits whose senders' certificates were verified; the amount omits the carrier of a batch
+//   credit_proofs  those certificates, each once, with the range of the sender's requests that it vouches for
 //   cursors       per account and validator: how far its list of received credits was applied
 //   instances     protocol instances proposed here or locked into: proof of the start once it is certified,
 //                 Commit certificate once decided
@@ -31,7 +32,8 @@
 // A row of `requests` with a LockInto is in state 0 until its instance has decided; then the derived request takes its
 // place.
 //
-// The format is 6. Opening a file of format 1 to 5 adds the missing tables, in one transaction.
+// The format is 6. Opening a file of format 1 to 5 adds the missing tables and fills `credit_proofs`, in one
+// transaction, and then rebuilds the file without the space that this frees.
 //
 // Invariants: requests(uid, number) is a primary key, so no second request is ever saved for a number. At most one
 // request of an account is in state 0 or 1. Everything is on disk (synchronous=FULL) before a write returns.
@@ -124,7 +126,7 @@ struct RetiredPhrase {
 
 namespace setting {
 inline constexpr std::string_view rekeying = "rekeying";            // present while accounts remain to be moved
-inline constexpr std::string_view erasing = "erasing";              // present while old ciphertexts may remain
+inline constexpr std::string_view erasing = "erasing";              // present until the file has been rebuilt
 inline constexpr std::string_view shop_file = "shop_file";          // an absolute path, unless it is the default
 inline constexpr std::string_view receiving_key = "receiving_key";  // hexadecimal
 // The owner's key, in hexadecimal, when another wallet last signed for the account.
@@ -185,7 +187,7 @@ class WalletFile final : public AccountStorage, public ProofSource {
   // ---- more writes; durable when they return
   // What these verified proofs vouch for from number `from` to before `to`; keeps what is there already.
   Task<Result<void>> save_history(std::vector<Proof> proofs, SequenceNumber from, SequenceNumber to);
-  Task<Result<void>> save_credits(std::vector<StoredCredit> credits, Proof proof);  // of one request; likewise
+  Task<Result<void>> save_credits(std::vector<StoredCredit> credits, Proof proof);  // ascending; likewise
   Task<Result<void>> save_cursor(Uid account, ValidatorIndex validator, std::uint64_t position);
   Task<Result<void>> save_sync_time(Uid account,
                                     WallTime began);  // of a complete sync; no later entry is dated earlier

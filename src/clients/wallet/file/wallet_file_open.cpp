@@ -24,7 +24,8 @@ constexpr std::int64_t application_id = 0x5a454657;  // "ZEFW"
 constexpr std::int64_t format_version = 6;
 constexpr Duration lock_pause = std::chrono::milliseconds(50);
 
-// Formats 1 to 5 have some of these tables and indexes, with the same columns, so the same statements migrate them.
+// Formats 1 to 5 have some of these tables and indexes, so the same statements migrate them. Only
+// `received` has changed its columns (share_credit_proofs).
 constexpr std::string_view schema = R"sql(
 CREATE TABLE IF NOT EXISTS wallet (
   one INTEGER PRIMARY KEY CHECK (one = 1), network BLOB NOT NULL, created_ms INTEGER NOT NULL,
@@ -41,7 +42,10 @@ CREATE TABLE IF NOT EXISTS requests (
   PRIMARY KEY (uid, number)) STRICT;
 CREATE TABLE IF NOT EXISTS received (
   uid TEXT NOT NULL REFERENCES accounts (uid), sender TEXT NOT NULL, number INTEGER NOT NULL, amount TEXT NOT NULL,
-  proof BLOB NOT NULL, at_ms INTEGER NOT NULL, PRIMARY KEY (uid, sender, number)) STRICT;
+  at_ms INTEGER NOT NULL, PRIMARY KEY (uid, sender, number)) STRICT;
+CREATE TABLE IF NOT EXISTS credit_proofs (
+  sender TEXT NOT NULL, oldest INTEGER NOT NULL, newest INTEGER NOT NULL, proof BLOB NOT NULL,
+  PRIMARY KEY (sender, newest)) STRICT;
 CREATE TABLE IF NOT EXISTS cursors (
   uid TEXT NOT NULL REFERENCES accounts (uid), validator INTEGER NOT NULL, position INTEGER NOT NULL,
   PRIMARY KEY (uid, validator)) STRICT, WITHOUT ROWID;
@@ -78,7 +82,9 @@ CREATE TABLE IF NOT EXISTS sync_times (uid TEXT PRIMARY KEY, at_ms INTEGER NOT N
 DROP TABLE IF EXISTS copy_mark;
 CREATE UNIQUE INDEX IF NOT EXISTS one_unfinished ON requests (uid) WHERE state < 2;
 CREATE INDEX IF NOT EXISTS requests_over ON requests (uid, number) WHERE state = 3;
-CREATE INDEX IF NOT EXISTS received_from ON received (sender, number);
+DROP INDEX IF EXISTS received_from;
+CREATE INDEX IF NOT EXISTS received_in_order ON received (
+  uid, IIF(sender || '/' || number = uid, -1, at_ms), number, sender);
 )sql";
 
 // Only the holder of the lock may migrate the file. A reader beside it gets empty temporary tables for the missing ones.
@@ -89,7 +95,7 @@ Result<void> add_temporary_tables(Database& database) {
     table.remove_prefix(prefix.size());
     const std::string_view name = table.substr(0, table.find(' '));
     ZEF_TRY_ASSIGN(const bool exists, has_row(database, "SELECT 1 FROM sqlite_master WHERE name = ?", name));
-    if (!exists) ZEF_TRY(database.run(fmt::format("CREATE TEMP TABLE {}", table)));
+    if (!exists) ZEF_TRY(database.run(fmt::format("CREATE TEMP TABLE IF NOT EXISTS {}", table)));
   }
   return {};
 }
@@ -237,6 +243,8 @@ Result<std::unique_ptr<WalletFile>> WalletFile::open(const std::filesystem::path
   }
   Database& database = *opened;
   ZEF_TRY_ASSIGN(const auto& version, read_format(database, path));
+  ZEF_TRY_ASSIGN(const bool has_old_credits, has_proof_per_credit(database));
+  if (only_look && has_old_credits) ZEF_TRY(view_credit_proofs(database));
   if (only_look && version < format_version) ZEF_TRY(add_temporary_tables(database));
   if (only_look) ZEF_TRY(database.run("PRAGMA query_only = ON"));
   // Each page is checked when it is read, not the whole file at every start.
@@ -249,8 +257,11 @@ Result<std::unique_ptr<WalletFile>> WalletFile::open(const std::filesystem::path
     return fail(ErrorKind::refused, fmt::format("the wallet {} belongs to network {}, but the genesis file defines {}; "
                                                 "use a wallet and a genesis file of the same network",
                                                 path.string(), mine.hex(), network.hex()));
-  if (!only_look && version < format_version)
-    ZEF_TRY(in_transaction(database, [&] { return complete_schema(database); }));
+  if (!only_look && (version < format_version || has_old_credits))
+    ZEF_TRY(in_transaction(database, [&]() -> Result<void> {
+      ZEF_TRY(complete_schema(database));
+      return has_old_credits ? share_credit_proofs(database) : Result<void>();
+    }));
   auto held = lock ? std::optional(std::move(*lock)) : std::nullopt;
   std::unique_ptr<WalletFile> file(new WalletFile(path, std::move(held), std::move(opened), executor, network));
   if (!only_look) static_cast<void>(file->erase_old_secrets());  // after a failure the next start retries

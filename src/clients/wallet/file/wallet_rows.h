@@ -26,6 +26,17 @@ namespace zef::wallet {
 // Creates the tables and indexes that the file lacks, and sets the current format.
 [[nodiscard]] Result<void> complete_schema(Database& database);
 
+// ---- wallet_file_credits.cpp
+// Stores the verified proof of the credit that its account's request `at` has made, unless a stored one vouches for it.
+[[nodiscard]] Result<void> keep_credit_proof(Database& database, const Proof& proof, SequenceNumber at);
+[[nodiscard]] std::optional<Proof> find_credit_proof(Database& database, const Uid& sender, SequenceNumber at);
+// Whether each row of `received` holds its own proof, as up to format 5.
+[[nodiscard]] Result<bool> has_proof_per_credit(Database& database);
+// Converts such a file, inside a transaction. WalletFile::erase_old_secrets() then returns the space.
+[[nodiscard]] Result<void> share_credit_proofs(Database& database);
+// Lets a reader find the proofs in such a file without converting it.
+[[nodiscard]] Result<void> view_credit_proofs(Database& database);
+
 // ---- wallet_file_groups.cpp
 [[nodiscard]] Result<void> insert_group(Database& database, const Group& group);
 
