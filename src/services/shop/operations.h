@@ -7,8 +7,8 @@ namespace zef::shop {
 
 inline constexpr std::uint64_t operations_at_once = 256;
 
-// Returns 1 to `operations_at_once` consecutive requests from `first` on and before `end`. Those that the wallet lacks come
-// from the validators. unavailable: retry.
+// Returns consecutive requests from `first` on and before `end`: 1 to `operations_at_once` from the wallet, or else a page from
+// the validators. unavailable: retry.
 [[nodiscard]] Task<client::Outcome<std::vector<protocol::Request>>> read_operations(wallet::Session& session,
                                                                                     protocol::Uid account,
                                                                                     std::uint64_t first,

@@ -84,14 +84,23 @@ Task<std::vector<Proof>> QuorumDriver::Impl::fetch_page(Uid account, SequenceNum
   co_return std::move(query->proofs);
 }
 
+// A query limits the number of proofs, and a proof has 1 to 256 requests. So that little beyond `to` is downloaded, each
+// limit follows from the size of the last page's proofs. A range that ends between multiples of 256 usually ends with the
+// history, so it needs no such care.
 Task<Outcome<std::vector<Proof>>> QuorumDriver::Impl::fetch_executed(Uid account, SequenceNumber from,
                                                                      SequenceNumber to) {
   std::vector<Proof> proofs;
   SequenceNumber next = from;
+  const bool may_overshoot = to.value() % proof_requests_max == 0;
+  std::uint64_t requests_per_proof = may_overshoot ? proof_requests_max : 1;
   while (next < to) {
-    auto page = co_await fetch_reliable(account, next, to, options.page_limit);
+    const std::uint64_t needed = (to.value() - next.value() - 1) / requests_per_proof + 1;
+    const auto limit = static_cast<std::uint32_t>(std::min<std::uint64_t>(needed, options.page_limit));
+    auto page = co_await fetch_reliable(account, next, to, limit);
     if (page.empty()) break;
-    next = SequenceNumber(last_number(network, page.back())->value() + 1);
+    const SequenceNumber reached(last_number(network, page.back())->value() + 1);
+    if (may_overshoot) requests_per_proof = std::max<std::uint64_t>((reached.value() - next.value()) / limit, 1);
+    next = reached;
     std::ranges::move(page, std::back_inserter(proofs));
   }
   co_return proofs;

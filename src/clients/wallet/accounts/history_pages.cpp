@@ -9,7 +9,8 @@ namespace zef::wallet {
 Task<Outcome<std::vector<Proof>>> fetch_history_page(QuorumDriver& quorum, Uid account, SequenceNumber from,
                                                      SequenceNumber to, const char* advice) {
   // No proof crosses a multiple of proof_requests_max.
-  const SequenceNumber end(std::min(to.value(), (from.value() | (protocol::proof_requests_max - 1)) + 1));
+  const std::uint64_t start = from.value() - from.value() % protocol::proof_requests_max;
+  const SequenceNumber end(std::min(to.value(), start + history_page_requests_max));
   auto proofs = co_await quorum.fetch_executed(account, from, end);
   if (!proofs || !proofs->empty()) co_return proofs;
   co_return failed(FailureKind::unavailable, fmt::format("no reachable validator has operation {} of account {}{}",

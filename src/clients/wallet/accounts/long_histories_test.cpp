@@ -122,5 +122,17 @@ TEST_F(LongHistory, a_wallet_with_a_proof_per_credit_shrinks_and_keeps_every_rec
   expect_credits(*bob, 256);
 }
 
+TEST_F(LongHistory, is_downloaded_once_however_many_requests_its_proofs_have) {
+  pay(history_page_requests_max + 512, 256);
+  pay(256, 32);
+  pay(20, 1);
+  Person alice(net, directory / "alice", 0, 1);
+  SyncReport report;
+  ASSERT_TRUE(net.run(alice->accounts().sync_operations(a, report)));
+  EXPECT_EQ(report.executed, chain.sequence_number().value());
+  EXPECT_LE(downloaded, report.executed + 2);  // the account's state may need the last proof
+  EXPECT_LE(queries, 4U);
+}
+
 }  // namespace
 }  // namespace zef::wallet
