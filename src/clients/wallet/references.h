@@ -49,7 +49,7 @@ class References {
   // first, to include the payments of other copies.
   [[nodiscard]] Result<std::optional<ReferencedPayment>> find(const Uid& from, const std::string& reference);
   // Searches the executed history of `from`, fetching what the file lacks, and returns one result per reference. It
-  // changes neither the wallet nor the account, and needs no unlock().
+  // changes neither the wallet nor the account, and needs no unlock(). Later calls do not fetch the same part again.
   [[nodiscard]] Task<Outcome<std::vector<std::optional<ReferencedPayment>>>> peek(Uid from,
                                                                                   std::vector<std::string> references);
   // Returns whether the file has all requests of `from` below `number`, and none of them has one of these references.
@@ -57,10 +57,18 @@ class References {
                                       SequenceNumber number);
 
  private:
+  // The tags that peek() has fetched. With those in the file, they are all below `next`.
+  struct FetchedTags {
+    SequenceNumber next;
+    std::map<Bytes, SequenceNumber> numbers;
+
+    void add(const std::vector<Request>& page);
+  };
   Result<std::optional<ReferencedPayment>> find_spelling(const Uid& from, const std::string& reference);
 
   WalletFile& file_;
   Drivers& drivers_;
+  std::map<Uid, FetchedTags> fetched_;
 };
 
 }  // namespace zef::wallet

@@ -134,5 +134,28 @@ TEST_F(LongHistory, is_downloaded_once_however_many_requests_its_proofs_have) {
   EXPECT_LE(queries, 4U);
 }
 
+TEST_F(LongHistory, is_saved_without_a_scan_of_all_references) {
+  const auto detail = [](const Statement& row) -> Result<std::string> { return row.text(3); };
+  const auto plan = bob->file().database().all(
+      "EXPLAIN QUERY PLAN SELECT 1 FROM payment_references WHERE uid = '1' AND number = 0", detail);
+  EXPECT_TRUE(plan.value().at(0).starts_with("SEARCH")) << plan.value().at(0);
+}
+
+TEST_F(LongHistory, is_fetched_once_for_any_number_of_references) {
+  pay(256, 256);
+  Transfer tagged = std::get<Transfer>(Operation(protocol::testing::pay(b, 9)));
+  tagged.payments.push_back(reference_tag(net.network.id(), a, "rent"));
+  execute(chain.proof(tagged));
+  pay(3, 1);
+  const auto peek = [&](const std::string& reference) {
+    return net.run(bob->references().peek(a, {reference})).value().front();
+  };
+  EXPECT_FALSE(peek("unpaid"));
+  downloaded = 0;
+  EXPECT_FALSE(peek("also unpaid"));
+  EXPECT_EQ(peek("rent").value().request.sequence_number, SequenceNumber(256));
+  EXPECT_EQ(downloaded, 1U);
+}
+
 }  // namespace
 }  // namespace zef::wallet

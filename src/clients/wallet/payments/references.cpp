@@ -129,6 +129,12 @@ Result<bool> References::may_sign(const Uid& from, const std::vector<std::string
   return true;
 }
 
+void References::FetchedTags::add(const std::vector<Request>& page) {
+  for (const Request& request : page)
+    for (const Payment* tag : tags_of(request.operation)) numbers.emplace(tag->memo, request.sequence_number);
+  next = std::max(next, SequenceNumber(page.back().sequence_number.value() + 1));
+}
+
 Task<Outcome<std::vector<std::optional<ReferencedPayment>>>> References::peek(Uid from,
                                                                               std::vector<std::string> references) {
   if (!drivers_.is_connected()) co_return failed(FailureKind::unavailable, not_connected);
@@ -169,10 +175,22 @@ Task<Outcome<std::vector<std::optional<ReferencedPayment>>>> References::peek(Ui
     if (stored) search(stored->request);
   }
   // Beside another process, the file may lack the index that first_missing() creates.
-  for (SequenceNumber next = file_.first_missing(from, end).value_or(SequenceNumber(0));
-       next < end && exact_found < references.size();) {
+  FetchedTags& fetched = fetched_[from];
+  const SequenceNumber unread = std::max(fetched.next, file_.first_missing(from, end).value_or(SequenceNumber(0)));
+  std::set<SequenceNumber> fetched_before;
+  for (const auto& [tag, reference] : wanted)
+    if (const auto known = fetched.numbers.find(tag); known != fetched.numbers.end())
+      fetched_before.insert(known->second);
+  for (auto number = fetched_before.begin(); number != fetched_before.end();) {
+    const SequenceNumber after(fetched_before.rbegin()->value() + 1);
+    ZEF_CO_TRY_ASSIGN(const auto& page, co_await fetch_operations(drivers_.quorum(), from, *number, after));
+    number = fetched_before.upper_bound(page.back().sequence_number);
+    std::ranges::for_each(page, search);
+  }
+  for (SequenceNumber next = unread; next < end && exact_found < references.size();) {
     ZEF_CO_TRY_ASSIGN(const auto& page, co_await fetch_operations(drivers_.quorum(), from, next, end));
     next = SequenceNumber(page.back().sequence_number.value() + 1);
+    fetched.add(page);
     std::ranges::for_each(page, search);
   }
   co_return found;
