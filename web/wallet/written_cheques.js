@@ -2,7 +2,7 @@
 // The cheques that the wallet's phrase has written, on any device. The list is a cache of what the certified
 // histories of its accounts and of its stubs' parents show. It holds no secret, because each link derives from the phrase.
 
-import { linkIn } from "../../sdk/wallet/cheque_links.js";
+import { chequeFilter, linkIn } from "../../sdk/wallet/cheque_links.js";
 import { wholePagesOf } from "../../sdk/quorum/history.js";
 import { Cheques, NotPossible, readChequeLink } from "../../sdk/index.js";
 import { chequeWriters, stubKeyOf } from "../../sdk/wallet/stubs.js";
@@ -170,9 +170,10 @@ export class WrittenCheques {
     const { keyring, client } = this.wallet;
     const name = `${account}:${start}`;
     const from = (await this.#stored()).searched[name] ?? start;
+    const mayBeCheque = chequeFilter();
     for await (const page of wholePagesOf(client, account, from, (await client.latest(account))?.next ?? 0n)) {
       const known = (await this.list()).map((it) => it.cheque);
-      for (const request of page) {
+      for (const request of page.filter(mayBeCheque)) {
         const { new_id: child, new_owner: owner } = request.operation.OpenAccount ?? {};
         if (!child || keyring.has(owner) || known.includes(child)) continue;
         for (const chequebook of chequebooks)

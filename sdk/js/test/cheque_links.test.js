@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { seedsOfCheque, writeChequeLink } from "../src/wallet/cheque_links.js";
+import { chequeFilter, seedsOfCheque, writeChequeLink } from "../src/wallet/cheque_links.js";
 import { addressOf, Chequebook, Key, readChequeLink } from "../src/index.js";
 
 const [network, other] = ["11", "22"].map((byte) => ({ id: byte.repeat(32) }));
@@ -49,4 +49,10 @@ test("a bad link is refused with its cause, and is not quoted", async () => {
   await refuses(network, link.replace(seed, seed.slice(1)), /damaged/);
   await refuses(network, link + " ".repeat(65536), /more than 65536/);
   await refuses(other, link, /for network 1{16}, not for 2{16}/);
+});
+
+test("a search tests each owner once, and no empty account", () => {
+  const opening = (new_owner, funding) => ({ operation: { OpenAccount: { new_owner, funding } } });
+  const history = [opening("a", 0n), opening("a", 5n), { operation: { Skip: {} } }, opening("b", 5n), opening("a", 5n)];
+  assert.deepEqual(history.filter(chequeFilter()), [history[1], history[3]]);
 });

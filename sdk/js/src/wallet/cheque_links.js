@@ -52,6 +52,19 @@ export const writeChequeLink = (network, cheque, seed, base) =>
   `${base.split("#")[0]}#cheque=${cheque}&key=${toHex(seed)}&network=${network.id.slice(0, networkDigits)}`;
 
 /**
+ * Returns a filter for one account's requests, in order, that passes those worth the 256 keys that `linkIn` derives. A cheque's
+ * key is unknown before its opening, so an owner passes only where it first appears.
+ */
+export function chequeFilter() {
+  const owners = new Set();
+  return (/** @type {import("../../index.js").Request} */ { operation: { OpenAccount: opening } }) => {
+    if (!opening?.funding || owners.has(opening.new_owner)) return false;
+    owners.add(opening.new_owner);
+    return true;
+  };
+}
+
+/**
  * The link of the cheque that a request opens; null if the chequebook has not written it.
  * @param {Identified} network @param {Chequebook} chequebook @param {import("../../index.js").Request} request @param {string} base
  */

@@ -13,7 +13,15 @@ import { costOf, feeOf, openingOf, paymentTo, sampleRequest, zeros } from "../pr
 import { withTag } from "../protocol/tags.js";
 import { depthMax } from "../protocol/validity.js";
 import { wholePagesOf } from "../quorum/history.js";
-import { damagedLink, linkIn, readChequeLink, seedsOfCheque, variantCount, writeChequeLink } from "./cheque_links.js";
+import {
+  chequeFilter,
+  damagedLink,
+  linkIn,
+  readChequeLink,
+  seedsOfCheque,
+  variantCount,
+  writeChequeLink,
+} from "./cheque_links.js";
 import { chequeWriters, hasStub, stubKeyOf } from "./stubs.js";
 /** @import { Done, Signing } from "../account/client.js" */
 /** @import { Chequebook } from "./cheque_links.js" */
@@ -87,12 +95,14 @@ export class Cheques {
     const { client } = this;
     const own = await Promise.all(accounts.map((it) => readAddress(client.network, it)));
     const found = [];
-    for (const [writer, from] of await chequeWriters(client, await stubKeyOf(chequebook), own))
+    for (const [writer, from] of await chequeWriters(client, await stubKeyOf(chequebook), own)) {
+      const mayBeCheque = chequeFilter();
       for await (const page of wholePagesOf(client, writer, from, (await client.latest(writer))?.next ?? 0n))
-        for (const request of page) {
+        for (const request of page.filter(mayBeCheque)) {
           const link = await linkIn(client.network, chequebook, request, base);
           if (link) found.push({ request, link });
         }
+    }
     return mapConcurrently(found, async ({ request, link }) => ({ ...(await this.#report(request)).report, link }));
   }
 

@@ -2,12 +2,15 @@
 //
 // The validators' owner indexes cannot help, because the key of a cheque depends on its UID. So the search reads the
 // history of each possible writer once, and tests the owner of every child that the account opened.
+//
+// A test derives 256 keys. A cheque's key is unknown before its opening, so each owner is tested only where it first appears.
 #include <fmt/core.h>
 
 #include <set>
 
 #include "base/parallel.h"
 #include "wallet/accounts/cheque_stubs.h"
+#include "wallet/accounts/history_pages.h"
 #include "wallet/accounts/openings.h"
 #include "wallet/cheques/cheque_file.h"
 #include "wallet/file/phrase_keys.h"
@@ -65,37 +68,33 @@ class Cheques::Search {
     const auto summary = co_await drivers_.quorum().query_account(account);
     if (!summary && summary.error().kind == FailureKind::not_found) co_return Outcome<void>{};
     if (!summary) co_return std::unexpected(summary.error());
-    for (SequenceNumber next = start; next < summary->next;)
-      ZEF_CO_TRY_SET(next, co_await read_from(account, next, summary->next));
+    std::set<PublicKey> tested;
+    for (SequenceNumber next = start, saved = start; next < summary->next;) {
+      ZEF_CO_TRY_SET(next, co_await read_from(account, next, summary->next, tested));
+      if (next.value() - saved.value() < history_page_requests_max) continue;
+      ZEF_CO_TRY(or_storage(cheque_file_.put_search(account, next)));  // an interrupted search resumes here
+      saved = next;
+    }
     const SequenceNumber reached = summary->closed ? finished : summary->next;
     co_return reached > start ? or_storage(cheque_file_.put_search(account, reached)) : Outcome<void>{};
   }
 
   // Examines one request from the file, or else a page from the validators. Returns the next number to read.
-  Task<Outcome<SequenceNumber>> read_from(Uid account, SequenceNumber from, SequenceNumber to) {
+  Task<Outcome<SequenceNumber>> read_from(Uid account, SequenceNumber from, SequenceNumber to,
+                                          std::set<PublicKey>& tested) {
     ZEF_CO_TRY_ASSIGN(const auto& stored, or_storage(file_.request(account, from)));
     if (stored && stored->state == RequestState::executed) {
       // What this file signed is a cheque only if it had a draft. A delivered one is recorded already.
       if (!stored->order || (account.depth() < Uid::depth_max && drafts_.contains(account.child(from))))
-        ZEF_CO_TRY(examine(stored->request));
+        ZEF_CO_TRY(examine(stored->request, tested));
       co_return SequenceNumber(from.value() + 1);
     }
-    const SequenceNumber end(from.value() + std::min<std::uint64_t>(to.value() - from.value(), proof_requests_max));
-    ZEF_CO_TRY_ASSIGN(const auto& proofs, co_await drivers_.quorum().fetch_executed(account, from, end));
-    const SequenceNumber start = from;
-    for (const Proof& proof : proofs)
-      for (; from < to; from = SequenceNumber(from.value() + 1)) {
-        const auto request = cheques_.request_in(proof, from);
-        if (!request) break;
-        ZEF_CO_TRY(examine(*request));
-      }
-    if (from == start)
-      co_return failed(FailureKind::unavailable, fmt::format("no reachable validator has operation {} of account {}",
-                                                             from.value(), account.text()));
-    co_return from;
+    ZEF_CO_TRY_ASSIGN(const auto& page, co_await fetch_operations(drivers_.quorum(), account, from, to));
+    for (const Request& request : page) ZEF_CO_TRY(examine(request, tested));
+    co_return SequenceNumber(from.value() + page.size());
   }
 
-  Outcome<void> examine(const Request& request) {
+  Outcome<void> examine(const Request& request, std::set<PublicKey>& tested) {
     const auto* open = std::get_if<OpenAccount>(&request.operation);
     if (open == nullptr) return {};
     ZEF_TRY_ASSIGN(const bool mine, or_storage(keys_.recognise(open->new_owner)));
@@ -103,7 +102,7 @@ class Cheques::Search {
       visit(open->new_id);
       return or_storage(cheque_file_.put_search(open->new_id, SequenceNumber(0)));
     }
-    if (open->funding == Amount(0)) return {};
+    if (open->funding == Amount(0) || !tested.insert(open->new_owner).second) return {};
     const auto link = cheques_.link_of(open->new_id, open->new_owner);
     if (link) ZEF_TRY(cheques_.record(request));
     if (!link && link.error().kind != FailureKind::not_found) return std::unexpected(link.error());

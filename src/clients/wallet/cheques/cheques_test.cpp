@@ -8,6 +8,7 @@
 
 #include "protocol/signing.h"
 #include "protocol/verification.h"
+#include "wallet/accounts/drivers.h"
 #include "wallet/accounts/recovery.h"
 #include "wallet/file/phrase_keys.h"
 #include "wallet/rekey.h"
@@ -165,6 +166,23 @@ TEST_F(ChequeTest, only_the_first_of_an_account_needs_a_stub_which_no_wallet_lis
   EXPECT_EQ(write(alice, a).cheque, Uid({4, 3}));
   ASSERT_TRUE(net.run(copy->accounts().sync(a)) && net.run(copy->accounts().discover()));
   EXPECT_FALSE(copy->accounts().view(stub));
+}
+
+TEST_F(ChequeTest, a_search_tests_each_owner_once_and_no_empty_account) {
+  Person copy(alice, directory / "copy");
+  const ChequeLink link = write(alice, a);
+  const auto open_for = [&](const PublicKey& owner, std::uint64_t funding) {
+    AccountDriver& driver = *alice->drivers().signer_of(a).value();
+    ASSERT_TRUE(net.run(driver.run(OpenAccount{a.child(driver.chain().next), owner, Amount(funding)})));
+  };
+  const PublicKey customer = *bob->keys().make_key();
+  for (int i = 0; i < 5; ++i) open_for(customer, 5000);
+  open_for(*bob->keys().make_key(), 0);
+  open_for(link.key.public_key(), 5000);
+  for (int search = 0; search < 2; ++search) {
+    EXPECT_EQ(states(copy), (std::map<Uid, ChequeState>{{link.cheque, ChequeState::open}}));
+    EXPECT_EQ(copy->keys().keys_of_phrase().value()->cheque_searches(), 2U);
+  }
 }
 
 TEST_F(ChequeTest, the_phrase_finds_those_of_accounts_that_its_wallet_never_saw) {

@@ -44,6 +44,7 @@ crypto::SigningKey PhraseKeys::cheque_key(const protocol::NetworkId& network, co
 std::optional<crypto::SigningKey> PhraseKeys::find_cheque_key(const protocol::NetworkId& network,
                                                               const protocol::Uid& cheque,
                                                               const crypto::PublicKey& owner) const {
+  ++cheque_searches_;
   const crypto::KeyNode node = cheque_node(root_, network, cheque);
   for (std::uint32_t variant = 0; variant <= std::numeric_limits<std::uint8_t>::max(); ++variant)
     if (crypto::SigningKey key = node.child(variant).key(); key.public_key() == owner) return key;

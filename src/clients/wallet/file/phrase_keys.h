@@ -37,10 +37,13 @@ class PhraseKeys {
   [[nodiscard]] std::optional<crypto::SigningKey> find_cheque_key(const protocol::NetworkId& network,
                                                                   const protocol::Uid& cheque,
                                                                   const crypto::PublicKey& owner) const;
+  // The number of calls of find_cheque_key(), for tests of what a search costs.
+  [[nodiscard]] std::uint64_t cheque_searches() const { return cheque_searches_; }
 
  private:
   crypto::KeyNode root_;  // m/5915974'
   crypto::KeyNode branch_;
+  mutable std::uint64_t cheque_searches_ = 0;
 };
 
 // Recognises the phrase's keys, from `first` to `gap` numbers beyond the highest one found. A key is missed if more
