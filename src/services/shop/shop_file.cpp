@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <array>
+
 #include "files/private_file.h"
 #include "shop/shop_rows.h"
 
@@ -108,6 +110,40 @@ DROP TABLE events_1;
 DROP TABLE invoices_1;
 )";
 
+// The rows that counts() reports. `condition` names the row as {0}.
+struct Tally {
+  std::string_view name;
+  std::string_view table;
+  std::string_view condition;
+};
+constexpr std::array<Tally, 5> tallies{{
+    {"open", "invoices", "{0}.status = 'open'"},
+    {"unmatched", "payments", "{0}.invoice = '' AND {0}.returned < 2 AND {0}.excess_sent != {0}.amount"},
+    {"pending", "events", "{0}.delivery = 0"},
+    {"retrying", "events", "{0}.delivery = 2"},
+    {"failed", "events", "{0}.delivery = 3"},
+}};
+
+// Counts once, and lets triggers follow each change. All of it is temporary, so the file's format knows nothing of it.
+Result<void> start_tallies(sqlite::Database& database) {
+  constexpr std::string_view statements = R"(
+INSERT INTO tallies SELECT '{0}', count(*) FROM {1} WHERE {2};
+CREATE TEMP TRIGGER {0}_inserted AFTER INSERT ON main.{1} WHEN {4}
+  BEGIN UPDATE tallies SET value = value + 1 WHERE name = '{0}'; END;
+CREATE TEMP TRIGGER {0}_deleted AFTER DELETE ON main.{1} WHEN {3}
+  BEGIN UPDATE tallies SET value = value - 1 WHERE name = '{0}'; END;
+CREATE TEMP TRIGGER {0}_updated AFTER UPDATE ON main.{1} WHEN ({3}) != ({4})
+  BEGIN UPDATE tallies SET value = value - ({3}) + ({4}) WHERE name = '{0}'; END;
+)";
+  // Without recursive triggers, a row that REPLACE deletes would fire none.
+  ZEF_TRY(database.run("PRAGMA recursive_triggers = ON; CREATE TEMP TABLE tallies(name TEXT, value INTEGER)"));
+  for (const Tally& tally : tallies) {
+    const auto of = [&](std::string_view row) { return fmt::format(fmt::runtime(tally.condition), row); };
+    ZEF_TRY(database.run(fmt::format(statements, tally.name, tally.table, of(tally.table), of("old"), of("new"))));
+  }
+  return {};
+}
+
 }  // namespace
 
 Result<std::unique_ptr<ShopFile>> ShopFile::open(const std::filesystem::path& path,
@@ -131,8 +167,7 @@ Result<std::unique_ptr<ShopFile>> ShopFile::open(const std::filesystem::path& pa
   // No write-ahead log: between transactions, the main file alone is complete.
   ZEF_TRY(database->run("PRAGMA journal_mode = TRUNCATE; PRAGMA synchronous = FULL; PRAGMA trusted_schema = OFF"));
   std::unique_ptr<ShopFile> file(new ShopFile(std::move(database), network));
-  if (version == format_version) return file;
-  ZEF_TRY(in_transaction(*file->database_, [&]() -> Result<void> {
+  const auto migrate = [&]() -> Result<void> {
     if (is_new) ZEF_TRY(file->create_tables());
     if (version == 1) ZEF_TRY(file->migrate_format_1());
     if (version < 3) ZEF_TRY(file->migrate_format_2());
@@ -143,7 +178,9 @@ Result<std::unique_ptr<ShopFile>> ShopFile::open(const std::filesystem::path& pa
     }
     return file->database_->run(
         fmt::format("PRAGMA application_id = {}; PRAGMA user_version = {}", application_id, format_version));
-  }));
+  };
+  if (version < format_version) ZEF_TRY(in_transaction(*file->database_, migrate));
+  ZEF_TRY(start_tallies(*file->database_));
   return file;
 }
 
@@ -195,15 +232,13 @@ Result<ShopCounts> ShopFile::counts(bool has_webhooks) {
     return ShopCounts{number_at(row, 0), number_at(row, 1), number_at(row, 2),
                       number_at(row, 3), number_at(row, 4), number_at(row, 5)};
   };
-  ZEF_TRY_ASSIGN(const auto& found,
-                 database_->first("SELECT (SELECT count(*) FROM invoices WHERE status = 'open'),"
-                                  " (SELECT count(*) FROM payments WHERE invoice = '' AND returned < 2"
-                                  " AND excess_sent != amount),"
-                                  " CASE WHEN ? THEN (SELECT count(*) FROM events WHERE delivery = 0) ELSE 0 END,"
-                                  " (SELECT count(*) FROM events WHERE delivery = 2),"
-                                  " (SELECT count(*) FROM events WHERE delivery = 3),"
-                                  " (SELECT count(*) FROM held)",
-                                  read, has_webhooks));
+  ZEF_TRY_ASSIGN(const auto& found, database_->first("SELECT (SELECT value FROM tallies WHERE name = 'open'),"
+                                                     " (SELECT value FROM tallies WHERE name = 'unmatched'),"
+                                                     " ? * (SELECT value FROM tallies WHERE name = 'pending'),"
+                                                     " (SELECT value FROM tallies WHERE name = 'retrying'),"
+                                                     " (SELECT value FROM tallies WHERE name = 'failed'),"
+                                                     " (SELECT count(*) FROM held)",
+                                                     read, has_webhooks));
   return found.value_or(ShopCounts{});
 }
 

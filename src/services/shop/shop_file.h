@@ -123,7 +123,7 @@ class ShopFile {
   // Empty: never set.
   [[nodiscard]] Result<std::string> setting(std::string_view name);
   [[nodiscard]] Result<void> set(std::string_view name, std::string_view value);
-  // Without a webhook receiver, every event is pending, and counting them would take long.
+  // Costs the same for a file of any size. Without a webhook receiver, no event counts as pending.
   [[nodiscard]] Result<ShopCounts> counts(bool has_webhooks = true);
 
   // ---- incoming payments

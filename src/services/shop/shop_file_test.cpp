@@ -3,6 +3,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <fstream>
+
 #include "files/files.h"
 #include "shop/testing/shop_file_fixture.h"
 
@@ -40,6 +42,37 @@ TEST_F(ShopFileTest, a_payment_is_one_event_however_often_it_is_told) {
   EXPECT_EQ(event["timestamp"], "2023-11-14T22:13:20Z");
   EXPECT_EQ(event["data"]["amount"], "7");
   EXPECT_EQ(event["data"]["payments"][0]["memo"], "\xef\xbf\xbd<b>");
+}
+
+TEST_F(ShopFileTest, counts_follow_each_change_without_reading_the_rows) {
+  const auto bytes_read = [] {
+    std::string name;
+    std::uint64_t bytes = 0;
+    std::ifstream("/proc/self/io") >> name >> bytes;
+    return bytes;
+  };
+  const auto counts = [&] {
+    const ShopCounts it = file_->counts().value();
+    return std::vector{it.open_invoices, it.unmatched_payments, it.pending_webhooks, it.retrying_webhooks};
+  };
+  add_invoice("paid");
+  add_invoice("open");
+  add({payment(till_, 0, 0, 100, "paid"), payment(till_, 0, 1, 5)});
+  ASSERT_TRUE(file_->save({.event = {.id = 1}, .status = DeliveryStatus::retrying}));
+  const auto followed = counts();
+  EXPECT_THAT(followed, ElementsAre(1, 1, ids(0).size() - 1, 1));
+  open();
+  EXPECT_EQ(counts(), followed);
+
+  file_.reset();
+  ASSERT_TRUE(sqlite::Database::open(directory_ / "w.shop").value()->run(R"(
+    WITH RECURSIVE numbers(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM numbers WHERE n < 20000)
+    INSERT INTO payments(id, account, sender, sequence_number, amount, memo, received_at, invoice)
+    SELECT n, '3', '9', n, '5', hex(zeroblob(100)), 0, '' FROM numbers)"));
+  open();
+  const std::uint64_t before = bytes_read();
+  EXPECT_EQ(counts().at(1), 20'001U);
+  EXPECT_LT(bytes_read() - before, 65'536U);
 }
 
 TEST_F(ShopFileTest, events_wait_for_delivery_in_the_order_of_their_account) {
