@@ -125,6 +125,18 @@ class Commands(Cases):
             self.refuses(usage, [path, "not a valid genesis file", "use the file"], "genesis", "check", path)
         self.refuses(usage, ["nowhere.json"], "genesis", "check", self.path("nowhere.json"))
 
+    def test_a_file_of_many_small_values_is_refused_before_it_is_parsed(self):
+        genesis = self.path("dense", "genesis.json")
+        os.mkdir(self.path("dense"))
+        done("genesis", "create", "--out", genesis, "--validators", 1, "--keys-dir", self.path("dense", "keys"),
+             "--passphrase-file", self.passphrase)
+        dense = self.file("dense.json", "[" + "{}," * (4 << 20) + "0]")
+        verify = ("wallet", "verify", dense, "--genesis", genesis, "--offline")
+        for command in (("genesis", "check", dense), verify):
+            self.refuses(usage, ["more values or blank space than such a file can have"], *command)
+        os.truncate(dense, (16 << 20) + 1)
+        self.refuses(usage, [dense, "exceeds the limit"], *verify)
+
     def test_results_that_cannot_be_written_are_no_success(self):
         for command in (["--help"], ["keys", "show", self.key], ["keys", "show", self.key, "--json"]):
             with open("/dev/full", "w") as full:

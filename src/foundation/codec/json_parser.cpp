@@ -122,7 +122,33 @@ std::expected<Json, std::string> parse_utf8_json(std::string_view text, Repeated
                          " on; " + syntax_error(text, before.size()));
 }
 
+// The library keeps the text since the last string, and copies it for an error, at eight bytes per line end.
+bool is_too_dense(std::string_view text, std::size_t bytes_per_byte) {
+  constexpr std::size_t value_bytes = 16;
+  constexpr std::size_t allocation_bytes = 48;
+  constexpr std::size_t gap_bytes_max = 64U << 10;
+  const std::size_t bytes_max = (1U << 20) + bytes_per_byte * text.size();
+  std::size_t bytes = 0;
+  for (std::size_t at = 0, string_end = 0; at < text.size(); ++at) {
+    const char character = text[at];
+    if (character == ',') bytes += value_bytes;
+    if (character == '"' || character == '[' || character == '{') bytes += allocation_bytes;
+    if (bytes > bytes_max || at - string_end > gap_bytes_max) return true;
+    if (character != '"') continue;
+    for (++at; at < text.size() && text[at] != '"'; ++at)
+      if (text[at] == '\\') ++at;
+    string_end = at;
+  }
+  return false;
+}
+
 }  // namespace
+
+std::expected<void, std::string> check_json_density(std::string_view text, std::size_t bytes_per_byte) {
+  const bool is_marked = marked_encoding(as_bytes(text)) != TextEncoding::unmarked;
+  if (!is_too_dense(is_marked ? std::string_view(plain_text(text).value_or("")) : text, bytes_per_byte)) return {};
+  return std::unexpected("it has more values or blank space than such a file can have");
+}
 
 std::expected<Json, std::string> parse_json(std::string_view text) {
   return parse_json(text, RepeatedNames::keep_last);

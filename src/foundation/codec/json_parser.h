@@ -15,4 +15,9 @@ enum class RepeatedNames {
 // As parse_json(text). The rule holds for each object at any depth, and the error quotes the name.
 [[nodiscard]] std::expected<Json, std::string> parse_json(std::string_view text, RepeatedNames repeated);
 
+// A parsed text can take 30 times its size. Call this first for a large file. It refuses a text whose values would take more
+// than 1 MiB plus `bytes_per_byte` times its size, or that has no string in 64 KiB. A value counts as 16 bytes, and a string,
+// a name, an array or an object as 48 more.
+[[nodiscard]] std::expected<void, std::string> check_json_density(std::string_view text, std::size_t bytes_per_byte);
+
 }  // namespace zef::codec

@@ -20,6 +20,24 @@ TEST(JsonParser, refuses_repeated_names_on_request) {
   EXPECT_TRUE(parse_json(R"({"a":{"a":1},"b":{"a":2}})", RepeatedNames::refuse));
 }
 
+TEST(JsonParser, refuses_a_text_that_is_too_dense_for_its_kind) {
+  const auto repeated = [](std::string_view part) {
+    std::string text = "[";
+    while (text.size() < (2U << 20)) text += part;
+    return text + "0]";
+  };
+  for (const char* part : {"{},", "0,", "\"\",", "{\"a\":1},", "\n"})
+    EXPECT_EQ(check_json_density(repeated(part), 10).error(),
+              "it has more values or blank space than such a file can have");
+  const std::string accounts = repeated(R"({"owner":")" + std::string(64, 'a') + R"(","balance":0},)");
+  EXPECT_TRUE(check_json_density(accounts, 4));
+  EXPECT_FALSE(check_json_density(accounts, 0));
+  EXPECT_TRUE(check_json_density("\"" + repeated(R"({},\")") + "\"", 0)) << "one string";
+  std::string utf16 = "\xff\xfe";
+  for (const char character : repeated("{},")) utf16 += {character, '\0'};
+  EXPECT_FALSE(check_json_density(utf16, 10));
+}
+
 TEST(JsonParser, names_the_position_and_the_character) {
   for (const auto& [text, cause] : std::vector<std::pair<std::string, std::string>>{
            {"{\"a\": \"12\r\n34\"}", "line 1, column 10 on; unexpected character U+000D"},

@@ -21,7 +21,7 @@ using namespace wallet_app;
 
 namespace {
 
-constexpr std::size_t receipt_bytes_max = 64 << 20;
+constexpr std::size_t receipt_bytes_max = 16 << 20;  // a proof fits into a frame, and so into half of this
 
 struct ReceiptFlags : AccountFlags {
   std::optional<std::uint64_t> number;

@@ -12,7 +12,7 @@
 #include "client/quorum/credit_alerts.h"
 #include "client/quorum/proofs.h"
 #include "client/tags.h"
-#include "codec/json.h"
+#include "codec/json_parser.h"
 #include "protocol/effects.h"
 #include "protocol/votes.h"
 
@@ -83,6 +83,8 @@ std::unexpected<Error> unreadable(const std::string& why) {
 }
 
 Result<SavedState> read_state(std::string_view text) {
+  constexpr std::size_t density_max = 10;  // many accounts without credits come close
+  if (const auto sparse = codec::check_json_density(text, density_max); !sparse) return unreadable(sparse.error());
   if (auto state = codec::from_json<SavedState>(text); state && state->format == format_3) return std::move(*state);
   if (auto state = codec::from_json<StateOfFormat2>(text); state && state->format == format_2)
     return upgraded(state->network, state->epoch, std::move(state->accounts));

@@ -413,5 +413,18 @@ TEST_F(Following, refuses_a_state_that_is_none) {
   EXPECT_EQ(arrivals.resume(theirs.state()).error().kind, ErrorKind::refused);
 }
 
+TEST(ArrivalsState, of_many_accounts_resumes_and_a_denser_text_is_not_parsed) {
+  LocalNetwork net;
+  const auto quorum = net.driver();
+  std::vector<Uid> accounts;
+  for (std::uint64_t i = 0; i < 20'000; ++i) accounts.push_back(Uid::genesis(i));
+  Arrivals arrivals(*quorum, accounts);
+  EXPECT_TRUE(arrivals.resume(arrivals.state()));
+  std::string dense = "[";
+  while (dense.size() < (1U << 20)) dense += "{},";
+  EXPECT_EQ(arrivals.resume(dense + "0]").error().message,
+            "the saved position cannot be read: it has more values or blank space than such a file can have");
+}
+
 }  // namespace
 }  // namespace zef::client

@@ -2,13 +2,14 @@
 
 #include <fmt/core.h>
 
-#include "codec/json.h"
+#include "codec/json_parser.h"
 #include "files/files.h"
 
 namespace zef::client {
 namespace {
 
 constexpr std::size_t bytes_max = 64U << 20;
+constexpr std::size_t epochs_density_max = 6;  // a committee of one stays below 5
 
 struct EpochsFile {
   protocol::NetworkId network;
@@ -30,6 +31,8 @@ Result<void> read_epochs_file(const std::filesystem::path& path, const protocol:
     return fail(kind, fmt::format("{}: {}. Remove the file; the epochs are then fetched from the validators again",
                                   path.string(), why));
   };
+  if (const auto sparse = codec::check_json_density(as_text(text), epochs_density_max); !sparse)
+    return wrong(ErrorKind::invalid_input, sparse.error());
   const auto file = codec::from_json<EpochsFile>(as_text(text));
   if (!file) return wrong(ErrorKind::invalid_input, file.error());
   if (file->network != network.id) return wrong(ErrorKind::refused, "it belongs to another network");

@@ -2,7 +2,7 @@
 
 #include <fmt/core.h>
 
-#include "codec/json.h"
+#include "codec/json_parser.h"
 #include "files/files.h"
 #include "protocol/known_genesis.h"
 
@@ -11,6 +11,8 @@ namespace zef::client {
 using protocol::Genesis;
 
 namespace {
+
+constexpr std::size_t genesis_density_max = 4;  // accounts without blank space reach 3.2
 
 using Check = std::expected<void, std::string> (*)(const Genesis&);
 
@@ -32,6 +34,8 @@ Result<Genesis> read_and_check(const std::filesystem::path& path, Check check) {
     if (!decoded) return wrong(codec::to_string(decoded.error()));
     genesis = std::move(*decoded);
   } else {
+    if (const auto sparse = codec::check_json_density(as_text(*bytes), genesis_density_max); !sparse)
+      return wrong(sparse.error());
     auto parsed = codec::from_json<Genesis>(as_text(*bytes));
     if (!parsed) return wrong(parsed.error());
     genesis = std::move(*parsed);

@@ -6,7 +6,7 @@
 
 #include "base/check.h"
 #include "client/quorum/proofs.h"
-#include "codec/json.h"
+#include "codec/json_parser.h"
 #include "protocol/epochs.h"
 #include "protocol/votes.h"
 
@@ -36,6 +36,8 @@ struct LaterFile {
 };
 
 Result<LaterFile> read_file(std::string_view text) {
+  if (const auto sparse = codec::check_json_density(text, 0); !sparse)
+    return fail(ErrorKind::invalid_input, "not a receipt: " + sparse.error());
   if (auto later = codec::from_json<LaterFile>(text); later && later->format == receipt_format_2)
     return std::move(*later);
   auto file = codec::from_json<File>(text);
