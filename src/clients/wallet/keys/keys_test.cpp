@@ -140,7 +140,8 @@ TEST_P(OldWallets, stay_unchanged_if_the_migration_fails) {
   alice.crash();
   make_old(alice.file(), GetParam());
   // This name belongs to the last statement of the schema.
-  ASSERT_TRUE(Database::open(alice.file()).value()->run("DROP INDEX received_from; CREATE TABLE received_from (x)"));
+  ASSERT_TRUE(
+      Database::open(alice.file()).value()->run("DROP INDEX received_in_order; CREATE TABLE received_in_order (x)"));
   EXPECT_FALSE(Wallet::open(alice.file(), net.executor, net.network.network()));
   EXPECT_EQ(format_of(alice.file()), GetParam());
   EXPECT_FALSE(Database::open(alice.file()).value()->run("SELECT 1 FROM settings"));
