@@ -44,6 +44,21 @@ TEST_F(WorkerRounds, a_lock_survives_a_crash_and_a_shard_move) {
   EXPECT_EQ(*std::get<Contended>(refusal).lock, release);
 }
 
+TEST_F(WorkerRounds, an_attempt_may_share_a_tick_with_the_certificate_before_it) {
+  validator.start_all();
+  protocol::testing::Chain chain(net, 0);
+  const Proof first = chain.proof(protocol::testing::pay(net.uid(1), 1000));
+  const TestAttempt second(net, chain.peek(protocol::testing::pay(net.uid(1), 1001)), net.account_key(0), 0, 1);
+  EXPECT_EQ(std::get<UnexpectedSequenceNumber>(refusal_of(prepare(second))).expected, SequenceNumber(0));
+
+  const auto transport = validator.transport().transport();
+  net::RpcClient client(validator.executor(), *transport, validator.find(home)->client_address());
+  client.call(codec::encode(Query(SubmitProof{first})), 60s, [](const Result<Bytes>&) {});
+  const auto response =
+      validator.executor().run_until(client.call(codec::encode(Query(SubmitAttempt{second.order, {}})), 60s));
+  EXPECT_TRUE(std::holds_alternative<SignedRoundVote>(codec::decode<Answer>(response.value()).value()));
+}
+
 TEST_F(WorkerRounds, begin_once_the_store_is_upgraded) {
   const auto store = store::make_memory_store(validator.executor(), validator.bucket());
   for (const std::string& key : {ledger::format_key(), std::string(ledger::upgraded_key)})

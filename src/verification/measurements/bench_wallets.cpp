@@ -24,6 +24,7 @@ struct WalletsFlags {
   std::uint64_t rate = 0;
   std::uint64_t seconds = 20;
   bool alone = false;
+  bool consecutive = false;
   std::string program;
   bool json = false;
 };
@@ -72,6 +73,7 @@ class WalletsBench {
     co_await sleep_for(stage_.loop, std::chrono::seconds(flags_.seconds));
     const ResultRow row = report(before, seconds_since(stage_.loop, began), connection_kib);
     co_await pace.stop();
+    co_await in_parallel(stage_.loop, flags_.wallets, flags_.wallets, [this](std::size_t i) { return finish(i); });
     if (outcome_) outcome_ = co_await check_executions();
     co_await network_.stop();
     ZEF_CO_TRY(outcome_);
@@ -115,10 +117,17 @@ class WalletsBench {
     if (auto done = co_await wallets_->read(wallet); !done) outcome_ = std::move(done);
   }
 
+  Task<> finish(std::size_t wallet) {
+    if (!outcome_) co_return;
+    if (auto done = co_await wallets_->finish(wallet); !done) outcome_ = std::move(done);
+  }
+
   Task<> pay(std::size_t wallet) {
     if (!outcome_) co_return co_await sleep_for(stage_.loop, std::chrono::seconds(1));
     const MonotonicTime began = stage_.loop.now();
-    if (auto done = co_await wallets_->pay(wallet); !done) {
+    auto done = co_await wallets_->certify(wallet);
+    if (done && !flags_.consecutive) done = co_await wallets_->finish(wallet);
+    if (!done) {
       if (outcome_) outcome_ = std::move(done);
       co_return;
     }
@@ -204,6 +213,7 @@ void add_bench_wallets_command(Program& program, CLI::App& bench) {
   add_ranged(app, "--seconds", flags.seconds, 1, 86'400, "Duration of the measurement, in seconds");
   app.add_flag("--alone", flags.alone,
                "Run one of the four validators, on a core of its own, and prepare the votes of the others");
+  app.add_flag("--consecutive", flags.consecutive, "Send each certificate together with the wallet's next attempt");
   app.add_option("--program", flags.program,
                  "Another build of zef that runs the validators, such as an earlier release")
       ->check(CLI::ExistingFile);

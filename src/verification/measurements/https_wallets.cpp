@@ -89,41 +89,52 @@ Task<Result<Bytes>> HttpsWallets::ask_together(HttpsPoster& link, const std::vec
   co_return Bytes(std::move(responses.items.back()));
 }
 
-Task<Result<std::vector<Bytes>>> HttpsWallets::ask_all_with_reads(std::size_t wallet, Bytes query) {
-  const std::vector<Bytes> queries{codec::encode(Query(AskEpochs{Epoch(1)})),
-                                   codec::encode(Query(QueryAccount{recipient_of(wallet), {}})), std::move(query)};
+Task<Result<std::vector<Bytes>>> HttpsWallets::ask_all_first(std::size_t wallet, Bytes query) {
+  std::vector<Bytes> queries;
+  if (Bytes& proof = wallets_[wallet].unsent_proof; !proof.empty()) {
+    queries.push_back(std::exchange(proof, {}));
+  } else {
+    queries.push_back(codec::encode(Query(AskEpochs{Epoch(1)})));
+    queries.push_back(codec::encode(Query(QueryAccount{recipient_of(wallet), {}})));
+  }
+  queries.push_back(std::move(query));
   std::vector<HttpsPoster>& links = wallets_[wallet].links;
   const auto from_gateway = [&](std::size_t i) { return ask_together(links[i], queries); };
   co_return co_await ledger::gather<Bytes>(loop_, links.size(), links.size(), from_gateway);
 }
 
+Task<Result<void>> HttpsWallets::finish(std::size_t wallet) {
+  if (const Bytes proof = std::exchange(wallets_[wallet].unsent_proof, {}); !proof.empty())
+    ZEF_CO_TRY(co_await ask_all(wallet, proof));
+  co_return Result<void>();
+}
+
 Task<Result<void>> HttpsWallets::read(std::size_t wallet) {
   Bytes own = codec::encode(Query(QueryAccount{Uid::genesis(wallet), {}}));
-  ZEF_CO_TRY(co_await ask_all_with_reads(wallet, std::move(own)));
+  ZEF_CO_TRY(co_await ask_all_first(wallet, std::move(own)));
   co_return Result<void>();
 }
 
-Task<Result<void>> HttpsWallets::pay(std::size_t wallet) {
-  if (!made_) co_return co_await pay_with_votes(wallet);
+Task<Result<void>> HttpsWallets::certify(std::size_t wallet) {
+  if (!made_) co_return co_await certify_with_votes(wallet);
   Prepared payment = next_prepared(wallet);
-  ZEF_CO_TRY(co_await ask_all_with_reads(wallet, std::move(payment.attempt)));
+  ZEF_CO_TRY(co_await ask_all_first(wallet, std::move(payment.attempt)));
   ZEF_CO_TRY(co_await ask_all(wallet, payment.release));
-  ZEF_CO_TRY(co_await ask_all(wallet, payment.proof));
+  wallets_[wallet].unsent_proof = std::move(payment.proof);
   co_return Result<void>();
 }
 
-Task<Result<void>> HttpsWallets::pay_with_votes(std::size_t wallet) {
+Task<Result<void>> HttpsWallets::certify_with_votes(std::size_t wallet) {
   const Request request = wallets_[wallet].chain.pay(network_, Uid::genesis(wallet), recipient_of(wallet));
   Release release = demo::sign_attempt(network_, keys_[wallet], request);
   Bytes query = codec::encode(Query(SubmitAttempt{release.order, {}}));
-  ZEF_CO_TRY_ASSIGN(const auto& prepared, co_await ask_all_with_reads(wallet, query));
+  ZEF_CO_TRY_ASSIGN(const auto& prepared, co_await ask_all_first(wallet, query));
   ZEF_CO_TRY_SET(release.certificate.votes, votes_in<SignedRoundVote>(prepared, network_.committee));
   query = codec::encode(Query(SubmitRelease{std::move(release)}));
   ZEF_CO_TRY_ASSIGN(const auto& voted, co_await ask_all(wallet, query));
   Proof proof{request.account, {}, {Value{Confirm{request}}, {}}, {}};
   ZEF_CO_TRY_SET(proof.certificate.votes, votes_in<Voted>(voted, network_.committee));
-  query = codec::encode(Query(SubmitProof{std::move(proof)}));
-  ZEF_CO_TRY(co_await ask_all(wallet, query));
+  wallets_[wallet].unsent_proof = codec::encode(Query(SubmitProof{std::move(proof)}));
   co_return Result<void>();
 }
 

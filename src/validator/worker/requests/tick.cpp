@@ -200,8 +200,13 @@ void Tick::end_earlier_epochs(ServedShard& owned) {
     log_records(owned.shard.id(), owned, owned.shard.learn(newest).records);
 }
 
+// The certificate of the previous request may come earlier in this tick, so the shard judges a message that is one ahead.
 void Tick::prepare_round_message(Prepared& prepared, const RoundOrder& order, auto& message, const ServedShard& owned) {
-  if (auto refusal = owned.shard.look_up(order)) return prepared.settle(std::move(*refusal));  // R1 to R4
+  if (auto refusal = owned.shard.look_up(order)) {  // R1 to R4
+    const auto* position = std::get_if<UnexpectedSequenceNumber>(&*refusal);
+    if (position == nullptr || position->expected.value() + 1 != order.order.request.sequence_number.value())
+      return prepared.settle(std::move(*refusal));
+  }
   prepared.index = batch_.add(std::move(message));
 }
 
