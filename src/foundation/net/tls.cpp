@@ -2,7 +2,6 @@
 
 #include <fmt/core.h>
 #include <openssl/bio.h>
-#include <openssl/buffer.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
@@ -25,13 +24,6 @@ namespace {
 constexpr std::size_t record_buffer_bytes = 18U << 10;
 constexpr std::size_t handshake_bytes_max = 64U << 10;  // two record buffers and one for messages
 constexpr std::size_t hello_bytes_max = 192U << 10;  // a ClientHello may announce 128 KiB, and buffers grow by a third
-constexpr std::size_t kept_bytes_max = 1U << 10;     // of an empty memory BIO
-
-std::size_t capacity_of(BIO* bio) {
-  BUF_MEM* memory = nullptr;
-  BIO_get_mem_ptr(bio, &memory);
-  return memory == nullptr ? 0 : memory->max;
-}
 
 std::string last_openssl_reason() {
   if (ERR_SYSTEM_ERROR(ERR_peek_error())) return std::strerror(ERR_GET_REASON(ERR_peek_error()));
@@ -134,17 +126,43 @@ TlsContext::~TlsContext() {
   SSL_CTX_free(context_);
 }
 
+// OpenSSL's memory BIOs zero what they allocate and free, and are slow to empty, so a session has buffers of its own.
+BIO* TlsSession::new_bio() {
+  static BIO_METHOD* const method = [] {
+    BIO_METHOD* const made = BIO_meth_new(BIO_TYPE_SOURCE_SINK, "zef");
+    ZEF_CHECK(made);
+    BIO_meth_set_read_ex(made, [](BIO* bio, char* into, std::size_t room, std::size_t* size) {
+      TlsSession& session = *static_cast<TlsSession*>(BIO_get_data(bio));
+      *size = std::min(room, session.incoming_.size() - session.consumed_);
+      std::copy_n(session.incoming_.begin() + static_cast<std::ptrdiff_t>(session.consumed_), *size, into);
+      session.consumed_ += *size;
+      BIO_clear_retry_flags(bio);
+      if (*size == 0) BIO_set_retry_read(bio);  // no input means "later", not "end"
+      return *size > 0 ? 1 : 0;
+    });
+    BIO_meth_set_write_ex(made, [](BIO* bio, const char* from, std::size_t size, std::size_t* written) {
+      append(static_cast<TlsSession*>(BIO_get_data(bio))->outgoing_, as_bytes(std::string_view(from, size)));
+      *written = size;
+      return 1;
+    });
+    BIO_meth_set_ctrl(made, [](BIO*, int command, long, void*) { return command == BIO_CTRL_FLUSH ? 1L : 0L; });
+    return made;
+  }();
+  BIO* const bio = BIO_new(method);
+  ZEF_CHECK(bio);
+  BIO_set_data(bio, this);
+  BIO_set_init(bio, 1);
+  return bio;
+}
+
 TlsSession::TlsSession(const TlsContext& context, Role role, const std::string& host)
     : ssl_(SSL_new(context.context_)), wants_host_(!host.empty()) {
   ZEF_CHECK(ssl_);
   if (wants_host_ && X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(ssl_), host.c_str()) != 1) {  // no IP address
     ZEF_CHECK(SSL_set1_host(ssl_, host.c_str()) == 1 && SSL_set_tlsext_host_name(ssl_, host.c_str()) == 1);
   }
-  BIO* const incoming = BIO_new(BIO_s_mem());
-  BIO* const outgoing = BIO_new(BIO_s_mem());
-  ZEF_CHECK(incoming && outgoing);
-  BIO_set_mem_eof_return(incoming, -1);  // an empty BIO means "later", not "end"
-  SSL_set_bio(ssl_, incoming, outgoing);
+  BIO* const bio = new_bio();
+  SSL_set_bio(ssl_, bio, bio);
   if (role == Role::client)
     SSL_set_connect_state(ssl_);
   else
@@ -163,15 +181,14 @@ void TlsSession::resume(std::string server) {
 bool TlsSession::is_resumed() const { return SSL_session_reused(ssl_) == 1; }
 
 void TlsSession::feed(ByteView cipher) {
-  if (cipher.empty()) return;
-  ZEF_CHECK(cipher.size() <= INT_MAX);
-  const int size = static_cast<int>(cipher.size());
-  ZEF_CHECK(BIO_write(SSL_get_rbio(ssl_), cipher.data(), size) == size);
+  incoming_.erase(incoming_.begin(), incoming_.begin() + static_cast<std::ptrdiff_t>(std::exchange(consumed_, 0)));
+  append(incoming_, cipher);
 }
 
 Result<bool> TlsSession::handshake() {
   ERR_clear_error();
   const int result = SSL_do_handshake(ssl_);
+  library_bytes_ = library_bytes_max();
   if (result == 1) return true;
   if (SSL_get_error(ssl_, result) == SSL_ERROR_WANT_READ) return false;
   return std::unexpected(explain());
@@ -181,6 +198,7 @@ Result<std::size_t> TlsSession::read(std::span<std::uint8_t> out) {
   ERR_clear_error();
   std::size_t got = 0;
   const int result = SSL_read_ex(ssl_, out.data(), out.size(), &got);
+  library_bytes_ = library_bytes_max();
   if (result == 1) return got;
   switch (SSL_get_error(ssl_, result)) {
     case SSL_ERROR_WANT_READ: return 0;
@@ -206,35 +224,30 @@ void TlsSession::shutdown() {
 }
 
 void TlsSession::take_output(Bytes& out) {
-  BIO* const outgoing = SSL_get_wbio(ssl_);
-  char* data = nullptr;
-  const long size = BIO_get_mem_data(outgoing, &data);
-  if (size <= 0) return;
-  append(out, {reinterpret_cast<const std::uint8_t*>(data), static_cast<std::size_t>(size)});
-  (void)BIO_reset(outgoing);
+  if (out.capacity() == 0) return out.swap(outgoing_);
+  append(out, outgoing_);
+  outgoing_.clear();
 }
 
-bool TlsSession::has_input() const { return SSL_has_pending(ssl_) == 1 || BIO_ctrl_pending(SSL_get_rbio(ssl_)) > 0; }
+bool TlsSession::has_input() const { return consumed_ < incoming_.size() || SSL_has_pending(ssl_) == 1; }
 
+// Among many connections, a new buffer is also faster than a kept one, which has left the CPU's caches.
 void TlsSession::release_buffers() {
-  for (BIO* const bio : {SSL_get_rbio(ssl_), SSL_get_wbio(ssl_)}) {
-    if (BIO_ctrl_pending(bio) > 0 || capacity_of(bio) <= kept_bytes_max) continue;
-    BUF_MEM* const empty = BUF_MEM_new();
-    ZEF_CHECK(empty && BIO_set_mem_buf(bio, empty, BIO_CLOSE) == 1);
-  }
+  if (outgoing_.empty()) outgoing_ = Bytes();
+  if (consumed_ < incoming_.size()) return;
+  incoming_ = Bytes();
+  consumed_ = 0;
 }
 
-std::size_t TlsSession::buffered_bytes_max() const {
-  if (SSL_in_before(ssl_) == 1 && BIO_number_written(SSL_get_rbio(ssl_)) == 0) return 0;
-  const std::size_t queued = capacity_of(SSL_get_rbio(ssl_)) + capacity_of(SSL_get_wbio(ssl_));
+std::size_t TlsSession::library_bytes_max() const {
   if (SSL_in_init(ssl_) == 1) {
     // Until it has answered, OpenSSL allocates what the peer's next message announces.
     std::array<std::uint8_t, 1> unused{};
-    return queued + (SSL_get_finished(ssl_, unused.data(), 0) == 0 ? hello_bytes_max : 0) + handshake_bytes_max;
+    return (SSL_get_finished(ssl_, unused.data(), 0) == 0 ? hello_bytes_max : 0) + handshake_bytes_max;
   }
   // The second condition: the header of a record has been read, and its body is awaited.
   const bool in_record = SSL_has_pending(ssl_) == 1 || std::string_view(SSL_rstate_string(ssl_)) != "RH";
-  return queued + (in_record ? record_buffer_bytes : 0);
+  return in_record ? record_buffer_bytes : 0;
 }
 
 std::string TlsSession::peer_name() const {

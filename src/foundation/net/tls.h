@@ -16,6 +16,7 @@
 
 struct ssl_ctx_st;
 struct ssl_st;
+struct bio_st;
 
 namespace zef::net {
 
@@ -63,13 +64,22 @@ class TlsSession {
   [[nodiscard]] bool has_input() const;  // that was fed and not read yet
   void release_buffers();                // those that are empty
   // An upper bound of the memory that the session holds now, beyond that of an idle one.
-  [[nodiscard]] std::size_t buffered_bytes_max() const;
+  [[nodiscard]] std::size_t buffered_bytes_max() const {
+    return incoming_.capacity() + outgoing_.capacity() + library_bytes_;
+  }
   // The common name in the peer's certificate; known after the handshake.
   [[nodiscard]] std::string peer_name() const;
 
  private:
   [[nodiscard]] Error explain() const;
+  [[nodiscard]] bio_st* new_bio();
+  [[nodiscard]] std::size_t library_bytes_max() const;
+
   ssl_st* ssl_;
+  Bytes incoming_;
+  std::size_t consumed_ = 0;  // of incoming_
+  Bytes outgoing_;
+  std::size_t library_bytes_ = 0;  // what OpenSSL may hold since its last input
   bool wants_host_;
   std::string server_;  // see resume()
 };

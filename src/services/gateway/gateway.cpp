@@ -37,6 +37,11 @@ std::unexpected<Problem> no_answer() {
       "the validator does not respond. The request may have been executed; it is idempotent, so retry it", 2);
 }
 
+bool is_step_of_payment(const Query& query) {
+  return std::holds_alternative<SubmitAttempt>(query) || std::holds_alternative<SubmitRelease>(query) ||
+         std::holds_alternative<SubmitProof>(query);
+}
+
 std::unexpected<Problem> too_many_streams() {
   return rest::problem(503, "Overloaded", "too many event streams are open: try again later", 5);
 }
@@ -142,8 +147,8 @@ struct Gateway::State {
     auto pending = understand(route, request);
     if (!pending) return reply.send(std::unexpected(std::move(pending.error())));
     Bytes query = codec::encode(pending->query);
-    // Only short queries shape their response, and a decoded one takes many times its size.
-    if (query.size() > kept_query_bytes_max) pending->query = QueryNetwork{};
+    // Only short reads shape their response, and a decoded query takes many times its size.
+    if (query.size() > kept_query_bytes_max || is_step_of_payment(pending->query)) pending->query = QueryNetwork{};
     scope.spawn(serve(request.peer, std::move(*pending), std::move(query), std::move(reply)));
   }
 

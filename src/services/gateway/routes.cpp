@@ -361,6 +361,10 @@ Problem problem_of(const Refusal& refusal) {
 }
 
 net::Page page_of(const RoutedQuery& query, ByteView bytes) {
+  // A payment's responses need no header of their own, so a binary one passes through.
+  if (query.form == Form::bcs && query.route->any_answer && std::holds_alternative<QueryNetwork>(query.query) &&
+      !bytes.empty() && !balancer::is_refusal(bytes))
+    return {.content_type = std::string(bcs_type), .body = std::string(as_text(bytes))};
   const auto answer = codec::decode<Answer>(bytes);
   if (!answer)
     return rest::page_of(

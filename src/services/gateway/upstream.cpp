@@ -19,6 +19,8 @@ Bytes overloaded_response() {
   return codec::encode(protocol::Answer(protocol::Refused{protocol::Overloaded{.retry_after_ms = 1000}}));
 }
 
+bool is_overloaded(const Result<Bytes>& response) { return response && balancer::is_overloaded(*response); }
+
 }  // namespace
 
 Upstream::Upstream(Executor& executor, net::Transport& transport, const std::vector<net::Address>& balancers,
@@ -41,28 +43,38 @@ Task<Result<Bytes>> Upstream::ask(std::string peer, Bytes query) {
   const bool is_light = (shares_.held_by(flow) < light_queries_max || shares_.is_below_mean(flow.address)) &&
                         query.size() <= balancer::small_query_bytes_max;
   shares_.take(flow);
-  auto response = co_await call_in_turn(flow, is_light ? light : heavy, query);
+  const Lane lane = is_light ? light : heavy;
+  const bool is_direct = balancer::queueing_of(balancer::kind_of(query)) == balancer::Queueing::none;
+  auto response = co_await (is_direct ? call(flow, lane, query) : call_in_turn(flow, lane, query));
+  if (is_direct && is_overloaded(response)) response = co_await call_again(flow, lane, query, std::move(response));
   shares_.release(flow);
   co_return response;
 }
 
-Task<Result<Bytes>> Upstream::poll(Bytes query) { co_return co_await call_in_turn({}, heavy, query); }
+Task<Result<Bytes>> Upstream::poll(Bytes query) {
+  if (balancer::queueing_of(balancer::kind_of(query)) != balancer::Queueing::none)
+    co_return co_await call_in_turn({}, heavy, query);
+  auto response = co_await call({}, heavy, query);
+  if (is_overloaded(response)) response = co_await call_again({}, heavy, query, std::move(response));
+  co_return response;
+}
+
+Task<Result<Bytes>> Upstream::call_again(net::FlowId flow, Lane lane, const Bytes& query, Result<Bytes> response) {
+  // The refusal may be another flow's fault, since a flood that is refused at once has little in flight.
+  if (lane != light && query.size() <= balancer::small_query_bytes_max)
+    co_return co_await call_in_turn(flow, light, query);
+  // A flood's first queries and retries use the light connection too, and can briefly exhaust its share.
+  for (Duration delay = light_retry_min; lane == light && is_overloaded(response) && delay <= light_retry_max;
+       delay *= 2) {
+    co_await sleep_for(executor_, delay);
+    response = co_await call(flow, lane, query);
+  }
+  co_return response;
+}
 
 Task<Result<Bytes>> Upstream::call_in_turn(net::FlowId flow, Lane lane, const Bytes& query) {
   const std::size_t kind = balancer::kind_of(query);
   const balancer::Queueing queueing = balancer::queueing_of(kind);
-  if (queueing == balancer::Queueing::none) {
-    auto response = co_await call(flow, lane, query);
-    const auto is_refused = [&] { return response && balancer::is_overloaded(*response); };
-    // A flood's first queries and retries use the light connection too, and can briefly exhaust its share.
-    for (Duration delay = light_retry_min; lane == light && is_refused() && delay <= light_retry_max; delay *= 2) {
-      co_await sleep_for(executor_, delay);
-      response = co_await call(flow, lane, query);
-    }
-    if (!is_refused() || lane == light || query.size() > balancer::small_query_bytes_max) co_return response;
-    // The refusal may be another flow's fault, since a flood that is refused at once has little in flight.
-    lane = light;
-  }
   const bool is_page = queueing == balancer::Queueing::page;
   net::FairQueue& queue = queues_.at(kind);
   queue.set_slots(queueing == balancer::Queueing::listing ? listing_slots : page_slots);
@@ -101,7 +113,9 @@ Task<Result<Bytes>> Upstream::call(net::FlowId flow, Lane lane, const Bytes& que
   Result<Bytes> response = fail(ErrorKind::unavailable, "");
   for (std::size_t i = 0; i < balancers_.size(); ++i) {
     const std::size_t which = preferred_;
-    response = co_await balancers_[which].at(lane)->call_tagged(net::flow_tag(flow), query, limits_.response_time_max);
+    response = co_await from_callback<Result<Bytes>>([&](auto done) {
+      balancers_[which].at(lane)->call_tagged(net::flow_tag(flow), query, limits_.response_time_max, std::move(done));
+    });
     if (response || response.error().kind == ErrorKind::invalid_input) break;
     if (preferred_ == which) preferred_ = (which + 1) % balancers_.size();
   }

@@ -46,6 +46,8 @@ class Upstream {
   };
   // Null if queries of this kind are sent singly.
   std::shared_ptr<SharedCall> share(std::size_t kind, const Bytes& query);
+  // For a query that no balancer queues, after the refusal in `response`.
+  Task<Result<Bytes>> call_again(net::FlowId flow, Lane lane, const Bytes& query, Result<Bytes> response);
   Task<Result<Bytes>> call_in_turn(net::FlowId flow, Lane lane, const Bytes& query);
   Task<Result<Bytes>> call(net::FlowId flow, Lane lane, const Bytes& query);
 

@@ -12,7 +12,8 @@ using namespace protocol;
 
 namespace {
 
-constexpr int refusals_max = 100;  // of one query, while the validator is overloaded
+constexpr Duration recipient_read_lasts = std::chrono::seconds(10);  // as in the clients
+constexpr int refusals_max = 100;                                    // of one query, while the validator is overloaded
 
 bool is_refusal(ByteView answer) { return answer.empty() || answer.front() == Answer(Refused{}).index(); }
 
@@ -91,12 +92,13 @@ Task<Result<Bytes>> HttpsWallets::ask_together(HttpsPoster& link, const std::vec
 
 Task<Result<std::vector<Bytes>>> HttpsWallets::ask_all_first(std::size_t wallet, Bytes query) {
   std::vector<Bytes> queries;
-  if (Bytes& proof = wallets_[wallet].unsent_proof; !proof.empty()) {
-    queries.push_back(std::exchange(proof, {}));
-  } else {
-    queries.push_back(codec::encode(Query(AskEpochs{Epoch(1)})));
+  Wallet& payer = wallets_[wallet];
+  if (payer.unsent_proof.empty() || loop_.now() >= payer.recipient_read_at + recipient_read_lasts) {
     queries.push_back(codec::encode(Query(QueryAccount{recipient_of(wallet), {}})));
+    payer.recipient_read_at = loop_.now();
   }
+  queries.push_back(payer.unsent_proof.empty() ? codec::encode(Query(AskEpochs{Epoch(1)}))
+                                               : std::exchange(payer.unsent_proof, {}));
   queries.push_back(std::move(query));
   std::vector<HttpsPoster>& links = wallets_[wallet].links;
   const auto from_gateway = [&](std::size_t i) { return ask_together(links[i], queries); };

@@ -39,6 +39,7 @@ class HttpsWallets {
     TransferChain chain;
     std::deque<Prepared> prepared{};
     Bytes unsent_proof{};
+    MonotonicTime recipient_read_at{};
   };
   [[nodiscard]] Prepared next_prepared(std::size_t wallet);
   Task<Result<void>> certify_with_votes(std::size_t wallet);
