@@ -105,7 +105,7 @@ Task<CredentialSource::Found> CredentialSource::find() {
 
   const std::string named = options_.environment(options_.variable_prefix + "PROFILE");
   const ProfileFiles files = profile_files(options_.environment, options_.variable_prefix);
-  const auto profile = read_profile(files, named.empty() ? std::string_view("default") : named);
+  ZEF_CO_TRY_ASSIGN(const auto& profile, read_profile(files, named.empty() ? std::string_view("default") : named));
   // A default profile may hold other settings only, such as the region.
   const auto lends = [](const ProfileSettings& settings) {
     return settings.contains("role_arn") || !unsupported_source(settings).empty();
@@ -125,7 +125,7 @@ Task<CredentialSource::Found> CredentialSource::find() {
 
 Task<CredentialSource::Found> CredentialSource::from_profile(std::string profile) {
   const ProfileFiles files = profile_files(options_.environment, options_.variable_prefix);
-  const auto settings = read_profile(files, profile);
+  ZEF_CO_TRY_ASSIGN(const auto& settings, read_profile(files, profile));
   if (!settings)
     co_return store_fail(
         StoreErrorKind::denied, ErrorCause::bad_credentials,

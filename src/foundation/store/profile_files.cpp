@@ -1,5 +1,7 @@
 #include "store/profile_files.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <fstream>
 #include <iterator>
@@ -32,9 +34,16 @@ std::string name_of_section(std::string_view line) {
 
 }  // namespace
 
-std::string read_text_file(const std::string& path) {
-  std::ifstream file(path, std::ios::binary);
-  return codec::plain_text(std::string(std::istreambuf_iterator<char>(file), {})).value_or("");
+// Not files::read_file(), because the path may name a pipe or /dev/null.
+StoreResult<std::string> read_text_file(const std::string& path) {
+  std::string text(credentials_file_bytes_max + 1, '\0');
+  const auto size = std::ifstream(path, std::ios::binary).read(text.data(), std::ssize(text)).gcount();
+  text.resize(static_cast<std::size_t>(size));
+  if (text.size() > credentials_file_bytes_max)
+    return store_fail(
+        StoreErrorKind::denied, ErrorCause::bad_credentials,
+        fmt::format("{} exceeds the limit of {} bytes for a file with credentials", path, credentials_file_bytes_max));
+  return codec::plain_text(text).value_or("");
 }
 
 ProfileFiles profile_files(const VariableLookup& environment, const std::string& variable_prefix) {
@@ -64,9 +73,10 @@ std::optional<ProfileSettings> settings_of(std::string_view text, std::string_vi
   return settings;
 }
 
-std::optional<ProfileSettings> read_profile(const ProfileFiles& files, std::string_view profile) {
-  auto settings = settings_of(read_text_file(files.credentials), profile);
-  const std::string config = read_text_file(files.config);
+StoreResult<std::optional<ProfileSettings>> read_profile(const ProfileFiles& files, std::string_view profile) {
+  ZEF_TRY_ASSIGN(const auto& credentials, read_text_file(files.credentials));
+  ZEF_TRY_ASSIGN(const auto& config, read_text_file(files.config));
+  auto settings = settings_of(credentials, profile);
   auto more = settings_of(config, "profile " + std::string(profile));
   if (!more && profile == "default") more = settings_of(config, profile);
   if (!settings) return more;

@@ -11,8 +11,10 @@
 
 namespace zef::store {
 
-// The file as UTF-8; "" if it cannot be read or decoded.
-[[nodiscard]] std::string read_text_file(const std::string& path);
+inline constexpr std::size_t credentials_file_bytes_max = 1U << 20;
+
+// The file as UTF-8; "" if it cannot be read or decoded. Fails only if it is too large.
+[[nodiscard]] StoreResult<std::string> read_text_file(const std::string& path);
 
 struct ProfileFiles {
   std::string credentials;  // sections [name]
@@ -25,7 +27,8 @@ using ProfileSettings = std::map<std::string, std::string, std::less<>>;
 
 // The settings of one profile, of both files; the credentials file counts where both have one. Empty if neither has
 // the profile.
-[[nodiscard]] std::optional<ProfileSettings> read_profile(const ProfileFiles& files, std::string_view profile);
+[[nodiscard]] StoreResult<std::optional<ProfileSettings>> read_profile(const ProfileFiles& files,
+                                                                       std::string_view profile);
 
 // The same of a text.
 [[nodiscard]] std::optional<ProfileSettings> settings_of(std::string_view text, std::string_view section);

@@ -31,13 +31,26 @@ TEST(ProfileFiles, remarks_and_spaces_do_not_count) {
 TEST(ProfileFiles, the_credentials_file_goes_before_the_config_file) {
   const zef::testing::TempDirectory directory;
   const ProfileFiles files{.credentials = directory / "credentials", .config = directory / "config"};
-  EXPECT_FALSE(read_profile(files, "default").has_value());
+  EXPECT_FALSE(read_profile(files, "default").value().has_value());
   std::ofstream(files.config) << "[default]\nk=1\nl=2\n[profile  \"a b\"]\nk=3\n[a]\nk=4\n";
-  EXPECT_EQ(read_profile(files, "default"), (ProfileSettings{{"k", "1"}, {"l", "2"}}));
-  EXPECT_EQ(read_profile(files, "a b"), (ProfileSettings{{"k", "3"}}));
-  EXPECT_FALSE(read_profile(files, "a").has_value());
+  EXPECT_EQ(read_profile(files, "default").value(), (ProfileSettings{{"k", "1"}, {"l", "2"}}));
+  EXPECT_EQ(read_profile(files, "a b").value(), (ProfileSettings{{"k", "3"}}));
+  EXPECT_FALSE(read_profile(files, "a").value().has_value());
   std::ofstream(files.credentials) << "\xef\xbb\xbf[default]\nk=5\n";
-  EXPECT_EQ(read_profile(files, "default"), (ProfileSettings{{"k", "5"}, {"l", "2"}}));
+  EXPECT_EQ(read_profile(files, "default").value(), (ProfileSettings{{"k", "5"}, {"l", "2"}}));
+}
+
+TEST(ProfileFiles, an_oversized_file_is_refused_and_not_taken_for_an_empty_one) {
+  const zef::testing::TempDirectory directory;
+  const ProfileFiles files{.credentials = directory / "credentials", .config = "/dev/null"};
+  std::string text = "[default]\nk=1\n";
+  text.resize(credentials_file_bytes_max, '\n');
+  std::ofstream(files.credentials) << text;
+  EXPECT_EQ(read_profile(files, "default").value(), (ProfileSettings{{"k", "1"}}));
+  std::ofstream(files.credentials) << text << '\n';
+  EXPECT_EQ(read_profile(files, "default").error().message,
+            files.credentials + " exceeds the limit of 1048576 bytes for a file with credentials");
+  EXPECT_FALSE(read_profile({.credentials = "/dev/null", .config = "/dev/zero"}, "default"));
 }
 
 TEST(ProfileFiles, the_environment_names_them) {

@@ -68,7 +68,7 @@ StoreErrorKind kind_of_status(int status) {
 }
 
 StoreResult<std::string> read_token(const std::string& path, std::string_view variable) {
-  const std::string text = read_text_file(path);
+  ZEF_TRY_ASSIGN(const auto& text, read_text_file(path));
   const std::string_view token = trimmed(text);
   if (token.empty())
     return store_fail(StoreErrorKind::denied, ErrorCause::bad_credentials,
