@@ -5,6 +5,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <cctype>
 #include <iterator>
 #include <map>
 
@@ -122,32 +123,52 @@ std::expected<Json, std::string> parse_utf8_json(std::string_view text, Repeated
                          " on; " + syntax_error(text, before.size()));
 }
 
-// The library keeps the text since the last string, and copies it for an error, at eight bytes per line end.
-bool is_too_dense(std::string_view text, std::size_t bytes_per_byte) {
+// The library keeps the text since the start of the last string, and copies it several times for an error, at eight bytes
+// per line end. So it must meet no error in or after a long string or a long gap.
+constexpr std::size_t json_span_bytes_max = 64U << 10;
+
+// `strings` are the contents of the text's long strings, in order.
+std::expected<void, std::string> check_long_strings(std::string_view text,
+                                                    const std::vector<std::string_view>& strings) {
+  std::string others;
+  for (const std::string_view string : strings) {
+    if (!std::ranges::all_of(string, [](unsigned char it) { return std::isxdigit(it) != 0; }))
+      return std::unexpected("it has a long string that is not hexadecimal");
+    const auto start = static_cast<std::size_t>(string.data() - text.data());
+    others += text.substr(0, start);
+    text.remove_prefix(start + string.size());
+  }
+  if (strings.empty() || Json::accept(others += text)) return {};
+  return std::unexpected("not valid JSON: the text is cut off or damaged");
+}
+
+std::expected<void, std::string> check_utf8_density(std::string_view text, std::size_t bytes_per_byte) {
   constexpr std::size_t value_bytes = 16;
   constexpr std::size_t allocation_bytes = 48;
-  constexpr std::size_t gap_bytes_max = 64U << 10;
   const std::size_t bytes_max = (1U << 20) + bytes_per_byte * text.size();
   std::size_t bytes = 0;
+  std::vector<std::string_view> long_strings;
   for (std::size_t at = 0, string_end = 0; at < text.size(); ++at) {
     const char character = text[at];
     if (character == ',') bytes += value_bytes;
     if (character == '"' || character == '[' || character == '{') bytes += allocation_bytes;
-    if (bytes > bytes_max || at - string_end > gap_bytes_max) return true;
+    if (bytes > bytes_max || at - string_end > json_span_bytes_max)
+      return std::unexpected("it has more values or blank space than such a file can have");
     if (character != '"') continue;
-    for (++at; at < text.size() && text[at] != '"'; ++at)
+    const std::size_t start = ++at;
+    for (; at < text.size() && text[at] != '"'; ++at)
       if (text[at] == '\\') ++at;
+    if (at - start > json_span_bytes_max) long_strings.push_back(text.substr(start, at - start));
     string_end = at;
   }
-  return false;
+  return check_long_strings(text, long_strings);
 }
 
 }  // namespace
 
 std::expected<void, std::string> check_json_density(std::string_view text, std::size_t bytes_per_byte) {
   const bool is_marked = marked_encoding(as_bytes(text)) != TextEncoding::unmarked;
-  if (!is_too_dense(is_marked ? std::string_view(plain_text(text).value_or("")) : text, bytes_per_byte)) return {};
-  return std::unexpected("it has more values or blank space than such a file can have");
+  return check_utf8_density(is_marked ? std::string_view(plain_text(text).value_or("")) : text, bytes_per_byte);
 }
 
 std::expected<Json, std::string> parse_json(std::string_view text) {

@@ -32,10 +32,20 @@ TEST(JsonParser, refuses_a_text_that_is_too_dense_for_its_kind) {
   const std::string accounts = repeated(R"({"owner":")" + std::string(64, 'a') + R"(","balance":0},)");
   EXPECT_TRUE(check_json_density(accounts, 4));
   EXPECT_FALSE(check_json_density(accounts, 0));
-  EXPECT_TRUE(check_json_density("\"" + repeated(R"({},\")") + "\"", 0)) << "one string";
+  const std::string quoted = "\"" + repeated(R"({},\")").substr(1, 50'000) + "\",";
+  EXPECT_TRUE(check_json_density(repeated(quoted), 0)) << "what is in a string does not count";
   std::string utf16 = "\xff\xfe";
   for (const char character : repeated("{},")) utf16 += {character, '\0'};
   EXPECT_FALSE(check_json_density(utf16, 10));
+}
+
+TEST(JsonParser, refuses_an_error_in_or_after_a_long_string_without_parsing_that_string) {
+  const std::string start = R"({"proof":")" + std::string(100'000, 'a');
+  EXPECT_TRUE(check_json_density(start + R"(","epochs":")" + std::string(100'000, 'F') + "\"}\n", 0));
+  for (const char* end : {"", "\"", "\"x}", "\"}}"})
+    EXPECT_EQ(check_json_density(start + end, 0).error(), "not valid JSON: the text is cut off or damaged");
+  for (const char* end : {"\\", "\n\"}", "\xff\"}", "g\"}"})
+    EXPECT_EQ(check_json_density(start + end, 0).error(), "it has a long string that is not hexadecimal");
 }
 
 TEST(JsonParser, names_the_position_and_the_character) {
