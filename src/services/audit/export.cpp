@@ -1,5 +1,7 @@
 #include "audit/export.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <array>
 
@@ -41,11 +43,45 @@ void bind_cell(sqlite::Statement& row, Balance amount) {
 }
 void bind_cell(sqlite::Statement& row, const auto& value) { row.bind(value); }
 
-Result<void> insert_row(sqlite::Database& database, std::string_view sql, const auto&... cells) {
-  ZEF_TRY_ASSIGN(auto& row, database.prepare(sql));
-  (bind_cell(row, cells), ...);
-  return row.run();
-}
+// Inserts many rows with one statement, because starting and ending a statement is a large part of SQLite's cost for a row.
+class ExportTable {
+ public:
+  ExportTable(sqlite::Database& database, std::string_view name) : database_(database), name_(name) {}
+
+  Result<void> add(const auto&... cells) {
+    if (sql_.empty()) sql_ = insertion(sizeof...(cells));
+    if (!statement_) {
+      ZEF_TRY_ASSIGN(auto& prepared, database_.prepare(sql_));
+      statement_.emplace(std::move(prepared));
+    }
+    (bind_cell(*statement_, cells), ...);
+    return ++rows_ % rows_at_once == 0 ? flush() : Result<void>();
+  }
+
+  Result<void> flush() {
+    if (statement_) ZEF_TRY(statement_->run());
+    statement_.reset();
+    return {};
+  }
+
+ private:
+  static constexpr std::size_t rows_at_once = 32;
+
+  // The rows that the last statement leaves unbound are NULL. OR FAIL spares SQLite a journal for each statement.
+  [[nodiscard]] std::string insertion(std::size_t columns) const {
+    std::string row = "(?";
+    for (std::size_t i = 1; i < columns; ++i) row += ",?";
+    std::string rows = row + ")";
+    for (std::size_t i = 1; i < rows_at_once; ++i) rows += "," + row + ")";
+    return fmt::format("INSERT OR FAIL INTO {} SELECT * FROM (VALUES {}) WHERE column1 IS NOT NULL", name_, rows);
+  }
+
+  sqlite::Database& database_;
+  std::string_view name_;
+  std::string sql_;
+  std::optional<sqlite::Statement> statement_;
+  std::size_t rows_ = 0;
+};
 
 // Whether an English spreadsheet may read it as a number, a date or a truth value: 000123, 3/1, May-1 or true.
 bool may_become_value(std::string_view text) {
@@ -63,11 +99,21 @@ bool may_become_value(std::string_view text) {
 
 }  // namespace
 
+struct AuditExport::Tables {
+  std::unique_ptr<sqlite::Database> database;  // first: it outlives the tables' statements
+  ExportTable account{*database, "account"};
+  ExportTable audit{*database, "audit"};
+  ExportTable source{*database, "source"};
+  ExportTable request{*database, "request"};
+  ExportTable credit{*database, "credit"};
+  ExportTable movement{*database, "movement"};
+};
+
 AuditExport::AuditExport(const Genesis& genesis, const Network& network, Printable printable)
     : genesis_(genesis), network_(network), printable_(std::move(printable)) {}
 
 AuditExport::~AuditExport() {
-  database_.reset();
+  tables_.reset();
   std::error_code ignored;
   if (!unfinished_.empty()) std::filesystem::remove(unfinished_, ignored);
 }
@@ -78,9 +124,12 @@ Result<std::unique_ptr<AuditExport>> AuditExport::create(const std::filesystem::
   ZEF_TRY(files::write_file(file, {}));
   std::error_code error;
   created->unfinished_ = std::filesystem::canonical(file, error);  // the target of a symbolic link
-  ZEF_TRY_SET(created->database_, sqlite::Database::open(file));
-  // A crash leaves a file that is made again.
-  ZEF_TRY(created->database_->run("PRAGMA synchronous = OFF;" + std::string(export_tables)));
+  ZEF_TRY_ASSIGN(auto& database, sqlite::Database::open(file));
+  // A crash leaves a file that is made again. Accounts arrive in the order of their shards, so each goes to another page, and
+  // the cache is 64 MiB. Nothing here is secret.
+  ZEF_TRY(database->run("PRAGMA synchronous = OFF; PRAGMA cache_size = -65536; PRAGMA secure_delete = OFF;" +
+                        std::string(export_tables)));
+  created->tables_ = std::make_unique<Tables>(std::move(database));
   return created;
 }
 
@@ -91,10 +140,10 @@ std::string AuditExport::text_cell(std::string_view text) const {
 
 Result<void> AuditExport::add_account(const LedgerAccount& account) {
   const books::AccountRow& row = account.state;
-  return insert_row(*database_, "INSERT INTO account VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
-                    row.account.text(), row.owner ? row.owner->hex() : "", row.next.value(), row.received, row.balance,
-                    row.closed, row.fees, format_address(network_.id, row.account), account.opening, account.received,
-                    account.sent, account.fees_paid, account.burned, currency_.plain(row.balance));
+  return tables_->account.add(row.account.text(), row.owner ? row.owner->hex() : "", row.next.value(), row.received,
+                              row.balance, row.closed, row.fees, format_address(network_.id, row.account),
+                              account.opening, account.received, account.sent, account.fees_paid, account.burned,
+                              currency_.plain(row.balance));
 }
 
 Result<void> AuditExport::add_movements(const LedgerRequest& entry) {
@@ -103,12 +152,11 @@ Result<void> AuditExport::add_movements(const LedgerRequest& entry) {
   const auto add = [&](const char* kind, const Uid* recipient, Balance amount, std::optional<std::uint8_t> index = {},
                        const Payment& payment = {}) {
     const auto customer = customer_of(payment);
-    return insert_row(*database_, "INSERT INTO movement VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)", sender,
-                      request.sequence_number.value(), kind,
-                      recipient != nullptr ? format_address(network_.id, *recipient) : "", amount,
-                      text_cell(as_text(memo_of(payment))), currency_.plain(amount),
-                      index ? PaymentId{request.account, request.sequence_number, *index}.text() : "",
-                      customer ? std::to_string(*customer) : "");
+    return tables_->movement.add(sender, request.sequence_number.value(), kind,
+                                 recipient != nullptr ? format_address(network_.id, *recipient) : "", amount,
+                                 text_cell(as_text(memo_of(payment))), currency_.plain(amount),
+                                 index ? PaymentId{request.account, request.sequence_number, *index}.text() : "",
+                                 customer ? std::to_string(*customer) : "");
   };
   const std::vector<PaymentId> ids = client::payment_ids(request);
   if (const auto* transfer = std::get_if<Transfer>(&request.operation))
@@ -128,33 +176,35 @@ Result<void> AuditExport::add_movements(const LedgerRequest& entry) {
 
 Result<void> AuditExport::add_request(const LedgerRequest& entry) {
   const Request& request = entry.request;
-  ZEF_TRY(insert_row(*database_, "INSERT INTO request VALUES (?, ?, ?, ?, ?, ?, ?, ?)", request.account.text(),
-                     request.sequence_number.value(), entry.hash.hex(),
-                     codec::to_json(request.operation).dump(-1, ' ', false, codec::Json::error_handler_t::replace),
-                     request.epoch.value(), entry.fee, entry.weight, true));
+  ZEF_TRY(tables_->request.add(
+      request.account.text(), request.sequence_number.value(), entry.hash.hex(),
+      codec::to_json(request.operation).dump(-1, ' ', false, codec::Json::error_handler_t::replace),
+      request.epoch.value(), entry.fee, entry.weight, true));
   return add_movements(entry);
 }
 
 LedgerVisitor AuditExport::writer() {
   const auto credit = [this](const Uid& recipient, std::uint64_t arrival, const ReceivedCredit& it) {
-    return insert_row(*database_, "INSERT INTO credit VALUES (?, ?, ?, ?, ?)", recipient.text(), arrival,
-                      it.sender.text(), it.sequence_number.value(), Balance{it.amount.value()});
+    return tables_->credit.add(recipient.text(), arrival, it.sender.text(), it.sequence_number.value(),
+                               Balance{it.amount.value()});
   };
   return {[this](const LedgerAccount& it) { return add_account(it); },
           [this](const LedgerRequest& it) { return add_request(it); }, credit};
 }
 
 Result<void> AuditExport::finish(const AuditResult& report) {
-  ZEF_TRY(insert_row(*database_, "INSERT INTO audit VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
-                     report.sources.front().statistics.head, name_of(report.verdict()), network_.id.hex(),
-                     text_cell(genesis_.network_name), network_.newest().epoch.value(), Balance{supply_of(genesis_)},
-                     report.quorum, report.unconfirmed_requests, currency_.code, std::uint64_t{currency_.decimals},
-                     report.quorum_since_epoch));
+  ZEF_TRY(tables_->audit.add(report.sources.front().statistics.head, name_of(report.verdict()), network_.id.hex(),
+                             text_cell(genesis_.network_name), network_.newest().epoch.value(),
+                             Balance{supply_of(genesis_)}, report.quorum, report.unconfirmed_requests, currency_.code,
+                             std::uint64_t{currency_.decimals}, report.quorum_since_epoch));
   for (const SourceReport& source : report.sources)
-    ZEF_TRY(insert_row(*database_, "INSERT INTO source VALUES (?, ?, ?, ?, ?, ?)", text_cell(source.url),
-                       text_cell(source.name), source.key ? source.key->hex() : "", name_of(source.verdict()),
-                       source.statistics.proven_head, source.statistics.newest_head));
-  ZEF_TRY(database_->run("COMMIT;"));
+    ZEF_TRY(tables_->source.add(text_cell(source.url), text_cell(source.name), source.key ? source.key->hex() : "",
+                                name_of(source.verdict()), source.statistics.proven_head,
+                                source.statistics.newest_head));
+  for (ExportTable* table :
+       {&tables_->account, &tables_->audit, &tables_->source, &tables_->request, &tables_->credit, &tables_->movement})
+    ZEF_TRY(table->flush());
+  ZEF_TRY(tables_->database->run("COMMIT;"));
   unfinished_.clear();
   return {};
 }

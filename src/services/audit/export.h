@@ -8,10 +8,6 @@
 #include "audit/auditor.h"
 #include "protocol/currency.h"
 
-namespace zef::sqlite {
-class Database;
-}
-
 namespace zef::audit {
 
 class AuditExport {
@@ -28,6 +24,7 @@ class AuditExport {
   [[nodiscard]] Result<void> finish(const AuditResult& report);
 
  private:
+  struct Tables;
   AuditExport(const protocol::Genesis& genesis, const protocol::Network& network, Printable printable);
   [[nodiscard]] std::string text_cell(std::string_view text) const;
   [[nodiscard]] Result<void> add_account(const LedgerAccount& account);
@@ -38,7 +35,7 @@ class AuditExport {
   protocol::Currency currency_ = protocol::Currency::of_network(genesis_.network_name);
   const protocol::Network& network_;
   Printable printable_;
-  std::unique_ptr<sqlite::Database> database_;
+  std::unique_ptr<Tables> tables_;
   std::filesystem::path unfinished_;
 };
 
