@@ -15,11 +15,11 @@ ACCOUNTS ?= 1000000
 PREFIX ?= /usr/local
 
 .PHONY: help setup setup-build setup-package setup-test setup-stores setup-lint setup-arm64 build install package run test \
-  long crash copies stores slow update join rehearsal model sim soak mutants repin forgeries bench measure format lint asan tsan fuzz arm64 graph reference \
+  long crash copies stores slow update join rehearsal model sim soak mutants repin forgeries bench bench-wide measure format lint asan tsan fuzz arm64 graph reference \
   thorough clean image kubernetes s3 hosted browsers setup-browsers setup-image setup-kubernetes setup-s3 setup-hosted
 
 help: ## what can be made
-	@sed -n 's/^\([a-z0-9]*\):.*## /  make \1|/p' $(MAKEFILE_LIST) | column -t -s '|'
+	@sed -n 's/^\([a-z0-9-]*\):.*## /  make \1|/p' $(MAKEFILE_LIST) | column -t -s '|'
 
 setup: ## install all Debian packages that are missing, for whatever follows
 	@scripts/setup
@@ -138,6 +138,10 @@ forgeries: setup-test ## audit FORGERIES=10000 forged publications, from seed FI
 
 bench: setup-test ## micro-benchmarks, and the cost of a transfer
 	@scripts/bench
+
+bench-wide: setup-test ## time every feature at 1, 10 and 100 times its usual size; ROWS=payout: only the rows that match
+	@scripts/build release zef
+	@ZEF="$(CURDIR)/build/release/zef" PYTHONPATH=tests/e2e python3 -B tests/wide/bench.py '$(ROWS)'
 
 measure: setup-build ## one benchmark or drill of the code, such as ARGS='bench core' or ARGS='drill flood'
 	@scripts/build release zef_measure >&2
