@@ -137,6 +137,8 @@ std::expected<void, std::string> check_long_strings(std::string_view text,
     const auto start = static_cast<std::size_t>(string.data() - text.data());
     others += text.substr(0, start);
     text.remove_prefix(start + string.size());
+    if (const std::size_t next = text.find_first_not_of(" \t\r\n", 1); next < text.size() && text[next] == ':')
+      return std::unexpected("it has a longer key than such a file can have");  // which an error would quote
   }
   if (strings.empty() || Json::accept(others += text)) return {};
   return std::unexpected("not valid JSON: the text is cut off or damaged");

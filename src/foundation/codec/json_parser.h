@@ -18,7 +18,7 @@ enum class RepeatedNames {
 // A parsed text can take 30 times its size. Call this first for a large file. It refuses a text whose values would take more
 // than 1 MiB plus `bytes_per_byte` times its size, or that has no string in 64 KiB. A value counts as 16 bytes, and a string,
 // a name, an array or an object as 48 more. A text with a string of over 64 KiB must be valid JSON, and that string
-// hexadecimal.
+// a hexadecimal value.
 [[nodiscard]] std::expected<void, std::string> check_json_density(std::string_view text, std::size_t bytes_per_byte);
 
 }  // namespace zef::codec

@@ -46,6 +46,8 @@ TEST(JsonParser, refuses_an_error_in_or_after_a_long_string_without_parsing_that
     EXPECT_EQ(check_json_density(start + end, 0).error(), "not valid JSON: the text is cut off or damaged");
   for (const char* end : {"\\", "\n\"}", "\xff\"}", "g\"}"})
     EXPECT_EQ(check_json_density(start + end, 0).error(), "it has a long string that is not hexadecimal");
+  EXPECT_EQ(check_json_density("{\"" + std::string(100'000, 'a') + "\" :1}", 0).error(),
+            "it has a longer key than such a file can have");
 }
 
 TEST(JsonParser, names_the_position_and_the_character) {

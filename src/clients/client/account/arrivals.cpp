@@ -92,7 +92,7 @@ Result<SavedState> read_state(std::string_view text) {
   if (!state) return unreadable(state.error());
   if (state->format != format_1)
     return fail(ErrorKind::invalid_input,
-                fmt::format("the saved position has format '{}', but this program reads {} to {}", state->format,
+                fmt::format("the saved position has format '{:.64}', but this program reads {} to {}", state->format,
                             format_1, format_3));
   return upgraded(state->network, protocol::first_epoch, std::move(state->accounts));
 }
