@@ -8,6 +8,7 @@
 
 #include "base/text.h"
 #include "codec/text.h"
+#include "store/errors.h"
 
 namespace zef::store {
 namespace {
