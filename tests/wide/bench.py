@@ -1,7 +1,7 @@
 """Times every feature at 1, 10 and 100 times its usual size, and marks what grows faster than its job.
 
 A row's job is constant or linear in its size. Growth is the cost at 100 times over the cost at 10 times, divided by the
-job's growth, so 1 is proportional and fixed costs make it less. Exits with status 1 if a growth exceeds 2 in the best
+job's growth, so 1 is proportional and fixed costs make it less. Exits with status 1 if a growth exceeds 2 in each
 of three measurements. The program is $ZEF, and the networks are in $TMPDIR.
 """
 import argparse
@@ -10,7 +10,6 @@ import importlib
 import re
 import sys
 
-from meters import Cost
 from table import CONSTANT, ROWS, SCALES, growth, too_fast
 from town import Town
 
@@ -19,11 +18,11 @@ LINE = "{:<42} {:<30} {:<8} {:>21}  {:>21}  {:>15}  {:>14}  {}"
 
 
 def measure(row, town):
-    costs = [row.measure(town, row.usual * scale) for scale in SCALES]
+    usual, *larger = [row.measure(town, row.usual * scale) for scale in SCALES]
     for _ in range(REPEATS_MAX):
-        if too_fast(row.job, *costs[1:]):
-            costs[-1] = Cost(*map(min, costs[-1], row.measure(town, row.usual * SCALES[-1])))
-    return costs
+        if too_fast(row.job, *larger):  # both sizes again, in case the machine's load has changed
+            larger = [row.measure(town, row.usual * scale) for scale in SCALES[1:]]
+    return [usual, *larger]
 
 
 def report(row, costs):

@@ -30,7 +30,8 @@ def account(town, size):
 
 @gateway(f"history page, {PROBES} times", 100, "past operations", CONSTANT)
 def history(town, size):
-    return repeated(town, f"/v1/accounts/{town.payer(size).account}/history?from={size // 2}&limit=20")
+    """The limit counts proofs, and after compaction one proof has up to 256 operations."""
+    return repeated(town, f"/v1/accounts/{town.payer(size).account}/history?from={size // 2}&limit=1")
 
 
 @gateway(f"credits page, {PROBES} times", 100, "past credits", CONSTANT)

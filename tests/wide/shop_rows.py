@@ -15,6 +15,7 @@ from town import Http, Person
 api = functools.partial(row, "shop")
 TOKEN = "t" * 32
 PROBES = 20
+TRADERS = {}  # the owners of shops, by their number of sales
 
 
 class Shop:
@@ -58,19 +59,19 @@ class Shop:
 
 
 def new_trade(town, size):
-    """Returns a shop's owner, the cost of its `size` sales, and their references."""
-    person, references = Person(town), []
+    """Returns the cost of `size` sales. The shop is kept for the rows that need one with a past."""
+    person = Person(town)
     town.customers(size)
     with Shop(person, person.wallet) as shop:
-        return person, shop.cost(lambda: references.extend(shop.sell(size))), references
+        cost = shop.cost(lambda: shop.sell(size))
+    TRADERS[size] = person
+    return cost
 
 
-trade = functools.cache(new_trade)
-
-
-def established(town, size, *flags):
-    person = trade(town, size)[0]
-    return Shop(person, person.wallet, *flags)
+def established(town, size):
+    if size not in TRADERS:
+        new_trade(town, size)
+    return Shop(TRADERS[size], TRADERS[size].wallet)
 
 
 def after_sales(feature):
@@ -86,7 +87,7 @@ def after_sales(feature):
     return add
 
 
-api("invoices", 100, "sales", LINEAR)(lambda town, size: trade(town, size)[1])
+api("invoices", 100, "sales", LINEAR)(new_trade)
 after_sales("one sale")(lambda shop: shop.sell(1))
 after_sales("sale and refund")(lambda shop: shop.pay(f"/v1/invoices/{shop.sell(1)[0]}/refunds", {}))
 after_sales("payment")(Shop.pay_out)
