@@ -43,8 +43,9 @@ Result<LaterFile> read_file(std::string_view text) {
   auto file = codec::from_json<File>(text);
   if (!file) return fail(ErrorKind::invalid_input, "not a receipt: " + file.error());
   if (file->format != receipt_format_1)
-    return fail(ErrorKind::invalid_input, fmt::format("the receipt has format '{}', but this program reads {} and {}",
-                                                      file->format, receipt_format_1, receipt_format_2));
+    return fail(ErrorKind::invalid_input,
+                fmt::format("the receipt has format '{:.64}', but this program reads {} and {}", file->format,
+                            receipt_format_1, receipt_format_2));
   return LaterFile{std::move(file->format), file->network, file->sequence_number, std::move(file->proof), {}};
 }
 
