@@ -82,12 +82,22 @@ struct RowState {
   std::optional<protocol::PaymentId> id{};
 };
 
-RowState state_of_unpaid(const SigningAccount& signing, const wallet::Payout& payout) {
-  wallet::Wallet& wallet = *signing.session->wallet;
-  const auto found = wallet.references().find(signing.uid, payout.reference);
-  if (!found) return {"unknown"};
-  if (!*found) return {};
-  return {(*found)->is_final ? "paid" : "unknown", (*found)->id()};
+// By position in the file. A row that the plan has as unpaid may have been paid since.
+std::vector<RowState> row_states(const SigningAccount& signing, const FilePayouts& file,
+                                 const wallet::PayoutPlan& plan) {
+  std::vector<RowState> states(file.payouts.size());
+  std::vector<std::string> references;
+  for (const wallet::Payout& payout : plan.unpaid) references.push_back(payout.reference);
+  const auto found = signing.session->wallet->references().find_all(signing.uid, references);
+  for (std::size_t i = 0; i < references.size(); ++i) {
+    RowState& state = states[plan.positions[i]];
+    if (!found)
+      state = {"unknown"};
+    else if (const auto& payment = (*found)[i])
+      state = {payment->is_final ? "paid" : "unknown", payment->id()};
+  }
+  for (const auto& [position, id] : plan.paid_by) states[position] = {"paid_earlier", id};
+  return states;
 }
 
 }  // namespace
@@ -117,12 +127,11 @@ PayoutListing list_payouts(const SigningAccount& signing, const FilePayouts& fil
   codec::Json rows = codec::Json::array();
   TextTable table(
       {{"line", true}, {"reference"}, {"recipient"}, {"amount", true}, {"state"}, {"operation", true}, {"memo"}});
+  const std::vector<RowState> states = row_states(signing, file, plan);
   for (std::size_t i = 0; i < file.payouts.size(); ++i) {
     if (plan.problems.contains(i)) continue;
     const wallet::Payout& payout = file.payouts[i];
-    const auto earlier = plan.paid_by.find(i);
-    const RowState state =
-        earlier != plan.paid_by.end() ? RowState{"paid_earlier", earlier->second} : state_of_unpaid(signing, payout);
+    const RowState& state = states[i];
     const Payee to = protocol::payee_of(payout.payment).value();
     const std::string address = protocol::format_address(signing.session->network.id, to);
     const std::string memo(as_text(protocol::memo_of(payout.payment)));

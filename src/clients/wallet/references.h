@@ -48,6 +48,11 @@ class References {
   // Also searches the history of `from` that the file has, and prefers that account's payment. Call Accounts::catch_up()
   // first, to include the payments of other copies.
   [[nodiscard]] Result<std::optional<ReferencedPayment>> find(const Uid& from, const std::string& reference);
+  // The same for each of many references, at a fraction of the cost.
+  [[nodiscard]] Result<std::vector<std::optional<ReferencedPayment>>> find_all(const Uid& from,
+                                                                               std::span<const std::string> references);
+  // Returns the number of references before the first for which find() has a payment.
+  [[nodiscard]] Result<std::size_t> count_unused(const Uid& from, std::span<const std::string> references);
   // Searches the executed history of `from`, fetching what the file lacks, and returns one result per reference. It
   // changes neither the wallet nor the account, and needs no unlock(). Later calls do not fetch the same part again.
   [[nodiscard]] Task<Outcome<std::vector<std::optional<ReferencedPayment>>>> peek(Uid from,
@@ -64,7 +69,7 @@ class References {
 
     void add(const std::vector<Request>& page);
   };
-  Result<std::optional<ReferencedPayment>> find_spelling(const Uid& from, const std::string& reference);
+  class Lookup;
 
   WalletFile& file_;
   Drivers& drivers_;

@@ -159,12 +159,20 @@ void WalletFile::commit() {
 
 Result<void> WalletFile::write_now(Change change) { return in_transaction(*database_, std::move(change)); }
 
+// An unfinished query holds the lock. Unlike BEGIN, it lets `reads` commit an index that it has to complete.
+Result<void> WalletFile::in_snapshot(const std::function<Result<void>()>& reads) {
+  ZEF_TRY_ASSIGN(auto& holder, database_->prepare("SELECT 1 FROM wallet"));
+  ZEF_TRY(holder.step());
+  return reads();
+}
+
 Task<Result<void>> WalletFile::save_order(SavedOrder order, std::vector<std::string> references,
                                           std::optional<Sequel> sequel) {
   return write([this, order = std::move(order), references = std::move(references),
                 sequel = std::move(sequel)]() -> Result<void> {
     ZEF_TRY(insert_order(order));
-    for (const std::string& reference : references) ZEF_TRY(insert_reference(reference, order.request));
+    for (const std::string& reference : references)
+      ZEF_TRY(insert_reference(reference, order.request.account, order.request.sequence_number));
     const std::string uid = order.request.account.text();
     if (!sequel) return database_->run("DELETE FROM sequels WHERE uid = ?", uid);
     ZEF_CHECK(sequel->references.size() <= 1);

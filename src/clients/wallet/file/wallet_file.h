@@ -215,7 +215,8 @@ class WalletFile final : public AccountStorage, public ProofSource {
   [[nodiscard]] Result<void> mark_loss_reported(const ChainState& chain);
   // Without an account: forgotten.
   [[nodiscard]] Result<void> put_contact(const std::string& name, const std::optional<Payee>& payee);
-  [[nodiscard]] Result<void> put_reference(const std::string& reference, const Request& request);
+  [[nodiscard]] Result<void> put_references(const Uid& account,
+                                            const std::vector<std::pair<SequenceNumber, std::string>>& references);
   [[nodiscard]] Result<bool> has_reference(const Request& request);
   // Of an order that is signed or approved here. True also for an order file whose tag lacks `unreferenced_prefix`.
   [[nodiscard]] Result<bool> may_have_reference(const Request& request);
@@ -223,6 +224,8 @@ class WalletFile final : public AccountStorage, public ProofSource {
   [[nodiscard]] Result<void> mark_reported(const Request& request);
 
   // ---- reads
+  // Calls `reads` under one of SQLite's read locks. Taking a lock costs more than a short query.
+  [[nodiscard]] Result<void> in_snapshot(const std::function<Result<void>()>& reads);
   [[nodiscard]] bool is_writable() const { return lock_.has_value(); }
   [[nodiscard]] Result<SealedDataKey> data_key();
   [[nodiscard]] Result<std::optional<SealedSecret>> key(const crypto::PublicKey& public_key);
@@ -282,7 +285,7 @@ class WalletFile final : public AccountStorage, public ProofSource {
   [[nodiscard]] std::uint64_t now_ms() const;
   // Parts of save_order, save_certified and save_chain (wallet_file_instances.cpp).
   Result<void> insert_order(const SavedOrder& order);
-  Result<void> insert_reference(const std::string& reference, const Request& request);
+  Result<void> insert_reference(const std::string& reference, const Uid& account, SequenceNumber number);
   Result<void> keep_start(const Request& start);
   Result<void> keep_lock(const SavedOrder& order);
   Result<void> keep_start_proof(const Uid& instance, const Proof& proof);

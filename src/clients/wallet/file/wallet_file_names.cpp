@@ -112,13 +112,17 @@ Result<std::optional<SequenceNumber>> WalletFile::find_tag(const Uid& account, B
   return database_->first("SELECT number FROM transfer_tags WHERE uid = ? AND tag = ?", read, account.text(), tag);
 }
 
-Result<void> WalletFile::put_reference(const std::string& reference, const Request& request) {
-  return write_now([&] { return insert_reference(reference, request); });
+Result<void> WalletFile::put_references(const Uid& account,
+                                        const std::vector<std::pair<SequenceNumber, std::string>>& references) {
+  return write_now([&]() -> Result<void> {
+    for (const auto& [number, reference] : references) ZEF_TRY(insert_reference(reference, account, number));
+    return {};
+  });
 }
 
-Result<void> WalletFile::insert_reference(const std::string& reference, const Request& request) {
-  return database_->run("INSERT OR REPLACE INTO payment_references VALUES (?,?,?)", reference, request.account.text(),
-                        request.sequence_number.value());
+Result<void> WalletFile::insert_reference(const std::string& reference, const Uid& account, SequenceNumber number) {
+  return database_->run("INSERT OR REPLACE INTO payment_references VALUES (?,?,?)", reference, account.text(),
+                        number.value());
 }
 
 }  // namespace zef::wallet

@@ -22,16 +22,16 @@ Result<std::optional<SequenceNumber>> find_either_tag(WalletFile& file, const Ui
 }
 
 // The payment that this request makes under the reference.
-ReferencedPayment referenced_part(const NetworkId& network, Request request, const std::string& reference,
-                                  RequestState state) {
-  ReferencedPayment part{std::move(request), state == RequestState::executed, state != RequestState::signed_};
-  if (!is_batch(part.request.operation)) return part;
-  const auto& payments = std::get<Transfer>(part.request.operation).payments;
-  const auto tag = std::ranges::find(payments, reference_tag(network, part.request.account, reference));
-  if (tag == payments.end()) return part;
-  part.batch = std::make_shared<const Request>(part.request);
-  part.request.operation = Transfer{{*(tag - 1), *tag}};
-  return part;
+ReferencedPayment referenced_part(const NetworkId& network, const std::shared_ptr<const Request>& whole,
+                                  const std::string& reference, RequestState state) {
+  const bool done = state == RequestState::executed;
+  const bool is_final = state != RequestState::signed_;
+  if (!is_batch(whole->operation)) return {*whole, done, is_final};
+  const auto& payments = std::get<Transfer>(whole->operation).payments;
+  const auto tag = std::ranges::find(payments, reference_tag(network, whole->account, reference));
+  if (tag == payments.end()) return {*whole, done, is_final};
+  Request part{whole->epoch, whole->account, whole->sequence_number, whole->previous, Transfer{{*(tag - 1), *tag}}};
+  return {std::move(part), done, is_final, whole};
 }
 
 bool is_tagged_for(const NetworkId& network, const Request& request, const std::string& reference) {
@@ -72,7 +72,7 @@ PaymentId ReferencedPayment::id() const {
 PaymentId referenced_id(const NetworkId& network, const Request& request, const std::string& reference) {
   const std::string spelling =
       is_tagged_for(network, request, reference) ? reference : other_spelling(reference).value_or(reference);
-  return referenced_part(network, request, spelling, RequestState::executed).id();
+  return referenced_part(network, std::make_shared<const Request>(request), spelling, RequestState::executed).id();
 }
 
 std::string reference_conflict(const std::string& reference, const Request& other) {
@@ -82,51 +82,115 @@ std::string reference_conflict(const std::string& reference, const Request& othe
       reference, other.sequence_number.value(), other.account.text());
 }
 
-Result<std::optional<ReferencedPayment>> References::find(const std::string& reference) {
-  ZEF_TRY_ASSIGN(auto& sequels, file_.sequels());
-  for (Sequel& sequel : sequels)
-    if (std::ranges::count(sequel.references, reference) > 0) return ReferencedPayment{std::move(sequel.request)};
-  ZEF_TRY_ASSIGN(const auto& known, file_.referenced(reference));
-  if (!known) return std::nullopt;
-  ZEF_TRY_ASSIGN(auto& stored, file_.request(known->account, known->number));
-  if (!stored || stored->state == RequestState::over) return std::nullopt;  // it never happened, and never will
-  return referenced_part(drivers_.network().id, std::move(stored->request), reference, stored->state);
-}
+// Searches the file for any number of references, and reads each request once. The file must not change meanwhile.
+class References::Lookup {
+ public:
+  using Found = Result<std::optional<ReferencedPayment>>;
 
-Result<std::optional<ReferencedPayment>> References::find_spelling(const Uid& from, const std::string& reference) {
-  const NetworkId& network = drivers_.network().id;
-  ZEF_TRY_ASSIGN(auto& recorded, find(reference));
-  if (recorded && recorded->done && recorded->request.account == from) return std::move(recorded);  // it may lack a tag
-  ZEF_TRY_ASSIGN(const auto& number, find_either_tag(file_, from, reference_tag(network, from, reference)));
-  if (!number) {
-    ZEF_TRY_ASSIGN(auto& pending, file_.unfinished(from));  // that of an order file has no row
-    if (!pending || !is_tagged_for(network, pending->request, reference)) return std::move(recorded);
-    return referenced_part(network, std::move(pending->request), reference, pending->state);
+  explicit Lookup(References& references) : file_(references.file_), network_(references.drivers_.network().id) {}
+
+  Found find_recorded(const std::string& reference) {
+    if (!sequels_) ZEF_TRY_SET(sequels_, file_.sequels());
+    for (const Sequel& sequel : *sequels_)
+      if (std::ranges::count(sequel.references, reference) > 0) return ReferencedPayment{sequel.request};
+    ZEF_TRY_ASSIGN(const auto& known, file_.referenced(reference));
+    if (!known) return std::nullopt;
+    ZEF_TRY_ASSIGN(const auto& stored, request(known->account, known->number));
+    if (!stored.request || stored.state == RequestState::over) return std::nullopt;  // it never will happen
+    return referenced_part(network_, stored.request, reference, stored.state);
   }
-  ZEF_TRY_ASSIGN(auto& stored, file_.request(from, *number));
-  if (!stored) return fail(ErrorKind::corrupt, "the wallet is missing a tagged request; restore it from a backup");
-  if (!recorded && file_.is_writable())
-    ZEF_TRY(file_.put_reference(reference, stored->request));  // for references_of()
-  return referenced_part(network, std::move(stored->request), reference, stored->state);
+
+  // Stops after the first payment that it finds, unless `is_exhaustive`.
+  Result<std::vector<std::optional<ReferencedPayment>>> find(const Uid& from, std::span<const std::string> references,
+                                                             bool is_exhaustive) {
+    std::vector<std::optional<ReferencedPayment>> found;
+    ZEF_TRY(file_.in_snapshot([&]() -> Result<void> {
+      ZEF_TRY_SET(pending_, shared(file_.unfinished(from)));
+      for (const std::string& reference : references) {
+        ZEF_TRY_SET(found.emplace_back(), find_either_spelling(from, reference));
+        if (found.back() && !is_exhaustive) break;
+      }
+      return {};
+    }));
+    if (!unrecorded_.empty() && file_.is_writable())
+      ZEF_TRY(file_.put_references(from, unrecorded_));  // for references_of()
+    return found;
+  }
+
+ private:
+  struct Shared {
+    std::shared_ptr<const Request> request;  // null if the file has none
+    RequestState state;
+  };
+
+  static Result<Shared> shared(Result<std::optional<StoredRequest>> read) {
+    ZEF_TRY_ASSIGN(auto& stored, std::move(read));
+    return stored ? Shared{std::make_shared<const Request>(std::move(stored->request)), stored->state} : Shared{};
+  }
+
+  Result<Shared> request(const Uid& account, SequenceNumber number) {
+    const auto [entry, is_new] = requests_.try_emplace({account, number});
+    if (is_new) ZEF_TRY_SET(entry->second, shared(file_.request(account, number)));
+    return entry->second;
+  }
+
+  Found find_spelling(const Uid& from, const std::string& reference) {
+    ZEF_TRY_ASSIGN(auto& recorded, find_recorded(reference));
+    if (recorded && recorded->done && recorded->request.account == from)
+      return std::move(recorded);  // it may lack a tag
+    ZEF_TRY_ASSIGN(const auto& number, find_either_tag(file_, from, reference_tag(network_, from, reference)));
+    if (!number) {  // the pending request of an order file has no row
+      if (!pending_.request || !is_tagged_for(network_, *pending_.request, reference)) return std::move(recorded);
+      return referenced_part(network_, pending_.request, reference, pending_.state);
+    }
+    ZEF_TRY_ASSIGN(const auto& stored, request(from, *number));
+    if (!stored.request)
+      return fail(ErrorKind::corrupt, "the wallet is missing a tagged request; restore it from a backup");
+    if (!recorded) unrecorded_.emplace_back(*number, reference);
+    return referenced_part(network_, stored.request, reference, stored.state);
+  }
+
+  Found find_either_spelling(const Uid& from, const std::string& reference) {
+    ZEF_TRY_ASSIGN(auto& exact, find_spelling(from, reference));
+    const auto spelling = other_spelling(reference);
+    if (!spelling || (exact && exact->request.account == from)) return std::move(exact);
+    ZEF_TRY_ASSIGN(auto& other, find_spelling(from, *spelling));
+    if (other && (!exact || other->request.account == from)) return std::move(other);
+    return std::move(exact);
+  }
+
+  WalletFile& file_;
+  const NetworkId& network_;
+  std::optional<std::vector<Sequel>> sequels_;
+  Shared pending_{};
+  std::map<std::pair<Uid, SequenceNumber>, Shared> requests_;
+  std::vector<std::pair<SequenceNumber, std::string>> unrecorded_;  // found by their tags alone
+};
+
+Result<std::optional<ReferencedPayment>> References::find(const std::string& reference) {
+  return Lookup(*this).find_recorded(reference);
 }
 
 Result<std::optional<ReferencedPayment>> References::find(const Uid& from, const std::string& reference) {
-  ZEF_TRY_ASSIGN(auto& exact, find_spelling(from, reference));
-  const auto spelling = other_spelling(reference);
-  if (!spelling || (exact && exact->request.account == from)) return std::move(exact);
-  ZEF_TRY_ASSIGN(auto& other, find_spelling(from, *spelling));
-  if (other && (!exact || other->request.account == from)) return std::move(other);
-  return std::move(exact);
+  ZEF_TRY_ASSIGN(auto& found, find_all(from, {&reference, 1}));
+  return std::move(found.front());
+}
+
+Result<std::vector<std::optional<ReferencedPayment>>> References::find_all(const Uid& from,
+                                                                           std::span<const std::string> references) {
+  return Lookup(*this).find(from, references, /*is_exhaustive=*/true);
+}
+
+Result<std::size_t> References::count_unused(const Uid& from, std::span<const std::string> references) {
+  ZEF_TRY_ASSIGN(const auto& found, Lookup(*this).find(from, references, /*is_exhaustive=*/false));
+  return found.size() - (!found.empty() && found.back() ? 1 : 0);
 }
 
 Result<bool> References::may_sign(const Uid& from, const std::vector<std::string>& references, SequenceNumber number) {
   ZEF_TRY_ASSIGN(const SequenceNumber missing, file_.first_missing(from, number));
   if (missing != number) return false;
-  for (const std::string& reference : references) {
-    ZEF_TRY_ASSIGN(const auto& earlier, find(from, reference));
-    if (earlier) return false;
-  }
-  return true;
+  ZEF_TRY_ASSIGN(const std::size_t unused, count_unused(from, references));
+  return unused == references.size();
 }
 
 void References::FetchedTags::add(const std::vector<Request>& page) {
@@ -145,7 +209,7 @@ Task<Outcome<std::vector<std::optional<ReferencedPayment>>>> References::peek(Ui
   std::map<Bytes, std::pair<std::size_t, bool>> wanted;  // by both forms of a tag: the index, and whether it is exact
   std::size_t exact_found = 0;
   const auto search = [&](const Request& request) {
-    std::shared_ptr<const Request> batch;  // kept once for all its payments
+    std::shared_ptr<const Request> whole;  // kept once for all its payments
     for (const Payment* tag : tags_of(request.operation)) {
       const auto entry = wanted.extract(tag->memo);
       if (!entry) continue;
@@ -154,22 +218,25 @@ Task<Outcome<std::vector<std::optional<ReferencedPayment>>>> References::peek(Ui
       if (!is_exact && found[index]) continue;
       if (is_exact) ++exact_found;
       const std::string spelling = is_exact ? references[index] : other_spelling(references[index]).value();
-      auto& one =
-          found[index].emplace(referenced_part(drivers_.network().id, request, spelling, RequestState::executed));
-      one.batch = batch = batch ? batch : one.batch;
+      if (!whole) whole = std::make_shared<const Request>(request);
+      found[index] = referenced_part(drivers_.network().id, whole, spelling, RequestState::executed);
     }
   };
   std::set<SequenceNumber> in_file;
-  const auto want = [&](const std::string& spelling, std::size_t index, bool is_exact) -> Outcome<void> {
+  const auto want = [&](const std::string& spelling, std::size_t index, bool is_exact) -> Result<void> {
     const Payment tag = reference_tag(drivers_.network().id, from, spelling);
     wanted[tag.memo] = wanted[tag_of_everything(tag).memo] = std::pair(index, is_exact);
-    ZEF_TRY_ASSIGN(const auto& number, or_storage(find_either_tag(file_, from, tag)));
+    ZEF_TRY_ASSIGN(const auto& number, find_either_tag(file_, from, tag));
     if (number) in_file.insert(*number);
     return {};
   };
-  for (std::size_t i = 0; i < references.size(); ++i)
-    if (const auto other = other_spelling(references[i])) ZEF_CO_TRY(want(*other, i, false));
-  for (std::size_t i = 0; i < references.size(); ++i) ZEF_CO_TRY(want(references[i], i, true));
+  const auto want_all = [&]() -> Result<void> {
+    for (std::size_t i = 0; i < references.size(); ++i)
+      if (const auto other = other_spelling(references[i])) ZEF_TRY(want(*other, i, false));
+    for (std::size_t i = 0; i < references.size(); ++i) ZEF_TRY(want(references[i], i, true));
+    return {};
+  };
+  ZEF_CO_TRY(or_storage(file_.in_snapshot(want_all)));
   for (const SequenceNumber number : in_file) {
     ZEF_CO_TRY_ASSIGN(const auto& stored, or_storage(file_.request(from, number)));
     if (stored) search(stored->request);

@@ -74,11 +74,9 @@ Task<Outcome<void>> Repetitions::refuse_twin(const PaymentRequest& request) {
 Task<Outcome<std::optional<PaymentResult>>> Repetitions::resume(const PaymentRequest& request) {
   if (request.references.empty()) co_return co_await resume_equal(request);
   if (request.references.size() == 1) co_return co_await resume_referenced(request);
-  for (const std::string& reference : request.references) {
-    ZEF_CO_TRY_ASSIGN(const auto& earlier, or_storage(references_.find(request.from, reference)));
-    if (earlier) co_return failed(FailureKind::out_of_date, fmt::format("the reference '{}' is in use", reference));
-  }
-  co_return std::nullopt;
+  ZEF_CO_TRY_ASSIGN(const std::size_t unused, or_storage(references_.count_unused(request.from, request.references)));
+  if (unused == request.references.size()) co_return std::nullopt;
+  co_return failed(FailureKind::out_of_date, fmt::format("the reference '{}' is in use", request.references[unused]));
 }
 
 Task<Outcome<std::optional<PaymentResult>>> Repetitions::resume_equal(const PaymentRequest& request) {

@@ -57,11 +57,12 @@ Task<Outcome<PayoutPlan>> PayoutRun::plan(std::vector<Payout> payouts) {
   std::vector<std::string> references;
   for (const Payout& payout : payouts) references.push_back(payout.reference);
   Concurrent payer(quorum_.executor(), quorum_.read_account(from_, Fresh::operations));
-  ZEF_CO_TRY_ASSIGN(auto& on_ledger, co_await wallet_.references().peek(from_, std::move(references)));
+  ZEF_CO_TRY_ASSIGN(auto& on_ledger, co_await wallet_.references().peek(from_, references));
   ZEF_CO_TRY_ASSIGN(const auto& state, co_await payer.result());
   PayoutPlan plan{.balance = state.proven_balance};
+  ZEF_CO_TRY_ASSIGN(auto& in_file, or_storage(wallet_.references().find_all(from_, references)));
   for (std::size_t i = 0; i < payouts.size(); ++i) {
-    ZEF_CO_TRY_ASSIGN(auto& earlier, or_storage(wallet_.references().find(from_, payouts[i].reference)));
+    std::optional<ReferencedPayment>& earlier = in_file[i];
     if (on_ledger[i] && !(earlier && earlier->done && earlier->request.account == from_))
       earlier = std::move(on_ledger[i]);
     const bool is_same = earlier && earlier->request.account == from_ &&

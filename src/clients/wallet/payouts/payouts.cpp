@@ -69,12 +69,13 @@ Task<Outcome<void>> Payouts::visit_history(SequenceNumber end, std::function<voi
 }
 
 Result<std::size_t> Payouts::count_unused(std::span<const Payout> payouts) {
-  std::set<std::string_view> unused;
+  std::set<std::string_view> seen;
+  std::vector<std::string> distinct;
   for (const Payout& payout : payouts.first(std::min(payouts.size(), batch_payments_max))) {
-    ZEF_TRY_ASSIGN(const auto& earlier, references_.find(from_, payout.reference));
-    if (earlier || !unused.insert(payout.reference).second) break;
+    if (!seen.insert(payout.reference).second) break;
+    distinct.push_back(payout.reference);
   }
-  return unused.size();
+  return references_.count_unused(from_, distinct);
 }
 
 Task<Outcome<void>> Payouts::refuse_twin(std::span<const Payout> payouts) {

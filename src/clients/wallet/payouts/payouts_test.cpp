@@ -61,6 +61,27 @@ TEST_F(Batches, are_found_row_by_row_by_a_restored_backup) {
   EXPECT_EQ(shares, batch.fee.value() + 7 + 1);
 }
 
+TEST_F(Batches, are_read_once_for_all_their_rows_which_another_copy_then_records) {
+  Person copy(alice, directory / "copy");
+  ASSERT_TRUE(net.run(pay_all(alice, rows(0, 3))));
+  ASSERT_TRUE(net.run(copy->accounts().catch_up(a)));
+  const std::vector<std::string> references{"new", "row 2", "/row 0", "other", "row 1"};
+  for (Person* who : {&alice, &copy}) {
+    References& book = (*who)->references();
+    const auto found = book.find_all(a, references).value();
+    ASSERT_EQ(found.size(), references.size());
+    EXPECT_FALSE(found[0] || found[3]);
+    for (const auto& [position, row] : std::map<std::size_t, int>{{1, 2}, {2, 0}, {4, 1}}) {
+      EXPECT_EQ(found[position].value().id().index, 2 * row);
+      EXPECT_EQ(found[position]->batch, found[1]->batch) << "one copy of the request";
+      EXPECT_TRUE(book.find("row " + std::to_string(row)).value()) << "recorded";
+    }
+    EXPECT_EQ(book.count_unused(a, references), 1U);
+    EXPECT_EQ(book.count_unused(a, std::span(references).subspan(1)), 0U);
+    EXPECT_EQ(book.count_unused(a, std::span(references).first(1)), 1U);
+  }
+}
+
 TEST_F(Batches, give_each_row_the_id_and_the_customer_that_its_recipient_sees) {
   std::vector<Payout> payouts = rows(0, 3);
   for (Customer i = 0; i < payouts.size(); ++i) payouts[i].payment = payment_to({b, 40 + i}, Amount(1000)).value();
