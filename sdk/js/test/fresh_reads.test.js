@@ -148,6 +148,7 @@ test("a false closure costs a payment nothing if a quorum denies it, and otherwi
   const { trips, waited } = await world.run(client.pay(basic));
   assert.deepEqual([trips, waited], [4, 0]);
   ledgers[0].voter.hold((await authority.prove("1", close)).certificate.value.kind.Confirm);
+  world.now += 10_001; // the recipient is read again
   assert.equal((await world.run(client.pay(basic))).waited, 1000);
 });
 

@@ -23,9 +23,9 @@ async function gatewayWith(t, usesFetch, respond) {
   const link = new GatewayLink(`http://127.0.0.1:${server.address().port}`, !usesFetch);
   t.after(() => (link.close(), server.close().closeAllConnections()));
   const ask = (count, timeout = 60_000) =>
-    Promise.all(Array.from({ length: count }, (_, i) => link.send(Uint8Array.of(i), true, timeout)));
+    Promise.all(Array.from({ length: count }, (_, i) => link.send(Uint8Array.of(i), "QueryAccount", timeout)));
   const bodies = async (count) => (await ask(count)).map((it) => it.body[0]);
-  return { ask, bodies, requests, paths: () => requests.map((it) => it.url.slice(4)).sort() };
+  return { link, ask, bodies, requests, paths: () => requests.map((it) => it.url.slice(4)).sort() };
 }
 
 for (const usesFetch of [false, true]) {
@@ -96,6 +96,17 @@ for (const usesFetch of [false, true]) {
     if (gateway.requests.length > 0) await hasClosed;
   });
 }
+
+test("an attempt stays in one request with the certificate before it", async (t) => {
+  const sizes = [];
+  const { link } = await gatewayWith(t, false, (path, body, response) => {
+    sizes.push(decode(Batch, body).length);
+    echo(path, body, response);
+  });
+  const kinds = [...Array(16).fill("SubmitProof"), "SubmitAttempt"];
+  await Promise.all(kinds.map((kind) => link.send(Uint8Array.of(0), kind, 60_000)));
+  assert.deepEqual(sizes.sort(), [15, 2]);
+});
 
 test("a query is repeated once if the server has closed an idle connection", async (t) => {
   const gateway = await gatewayWith(t, false, (path, body, response) =>

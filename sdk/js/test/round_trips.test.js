@@ -105,7 +105,7 @@ test("a payment from a known position reads its recipient together with its firs
   const client = await world.client();
   await world.run(client.pay(basic));
   assert.deepEqual((await world.run(client.pay({ ...basic, to: "2" }))).kinds, [
-    ["AskEpochs", "QueryAccount", "SubmitAttempt"],
+    ["QueryAccount", "SubmitAttempt"],
     ["SubmitRelease"],
     ["SubmitProof"],
   ]);
@@ -118,6 +118,7 @@ test("a payment to a busy account does not wait for a silent validator again", a
   world.validators.faults[0] = ({ QueryAccount: asked }) =>
     asked?.account === "1" ? world.validators.state(0, "1", asked.nonce, { balance: 5n }) : null;
   await world.run(client.pay(basic));
+  world.now += 10_001; // the recipient is read again
   assert.equal((await world.run(client.pay({ ...basic, amount: 51n }))).waited, 0);
   assert.ok((await world.run(client.account("1"))).waited > 0);
 });

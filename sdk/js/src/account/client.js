@@ -5,7 +5,6 @@ import { Directory } from "../connection/directory.js";
 import { unitsOf } from "../foundation/amounts.js";
 import { NotPossible, Unavailable } from "../foundation/errors.js";
 import { checkOptions, onceOptions, signingOf, signingOptions } from "../foundation/options.js";
-import { handled } from "../foundation/overlap.js";
 import { readAddress, readPayee } from "../protocol/address.js";
 import { orderIn, savedOrderOf } from "../protocol/attempts.js";
 import { readKey } from "../protocol/checked_keys.js";
@@ -20,6 +19,8 @@ import { acknowledges, submitWithPast } from "../quorum/execution.js";
 import { moveAccount } from "../quorum/migration.js";
 import { Reader } from "../quorum/reader.js";
 import { checkRecipients } from "../quorum/recipients.js";
+import { Deliveries } from "./deliveries.js";
+import { KnownRecipients } from "./known_recipients.js";
 import { finishTransfer, openAccount, refuseUnfunded } from "./openings.js";
 import { Operation } from "./operation.js";
 import { finishOrder, refuseClosing } from "./orders.js";
@@ -34,7 +35,7 @@ import { referenceOf, References, referenceTag } from "./references.js";
  *           { key?: import("../protocol/keys.js").Key, save?: import("../../index.js").Save, dryRun?: boolean }} Signing
  * @typedef {Signing & { account: string, operation: (number: bigint) => any }} Run
  * @typedef {Signing & import("../../index.js").PaymentOptions} Payment
- * @typedef {Omit<import("../../index.js").Done, "request"> & { request: any }} Done
+ * @typedef {Omit<import("../../index.js").Done, "request"> & { request: any, executed?: Promise<void> }} Done
  */
 
 export class Client extends Reader {
@@ -42,11 +43,11 @@ export class Client extends Reader {
   #busy = new Map();
   /** @type {Map<string, Promise<void>>} moves in progress, by epoch and account */
   #moves = new Map();
-  /** @type {Map<string, { proof: any, executed: Promise<void> }>} by account: reported as final, and not executed yet */
-  #reported = new Map();
   /** @type {WeakMap<object, import("./operation.js").Quote>} by the result of a dry run, until it is used */
   quotes = new WeakMap();
   references = new References(this);
+  deliveries = new Deliveries(this);
+  recipients = new KnownRecipients();
   positions = new Positions();
   otherSigners = new OtherSigners();
 
@@ -69,7 +70,7 @@ export class Client extends Reader {
     checkOptions(options, ["timeout", "tries", "retired", "nodeHttp", "soleSigner"], ["feeMax", "dryRun"]);
     super(network, gateways, options);
     this.soleSigner = options.soleSigner ?? false;
-    this.observers.push(this.otherSigners, this.positions);
+    this.observers.push(this.otherSigners, this.positions, this.recipients);
   }
 
   /** @overload @param {Payment & { wait: "certificate", dryRun?: false }} payment @returns {Promise<Final>} */
@@ -85,10 +86,11 @@ export class Client extends Reader {
     const uid = payee.account;
     const payments = [paymentFor(payee, unitsOf(amount), memoOf({ memo, memoText }))];
     const isEarly = wait === "certificate";
-    const check = () => checkRecipients(this, [uid]);
+    const check = () => (payment.dryRun ? checkRecipients(this, [uid]) : this.recipients.check(this, uid));
+    const isChecked = () => this.recipients.has(uid);
     const terms = [uid, payments[0].amount, payments[0].memo, reference].join();
     /** @type {import("./operation.js").Plan} */
-    const plan = { check, isEarly, terms, quote: isEarly ? quote : undefined };
+    const plan = { check, isChecked, isEarly: true, terms, quote: isEarly ? quote : undefined };
     if (reference !== undefined) {
       const tag = await referenceTag(this.network, await readAddress(this.network, from), reference);
       if (tag === payments[0].memo.toLowerCase())
@@ -98,8 +100,12 @@ export class Client extends Reader {
     }
     const operation = () => ({ Transfer: { payments } });
     const done = await this.run({ ...signingOf(payment), account: from, operation }, plan);
-    if (!isEarly || !done.proof) return done;
-    return { executed: Promise.resolve(), ...done, status: "final", receipt: writeReceipt(this.network, done) };
+    if (!done.proof) return done;
+    // The account's turn has ended at the certificate, so that its next payment can take that along.
+    const { executed = Promise.resolve(), ...paid } = done;
+    if (isEarly) return { ...paid, executed, status: "final", receipt: writeReceipt(this.network, done) };
+    await executed;
+    return paid;
   }
 
   /** @param {Signing & { from: string, owner: string, funding?: bigint | number }} wish */
@@ -124,9 +130,6 @@ export class Client extends Reader {
       throw error;
     });
     return this.inTurn(account, async () => {
-      // The next request continues the payment that was reported as final.
-      const reported = this.#reported.get(account);
-      await reported?.executed.catch(() => this.executeLater(reported.proof));
       const done = await new Operation(this, { ...wish, account }, plan).run();
       if (done.proof) await plan.andThen?.();
       return done;
@@ -138,6 +141,11 @@ export class Client extends Reader {
     await this.again(async () => {
       if (!(await this.meet(true))) throw new Unavailable("too few validators responded to confirm the current epoch");
     });
+  }
+
+  /** Whether an operation or an approval of the account is running or waiting. @param {string} account */
+  isBusy(account) {
+    return this.#busy.has(account);
   }
 
   /**
@@ -181,13 +189,6 @@ export class Client extends Reader {
     const finished = await finishOrder(this, saved, key);
     refuseUnfunded(order);
     return saved.transfer ? { ...finished, payment: await finishTransfer(this, saved.transfer, key) } : finished;
-  }
-
-  /** Executes a payment in the background. The account's next operation waits for it, or retries it. @param {any} proof */
-  executeLater(proof) {
-    const executed = handled(this.executeVerified(proof).then(() => void this.#reported.delete(proof.account)));
-    this.#reported.set(proof.account, { proof, executed });
-    return executed;
   }
 
   /**

@@ -29,6 +29,7 @@ import { Rivals } from "./rivals.js";
  * @property {import("../protocol/attempts.js").Sign} [sign]
  * @property {() => Promise<unknown>} [check] throws unless `request` may be paid. It runs while validators prepare the
  *   first attempt, and precedes its release
+ * @property {boolean} [followsProof] `check` begins by sending the certificate of the previous number
  * @property {(release: Release) => Promise<unknown>} [save] saves the first release of `request`, before it is sent. It
  *   is not called if another signer's release came first
  * @property {import("../quorum/commitments.js").Commitment[]} [reports] what validators have already reported
@@ -211,9 +212,11 @@ class Contest {
     const signed = (this.#unanswered = await this.#sign(request));
     rivals.use(signed.order.attempt.round);
     const poll = this.#newPoll();
+    poll.followsProof = !!own.check && !!own.followsProof;
+    const checking = own.check?.(); // its queries come first
     const preparing = handled(this.#prepare(poll, signed.order));
     try {
-      await own.check?.();
+      await checking;
       own.check = undefined;
     } catch (error) {
       poll.cancel();

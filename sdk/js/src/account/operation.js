@@ -1,12 +1,13 @@
 // One call that signs: it finds the account's position, builds and checks the request, and has it decided (orders.js).
 // If another signer takes the sequence number, it starts again at the next one.
 //
-// A payment from a known position (positions.js) sends its first attempt together with the reads of the recipient and
-// the epoch, so it is final after two round trips. Any other operation reads first. So does a sole signer, because a
-// fast order cannot be abandoned. A quote replaces all reads.
+// A payment from a known position (positions.js) sends its first attempt together with the read of the recipient and
+// the previous payment's certificate (deliveries.js), so it is final after two round trips. Any other operation reads
+// first. So does a sole signer, because a fast order cannot be abandoned. A quote replaces all reads.
 
 import { insufficientFunds } from "../foundation/amounts.js";
 import { decode, encode } from "../foundation/bcs.js";
+import { ageOf, clocksNow } from "../foundation/clocks.js";
 import { check, FeeTooHigh, LostRace, NotPossible, Refused, Unavailable } from "../foundation/errors.js";
 import { handled } from "../foundation/overlap.js";
 import { ownerSigning, signFastOrder, textOf } from "../protocol/attempts.js";
@@ -27,13 +28,16 @@ import { decide, decideBegun, finishOthers, whyLocked } from "./orders.js";
 /** @import { Client, Done } from "./client.js" */
 /** @import { Position } from "./positions.js" */
 
-/** @typedef {{ terms: string, state: Latest, epoch: bigint, monotonicMs: number, wallMs: number }} Quote a dry run's read */
+/** @import { Clocks } from "../foundation/clocks.js" */
+
+/** @typedef {{ terms: string, state: Latest, epoch: bigint } & Clocks} Quote a dry run's read */
 
 /**
  * What a call adds to its operation.
  * @typedef {object} Plan
  * @property {() => Promise<unknown>} [check] reads other accounts beside the first round trip, and throws to stop the
  *   operation. Without it, the recipients are checked once the request is built
+ * @property {() => boolean} [isChecked] whether `check` has passed so recently that a payment need not repeat it
  * @property {boolean} [isEarly] return at the certificate
  * @property {string} [terms] identify a payment, for its `quote`
  * @property {object} [quote]
@@ -98,12 +102,13 @@ export class Operation {
       await plan.check?.();
       throw new TypeError("the key option is required, or proposeTo for a shared account");
     }
-    const clocks = { monotonicMs: performance.now(), wallMs: Date.now() };
+    const clocks = clocksNow();
     const known = client.positions.take(account);
     const quoted = known && !dryRun ? this.#takeQuote(known) : undefined;
     const mayGuess = plan.terms && !dryRun && !proposeTo && !this.isSoleSigner && !this.#mustRead;
     if (key && known && mayGuess && !quoted) return this.#payAt(known, key);
 
+    await client.deliveries.finish(account);
     const read = await this.#checkAuthority(quoted ?? (await this.#read()));
     const readAt = performance.now();
     this.#readNumber = read.next;
@@ -143,13 +148,25 @@ export class Operation {
       error instanceof NotPossible ? null : Promise.reject(error),
     );
     if (!draft || draft.cost > known.available) throw new Outdated();
-    const checkOthers = async () => {
-      await this.#checkOthers();
-      if (this.client.network.epoch !== draft.request.epoch) throw new Outdated();
-    };
-    return this.#sign(draft, known, key, { check: checkOthers }).catch((error) => {
+    const check = () => this.#checkBeside(draft.request.epoch);
+    const followsProof = this.client.deliveries.has(known.account);
+    return this.#sign(draft, known, key, { check, followsProof }).catch((error) => {
       throw error instanceof Refused && !this.#isSaved ? new Outdated() : error;
     });
+  }
+
+  /**
+   * What must succeed beside an attempt from a known position. It asks for no epochs, because validators that know a later
+   * one refuse the attempt (H10). A recipient that seems not to be open may be so in that epoch.
+   * @param {bigint} epoch of the request
+   */
+  async #checkBeside(epoch) {
+    const { client, plan } = this;
+    const executing = handled(client.deliveries.finish(this.wish.account));
+    if (!plan.isChecked?.())
+      await plan.check?.().catch((error) => Promise.reject(error instanceof NotPossible ? new Outdated() : error));
+    await executing;
+    if (client.network.epoch !== epoch) throw new Outdated();
   }
 
   // ---- reads
@@ -160,8 +177,7 @@ export class Operation {
     const read = plan.quote && client.quotes.get(plan.quote);
     if (!plan.quote || !read || read.terms !== plan.terms) return undefined;
     client.quotes.delete(plan.quote);
-    // The monotonic clock may stop while a device sleeps, and the wall clock may be set back.
-    const isFresh = Math.max(performance.now() - read.monotonicMs, Date.now() - read.wallMs) <= quoteAgeMaxMs;
+    const isFresh = ageOf(read) <= quoteAgeMaxMs;
     const isThere = read.state.account === this.wish.account && read.state.head === head;
     return isFresh && isThere && read.epoch === client.network.epoch ? read.state : undefined;
   }
@@ -329,9 +345,10 @@ export class Operation {
 
   /**
    * @param {Done} draft @param {Position} position @param {Key} key
-   * @param {{ isFast?: boolean, check?: () => Promise<void> }} how `check`: as in a Contender @returns {Promise<Done>}
+   * @param {{ isFast?: boolean } & Pick<import("./contest.js").Contender, "check" | "followsProof">} how
+   * @returns {Promise<Done>}
    */
-  async #sign(draft, position, key, { isFast, check }) {
+  async #sign(draft, position, key, { isFast, ...beside }) {
     const { client, wish, plan } = this;
     const { network } = client;
     const { account, next: number } = position;
@@ -348,7 +365,7 @@ export class Operation {
     const saved = isFast ? { ...(await signFastOrder(network, key, request)), proof: start } : undefined;
     if (saved) await save(saved);
     const sign = ownerSigning(network, key);
-    const contender = { account, number, request, start, saved, isFresh: true, sign, check, save };
+    const contender = { account, number, request, start, saved, isFresh: true, sign, save, ...beside };
     const finished = await decide(client, contender, { key, isEarly: plan.isEarly }).catch((error) => {
       throw this.#isSaved ? error : this.#explain(error, draft.cost);
     });

@@ -65,7 +65,7 @@ export async function decide(client, contender, { key, isEarly = false } = {}) {
   }
   if (certificate.value.kind.Lock) return { request, proof: null, lock: certificate };
   const proof = proofOf(certificate, request);
-  if (isEarly) return { request, proof, lock: null, executed: client.executeLater(proof) };
+  if (isEarly) return { request, proof, lock: null, executed: client.deliveries.add(proof) };
   await client.executeVerified(proof);
   if (request.operation.LockInto)
     throw new NotPossible(`proposal ${request.operation.LockInto.instance} is from an earlier epoch; propose it again`);

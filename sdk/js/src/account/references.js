@@ -78,6 +78,9 @@ export class References {
     const [exact, other = exact] = tags.map(keyOf);
     const index = this.#indexes.get(account) ?? { next: 0n, numbers: new Map() };
     this.#indexes.set(account, index);
+    // Validators show only what they have executed.
+    if (index.next < next || index.numbers.has(exact) || index.numbers.has(other))
+      await client.deliveries.finish(account);
     await client.again(async () => {
       if (index.numbers.has(exact)) return;
       for await (const page of wholePagesOf(client, account, index.next, next)) {

@@ -1,10 +1,13 @@
 // The requests to one gateway. Short queries that are made in the same task share a batch request, and so a connection.
 
 import { decode, encode, list, rawBytes } from "../foundation/bcs.js";
+import { afterTask } from "../foundation/overlap.js";
 import { isTransientStatus } from "./busy.js";
 import { Http } from "./http.js";
 /** @import { Reply } from "./http.js" */
 
+// The queries that a batch request takes.
+const sharedKinds = ["SubmitAttempt", "SubmitRelease", "SubmitOrder", "SubmitProof", "QueryAccount", "AskEpochs"];
 const queriesMax = 16; // in one batch request
 const queryBytesMax = 4096; // of a query that may share one
 // Without batch requests: briefly after one has failed, as a proxy may block them, and long after one was refused.
@@ -12,26 +15,14 @@ const [batchPauseMinMs, batchPauseMaxMs] = [5000, 600_000];
 const Batch = list(rawBytes, 1, queriesMax);
 
 /**
- * @typedef {{ query: Uint8Array<ArrayBuffer>, resolve: (reply: Reply) => void, reject: (why: unknown) => void,
- *             onEnd?: () => void }} Call
+ * @typedef {{ query: Uint8Array<ArrayBuffer>, kind: string, resolve: (reply: Reply) => void,
+ *             reject: (why: unknown) => void, onEnd?: () => void }} Call
  */
 
 /** A path of the API, below the gateway's own path if it has one. @param {string} gateway @param {string} path */
 export function urlAt(gateway, path) {
   const url = new URL(gateway);
   return new URL(`${url.pathname.replace(/\/+$/, "")}/${path}`.replace(/^\/+/, "/"), url);
-}
-
-/** Runs `work` after all pending promise reactions. A timer would wait a second in a hidden tab. @param {() => void} work */
-function afterTask(work) {
-  const { setImmediate } = /** @type {any} */ (globalThis);
-  if (setImmediate) return void setImmediate(work);
-  const { port1, port2 } = new MessageChannel();
-  port1.onmessage = () => {
-    port1.close();
-    work();
-  };
-  port2.postMessage(null);
 }
 
 /** The responses in a batch response; null if it is none. @param {Reply} reply @param {number} count */
@@ -63,10 +54,10 @@ export class GatewayLink {
   }
 
   /**
-   * @param {Uint8Array<ArrayBuffer>} query @param {boolean} mayShare whether batch requests take its kind
+   * @param {Uint8Array<ArrayBuffer>} query @param {string} kind the name of its variant
    * @param {number} timeout @returns {Promise<Reply>}
    */
-  send(query, mayShare, timeout) {
+  send(query, kind, timeout) {
     return new Promise((resolve, reject) => {
       /** @template T @param {(value: T) => void} settle */
       const ending = (settle) => (/** @type {T} */ value) => {
@@ -76,13 +67,14 @@ export class GatewayLink {
         call.onEnd?.();
       };
       /** @type {Call} */
-      const call = { query, resolve: ending(resolve), reject: ending(reject) };
+      const call = { query, kind, resolve: ending(resolve), reject: ending(reject) };
       const timer = setTimeout(
         () => call.reject(new DOMException("the gateway did not respond", "TimeoutError")),
         timeout,
       );
       this.#open.add(call);
-      if (!mayShare || query.length > queryBytesMax || performance.now() < this.#batchesFrom) this.#sendAlone(call);
+      const mayShare = sharedKinds.includes(kind) && query.length <= queryBytesMax;
+      if (!mayShare || performance.now() < this.#batchesFrom) this.#sendAlone(call);
       else if (this.#waiting.push(call) === 1) afterTask(() => this.#flush());
     });
   }
@@ -95,7 +87,11 @@ export class GatewayLink {
 
   #flush() {
     const waiting = this.#waiting.splice(0).filter((it) => this.#open.has(it));
-    while (waiting.length > 1) this.#sendTogether(waiting.splice(0, queriesMax));
+    while (waiting.length > 1) {
+      // In a request of its own, an attempt could overtake the certificate that it follows.
+      const splitsPair = waiting[queriesMax - 1]?.kind === "SubmitProof" && waiting[queriesMax]?.kind === "SubmitAttempt";
+      this.#sendTogether(waiting.splice(0, queriesMax - Number(splitsPair)));
+    }
     if (waiting.length > 0) this.#sendAlone(waiting[0]);
   }
 

@@ -20,3 +20,15 @@ export async function mapConcurrently(items, work, width = 16) {
     for (const result of all.slice(at, at + width).map((it) => handled(work(it)))) results.push(await result);
   return results;
 }
+
+/** Runs `work` after all pending promise reactions. A timer would wait a second in a hidden tab. @param {() => void} work */
+export function afterTask(work) {
+  const { setImmediate } = /** @type {any} */ (globalThis);
+  if (setImmediate) return void setImmediate(work);
+  const { port1, port2 } = new MessageChannel();
+  port1.onmessage = () => {
+    port1.close();
+    work();
+  };
+  port2.postMessage(null);
+}

@@ -11,8 +11,6 @@ import { StragglerWait, stragglerWaitMs } from "./stragglers.js";
 
 export { urlAt } from "../connection/gateway_link.js";
 
-// The queries that a batch request takes.
-const sharedKinds = ["SubmitAttempt", "SubmitRelease", "SubmitOrder", "SubmitProof", "QueryAccount", "AskEpochs"];
 const patience = 500; // with one validator, before the next is asked as well
 
 /** @param {number} ms */
@@ -107,8 +105,7 @@ export class Gateways {
     }
     const link = this.#links.get(gateway) ?? new GatewayLink(gateway, this.nodeHttp);
     this.#links.set(gateway, link);
-    const mayShare = sharedKinds.some((kind) => kind in query);
-    const reply = link.send(encode(Query, query), mayShare, timeout);
+    const reply = link.send(encode(Query, query), Object.keys(query)[0], timeout);
     if (this.directory) void this.#refreshUnless(reply, gateway);
     const { status, retryAfter, body } = await reply;
     if (body) {

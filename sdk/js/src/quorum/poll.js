@@ -82,6 +82,8 @@ export class NoQuorum extends Error {
 /** The queries of one step of a contest. Each throws NoQuorum if it fails. */
 export class Poll {
   #isCancelled = false;
+  /** Whether the previous number's certificate has only just been sent, so that a query may overtake it. */
+  followsProof = false;
 
   /**
    * @param {import("../account/client.js").Client} client @param {bigint} epoch whose committee votes
@@ -213,6 +215,7 @@ export class Poll {
     if (mayBeBound) return helps === 0 && this.#move(validator, account, epoch);
     if (why.InsufficientFunds) return (await bringCredits(members, account, validator)) || helps === 0;
     const expected = why.UnexpectedSequenceNumber?.expected ?? sequence_number;
+    if (this.followsProof && helps === 0 && expected + 1n === sequence_number) return true; // it will have arrived
     const lags = why.InactiveAccount || (why.InvalidOwner && helps === 0) || expected < sequence_number;
     return !!lags && bring(members, validator, account, sequence_number);
   }

@@ -1,0 +1,141 @@
+// Payments of one account that overlap: each certificate travels with the next payment's attempt.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+
+import { orderOf } from "../src/protocol/attempts.js";
+import { alice, refuse } from "./committee.js";
+import { LockStep } from "./lock_step.js";
+
+const basic = { from: "0", key: alice, to: "1", amount: 50n, save() {} };
+const numbersOf = (results) => results.map((it) => Number(it.request.sequence_number));
+
+/** With a client that has paid once, and so knows its position and the recipient. */
+async function start(t, options) {
+  const world = await LockStep.start(t);
+  const client = await world.client(options);
+  await world.run(client.pay({ ...basic, reference: "first" }));
+  const payAll = (payments, payer = client) => Promise.all(payments.map((it) => payer.pay({ ...basic, ...it })));
+  const executed = () => world.validators.proofs["0"].length;
+  return { world, validators: world.validators, client, payAll, executed };
+}
+
+for (const isReferenced of [false, true])
+  test(`payments that wait for each other take two round trips each: references ${isReferenced}`, async (t) => {
+    const { world, payAll } = await start(t);
+    const payments = ["a", "b", "c"].map((reference) => (isReferenced ? { reference } : {}));
+    const { result, kinds, waited } = await world.run(payAll(payments));
+    const later = [["SubmitAttempt", "SubmitProof"], ["SubmitRelease"]];
+    assert.deepEqual(kinds, [["SubmitAttempt"], ["SubmitRelease"], ...later, ...later, ["SubmitProof"]]);
+    assert.deepEqual([numbersOf(result), waited], [[1, 2, 3], 0]);
+    assert.ok(result.every((it) => !("executed" in it)));
+  });
+
+test("a payment after an early result takes its certificate along", async (t) => {
+  const { world, client } = await start(t);
+  const payTwice = async () => {
+    const { executed } = await client.pay({ ...basic, wait: "certificate" });
+    await client.pay(basic);
+    await executed;
+  };
+  const { kinds } = await world.run(payTwice());
+  assert.deepEqual([kinds[2], kinds.length], [["SubmitAttempt", "SubmitProof"], 5]);
+});
+
+test("each call returns after its execution, and before the next order is saved", async (t) => {
+  const { world, client, executed } = await start(t);
+  const events = [];
+  const save = (order) => events.push(`saves ${orderOf(order).request.sequence_number}`);
+  const pay = () => client.pay({ ...basic, save }).then(() => events.push(`returns at ${executed()}`));
+  await world.run(Promise.all([pay(), pay()]));
+  assert.deepEqual(events, ["saves 1", "returns at 2", "saves 2", "returns at 3"]);
+});
+
+test("nothing is saved or released before a quorum has acknowledged its predecessor", async (t) => {
+  const { world, validators, client, executed } = await start(t, { tries: 1 });
+  const withhold = ({ SubmitProof: it }) =>
+    it && ((validators.proofs["0"][1] = it.proof), refuse({ Unavailable: { why: "" } }));
+  validators.faults = Array(4).fill(withhold);
+  const calls = [client.pay(basic), client.pay({ ...basic, save: assert.fail })];
+  const { result } = await world.run(Promise.allSettled(calls));
+  assert.deepEqual(
+    result.map((it) => it.reason.name),
+    ["Unavailable", "Unavailable"],
+  );
+  assert.ok(validators.voters.every((it) => it.slotAt("0", 2n).prepared && !it.slotAt("0", 2n).lock));
+  validators.faults = [];
+  await world.run(client.pay(basic));
+  assert.equal(executed(), 3);
+});
+
+test("an attempt that overtakes the certificate is sent again, without a read", async (t) => {
+  const { world, validators, payAll } = await start(t);
+  const overtakeOnce = (hasRefused) => (query) =>
+    query.SubmitAttempt?.order.order.request.sequence_number === 2n && !hasRefused
+      ? ((hasRefused = true), refuse({ UnexpectedSequenceNumber: { expected: 1n } }))
+      : null;
+  validators.faults = [0, 1, 2, 3].map(() => overtakeOnce(false));
+  const { kinds } = await world.run(payAll([{}, {}]));
+  assert.deepEqual(kinds.slice(3), [["SubmitAttempt"], ["SubmitRelease"], ["SubmitProof"]]);
+});
+
+for (const [name, mistake] of Object.entries({
+  FeeTooHigh: { feeMax: 1n },
+  NotPossible: { to: "2/0" },
+  TypeError: { key: undefined },
+}))
+  test(`a payment that fails with ${name} holds up no other`, async (t) => {
+    const { world, validators, client, executed } = await start(t);
+    validators.faults = Array(4).fill((it) => (it.QueryAccount?.account === "2/0" ? refuse({ NotFound: {} }) : null));
+    const calls = [basic, { ...basic, ...mistake }, basic].map((it) => client.pay(it));
+    const { result } = await world.run(Promise.allSettled(calls));
+    assert.deepEqual(
+      result.map((it) => it.reason?.name),
+      [undefined, name, undefined],
+    );
+    assert.equal(executed(), 3);
+  });
+
+test("a key that signs slowly does not delay the earlier payment", async (t) => {
+  const { world, client } = await start(t);
+  const first = client.pay(basic);
+  void client.pay({ ...basic, key: Object.create(alice, { sign: { value: () => new Promise(() => {}) } }) });
+  assert.equal((await world.run(first)).waited, 50);
+});
+
+test("a reference that is repeated at once pays once", async (t) => {
+  const { world, payAll, executed } = await start(t);
+  const { result } = await world.run(payAll([{ reference: "a" }, { reference: "a" }]));
+  assert.deepEqual([result[0].repeated, result[1].repeated, executed()], [false, true, 2]);
+});
+
+for (const kind of ["SubmitProof", "SubmitAttempt", "SubmitRelease"])
+  for (const change of ["a copy pays", "an epoch begins"])
+    test(`all payments arrive once if ${change} at the second ${kind}`, async (t) => {
+      const { world, validators, payAll, executed } = await start(t);
+      const copy = await world.client();
+      const references = ["a", "b", "c"].map((reference) => ({ reference }));
+      let [seen, other] = [0, undefined];
+      validators.faults[0] = async (query) => {
+        if (!query[kind] || ++seen !== 2) return;
+        if (change === "a copy pays") other = payAll([...references.slice(1), { reference: "d" }], copy);
+        else await validators.adopt();
+      };
+      await world.run(payAll(references));
+      await world.run(other);
+      assert.equal(executed(), other ? 5 : 4);
+    });
+
+test("a recipient is read again after 10 s, and once any read has found it closed", async (t) => {
+  const { world, validators, client } = await start(t);
+  const reads = async () => (await world.run(client.pay(basic))).kinds.flat().includes("QueryAccount");
+  world.now += 10_000;
+  assert.equal(await reads(), false);
+  world.now += 1;
+  assert.deepEqual([await reads(), await reads()], [true, false]);
+  const closed = { closed: true, owner: null };
+  const close = (i) => (query) =>
+    query.QueryAccount?.account === "1" ? validators.state(i, "1", query.QueryAccount.nonce, closed) : null;
+  validators.faults = [0, 1, 2, 3].map(close);
+  for (const dryRun of [true, false])
+    await assert.rejects(world.run(client.pay({ ...basic, dryRun, save: assert.fail })), /account 1 is closed/);
+});
