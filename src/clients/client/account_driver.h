@@ -5,6 +5,9 @@
 // release before sending it. From then on the operation is *pending*: it may be executed until its sequence number is
 // used, so a failure is reported as `unavailable`. Each operation first completes the pending one.
 //
+// Consecutive transfers overlap (handover.cpp). The certificate of one travels with the attempt of the next, whose release
+// is saved only once a quorum has executed that certificate. So at most one operation is pending.
+//
 // Any number of drivers may use one key at once. If another one takes the sequence number, the driver helps to complete
 // that request, and tries its own again with the next number.
 //
@@ -112,6 +115,8 @@ struct RunOptions {
   // An operation for the following sequence number (see Sequel). The account must have the funds for both. `until`,
   // `references` and the call's result then concern this one.
   std::optional<Operation> sequel{};
+  // Returns whether another operation is waiting. If so, the call returns at its certificate, and deliver() must follow at once.
+  std::function<bool()> is_followed{};
 };
 
 // What a wallet's user has chosen for all operations.
@@ -151,7 +156,11 @@ class AccountDriver {
   [[nodiscard]] const std::optional<SavedOrder>& pending() const { return pending_; }
   [[nodiscard]] const std::optional<Sequel>& sequel() const { return sequel_; }
   // Returns whether an operation is in progress.
-  [[nodiscard]] bool busy() const { return busy_; }
+  [[nodiscard]] bool busy() const { return busy_ || is_awaited(); }
+  // Returns whether deliver() is waiting for the pending operation.
+  [[nodiscard]] bool is_awaited() const { return !handover_.expired(); }
+  // Returns whether the pending operation is a transfer whose certificate the next attempt will take along.
+  [[nodiscard]] bool can_carry() const;
   // Returns the instance of the pending LockInto, if any. The account accepts no other operation until settle().
   [[nodiscard]] std::optional<Uid> locked_into() const;
   // Returns the certificate of that LockInto. Empty if it has none yet.
@@ -173,9 +182,12 @@ class AccountDriver {
   // `other_pending` while a LockInto or split fast votes block the account. After `unavailable` or `storage`, the
   // operation may be pending(). If it is not, it will never be executed.
   [[nodiscard]] Task<Outcome<Completed>> run(Operation operation, RunOptions options = {});
+  // Waits until a quorum has executed an operation that run() has returned at its certificate. If `is_followed`, it briefly
+  // leaves the sending to the next operation. After a failure, the operation stays pending.
+  [[nodiscard]] Task<Outcome<Completed>> deliver(Completed certified, bool is_followed);
   // Completes the pending order and its sequel. Fails with `out_of_date` if there is no sequel, or it has lost its number.
   [[nodiscard]] Task<Outcome<Completed>> run_sequel();
-  // Does what every new operation begins with: it completes the pending one, and reads an account that was never read.
+  // Completes the pending operation, and reads an account that was never read. Unless can_carry(), every operation begins so.
   [[nodiscard]] Task<Outcome<void>> get_ready();
   // Uses this sequence number for a Skip, which cancels all other orders for it, including the pending one. Fails with
   // `out_of_date` if one of them was faster, or had to be completed because it may have been certified.
@@ -261,6 +273,7 @@ class AccountDriver {
   Task<Outcome<Completed>> run_new(Build build, RunOptions options = {});
   // Makes the operation the pending one, with its certificate, at the first sequence number that it wins.
   Task<Outcome<void>> certify_new(Build build, RunOptions options = {}, std::optional<Proof> start = std::nullopt);
+  Task<Outcome<Request>> build_request(const Build& build, std::optional<SequenceNumber> at);
   Task<Outcome<void>> try_request(Request request, RunOptions options, std::optional<Proof> start);
   Task<Outcome<void>> check_against_rules(Request request, const std::optional<Proof>& start, Balance reserve = 0);
   Task<Outcome<void>> check_before_fast_order(Request request, LastCheck check);
@@ -270,10 +283,22 @@ class AccountDriver {
   [[nodiscard]] bool can_sign() const { return is_member() ? membership_->suffices() : owned(); }
   Task<RoundOrder> sign(Request request, Attempt attempt);
   Task<Outcome<void>> make_pending(SavedOrder order, RunOptions options = {});
-  Task<Outcome<Completed>> complete_pending(Until until = Until::executed);
+  Task<Outcome<Completed>> complete_pending(Until until = Until::executed, bool is_followed = false);
   Task<Outcome<void>> certify_pending(bool is_fresh = false);
   // Moves the proof into `executed`, if given, instead of dropping it.
   Task<Outcome<ExecutionSummary>> execute_pending(Proof* executed = nullptr);
+
+  // handover.cpp
+  // What deliver() learns from the operation that executes its certificate.
+  struct Handover {
+    explicit Handover(Executor& executor) : ended(executor) {}
+    bool has_begun = false;
+    Event ended;                                       // also if that operation is cancelled
+    std::optional<Outcome<ExecutionSummary>> outcome;  // empty then
+  };
+  // Whether the pending operation belongs to a call that has its certificate, so that no other call repeats or reports it.
+  [[nodiscard]] bool is_claimed() const { return reported_ || is_awaited(); }
+  Task<Outcome<void>> execute_beside(LastCheck check);
 
   // account_driver.cpp
   Task<Outcome<Completed>> complete_unsaved(Certificate certificate);
@@ -302,6 +327,7 @@ class AccountDriver {
     proof_.reset();
     lock_.reset();
     reported_ = false;
+    handover_.reset();
   }
   [[nodiscard]] Request make_request(Operation operation) const;
 
@@ -334,10 +360,11 @@ class AccountDriver {
   SigningPolicy policy_;
   std::optional<SavedOrder> pending_;
   std::optional<Sequel> sequel_;
-  std::optional<Proof> proof_;       // of pending_; the chain is the one after it
-  std::optional<Certificate> lock_;  // of pending_, a LockInto that is not decided
-  std::vector<Commitment> reports_;  // that complete_others() has last read for the chain's position
-  bool reported_ = false;            // a call has returned the certificate of pending_
+  std::optional<Proof> proof_;        // of pending_; the chain is the one after it
+  std::optional<Certificate> lock_;   // of pending_, a LockInto that is not decided
+  std::vector<Commitment> reports_;   // that complete_others() has last read for the chain's position
+  bool reported_ = false;             // a call has returned the certificate of pending_
+  std::weak_ptr<Handover> handover_;  // of pending_, while deliver() waits for it
   bool has_other_signer_ = false;
   bool has_read_ = false;  // this driver has compared its chain with the validators' state
   bool busy_ = false;

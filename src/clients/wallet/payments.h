@@ -17,7 +17,8 @@ namespace zef::wallet {
 
 struct PaymentRequest {
   Uid from;
-  // 1 to 254 payments. Each recipient must be `Burn`, or an account whose opening is certified and that is not closed.
+  // 1 to 254 payments. Each recipient must be `Burn`, or an account whose opening is certified and that is not closed. One
+  // that a payment has read in the last 10 s is not read again.
   // payment_to() makes the payment for a deposit address (protocol/address.h).
   std::vector<Payment> payments;
   // If set, an account is opened for this key, and replaces the recipient of the only payment.
@@ -28,7 +29,8 @@ struct PaymentRequest {
   // fails with `out_of_date` if any of them is in use. R and "/R", the shop's key R, name the same payment.
   std::vector<std::string> references{};
   std::optional<Amount> fee_max{};  // for all operations of the payment together
-  // With `certified`, the call returns one round trip sooner. Call Accounts::finish_own() next, to deliver the payment.
+  // With `certified`, the call returns one round trip sooner. The account's next payment delivers this one. If none
+  // follows at once, call Payments::deliver() or Accounts::finish_own().
   Until until = Until::executed;
   // Runs before a new payment is signed, while the file holds all of the account's history that precedes the payment.
   // Its failure is the call's.
@@ -80,13 +82,18 @@ class Payments {
   // - `invalid` if the reference belongs to another payment, the fee exceeds `fee_max`, or a rule forbids the payment;
   // - `other_pending` if the request has a reference, and an equal payment without one is unfinished;
   // - the failures of AccountDriver::run().
+  // Calls for one account run in order. If one is waiting, it sends the certificate of its predecessor with its own attempt.
   [[nodiscard]] Task<Outcome<PaymentResult>> pay(PaymentRequest request);
+  // Waits until a quorum has executed a payment that pay() has returned at its certificate, and returns Paid or Pending. If
+  // the account's next payment is waiting, or `is_followed` announces it, that payment sends the certificate.
+  [[nodiscard]] Task<PaymentResult> deliver(Paid paid, bool is_followed = false);
   // Makes the checks of pay(), apart from `check`, `fee_max` and the balance. It changes neither the wallet nor the
   // account, and needs no unlock().
   [[nodiscard]] Task<Outcome<Quote>> quote(PaymentRequest request);
 
  private:
   struct Call;
+  Task<Outcome<PaymentResult>> pay_in_turn(PaymentRequest request);
   Task<Outcome<SequenceNumber>> next_number(Call& call);
   Task<Outcome<PaymentResult>> sign(Call& call, SequenceNumber number);
 

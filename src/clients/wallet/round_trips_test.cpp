@@ -4,6 +4,7 @@
 #include <set>
 
 #include "base/concurrent.h"
+#include "wallet/accounts/known_recipients.h"
 #include "wallet/cheques/cheques.h"
 #include "wallet/file/phrase_keys.h"
 #include "wallet/payouts/payout_run.h"
@@ -41,6 +42,14 @@ class RoundTrips : public PayerAndNewcomer {
     static_cast<void>(co_await alice.quorum().finish_background(std::chrono::seconds(1), Stragglers::optional));
     co_return done;
   }
+  // Starts so many calls at once, and waits for all.
+  template <class Call>
+  Task<Outcome<void>> at_once(std::size_t count, Call call) {
+    std::deque<decltype(Concurrent(net.executor, call(0)))> calls;
+    for (std::size_t i = 0; i < count; ++i) calls.emplace_back(net.executor, call(i));
+    for (auto& one : calls) ZEF_CO_TRY(co_await one.result());
+    co_return Outcome<void>{};
+  }
   // Returns the round trips that the random keys save. The search sends the sorted keys of both phrases in 63 queries,
   // eight at once, and a query that finds accounts takes a second round trip. That makes nine round trips, or eight if
   // both accounts are in one query of the first seven rounds.
@@ -70,6 +79,34 @@ TEST_F(RoundTrips, of_a_payment) {
   EXPECT_EQ(trips(pay()), 3);
 }
 
+TEST_F(RoundTrips, of_payments_that_wait_for_each_other) {
+  const auto plain = [&](std::size_t) { return transfer(*alice, a, to(b, 500)); };
+  const auto once = [&](std::size_t i) { return transfer_once(*alice, a, to(b, 500), std::to_string(i)); };
+  EXPECT_EQ(trips(at_once(5, plain)), 2 * 5 + 1);
+  EXPECT_EQ(trips(at_once(5, once)), 2 * 5 + 1);
+  const auto driver = net.account(alice.quorum(), 6);
+  ASSERT_TRUE(net.run(driver->refresh()));
+  EXPECT_EQ(trips(at_once(5, [&](std::size_t) { return driver->transfer(to(b, 500)); })), 2 * 5 + 1);
+  net[3].set_fault(Fault::silent);
+  EXPECT_EQ(trips(at_once(5, plain)), 2 * 5 + 1);
+}
+
+TEST_F(RoundTrips, of_payments_after_an_early_result) {
+  for (int payment = 0; payment < 3; ++payment) EXPECT_EQ(trips(transfer_unconfirmed(*alice, a, to(b, 500))), 2);
+  EXPECT_EQ(trips(pay()), 3);
+}
+
+TEST_F(RoundTrips, of_attempts_that_overtake_the_earlier_certificate) {
+  for (const auto& validator : net.validators)
+    validator->intercept([seen = std::set<SequenceNumber>()](const Query& query) mutable -> std::optional<Answer> {
+      const auto* attempt = std::get_if<SubmitAttempt>(&query);
+      const SequenceNumber number = attempt ? attempt->order.order.request.sequence_number : SequenceNumber(0);
+      if (number == SequenceNumber(0) || !seen.insert(number).second) return std::nullopt;
+      return Refused{UnexpectedSequenceNumber{SequenceNumber(number.value() - 1)}};
+    });
+  EXPECT_EQ(trips(at_once(5, [&](std::size_t) { return transfer(*alice, a, to(b, 500)); })), 3 * 5);
+}
+
 TEST_F(RoundTrips, until_the_certificate) {
   const auto until_final = [this] {
     const double count = trips(transfer_unconfirmed(*alice, a, to(b, 500)));
@@ -79,7 +116,9 @@ TEST_F(RoundTrips, until_the_certificate) {
   EXPECT_EQ(until_final(), 2);
   alice.restart({.sole_signer = true});
   EXPECT_EQ(until_final(), 2) << "a sole signer reads its account once";
-  EXPECT_EQ(until_final(), 2) << "and checks the recipient before it signs";
+  EXPECT_EQ(until_final(), 1) << "the recipient is known";
+  net.executor.advance(recipient_age_max);
+  EXPECT_EQ(until_final(), 2) << "any other is checked before the order is signed";
   EXPECT_EQ(trips(transfer_unconfirmed(*alice, a, {{Burn{}, Amount(500), {}}})), 1);
 }
 
@@ -115,8 +154,14 @@ TEST_F(RoundTrips, of_batches) {
   PayoutPlan plan = timed(run.plan(payouts)).value();
   EXPECT_EQ(counted, 3);
   Balance fees = 0;
-  EXPECT_EQ(trips(run.pay(plan, [&](std::size_t, Amount fee) { fees += fee.value(); })), 9);
+  EXPECT_EQ(trips(run.pay(plan, [&](std::size_t, Amount fee) { fees += fee.value(); })), 2 * 3 + 1);
   EXPECT_TRUE(plan.transfers == 3 && fees == plan.fees);
+}
+
+TEST_F(RoundTrips, of_payouts_that_wait_for_batches) {
+  Payouts queue(alice.wallet(), a);
+  const auto payout = [&](std::size_t i) { return completed(queue.pay({to(b, 500).front(), std::to_string(i)})); };
+  EXPECT_EQ(trips(at_once(3 * batch_payments_max, payout)), 2 * 3 + 1);
 }
 
 TEST_F(RoundTrips, of_reading_and_opening) {

@@ -264,18 +264,21 @@ Task<client::Outcome<wallet::PaymentResult>> Payer::submit(const PaymentOrder& o
   const bool is_plain = order.payments.size() == 1 && !order.everything && !order.opens;
   wallet::Payouts& payouts = payouts_.try_emplace(order.from, *session_.wallet, order.from).first->second;
   // A key always names a payment of its own, also beside an equal one that a command has left unfinished.
-  if (!is_plain || !co_await payouts.refuse_twin({&payout, 1}))
+  ZEF_CO_TRY_ASSIGN(const auto& unfinished, session_.wallet->accounts().unfinished(order.from));
+  if (is_plain ? !co_await payouts.refuse_twin({&payout, 1}) : unfinished && !unfinished->has_reference)
     ZEF_CO_TRY(co_await session_.wallet->accounts().finish_own(order.from));
   if (batches_ && is_plain && !order.fee_max && !has_refund_memo(order))
     co_return co_await payouts.pay(payout, request.until);
   auto result = co_await session_.wallet->payments().pay(std::move(request));
   if (const auto* paid = result ? std::get_if<wallet::Paid>(&*result) : nullptr; paid != nullptr && !paid->is_executed)
-    scope_.spawn(deliver(order.from));
+    scope_.spawn(deliver(*paid));
   co_return result;
 }
 
 // finish_pending() retries a failure.
-Task<> Payer::deliver(Uid account) { static_cast<void>(co_await session_.wallet->accounts().finish_own(account)); }
+Task<> Payer::deliver(wallet::Paid paid) {
+  static_cast<void>(co_await session_.wallet->payments().deliver(std::move(paid)));
+}
 
 Task<Payer::Paid> Payer::transfer(PaymentOrder order, std::string reference, HistoryCheck check) {
   if (const auto earlier = undecided_.find(order.from); earlier != undecided_.end()) earlier->second.erase(reference);

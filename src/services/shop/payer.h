@@ -77,7 +77,7 @@ class Payer {
   Task<Paid> transfer(PaymentOrder order, std::string reference, HistoryCheck check = {});
   Task<client::Outcome<wallet::PaymentResult>> submit(const PaymentOrder& order, const std::string& reference,
                                                       HistoryCheck check);
-  Task<> deliver(protocol::Uid account);
+  Task<> deliver(wallet::Paid paid);
 
   Task<> report(std::string key, Token token, rest::Reply reply);
   Task<> send_quote(PaymentOrder order, rest::Reply reply);

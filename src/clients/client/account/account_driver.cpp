@@ -142,14 +142,17 @@ Task<Outcome<Completed>> AccountDriver::skip(SequenceNumber number) {
 }
 
 Task<Outcome<Completed>> AccountDriver::transfer(std::vector<Payment> payments, LastCheck check) {
-  const Turn turn = co_await take_turn();
-  if (pending_ && !reported_ &&
+  std::optional<Turn> turn(co_await take_turn());
+  if (pending_ && !is_claimed() &&
       is_signed_for(pending_->request.operation, Transfer{.payments = {payments.begin(), payments.end()}})) {
     auto done = co_await complete_pending();
     if (done || done.error().kind != FailureKind::out_of_date || pending_) co_return done;
   }
   ZEF_CO_TRY_ASSIGN(const auto& transfer, tagged(payments, random_tag(quorum_.rng()), quorum_.executor().wall_now()));
-  co_return co_await run_new([&] { return as_built(transfer); }, {.check = std::move(check)});
+  RunOptions options{.check = std::move(check), .is_followed = [this] { return !waiting_.empty(); }};
+  ZEF_CO_TRY_ASSIGN(auto& certified, co_await run_new([&] { return as_built(transfer); }, std::move(options)));
+  turn.reset();
+  co_return co_await deliver(std::move(certified), /*is_followed=*/true);
 }
 
 Task<Outcome<Completed>> AccountDriver::open(PublicKey owner, Amount funding) {

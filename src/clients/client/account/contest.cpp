@@ -63,7 +63,9 @@ class Contest {
   // ---- steps
 
   Task<Outcome<Certificate>> take(Step step) {
-    poll_ = {.patience = patience() / 2, .can_attempt = own_.sign != nullptr};
+    poll_ = {.patience = patience() / 2,
+             .can_attempt = own_.sign != nullptr,
+             .follows_proof = std::exchange(own_.follows_proof, false)};
     switch (step) {
       case Step::attempt_own: has_insisted_ = rivals_.lock() || rivals_.order(); return attempt(*own_.request);
       case Step::attempt_lock: return attempt(rivals_.lock()->request());
@@ -116,8 +118,9 @@ class Contest {
     SubmitAttempt query{unanswered_->order, rivals_.certificate_for(request)};
     std::optional<Outcome<RoundCertificate>> prepared;
     if (const auto check = std::exchange(own_.check, nullptr)) {
+      Concurrent checking(quorum_.executor(), check());
       Concurrent preparing(quorum_.executor(), collect_prepare_votes(std::move(query)));
-      ZEF_CO_TRY(abort_unless(co_await check()));
+      ZEF_CO_TRY(abort_unless(co_await checking.result()));
       prepared = co_await preparing.result();
     } else {
       prepared = co_await collect_prepare_votes(std::move(query));

@@ -23,6 +23,8 @@ struct Contender {
   std::function<Task<RoundOrder>(Request, Attempt)> sign{};
   // Checks that `request` may be paid. It runs while validators prepare the first attempt, and precedes its release.
   std::function<Task<Outcome<void>>()> check{};
+  // Whether `check` begins by sending the certificate of the previous number, which that attempt follows.
+  bool follows_proof = false;
   // Saves the first release of `request`, before it is sent. It is not called if another signer's release came first.
   std::function<Task<Outcome<void>>(SavedOrder)> save{};
   // What validators have already reported.

@@ -61,7 +61,7 @@ Task<Outcome<void>> AccountDriver::certify_earlier() {
 
 // A certified request is final, so it is reported even if its execution fails.
 Task<Outcome<void>> AccountDriver::execute_earlier() {
-  if (!reported_) note_finished(pending_->request);
+  if (!is_claimed()) note_finished(pending_->request);
   ZEF_CO_TRY(co_await execute_pending());
   co_return Outcome<void>{};
 }

@@ -2,6 +2,7 @@
 // stand in the order in which they run. decide() has contest.cpp collect the votes, with sign() and make_pending().
 #include <fmt/core.h>
 
+#include "base/at_exit.h"
 #include "base/concurrent.h"
 #include "base/mutant.h"
 #include "client/account/contest.h"
@@ -15,7 +16,7 @@ namespace zef::client {
 
 Task<Outcome<Completed>> AccountDriver::run(Operation operation, RunOptions options) {
   const Turn turn = co_await take_turn();
-  if (pending_ && !pending_lock() && !reported_ && !sequel_ && pending_->request.operation == operation) {
+  if (pending_ && !pending_lock() && !is_claimed() && !sequel_ && pending_->request.operation == operation) {
     auto done = co_await complete_pending(options.until);
     if (done || done.error().kind != FailureKind::out_of_date || pending_) co_return done;
   }
@@ -28,26 +29,21 @@ Task<Outcome<Completed>> AccountDriver::run_new(Build build, RunOptions options)
   const auto earlier = pending_ ? std::optional(pending_->request.sequence_number) : std::nullopt;
   auto certified = co_await certify_new(std::move(build), options);
   if (certified && options.sequel) certified = co_await certify_sequel();
-  auto completed = certified ? co_await complete_pending(options.until) : std::unexpected(certified.error());
-  if (!completed && completed.error().kind == FailureKind::unavailable && pending_ &&
-      pending_->request.sequence_number != earlier)
-    completed.error().message = fmt::format(
-        "operation {} of account {} is signed, and not confirmed yet: {}. It stays pending until that number is "
-        "decided; repeating the command resumes it and does not execute it twice",
-        pending_->request.sequence_number.value(), uid().text(), completed.error().message);
+  const bool is_followed = certified && options.is_followed && options.is_followed();
+  auto completed =
+      certified ? co_await complete_pending(options.until, is_followed) : std::unexpected(certified.error());
+  if (!completed && pending_ && pending_->request.sequence_number != earlier)
+    co_return std::unexpected(as_pending(std::move(completed.error()), pending_->request));
   co_return completed;
 }
 
 Task<Outcome<void>> AccountDriver::certify_new(Build build, RunOptions options, std::optional<Proof> start) {
   constexpr int numbers_max = 256;  // that other signers may take first
   for (int number = 1;; ++number) {
-    ZEF_CO_TRY(co_await finish_earlier());
-    if (options.at && options.at != chain_.next)
-      co_return failed(FailureKind::out_of_date, fmt::format("account {} has changed; try again", uid().text()));
-    ZEF_CO_TRY(check_signer(true));
-    ZEF_CO_TRY_ASSIGN(auto& operation, co_await build());
-    const Request request = make_request(std::move(operation));
-    ZEF_CO_TRY(policy_.check_fee(quorum_.network(), request));
+    if (!can_carry()) ZEF_CO_TRY(co_await finish_earlier());
+    auto built = co_await build_request(build, options.at);
+    if (!built && pending_) ZEF_CO_TRY(co_await execute_earlier());
+    ZEF_CO_TRY_ASSIGN(const auto& request, std::move(built));
     auto certified = co_await try_request(request, options, start);
     const bool has_moved = chain_.next != request.sequence_number || chain_.head != request.previous ||
                            quorum_.network().epoch != request.epoch;
@@ -57,14 +53,28 @@ Task<Outcome<void>> AccountDriver::certify_new(Build build, RunOptions options, 
   }
 }
 
+Task<Outcome<Request>> AccountDriver::build_request(const Build& build, std::optional<SequenceNumber> at) {
+  if (at && at != chain_.next)
+    co_return failed(FailureKind::out_of_date, fmt::format("account {} has changed; try again", uid().text()));
+  ZEF_CO_TRY(check_signer(true));
+  ZEF_CO_TRY_ASSIGN(auto& operation, co_await build());
+  Request request = make_request(std::move(operation));
+  ZEF_CO_TRY(policy_.check_fee(quorum_.network(), request));
+  co_return request;
+}
+
 Task<Outcome<void>> AccountDriver::try_request(Request request, RunOptions options, std::optional<Proof> start) {
-  ZEF_CHECK(!pending_);
+  ZEF_CHECK(!pending_ || proof_);
   const Balance reserve = options.sequel ? cost_of(quorum_.network(), make_request(*options.sequel)) : 0;
-  ZEF_CO_TRY(co_await check_against_rules(request, start, reserve));
-  LastCheck check = std::move(options.check);
   // E8: validators refuse the first request of a new account if it is of an earlier epoch than the opening.
   const bool is_first = chain_.next == SequenceNumber(0) && uid().parent();
   const auto may_be_fast = [&] { return policy_.sole_signer && !has_other_signer_ && !is_member() && !is_first; };
+  // The earlier certificate waits only for an attempt that needs no read.
+  if (pending_ && (may_be_fast() || !check_shape(request) || !check_rules(quorum_.network(), chain_, request, start) ||
+                   chain_.balance < cost_of(quorum_.network(), request) + reserve))
+    ZEF_CO_TRY(co_await execute_earlier());
+  if (!pending_) ZEF_CO_TRY(co_await check_against_rules(request, start, reserve));
+  LastCheck check = std::move(options.check);
   if (may_be_fast()) ZEF_CO_TRY(co_await check_before_fast_order(request, std::exchange(check, nullptr)));
   if (may_be_fast()) {
     BatchSignature signature = co_await quorum_.sign(*key_, request);
@@ -72,7 +82,8 @@ Task<Outcome<void>> AccountDriver::try_request(Request request, RunOptions optio
         RequestOrder{std::move(request), key_->public_key(), std::move(signature), std::move(start)}, options));
     co_return co_await certify_pending(/*is_fresh=*/true);
   }
-  Contender contender{.request = std::move(request), .start = std::move(start), .check = std::move(check)};
+  Contender contender{.request = std::move(request), .start = std::move(start), .follows_proof = pending_.has_value()};
+  contender.check = pending_ ? LastCheck([&] { return execute_beside(check); }) : check;
   contender.save = [&](SavedOrder order) { return make_pending(std::move(order), options); };
   ZEF_CO_TRY_ASSIGN(auto& helped, co_await decide(std::move(contender)));
   if (!helped) co_return Outcome<void>{};
@@ -123,12 +134,16 @@ Task<Outcome<void>> AccountDriver::check_before_fast_order(Request request, Last
 }
 
 Task<Outcome<std::optional<Certificate>>> AccountDriver::decide(Contender contender) {
-  ZEF_CHECK(!proof_ && !lock_);
+  ZEF_CHECK(proof_.has_value() == contender.follows_proof && !lock_);
   if (can_sign() && !contender.approved) contender.sign = std::bind_front(&AccountDriver::sign, this);
   if (!contender.save) contender.save = [this](SavedOrder order) { return make_pending(std::move(order)); };
-  contender.saved = pending_;
+  if (!proof_) contender.saved = pending_;
   const SequenceNumber number = chain_.next;
   auto decided = co_await contest_number(quorum_, uid(), contender);
+  if (proof_) {  // the earlier certificate is not executed, so nothing was released
+    ZEF_CHECK(!decided);
+    co_return decided;
+  }
   if (!decided && decided.error().kind == FailureKind::other_pending && decided.error().refusal) {
     const auto* unsigned_vote = std::get_if<PreviousRequestPending>(&*decided.error().refusal);
     const auto freed = quorum_.network().epoch > first_epoch ? co_await free_from_old_epoch(decided.error())
@@ -195,12 +210,13 @@ Task<Outcome<void>> AccountDriver::make_pending(SavedOrder order, RunOptions opt
   co_return Outcome<void>{};
 }
 
-Task<Outcome<Completed>> AccountDriver::complete_pending(Until until) {
+Task<Outcome<Completed>> AccountDriver::complete_pending(Until until, bool is_followed) {
   Completed completed{.request = pending_->request, .proof = {}, .fee = {}, .acknowledged = {}};
   ZEF_CO_TRY(co_await certify_pending());
   completed.fee = fee_of(quorum_.network(), completed.request);
   reported_ = until == Until::certified;
-  if (reported_ || mutant("done_before_executed")) co_return Completed{completed.request, *proof_, completed.fee, {}};
+  if (reported_ || is_followed || mutant("done_before_executed"))
+    co_return Completed{completed.request, *proof_, completed.fee, {}};
   ZEF_CO_TRY_ASSIGN(auto& summary, co_await execute_pending(&completed.proof));
   completed.acknowledged = std::move(summary.acknowledged);
   co_return completed;
@@ -217,9 +233,18 @@ Task<Outcome<void>> AccountDriver::certify_pending(bool is_fresh) {
 
 Task<Outcome<ExecutionSummary>> AccountDriver::execute_pending(Proof* executed) {
   const SequenceNumber at = pending_->request.sequence_number;
+  const std::shared_ptr<Handover> handover = handover_.lock();
+  if (handover) handover->has_begun = true;
+  const AtExit ended([&] {
+    if (handover) handover->ended.set();
+  });
   auto summary = co_await quorum_.execute(*proof_);
-  if (!summary) co_return std::unexpected(as_undecided(std::move(summary.error())));
-  if (storage_) ZEF_CO_TRY(as_outcome(co_await storage_->save_executed(chain_.account, at)));
+  if (!summary) summary = std::unexpected(as_undecided(std::move(summary.error())));
+  if (summary && storage_)
+    if (const auto saved = co_await storage_->save_executed(chain_.account, at); !saved)
+      summary = std::unexpected(as_failure(saved.error()));
+  if (handover) handover->outcome = summary;
+  if (!summary) co_return summary;
   if (executed != nullptr) *executed = std::move(*proof_);
   forget_pending();
   co_return summary;

@@ -14,6 +14,16 @@ inline std::unexpected<Failure> lost_number(const protocol::Uid& account, protoc
                             number.value(), account.text()));
 }
 
+// Tells the caller what an outage means for the operation that it has signed.
+inline Failure as_pending(Failure why, const protocol::Request& request) {
+  if (why.kind == FailureKind::unavailable)
+    why.message = fmt::format(
+        "operation {} of account {} is signed, and not confirmed yet: {}. It stays pending until that number is "
+        "decided; repeating the command resumes it and does not execute it twice",
+        request.sequence_number.value(), request.account.text(), why.message);
+  return why;
+}
+
 inline Outcome<void> as_outcome(const Result<void>& saved) {
   if (!saved) return std::unexpected(as_failure(saved.error()));
   return {};

@@ -27,6 +27,12 @@ struct Call {
   std::shared_ptr<const Bytes> query;
 };
 
+template <class Kind>
+bool is_query(const Call& call) {
+  static const std::size_t index = protocol::Query(std::in_place_type<Kind>).index();
+  return call.query->front() == index;
+}
+
 bool is_binary(const http::Response& response) { return response.header("content-type").starts_with(binary); }
 bool is_transient_status(int status) { return status == 408 || status == 429 || status >= 500; }
 
@@ -49,7 +55,6 @@ class HttpEnd final : public RelayedEnd {
       return posts_.spawn(post_alone(std::move(call)));
     waiting_.push_back(std::move(call));
     if (waiting_.size() == 1) executor().at_turn_end(if_alive([this] { flush(); }));
-    if (waiting_.size() == protocol::batch_request_queries_max) flush();
   }
   [[nodiscard]] std::uint64_t queued_bytes() const override { return bytes_; }
 
@@ -57,9 +62,17 @@ class HttpEnd final : public RelayedEnd {
   void tell_other_of_end() override {}
 
   void flush() {
-    std::vector<Call> calls = std::exchange(waiting_, {});
-    if (calls.empty()) return;
-    posts_.spawn(calls.size() == 1 ? post_alone(std::move(calls.front())) : post_together(std::move(calls)));
+    const std::vector<Call> waiting = std::exchange(waiting_, {});
+    for (std::span<const Call> rest = waiting; !rest.empty() && !ended();) {
+      std::size_t count = std::min(rest.size(), protocol::batch_request_queries_max);
+      // In a request of its own, an attempt could overtake the certificate that it follows.
+      if (count < rest.size() && is_query<protocol::SubmitProof>(rest[count - 1]) &&
+          is_query<protocol::SubmitAttempt>(rest[count]))
+        --count;
+      const auto calls = rest.first(count);
+      posts_.spawn(count == 1 ? post_alone(calls.front()) : post_together({calls.begin(), calls.end()}));
+      rest = rest.subspan(count);
+    }
   }
 
   Task<http::TransferResult> post(const char* path, std::shared_ptr<const Bytes> body) {

@@ -47,6 +47,9 @@ class PrioritySemaphore {
     std::shared_ptr<Waiter> waiter_;  // nullptr: it never waited
   };
 
+  [[nodiscard]] bool is_full() const { return free_ == 0; }
+  [[nodiscard]] bool has_waiters() const { return !finishing_.empty() || !beginning_.empty(); }
+
   [[nodiscard]] Task<Pass> enter(bool finishes) {
     if (free_ > 0) {
       --free_;

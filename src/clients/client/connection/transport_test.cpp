@@ -136,15 +136,22 @@ struct SharedRequests : ::testing::Test {
     if (batch_status == 0) return;  // closes the connection
     if (batch_status != 200) return answer->send({.status = batch_status});
     auto batch = codec::decode<protocol::EncodedBatch>(as_bytes(request.body)).value();
+    batch_sizes.push_back(batch.items.size());
     batch.items.back().clear();
     page.body = as_text(codec::encode(batch));
     answer->send(std::move(page));
   }
   // Returns how many of them got their own response.
   int read_accounts(int count) {
+    std::vector<Bytes> queries;
+    for (int i = 0; i < count; ++i)
+      queries.push_back(codec::encode(protocol::Query(protocol::QueryAccount{protocol::Uid::genesis(i), {}})));
+    return ask(queries);
+  }
+  int ask(const std::vector<Bytes>& queries) {
+    const auto count = std::ssize(queries);
     int ended = 0, echoed = 0;
-    for (int i = 0; i < count; ++i) {
-      const Bytes query = codec::encode(protocol::Query(protocol::QueryAccount{protocol::Uid::genesis(i), {}}));
+    for (const Bytes& query : queries) {
       caller.call(query, 1min, [&, query](const Result<Bytes>& response) {
         ++ended;
         echoed += response && *response == query ? 1 : 0;
@@ -157,6 +164,7 @@ struct SharedRequests : ::testing::Test {
   net::Loop loop;
   unsigned batch_status = 200;
   std::vector<std::string> targets;
+  std::vector<std::size_t> batch_sizes;
   std::unique_ptr<net::HttpServer> server =
       net::HttpServer::serve(loop, {"127.0.0.1", 0},
                              {.on_request = std::bind_front(&SharedRequests::on_request, this), .refuse = {}},
@@ -170,6 +178,14 @@ struct SharedRequests : ::testing::Test {
 TEST_F(SharedRequests, concurrent_reads_share_one) {
   EXPECT_EQ(read_accounts(17), 17);
   EXPECT_THAT(targets, ::testing::UnorderedElementsAre("/v1/batch", "/v1/queries", "/v1/queries"));
+}
+
+TEST_F(SharedRequests, an_attempt_stays_with_the_certificate_before_it) {
+  const auto tag_of = [](auto kind) { return Bytes{static_cast<std::uint8_t>(protocol::Query(kind).index())}; };
+  std::vector<Bytes> queries(16, tag_of(std::in_place_type<protocol::SubmitProof>));
+  queries.push_back(tag_of(std::in_place_type<protocol::SubmitAttempt>));
+  EXPECT_EQ(ask(queries), 17);
+  EXPECT_THAT(batch_sizes, ::testing::UnorderedElementsAre(15, 2));
 }
 
 TEST_F(SharedRequests, an_earlier_gateway_is_asked_for_one_only_once) {

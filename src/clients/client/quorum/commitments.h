@@ -20,6 +20,8 @@ struct Poll {
   Duration patience = std::chrono::milliseconds(250);
   // Whether the caller can continue with attempts, so that a fast order need not wait for slow validators either.
   bool can_attempt = false;
+  // Whether the previous number's certificate has only just been sent, so that the query may overtake it.
+  bool follows_proof = false;
   // One for each validator that has refused with Contended, and an empty one for each that has prepared. Set only if the
   // query has failed with that refusal.
   std::vector<Commitment> reports{};

@@ -20,6 +20,7 @@ struct Submission : Gathering {
 
   Duration patience{};
   bool can_attempt = false;
+  bool follows_proof = false;
   std::vector<Commitment> rivals;  // of the validators that have refused with Contended
   Weight responded = 0;            // with a vote or a final refusal
   bool awaits_stragglers = false;

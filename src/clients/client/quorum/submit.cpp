@@ -122,6 +122,9 @@ Task<bool> QuorumDriver::Impl::help_to_vote(std::shared_ptr<Submission> submissi
   if (may_be_bound(refusal, network.epoch) && previous != nullptr && first_time)
     co_return co_await move_account(validator, request.account, deadline) == CatchUpResult::done;
   const auto* number = std::get_if<UnexpectedSequenceNumber>(&refusal);
+  if (first_time && submission->follows_proof && number &&
+      number->expected.value() + 1 == request.sequence_number.value())
+    co_return true;  // the certificate will have arrived
   // A validator that still has the old owner returns InvalidOwner before it checks the number (R3 before R4).
   const bool may_lag =
       holds_any<InactiveAccount, InvalidOwner>(refusal) || (number && number->expected < request.sequence_number);
@@ -228,6 +231,7 @@ Task<Outcome<Signatures>> QuorumDriver::Impl::collect_votes(const RequestOrder& 
   submission->query = std::move(query);
   submission->patience = poll.patience;
   submission->can_attempt = poll.can_attempt;
+  submission->follows_proof = poll.follows_proof;
   if (first_refresh && !first_refresh->is_set() && !following) scope.spawn(end_if_replaced(submission));
   submission->running = voters();
   for (auto& validator : validators)

@@ -62,6 +62,11 @@ Outcome<AccountDriver*> Drivers::signer_of(const Uid& uid) {
   return driver_of(uid);
 }
 
+bool Drivers::is_awaited(const Uid& uid) const {
+  const auto found = drivers_.find(uid);
+  return found != drivers_.end() && found->second->is_awaited();
+}
+
 void Drivers::forget_idle(const Uid& uid) {
   const auto found = drivers_.find(uid);
   if (found != drivers_.end() && !found->second->busy()) drivers_.erase(found);

@@ -6,6 +6,7 @@
 #include <unordered_map>
 
 #include "client/connection/priority_semaphore.h"
+#include "wallet/accounts/known_recipients.h"
 #include "wallet/file/storage_failure.h"
 #include "wallet/file/wallet_file.h"
 #include "wallet/keys.h"
@@ -42,9 +43,13 @@ class Drivers {
   void forget_idle(const Uid& uid);
   void forget_all_idle();
   // Payments of one account run in turn, because each is made for one sequence number.
-  [[nodiscard]] Task<PrioritySemaphore::Pass> turn_to_pay(const Uid& from) {
-    return paying_.try_emplace(from, executor_, 1).first->second.enter(false);
+  [[nodiscard]] Task<PrioritySemaphore::Pass> turn_to_pay(const Uid& from) { return turns_of(from).enter(false); }
+  [[nodiscard]] PrioritySemaphore& turns_of(const Uid& from) {
+    return paying_.try_emplace(from, executor_, 1).first->second;
   }
+  // AccountDriver::is_awaited(), without making a driver.
+  [[nodiscard]] bool is_awaited(const Uid& uid) const;
+  [[nodiscard]] KnownRecipients& recipients() { return recipients_; }
 
  private:
   Outcome<AccountDriver*> with_membership(AccountDriver& driver);
@@ -57,6 +62,7 @@ class Drivers {
   QuorumDriver* quorum_ = nullptr;
   std::unordered_map<Uid, std::unique_ptr<AccountDriver>> drivers_;
   std::map<Uid, PrioritySemaphore> paying_;
+  KnownRecipients recipients_;
 };
 
 }  // namespace zef::wallet

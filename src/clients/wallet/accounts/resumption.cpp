@@ -50,6 +50,7 @@ Outcome<std::optional<Unfinished>> Accounts::unfinished(const Uid& account) {
   const Request& request = found.request;
   ZEF_TRY_ASSIGN(const bool reported, or_storage(file_.is_reported(request)));
   if (reported && !mutant("reported_is_repeat")) return std::nullopt;
+  if (drivers_.is_awaited(account)) return std::nullopt;  // its own call is about to report it
   // The order of a lock keeps its operation when the instance's decision takes its place.
   if (std::holds_alternative<LockInto>((stored ? stored->order->request : request).operation)) return std::nullopt;
   if (stored) found.group = stored->order->approved ? std::optional(stored->order->approved->group) : std::nullopt;

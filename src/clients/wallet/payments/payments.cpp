@@ -1,4 +1,4 @@
-// A payment, from its request to its execution. pay() shows the steps in order.
+// A payment, from its request to its execution. pay_in_turn() shows the steps in order.
 //
 // Invariant: a payment with a reference is released at sequence number n only if the file has all of the account's
 // requests below n, and none of them has the reference's tag (References::may_sign). At most one request is certified per
@@ -43,6 +43,28 @@ struct Payments::Call {
 };
 
 Task<Outcome<PaymentResult>> Payments::pay(PaymentRequest request) {
+  const Until until = request.until;
+  auto result = co_await pay_in_turn(std::move(request));
+  auto* paid = result ? std::get_if<Paid>(&*result) : nullptr;
+  if (paid != nullptr && until == Until::executed) co_return co_await deliver(std::move(*paid));
+  co_return result;
+}
+
+Task<PaymentResult> Payments::deliver(Paid paid, bool is_followed) {
+  if (paid.is_executed) co_return paid;
+  Request request = paid.completed.request;
+  const auto driver = drivers_.driver_of(request.account);
+  if (!driver) co_return Pending{std::move(request), driver.error()};
+  is_followed |= drivers_.turns_of(request.account).is_full();
+  auto executed = co_await (*driver)->deliver(std::move(paid.completed), is_followed);
+  if (!executed) co_return Pending{std::move(request), std::move(executed.error())};
+  paid.completed = std::move(*executed);
+  paid.is_executed = true;
+  co_return paid;
+}
+
+// Returns at the certificate if another payment is waiting.
+Task<Outcome<PaymentResult>> Payments::pay_in_turn(PaymentRequest request) {
   ZEF_CO_TRY(drivers_.signer_of(request.from));
   ZEF_CO_TRY(check_form(request));
   if (request.key) ZEF_CO_TRY(accounts_.refuse_group_key(*request.key));
@@ -55,7 +77,7 @@ Task<Outcome<PaymentResult>> Payments::pay(PaymentRequest request) {
     for (const std::string& reference : request.references) references_in_flight_.erase(reference);
   });
 
-  Call call{request, {drivers_.executor(), check_recipients(drivers_.quorum(), recipients_of(request))}};
+  Call call{request, {drivers_.executor(), drivers_.recipients().check(drivers_.quorum(), recipients_of(request))}};
   Repetitions repetitions(file_, drivers_, accounts_, references_);
   for (int attempt = 0; attempt < numbers_max; ++attempt) {
     ZEF_CO_TRY_ASSIGN(auto& earlier, co_await repetitions.resume(request));
@@ -85,11 +107,13 @@ Task<Outcome<PaymentResult>> Payments::pay(PaymentRequest request) {
                    fmt::format("other wallets keep using account {}; try again", request.from.text()));
 }
 
-// Completes what the account has begun, and returns the number that the payment is to use.
+// Completes what the account has begun, unless the attempt can take it along. Returns the number that the payment is to use.
 Task<Outcome<SequenceNumber>> Payments::next_number(Call& call) {
   const PaymentRequest& request = call.request;
   ZEF_CO_TRY_ASSIGN(const auto& view, or_storage(accounts_.view(request.from)));
   ZEF_CO_TRY_ASSIGN(AccountDriver * driver, drivers_.signer_of(request.from));
+  if (driver->can_carry() && !request.everything && !request.check && !view.pays_by_order())
+    co_return driver->chain().next;
   if (const auto ready = co_await driver->get_ready(); !ready) {
     // A new order file may replace an order that cannot be completed, and a reference survives a lost order.
     const FailureKind why = ready.error().kind;
@@ -128,13 +152,15 @@ Task<Outcome<PaymentResult>> Payments::sign(Call& call, SequenceNumber number) {
   RunOptions options{.at = number, .until = request.until, .references = request.references};
   if (!mutant("recipient_unchecked")) options.check = [&call] { return call.recipients.result(); };
   if (draft.opening) options.sequel = draft.operation;
+  options.is_followed = [&] { return drivers_.turns_of(request.from).has_waiters(); };
   ZEF_CO_TRY_ASSIGN(const auto& driver, drivers_.signer_of(request.from));
   auto done = co_await driver->run(draft.opening.value_or(draft.operation), std::move(options));
   if (done) {
     Paid paid{std::move(*done), Amount(static_cast<std::uint64_t>(call.spent + draft.fee))};
     paid.is_executed = !driver->pending() || driver->pending()->request != paid.completed.request;
     // Once the caller knows of the payment, an equal one is no repetition of it, even after a crash.
-    if (paid.is_executed || file_.mark_reported(paid.completed.request)) co_return paid;
+    if (paid.is_executed || request.until == Until::executed || file_.mark_reported(paid.completed.request))
+      co_return paid;
     done = failed(FailureKind::storage, "the payment is final, but the wallet's file cannot be written");
   }
   if (const auto& sequel = driver->sequel(); sequel && sequel->request.operation == draft.operation)
@@ -156,6 +182,7 @@ Task<Outcome<Quote>> Payments::quote(PaymentRequest request) {
   QuorumDriver& quorum = drivers_.quorum();
   ZEF_CO_TRY(check_form(request));
   if (request.key) ZEF_CO_TRY(accounts_.refuse_group_key(*request.key));
+  drivers_.recipients().forget(recipients_of(request));  // no payment may contradict this read
   Concurrent recipients(drivers_.executor(), check_recipients(quorum, recipients_of(request)));
   Concurrent epochs(drivers_.executor(), quorum.learn_epochs(quorum.options().query_time_max));
   Repetitions repetitions(file_, drivers_, accounts_, references_);

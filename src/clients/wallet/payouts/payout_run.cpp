@@ -103,23 +103,35 @@ Task<Outcome<PayoutPlan>> PayoutRun::plan(std::vector<Payout> payouts) {
   co_return plan;
 }
 
-Task<Outcome<void>> PayoutRun::pay(PayoutPlan& plan, std::function<void(std::size_t, Amount)> on_paid) {
+// Each batch stops at its certificate, which the next one takes along.
+Task<Outcome<void>> PayoutRun::pay(PayoutPlan& plan, OnPaid on_paid) {
   std::optional<Amount> fee_max = options_.fee_max;
+  std::optional<Concurrent<Outcome<void>>> confirming;
   for (std::size_t done = 0; done < plan.unpaid.size();) {
-    Payouts::Step step = co_await payouts_.pay_some(std::span(plan.unpaid).subspan(done), fee_max);
-    const auto* paid = step.outcome ? std::get_if<Paid>(&*step.outcome) : nullptr;
-    const bool is_new = paid != nullptr;
-    const Amount fee = is_new ? paid->fee : Amount(0);
+    Payouts::Step step = co_await payouts_.pay_some(std::span(plan.unpaid).subspan(done), fee_max, Until::certified);
+    if (confirming) ZEF_CO_TRY(co_await confirming->result());
+    const std::size_t first = std::exchange(done, done + step.count);
+    if (auto* paid = step.outcome ? std::get_if<Paid>(&*step.outcome) : nullptr) {
+      if (fee_max) fee_max = fee_max->checked_sub(paid->fee).value();
+      confirming.emplace(quorum_.executor(), confirm(std::move(*paid), step.count, done < plan.unpaid.size(), on_paid));
+      continue;
+    }
     ZEF_CO_TRY_ASSIGN(const auto& made, completed(std::move(step.outcome)));
-    for (std::size_t i = done; !is_new && i < done + step.count; ++i) {
+    for (std::size_t i = first; i < done; ++i) {
       ++plan.paid;
       plan.paid_by[plan.positions[i]] = referenced_id(quorum_.network().id, made.request, plan.unpaid[i].reference);
       plan.amount -= plan.unpaid[i].payment.amount.value();
     }
-    on_paid(is_new ? step.count : 0, fee);
-    if (fee_max) fee_max = fee_max->checked_sub(fee).value();
-    done += step.count;
+    on_paid(0, Amount(0));
   }
+  if (confirming) ZEF_CO_TRY(co_await confirming->result());
+  co_return Outcome<void>{};
+}
+
+Task<Outcome<void>> PayoutRun::confirm(Paid paid, std::size_t count, bool is_followed, const OnPaid& on_paid) {
+  const Amount fee = paid.fee;
+  ZEF_CO_TRY(completed(co_await wallet_.payments().deliver(std::move(paid), is_followed)));
+  on_paid(count, fee);
   co_return Outcome<void>{};
 }
 

@@ -24,6 +24,7 @@ class PayoutRun {
     bool by_order = false;            // other keys must approve
     std::optional<Amount> fee_max{};  // for all transfers together
   };
+  using OnPaid = std::function<void(std::size_t, Amount)>;
   PayoutRun(Wallet& wallet, QuorumDriver& quorum, const Uid& from, Options options)
       : wallet_(wallet), quorum_(quorum), from_(from), options_(options), payouts_(wallet, from) {}
 
@@ -32,12 +33,14 @@ class PayoutRun {
   // Pays `plan.unpaid` in order, and stops at the first failure. After each step, `on_paid` receives the number of payouts
   // made now and their fee. Those that another copy has made since the plan move to its `paid` and `paid_by`, and leave
   // its `amount`.
-  [[nodiscard]] Task<Outcome<void>> pay(PayoutPlan& plan, std::function<void(std::size_t, Amount)> on_paid);
+  [[nodiscard]] Task<Outcome<void>> pay(PayoutPlan& plan, OnPaid on_paid);
 
  private:
   // The recipients that must not be paid, with the reasons.
   Task<Outcome<std::map<Uid, Failure>>> refused_recipients(std::span<const Payout> payouts);
   Task<Outcome<void>> find_rewritten(std::span<const Payout> payouts, SequenceNumber end, PayoutPlan& plan);
+  // Waits for the execution of a batch, and then reports its `count` payouts.
+  Task<Outcome<void>> confirm(Paid paid, std::size_t count, bool is_followed, const OnPaid& on_paid);
 
   Wallet& wallet_;
   QuorumDriver& quorum_;

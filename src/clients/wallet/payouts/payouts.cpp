@@ -126,7 +126,7 @@ Task<Payouts::Step> Payouts::pay_some(std::span<const Payout> payouts, std::opti
 Task<Outcome<PaymentResult>> Payouts::pay(Payout payout, Until until) {
   co_return co_await from_callback<Outcome<PaymentResult>>([&](auto done) {
     waiting_.push_back({std::move(payout), until, std::move(done)});
-    if (scope_.running() == 0) scope_.spawn(pay_waiting());
+    if (!std::exchange(is_paying_, true)) scope_.spawn(pay_waiting());
   });
 }
 
@@ -135,25 +135,23 @@ Task<void> Payouts::pay_waiting() {
     co_await sleep_for(drivers_.executor(),
                        Duration::zero());  // for the other callers of this iteration of the event loop
     std::vector<Payout> payouts;
-    Until until = Until::executed;
-    for (std::size_t i = 0; i < std::min(waiting_.size(), batch_payments_max); ++i) {
+    for (std::size_t i = 0; i < std::min(waiting_.size(), batch_payments_max); ++i)
       payouts.push_back(waiting_[i].payout);
-      until = std::min(until, waiting_[i].until);
-    }
-    Step step = co_await pay_some(payouts, std::nullopt, until);
+    Step step = co_await pay_some(payouts, std::nullopt, Until::certified);
     std::vector<Waiting> served;
     for (; served.size() < step.count; waiting_.pop_front()) served.push_back(std::move(waiting_.front()));
-    for (Waiting& one : served)
-      if (one.until == Until::certified) one.done(step.outcome);
-    if (auto* paid = step.outcome ? std::get_if<Paid>(&*step.outcome) : nullptr;
-        paid != nullptr && !paid->is_executed) {
-      auto delivered = co_await accounts_.finish_own(from_);
-      paid->is_executed = true;
-      if (!delivered) step.outcome = Pending{Request(paid->completed.request), std::move(delivered.error())};
-    }
-    for (Waiting& one : served)
-      if (one.until == Until::executed) one.done(step.outcome);
+    scope_.spawn(answer(std::move(served), std::move(step.outcome)));
   }
+  is_paying_ = false;
+}
+
+Task<void> Payouts::answer(std::vector<Waiting> served, Outcome<PaymentResult> outcome) {
+  for (Waiting& one : served)
+    if (one.until == Until::certified) one.done(outcome);
+  if (auto* paid = outcome ? std::get_if<Paid>(&*outcome) : nullptr)
+    outcome = co_await payments_.deliver(std::move(*paid), /*is_followed=*/!waiting_.empty());
+  for (Waiting& one : served)
+    if (one.until == Until::executed) one.done(outcome);
 }
 
 }  // namespace zef::wallet

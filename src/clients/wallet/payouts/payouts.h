@@ -54,13 +54,15 @@ class Payouts {
 
  private:
   Result<std::size_t> count_unused(std::span<const Payout> payouts);
-  Task<void> pay_waiting();
 
   struct Waiting {
     Payout payout;
     Until until;
     std::move_only_function<void(Outcome<PaymentResult>)> done;
   };
+  Task<void> pay_waiting();
+  Task<void> answer(std::vector<Waiting> served, Outcome<PaymentResult> outcome);
+
   WalletFile& file_;
   Drivers& drivers_;
   Accounts& accounts_;
@@ -68,6 +70,7 @@ class Payouts {
   References& references_;
   Uid from_;
   std::deque<Waiting> waiting_;
+  bool is_paying_ = false;  // pay_waiting() is running
   TaskScope scope_;
 };
 
