@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "base/concurrent.h"
 #include "client/instance_driver.h"
 #include "client/quorum_driver.h"
 #include "crypto/keys.h"
@@ -309,7 +310,13 @@ Task<Outcome<void>> User::run_one(Process& process, AccountDriver& driver) {
       co_return done(co_await driver.transfer(std::move(usual)));
     }
     std::vector<Payment> payments{{recipient(process), amount(), {}}};
-    co_return done(co_await driver.transfer(std::move(payments)));
+    if (choice < 44) co_return done(co_await driver.transfer(std::move(payments)));
+    // An equal payment that waits takes the certificate of the first along. Only the last failure describes the driver.
+    Concurrent first(process.executor, driver.transfer(payments));
+    auto second = co_await driver.transfer(std::move(payments));
+    auto earlier = co_await first.result();
+    const bool is_pending = !earlier && earlier.error().kind == FailureKind::unavailable;
+    co_return done(std::move(is_pending ? earlier : second));
   }
   if (choice < payments_of_100) {
     std::vector<Payment> payments;

@@ -2,6 +2,7 @@
 
 #include <cstdlib>
 
+#include "base/concurrent.h"
 #include "sim/frames.h"
 #include "wallet/payments.h"
 #include "wallet/wallet.h"
@@ -112,8 +113,13 @@ Task<void> WalletMachine::live(Process& process) {
     constexpr Duration period = milliseconds(250);  // the machines pay at the same moments
     co_await sleep_for(process.executor, period - process.executor.now().time_since_epoch() % period);
     if (rng_.chance(300'000)) kill_after(rng_.between(milliseconds(1), milliseconds(rng_.chance(700'000) ? 40 : 400)));
-    if (!co_await pay(process, due_.front())) continue;
-    due_.pop_front();
+    Concurrent first(process.executor, pay(process, due_.front()));
+    // A second payment that waits takes the certificate of the first along.
+    const bool is_second_done = due_.size() > 1 && rng_.chance(500'000) && co_await pay(process, due_[1]);
+    const bool is_first_done = co_await first.result();
+    if (is_second_done) due_.erase(due_.begin() + 1);
+    if (is_first_done) due_.pop_front();
+    if (!is_first_done && !is_second_done) continue;
     world_.liveness.paid(account_);
     if (!rng_.chance(200'000)) continue;
     copy_wallet(directory_ / "wallet", directory_ / "backup");
