@@ -15,7 +15,8 @@ import { proves, requestsIn } from "../protocol/proofs.js";
 import { writeReceipt } from "../protocol/receipts.js";
 import { submitProof } from "../quorum/catch_up.js";
 import { confirmCommittee } from "../quorum/connect.js";
-import { acknowledges, submitWithPast } from "../quorum/execution.js";
+import { acknowledgementOf, submitWithPast } from "../quorum/execution.js";
+import { forAll } from "../quorum/gateways.js";
 import { moveAccount } from "../quorum/migration.js";
 import { Reader } from "../quorum/reader.js";
 import { checkRecipients } from "../quorum/recipients.js";
@@ -210,18 +211,22 @@ export class Client extends Reader {
   /** Has a quorum execute a proof. @param {any} proof a verified one */
   async executeVerified(proof) {
     let isOver = false; // later responses are not verified
+    const [query, acknowledges] = [forAll({ SubmitProof: { proof } }), acknowledgementOf(this.network, proof)];
     const submit = async (/** @type {number} */ validator) => {
-      const answer = await this.#submitProof(validator, proof);
-      return (!isOver && (await acknowledges(this.network, validator, proof, answer))) || answer;
+      const answer = await this.#submitProof(validator, proof, query);
+      return (!isOver && (await acknowledges(validator, answer))) || answer;
     };
     await this.again((attempt) => this.agree(submit, attempt));
     isOver = true;
     this.positions.dropBelow(proof.account, BigInt(requestsIn(proof).at(-1).sequence_number) + 1n);
   }
 
-  /** A validator that lacks what came before the proof is shown it. @param {number} validator @param {any} proof */
-  async #submitProof(validator, proof) {
-    const answer = await submitWithPast(this, validator, proof);
+  /**
+   * A validator that lacks what came before the proof is shown it.
+   * @param {number} validator @param {any} proof @param {object} query that submits it
+   */
+  async #submitProof(validator, proof, query) {
+    const answer = await submitWithPast(this, validator, proof, query);
     if (!answer.Refused?.why.InvalidCertificate || epochOf(proof.certificate.value) >= this.network.epoch)
       return answer;
     await this.move(proof.account); // a narrower bound may admit it (E7)

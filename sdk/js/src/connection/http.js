@@ -23,8 +23,8 @@ function sendByFetch(url, request, bytesMax) {
   const control = new AbortController();
   /** @returns {Promise<Reply>} */
   const exchange = async () => {
-    // A gateway may not send us elsewhere.
-    const response = await fetch(url, { ...request, redirect: "error", signal: control.signal });
+    // A gateway may not send us elsewhere. With no window either, fetch need not keep a copy of the request.
+    const response = await fetch(url, { ...request, redirect: "error", window: null, signal: control.signal });
     const head = { status: response.status, retryAfter: response.headers.get("retry-after") };
     if (response.headers.get("content-type") === binary) return { ...head, body: await bytesOf(response, bytesMax) };
     control.abort(); // releases the connection, whose body may never end

@@ -5,7 +5,7 @@
 // BigInt; where they are written, whole numbers that JavaScript holds exactly and decimal text will do.
 
 import { unitsOf } from "./amounts.js";
-import { fromHex, toHex, utf8 } from "./bytes.js";
+import { fromHex, toHex, utf8, writeHex } from "./bytes.js";
 
 /**
  * @template T
@@ -39,6 +39,17 @@ export class Writer {
     this.#reserve(bytes.length);
     this.#buffer.set(bytes, this.#length);
     this.#length += bytes.length;
+  }
+  /** @param {string} text @param {number} length in bytes */
+  hex(text, length) {
+    this.#reserve(length);
+    writeHex(text, length, this.#buffer, this.#length);
+    this.#length += length;
+  }
+  /** An unsigned number. @param {number} value below 2 ** 32 @param {number} count of its bytes */
+  word(value, count) {
+    this.#reserve(count);
+    for (let i = 0; i < count; ++i, value >>>= 8) this.#buffer[this.#length++] = value;
   }
   /** @param {number} value */
   uleb(value) {
@@ -117,13 +128,15 @@ function whole(value, bits, signed) {
 
 /** @param {number} bits @param {boolean} signed @returns {Type<any>} */
 function integer(bits, signed = false) {
+  const wordMax = 2 ** Math.min(bits, 32) - 1;
   return {
     write(writer, value) {
+      // Most numbers are small, and arithmetic with BigInt is slow.
+      const small = typeof value === "bigint" ? Number(value) : value;
+      if (Number.isInteger(small) && small >= 0 && small <= wordMax) return writer.word(small, bits / 8);
       let rest = BigInt.asUintN(bits, whole(value, bits, signed));
-      for (let left = bits; left > 0; left -= 32, rest >>= 32n) {
-        const word = Number(rest & 0xffffffffn);
-        for (let shift = 0; shift < Math.min(left, 32); shift += 8) writer.byte(word >>> shift);
-      }
+      for (let left = bits; left > 0; left -= 32, rest >>= 32n)
+        writer.word(Number(rest & 0xffffffffn), Math.min(left, 32) / 8);
     },
     read(reader) {
       if (bits <= 32) return reader.word(bits / 8);
@@ -151,7 +164,7 @@ export const bool = {
 
 /** @param {number} length @returns {Type<string>} */
 export const fixed = (length) => ({
-  write: (writer, value) => writer.raw(fromHex(value, length)),
+  write: (writer, value) => writer.hex(value, length),
   read: (reader) => toHex(reader.raw(length)),
 });
 

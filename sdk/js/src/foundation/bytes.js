@@ -6,24 +6,46 @@ const encoder = new TextEncoder();
 /** @param {Uint8Array} bytes @returns {string} */
 export function toHex(bytes) {
   let text = "";
-  for (const byte of bytes) text += hexOfByte[byte];
+  for (let i = 0; i < bytes.length; ++i) text += hexOfByte[bytes[i]];
   return text;
 }
 
-/** @param {number} code of a hexadecimal digit in either case */
-const digitOf = (code) => (code & 15) + 9 * (code >> 6);
+/** By character code: the value of a hexadecimal digit in either case, and otherwise more than a byte holds. */
+const digits = Uint16Array.from({ length: 128 }, (_, code) => {
+  const digit = parseInt(String.fromCharCode(code), 16);
+  return Number.isNaN(digit) ? 256 : digit;
+});
 
 /** @param {number} length in bytes */
 export const randomHex = (length) => toHex(crypto.getRandomValues(new Uint8Array(length)));
 
 /** @param {string} text @param {number} [length] how many bytes it must be @returns {Uint8Array<ArrayBuffer>} */
 export function fromHex(text, length) {
-  if (text.length % 2 !== 0 || /[^0-9a-fA-F]/.test(text) || (length !== undefined && text.length !== 2 * length))
-    throw new RangeError(`'${text.slice(0, 80)}' is not ${length === undefined ? "" : `${length} bytes in `}hexadecimal`);
-  const bytes = new Uint8Array(text.length / 2);
-  for (let i = 0; i < bytes.length; ++i)
-    bytes[i] = 16 * digitOf(text.charCodeAt(2 * i)) + digitOf(text.charCodeAt(2 * i + 1));
+  const bytes = new Uint8Array(text.length >> 1);
+  writeHex(text, length, bytes, 0);
   return bytes;
+}
+
+/**
+ * As fromHex, into a buffer that has room.
+ * @param {string} text @param {number | undefined} length @param {Uint8Array} bytes @param {number} at
+ */
+export function writeHex(text, length, bytes, at) {
+  let isHex = text.length === 2 * (length ?? text.length >> 1) && (text.length === 0 || typeof text === "string");
+  for (let i = 0; isHex && i < text.length; i += 2) {
+    const byte = 16 * digits[text.charCodeAt(i)] + digits[text.charCodeAt(i + 1)];
+    isHex = byte < 256;
+    bytes[at++] = byte;
+  }
+  if (!isHex)
+    throw new RangeError(`'${text.slice(0, 80)}' is not ${length === undefined ? "" : `${length} bytes in `}hexadecimal`);
+}
+
+/** @param {Uint8Array} a @param {Uint8Array} b */
+export function areEqual(a, b) {
+  let i = 0;
+  while (i < a.length && a[i] === b[i]) ++i;
+  return i === a.length && i === b.length;
 }
 
 /** @param {Uint8Array[]} parts */

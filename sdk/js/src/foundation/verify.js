@@ -1,7 +1,7 @@
 // Signature verification (docs/reference/protocol.md, section 1). WebCrypto accepts points of small order, which
 // validators reject, and one such signature among the votes invalidates a certificate.
 
-import { fromHex, toHex } from "./bytes.js";
+import { areEqual, fromHex, toHex } from "./bytes.js";
 import { nodeModule } from "./node.js";
 
 // All that encodes such a point, or would if encodings were not exact; without the sign, which is the last bit.
@@ -48,7 +48,10 @@ const cachedMax = 256;
 /** @typedef {(message: Uint8Array<ArrayBuffer>, signature: Uint8Array<ArrayBuffer>) => boolean | Promise<boolean>} Verifier */
 /** @type {Map<string, Verifier>} by public key */
 const verifiers = new Map();
-/** @type {Map<string, boolean | Promise<boolean>>} a validator signs many responses under one Merkle root */
+/**
+ * By signature. A validator signs many responses under one Merkle root.
+ * @type {Map<string, { publicKey: string, message: Uint8Array, isValid: boolean | Promise<boolean> }>}
+ */
 const results = new Map();
 
 /** @template T @param {Map<string, T>} cache @param {string} name @param {() => T} make */
@@ -76,8 +79,10 @@ function verifierOf(publicKey) {
 
 /** @param {string} publicKey @param {Uint8Array<ArrayBuffer>} message @param {string} signature @returns {Promise<boolean>} */
 export async function verify(publicKey, message, signature) {
-  return cached(results, `${publicKey} ${signature} ${toHex(message)}`, () => {
+  const compute = () => {
     const signed = fromHex(signature, 64);
     return !isSmall(signed.subarray(0, 32)) && cached(verifiers, publicKey, () => verifierOf(publicKey))(message, signed);
-  });
+  };
+  const known = cached(results, signature, () => ({ publicKey, message: message.slice(), isValid: compute() }));
+  return known.publicKey === publicKey && areEqual(known.message, message) ? known.isValid : compute();
 }

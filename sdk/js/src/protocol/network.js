@@ -2,7 +2,7 @@
 
 import { currencyOf } from "../foundation/amounts.js";
 import { decode, encode, hexOf } from "../foundation/bcs.js";
-import { fromHex, join, toHex, utf8 } from "../foundation/bytes.js";
+import { join, toHex, utf8, writeHex } from "../foundation/bytes.js";
 import { nodeModule } from "../foundation/node.js";
 import { verify } from "../foundation/verify.js";
 import { AccountState, Adopt, Attempt, Genesis, LockedStanding, NewEpoch, Request, RoundVote } from "./types.js";
@@ -13,8 +13,11 @@ const version = utf8("zefchain/1");
 const hashAtOnce = nodeModule("node:crypto")?.hash;
 
 /** @param {Uint8Array<ArrayBuffer>} bytes @returns {Promise<Uint8Array<ArrayBuffer>>} */
-export async function sha256(bytes) {
-  if (!hashAtOnce) return new Uint8Array(await crypto.subtle.digest("SHA-256", bytes));
+export const sha256 = async (bytes) => hashOf(bytes);
+
+/** Returns a promise only where the platform must. It copies its input first. @param {Uint8Array<ArrayBuffer>} bytes */
+function hashOf(bytes) {
+  if (!hashAtOnce) return crypto.subtle.digest("SHA-256", bytes).then((it) => new Uint8Array(it));
   const text = hashAtOnce("sha256", bytes, "latin1"); // quicker than a Buffer
   const hash = new Uint8Array(32);
   for (let i = 0; i < hash.length; ++i) hash[i] = text.charCodeAt(i);
@@ -56,6 +59,8 @@ export function epochOf({ kind }) {
 export class Network {
   /** @type {any[]} how each epoch after the first one was decided */
   decisions = [];
+  /** @type {Map<string, Uint8Array>} by domain: how its signed messages begin */
+  #prefixes = new Map();
 
   /** @param {any} genesis what genesis.json says @param {Uint8Array<ArrayBuffer>} id */
   constructor(genesis, id) {
@@ -116,7 +121,19 @@ export class Network {
 
   /** @param {string} domain @param {Uint8Array} value */
   signedMessage(domain, value) {
-    return signedMessage(this.idBytes, domain, value);
+    return join(this.#prefixOf(domain), value);
+  }
+
+  /** @param {string} domain */
+  #prefixOf(domain) {
+    let prefix = this.#prefixes.get(domain);
+    if (!prefix) this.#prefixes.set(domain, (prefix = signedMessage(this.idBytes, domain, new Uint8Array())));
+    return prefix;
+  }
+
+  /** @param {string} domain @param {Uint8Array} value */
+  #leafOf(domain, value) {
+    return sha256(join(leafMark, this.#prefixOf(domain), value));
   }
 
   /** @param {any} request @returns {Promise<string>} */
@@ -134,7 +151,7 @@ export class Network {
    * @param {string} [domain] what the value means @param {import("../foundation/bcs.js").Type<any>} [type]
    */
   async sign(key, value, domain = "Request", type = Request) {
-    const leaf = await leafOf(this.signedMessage(domain, encode(type, value)));
+    const leaf = await this.#leafOf(domain, encode(type, value));
     return { signature: toHex(await key.sign(this.signedMessage("BatchRoot", leaf))), index: 0, size: 1, path: [] };
   }
 
@@ -158,12 +175,16 @@ export class Network {
     return this.#byQuorum("Value", encode(Value, value), votes, epochOf(value));
   }
   /**
-   * Whether this validator signed this Prepare or Accept vote.
-   * @param {import("./attempts.js").RoundVote} vote @param {number} validator
-   * @param {import("./attempts.js").Signature} signature
+   * A test of whether a member of an epoch signed this encoded value, which is hashed only once for all members.
+   * @param {string} domain @param {Uint8Array} value @param {bigint} epoch
+   * @returns {(validator: number, signature: import("./attempts.js").Signature) => Promise<boolean>}
    */
-  votedInRound(vote, validator, signature) {
-    return this.#byMember("RoundVote", encode(RoundVote, vote), validator, signature, vote.epoch);
+  verifierOf(domain, value, epoch) {
+    const leaf = this.#leafOf(domain, value);
+    return async (validator, signature) => {
+      const who = this.at(epoch)?.validators[validator];
+      return !!who?.weight && this.#hasSigned(who.public_key, await leaf, signature);
+    };
   }
   /** Whether a quorum of its epoch signed this certificate. @param {import("./attempts.js").RoundCertificate} certificate */
   certifiesRound({ vote, votes }) {
@@ -226,8 +247,9 @@ export class Network {
   async #byQuorum(domain, value, votes, epoch) {
     let weight = 0n;
     let before = -1;
+    const verifier = this.verifierOf(domain, value, epoch);
     for (const [validator, signature] of votes) {
-      if (validator <= before || !(await this.#byMember(domain, value, validator, signature, epoch))) return false;
+      if (validator <= before || !(await verifier(validator, signature))) return false;
       weight += this.at(epoch).validators[validator].weight;
       before = validator;
     }
@@ -236,29 +258,24 @@ export class Network {
   /**
    * @param {string} domain @param {Uint8Array} value @param {number} validator @param {any} signature @param {bigint} epoch
    */
-  async #byMember(domain, value, validator, signature, epoch) {
-    const who = this.at(epoch)?.validators[validator];
-    return !!who?.weight && this.#byKey(domain, value, who.public_key, signature);
+  #byMember(domain, value, validator, signature, epoch) {
+    return this.verifierOf(domain, value, epoch)(validator, signature);
   }
   /** @param {string} domain @param {Uint8Array} value @param {string} publicKey @param {any} signature */
   async #byKey(domain, value, publicKey, signature) {
-    const root = await rootOf(await leafOf(this.signedMessage(domain, value)), signature);
+    return this.#hasSigned(publicKey, await this.#leafOf(domain, value), signature);
+  }
+  /** @param {string} publicKey @param {Uint8Array} leaf @param {any} signature */
+  async #hasSigned(publicKey, leaf, signature) {
+    const root = await rootOf(leaf, signature);
     if (root === null) return false;
     return verify(publicKey, this.signedMessage("BatchRoot", root), signature.signature);
   }
 }
 
+const leafMark = Uint8Array.of(0);
+/** The input of an inner node's hash. One buffer serves all calls. */
 const node = Uint8Array.of(1, ...new Uint8Array(64));
-
-/** sha256() copies its input before it returns, so one buffer serves all calls. @param {Uint8Array} left @param {Uint8Array} right */
-function nodeHash(left, right) {
-  node.set(left, 1);
-  node.set(right, 33);
-  return sha256(node);
-}
-
-/** @param {Uint8Array} message */
-const leafOf = (message) => sha256(join(Uint8Array.of(0), message));
 
 /**
  * The root of the Merkle tree (RFC 9162) in which a leaf has this place; null: no tree has such a path.
@@ -271,13 +288,12 @@ export async function rootOf(leaf, { index, size, path }) {
   let last = size - 1;
   for (const hash of path) {
     if (last === 0) return null;
-    const beside = fromHex(hash, 32);
-    if (i % 2 === 1 || i === last) {
-      root = await nodeHash(beside, root);
-      for (; i % 2 === 0 && i > 0; i /= 2) last = Math.floor(last / 2);
-    } else {
-      root = await nodeHash(root, beside);
-    }
+    const isRight = i % 2 === 1 || i === last;
+    node.set(root, isRight ? 33 : 1);
+    writeHex(hash, 32, node, isRight ? 1 : 33);
+    const parent = hashOf(node);
+    root = parent instanceof Uint8Array ? parent : await parent;
+    if (isRight) for (; i % 2 === 0 && i > 0; i /= 2) last = Math.floor(last / 2);
     i = Math.floor(i / 2);
     last = Math.floor(last / 2);
   }

@@ -12,7 +12,7 @@ const parts = list(u64, 1, 32);
 export const Uid = {
   write(writer, value) {
     if (!/^(0|[1-9][0-9]*)(\/(0|[1-9][0-9]*))*$/.test(value)) throw new RangeError(`'${value}' is not an account ID`);
-    parts.write(writer, value.split("/"));
+    parts.write(writer, value.split("/").map((it) => (it.length < 10 ? Number(it) : it)));
   },
   read: (reader) => parts.read(reader).join("/"),
 };

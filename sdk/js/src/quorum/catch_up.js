@@ -81,11 +81,9 @@ export async function bringBriefly(gateways, validator, account, to) {
 /**
  * What a validator says to a proof, once it knows the proof's epoch. If the signers have left, today's validators are asked to
  * bear it out.
- * @param {Gateways} gateways @param {number} validator @param {any} proof
+ * @param {Gateways} gateways @param {number} validator @param {any} proof @param {any} [query] the first one
  */
-export async function submitProof(gateways, validator, proof) {
-  /** @type {any} */
-  let query = { SubmitProof: { proof } };
+export async function submitProof(gateways, validator, proof, query = { SubmitProof: { proof } }) {
   for (let i = 1; ; ++i) {
     const answer = await gateways.ask(validator, query);
     const why = answer.Refused?.why ?? {};

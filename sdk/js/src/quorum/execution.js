@@ -11,10 +11,11 @@ const lagRefusals = ["MissingOperations", "InactiveAccount", "NotFound", "Insuff
 
 /**
  * A validator's response to a proof, after it was given what it lacks.
- * @param {Gateways} gateways @param {number} validator @param {any} proof @returns {Promise<any>}
+ * @param {Gateways} gateways @param {number} validator @param {any} proof
+ * @param {object} [query] that submits it, if several validators share one @returns {Promise<any>}
  */
-export async function submitWithPast(gateways, validator, proof) {
-  const answer = await submitProof(gateways, validator, proof);
+export async function submitWithPast(gateways, validator, proof, query) {
+  const answer = await submitProof(gateways, validator, proof, query);
   const why = answer.Refused?.why ?? {};
   if (why.MissingOperations || why.InactiveAccount || why.NotFound)
     await bring(gateways, validator, proof.account, BigInt(requestsIn(proof)[0].sequence_number));
@@ -24,15 +25,18 @@ export async function submitWithPast(gateways, validator, proof) {
 }
 
 /**
- * Whether a response is this validator's signed statement that it has executed the proof.
- * @param {import("../protocol/network.js").Network} network @param {number} validator @param {any} proof @param {any} answer
+ * A test of whether a response is a validator's signed statement that it has executed the proof.
+ * @param {import("../protocol/network.js").Network} network @param {any} proof
+ * @returns {(validator: number, answer: any) => Promise<boolean>}
  */
-export async function acknowledges(network, validator, proof, { SignedAccountState: signed }) {
-  if (signed?.validator !== validator || signed.state.account !== proof.account) return false;
+export function acknowledgementOf(network, proof) {
   const last = requestsIn(proof).at(-1);
-  const next = BigInt(last.sequence_number) + 1n;
-  const isThere = signed.state.next === next && signed.state.head === (await network.hashOf(last));
-  return (isThere || signed.state.next > next) && network.stated(signed);
+  const [next, head] = [BigInt(last.sequence_number) + 1n, network.hashOf(last)];
+  return async (validator, { SignedAccountState: signed }) => {
+    if (signed?.validator !== validator || signed.state.account !== proof.account) return false;
+    const isThere = signed.state.next === next && signed.state.head === (await head);
+    return (isThere || signed.state.next > next) && network.stated(signed);
+  };
 }
 
 /**
@@ -42,10 +46,11 @@ export async function acknowledges(network, validator, proof, { SignedAccountSta
  */
 export async function spread(gateways, proof) {
   const { network, committee } = gateways;
+  const acknowledges = acknowledgementOf(network, proof);
   const submit = async (/** @type {number} */ validator) => {
     if (!gateways.isAsked(validator)) return null;
     const answer = await submitWithPast(gateways, validator, proof);
-    if (await acknowledges(network, validator, proof, answer)) return "executed";
+    if (await acknowledges(validator, answer)) return "executed";
     const why = answer.Refused?.why;
     if (!why || isTransient(why)) return null;
     return lagRefusals.some((kind) => kind in why) ? "lags" : "refused";

@@ -13,6 +13,15 @@ export { urlAt } from "../connection/gateway_link.js";
 
 const patience = 500; // with one validator, before the next is asked as well
 
+/** @type {WeakMap<object, Uint8Array<ArrayBuffer>>} */
+const encodings = new WeakMap();
+
+/** Encodes a query once for all validators. It must not change afterwards. @template {object} T @param {T} query */
+export function forAll(query) {
+  encodings.set(query, encode(Query, query));
+  return query;
+}
+
 /** @param {number} ms */
 export const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 
@@ -105,7 +114,7 @@ export class Gateways {
     }
     const link = this.#links.get(gateway) ?? new GatewayLink(gateway, this.nodeHttp);
     this.#links.set(gateway, link);
-    const reply = link.send(encode(Query, query), Object.keys(query)[0], timeout);
+    const reply = link.send(encodings.get(query) ?? encode(Query, query), Object.keys(query)[0], timeout);
     if (this.directory) void this.#refreshUnless(reply, gateway);
     const { status, retryAfter, body } = await reply;
     if (body) {

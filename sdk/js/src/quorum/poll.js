@@ -1,14 +1,14 @@
 // Collects the votes of one committee for a fast order, an attempt or a release. All validators are asked at once, and
 // one that refuses because it lags is given what it lacks.
 
-import { hexOf } from "../foundation/bcs.js";
+import { encode } from "../foundation/bcs.js";
 import { Refused, Unavailable } from "../foundation/errors.js";
 import { earnsFinalVote, isRelease, orderIn } from "../protocol/attempts.js";
 import { epochOf } from "../protocol/network.js";
-import { RoundVote } from "../protocol/types.js";
+import { RoundVote, Value } from "../protocol/types.js";
 import { bring, bringCredits, teach } from "./catch_up.js";
 import { noCommitment, positionOf, verifiedReport } from "./commitments.js";
-import { sleep } from "./gateways.js";
+import { forAll, sleep } from "./gateways.js";
 /** @import { Certificate, RequestOrder, RoundCertificate, Signature } from "../protocol/attempts.js" */
 /** @import { Commitment } from "./commitments.js" */
 
@@ -29,16 +29,17 @@ import { sleep } from "./gateways.js";
  * @property {{ expected: bigint }} [UnexpectedSequenceNumber]
  * @property {{ current: bigint }} [WrongEpoch]
  *
- * @typedef {{ Refused?: { why: Refusal }, Voted?: { vote: { value: Certificate["value"] } },
+ * @typedef {{ Refused?: { why: Refusal }, Voted?: { vote: { value: Certificate["value"], signature: Signature } },
  *             SignedRoundVote?: { vote: import("../protocol/attempts.js").RoundVote, signature: Signature } }} Answer
  *
  * A validator's last word: its verified vote, its verified report of a rival, or a refusal.
  * @typedef {{ signature?: Signature, rival?: import("./commitments.js").Report, Refused?: { why: Refusal } }} Word
  *
- * `signatureIn`: the signature in a response, if it is this validator's vote as wanted.
+ * `signatureIn`: the unverified signature in a response. `isValid`: whether that is this validator's, of the wanted vote.
  * @typedef {{ order: RequestOrder, query: { SubmitOrder?: object, SubmitAttempt?: object,
  *             SubmitRelease?: { release: import("../protocol/attempts.js").Release } },
- *             signatureIn: (answer: Answer, validator: number) => Promise<Signature | null> }} Ballot
+ *             signatureIn: (answer: Answer) => Signature | undefined,
+ *             isValid: (validator: number, signature: Signature) => Promise<boolean> }} Ballot
  */
 
 const helpsMax = 4; // for one validator and one query
@@ -129,15 +130,9 @@ export class Poll {
    */
   async #roundVotes(kind, { order, attempt }, query) {
     const vote = { kind, epoch: this.epoch, attempt };
-    const wanted = hexOf(RoundVote, vote);
-    /** @type {Ballot["signatureIn"]} */
-    const signatureIn = async ({ SignedRoundVote: given }, validator) => {
-      const fits = given && hexOf(RoundVote, given.vote) === wanted;
-      return fits && (await this.client.network.votedInRound(vote, validator, given.signature))
-        ? given.signature
-        : null;
-    };
-    return { vote, votes: await this.#collect({ order, query, signatureIn }) };
+    const isValid = this.client.network.verifierOf("RoundVote", encode(RoundVote, vote), this.epoch);
+    const signatureIn = (/** @type {Answer} */ answer) => answer.SignedRoundVote?.signature;
+    return { vote, votes: await this.#collect({ order, query: forAll(query), signatureIn, isValid }) };
   }
 
   /** @param {RequestOrder} order @param {Ballot["query"]} query */
@@ -145,9 +140,9 @@ export class Poll {
     const { request } = order;
     const inTime = request.operation.LockInto ? { Lock: { request } } : { Confirm: { request } };
     const value = { kind: request.epoch === this.epoch ? inTime : { Late: { epoch: this.epoch, request } } };
-    /** @type {Ballot["signatureIn"]} */
-    const signatureIn = (answer, validator) => this.client.network.signatureOf(answer.Voted?.vote, value, validator);
-    return { value, votes: await this.#collect({ order, query, signatureIn }) };
+    const isValid = this.client.network.verifierOf("Value", encode(Value, value), this.epoch);
+    const signatureIn = (/** @type {Answer} */ answer) => answer.Voted?.vote.signature;
+    return { value, votes: await this.#collect({ order, query: forAll(query), signatureIn, isValid }) };
   }
 
   /** @param {Ballot} ballot @returns {Promise<import("../protocol/attempts.js").Votes>} */
@@ -174,8 +169,8 @@ export class Poll {
       /** @type {Answer} */
       const answer = await this.members.ask(validator, ballot.query);
       if (isOver()) break;
-      const signature = await ballot.signatureIn(answer, validator);
-      if (signature) return { signature };
+      const signature = ballot.signatureIn(answer);
+      if (signature && (await ballot.isValid(validator, signature))) return { signature };
       const isHelped = helps < helpsMax && (await this.help(validator, ballot.order, answer, helps).catch(() => false));
       if (!isHelped) return answer.Refused ? this.#wordOf(ballot, answer.Refused.why) : {};
       if (helps > 0) await sleep(25 * 2 ** helps); // effects take a moment
