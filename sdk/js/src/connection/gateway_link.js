@@ -89,7 +89,8 @@ export class GatewayLink {
     const waiting = this.#waiting.splice(0).filter((it) => this.#open.has(it));
     while (waiting.length > 1) {
       // In a request of its own, an attempt could overtake the certificate that it follows.
-      const splitsPair = waiting[queriesMax - 1]?.kind === "SubmitProof" && waiting[queriesMax]?.kind === "SubmitAttempt";
+      const splitsPair =
+        waiting[queriesMax - 1]?.kind === "SubmitProof" && waiting[queriesMax]?.kind === "SubmitAttempt";
       this.#sendTogether(waiting.splice(0, queriesMax - Number(splitsPair)));
     }
     if (waiting.length > 0) this.#sendAlone(waiting[0]);
