@@ -6,6 +6,7 @@
 #include "base/concurrent.h"
 #include "base/mutant.h"
 #include "client/account/contest.h"
+#include "client/account/groups.h"
 #include "client/account/order_failures.h"
 #include "client/account_driver.h"
 #include "client/quorum/quorum_impl.h"

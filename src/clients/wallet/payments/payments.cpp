@@ -13,6 +13,7 @@
 #include "base/overload.h"
 #include "client/account/groups.h"
 #include "client/tags.h"
+#include "protocol/effects.h"
 #include "wallet/accounts/drivers.h"
 #include "wallet/payments/payment_draft.h"
 #include "wallet/payments/repetitions.h"
