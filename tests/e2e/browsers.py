@@ -10,6 +10,15 @@ from webdriver import Firefox, WebKit
 PASSWORD = "correct horse"
 PUBLIC_HOST = "wallet.test"
 KEY_OF_ZEROS = "3b6a27bcceb6a42d62a3a8d02a6f0d73653215771de243a63ac048a18b59da29"
+# A page that is frozen for the Back button during a transaction must not block the next one.
+KEEP_READING = """
+return import(new URL("page/wallet/store.js", location.href)).then(async ({ Store }) => {
+  const store = await Store.open(arguments[0]);
+  const read = () => store.get("state").then(read, () => {});
+  read();
+  read();
+});
+"""
 
 
 class MainPaths(WebTest):
@@ -52,6 +61,7 @@ class MainPaths(WebTest):
 
     def buy(self, browser, site):
         """Returns the order's link."""
+        browser.evaluate(KEEP_READING, f"zefchain {self.net.line['network']}")
         browser.visit(self.shop)
         browser.press("Buy: Apple tart")
         browser.text(".claims", "9.50 DEMO")

@@ -16,10 +16,25 @@ export class Store {
   #isClosed = false;
   /** @type {Promise<void> | undefined} */
   #reopening;
+  /** @type {Set<IDBTransaction>} */
+  #running = new Set();
 
   /** @param {IDBDatabase} database */
   constructor(database) {
     this.database = this.#watch(database);
+    // WebKit freezes a page for its Back button in the middle of a transaction, which then blocks every later page.
+    addEventListener("pagehide", (event) => event.persisted && this.#leave());
+    addEventListener("pageshow", (event) => event.persisted && location.reload());
+  }
+
+  #leave() {
+    this.close();
+    for (const transaction of this.#running)
+      try {
+        transaction.abort();
+      } catch {
+        // It is committing, which needs no page.
+      }
   }
 
   /** @param {IDBDatabase} database */
@@ -137,6 +152,9 @@ export class Store {
       await this.#reopen();
       values = begin();
     }
+    const { transaction } = values;
+    this.#running.add(transaction);
+    for (const end of ["complete", "abort"]) transaction.addEventListener(end, () => this.#running.delete(transaction));
     return use(values);
   }
 }
