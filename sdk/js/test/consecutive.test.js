@@ -19,22 +19,27 @@ async function start(t, options) {
   return { world, validators: world.validators, client, payAll, executed };
 }
 
-for (const isReferenced of [false, true])
-  test(`payments that wait for each other take two round trips each: references ${isReferenced}`, async (t) => {
-    const { world, payAll } = await start(t);
-    const payments = ["a", "b", "c"].map((reference) => (isReferenced ? { reference } : {}));
-    const { result, kinds, waited } = await world.run(payAll(payments));
-    const later = [["SubmitAttempt", "SubmitProof"], ["SubmitRelease"]];
-    assert.deepEqual(kinds, [["SubmitAttempt"], ["SubmitRelease"], ...later, ...later, ["SubmitProof"]]);
-    assert.deepEqual([numbersOf(result), waited], [[1, 2, 3], 0]);
-    assert.ok(result.every((it) => !("executed" in it)));
-  });
+test("payments with references that wait for each other take two round trips each", async (t) => {
+  const { world, payAll } = await start(t);
+  const { result, kinds, waited } = await world.run(payAll(["a", "b", "c"].map((reference) => ({ reference }))));
+  const later = [["SubmitAttempt", "SubmitProof"], ["SubmitRelease"]];
+  assert.deepEqual(kinds, [["SubmitAttempt"], ["SubmitRelease"], ...later, ...later, ["SubmitProof"]]);
+  assert.deepEqual([numbersOf(result), waited], [[1, 2, 3], 0]);
+  assert.ok(result.every((it) => !("executed" in it)));
+});
+
+test("without a reference, a round trip lies between a result and the next saved order", async (t) => {
+  const { world, payAll } = await start(t);
+  const { kinds, waited } = await world.run(payAll([{}, {}]));
+  const alone = [["SubmitAttempt"], ["SubmitRelease"], ["SubmitProof"]];
+  assert.deepEqual([kinds, waited], [[...alone, ...alone], 0]);
+});
 
 test("a payment after an early result takes its certificate along", async (t) => {
   const { world, client } = await start(t);
   const payTwice = async () => {
     const { executed } = await client.pay({ ...basic, wait: "certificate" });
-    await client.pay(basic);
+    await client.pay({ ...basic, reference: "a" });
     await executed;
   };
   const { kinds } = await world.run(payTwice());
@@ -45,8 +50,9 @@ test("each call returns after its execution, and before the next order is saved"
   const { world, client, executed } = await start(t);
   const events = [];
   const save = (order) => events.push(`saves ${orderOf(order).request.sequence_number}`);
-  const pay = () => client.pay({ ...basic, save }).then(() => events.push(`returns at ${executed()}`));
-  await world.run(Promise.all([pay(), pay()]));
+  const pay = (reference) =>
+    client.pay({ ...basic, reference, save }).then(() => events.push(`returns at ${executed()}`));
+  await world.run(Promise.all([pay("a"), pay("b")]));
   assert.deepEqual(events, ["saves 1", "returns at 2", "saves 2", "returns at 3"]);
 });
 
@@ -55,7 +61,7 @@ test("nothing is saved or released before a quorum has acknowledged its predeces
   const withhold = ({ SubmitProof: it }) =>
     it && ((validators.proofs["0"][1] = it.proof), refuse({ Unavailable: { why: "" } }));
   validators.faults = Array(4).fill(withhold);
-  const calls = [client.pay(basic), client.pay({ ...basic, save: assert.fail })];
+  const calls = [client.pay(basic), client.pay({ ...basic, reference: "a", save: assert.fail })];
   const { result } = await world.run(Promise.allSettled(calls));
   assert.deepEqual(
     result.map((it) => it.reason.name),
@@ -74,7 +80,7 @@ test("an attempt that overtakes the certificate is sent again, without a read", 
       ? ((hasRefused = true), refuse({ UnexpectedSequenceNumber: { expected: 1n } }))
       : null;
   validators.faults = [0, 1, 2, 3].map(() => overtakeOnce(false));
-  const { kinds } = await world.run(payAll([{}, {}]));
+  const { kinds } = await world.run(payAll([{}, { reference: "a" }]));
   assert.deepEqual(kinds.slice(3), [["SubmitAttempt"], ["SubmitRelease"], ["SubmitProof"]]);
 });
 
@@ -86,7 +92,7 @@ for (const [name, mistake] of Object.entries({
   test(`a payment that fails with ${name} holds up no other`, async (t) => {
     const { world, validators, client, executed } = await start(t);
     validators.faults = Array(4).fill((it) => (it.QueryAccount?.account === "2/0" ? refuse({ NotFound: {} }) : null));
-    const calls = [basic, { ...basic, ...mistake }, basic].map((it) => client.pay(it));
+    const calls = [basic, { ...basic, reference: "a", ...mistake }, basic].map((it) => client.pay(it));
     const { result } = await world.run(Promise.allSettled(calls));
     assert.deepEqual(
       result.map((it) => it.reason?.name),
@@ -98,7 +104,11 @@ for (const [name, mistake] of Object.entries({
 test("a key that signs slowly does not delay the earlier payment", async (t) => {
   const { world, client } = await start(t);
   const first = client.pay(basic);
-  void client.pay({ ...basic, key: Object.create(alice, { sign: { value: () => new Promise(() => {}) } }) });
+  void client.pay({
+    ...basic,
+    reference: "a",
+    key: Object.create(alice, { sign: { value: () => new Promise(() => {}) } }),
+  });
   assert.equal((await world.run(first)).waited, 50);
 });
 

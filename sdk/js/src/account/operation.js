@@ -2,8 +2,9 @@
 // If another signer takes the sequence number, it starts again at the next one.
 //
 // A payment from a known position (positions.js) sends its first attempt together with the read of the recipient and
-// the previous payment's certificate (deliveries.js), so it is final after two round trips. Any other operation reads
-// first. So does a sole signer, because a fast order cannot be abandoned. A quote replaces all reads.
+// so is final after two round trips. With a reference, it also takes the previous payment's certificate along
+// (deliveries.js). Any other operation reads first. So does a sole signer, because a fast order cannot be abandoned. A
+// quote replaces all reads.
 
 import { insufficientFunds } from "../foundation/amounts.js";
 import { decode, encode } from "../foundation/bcs.js";
@@ -102,6 +103,9 @@ export class Operation {
       await plan.check?.();
       throw new TypeError("the key option is required, or proposeTo for a shared account");
     }
+    // The previous caller may still be discarding its saved order, and with it one that is saved right after its result.
+    // Only a payment with a reference can be repeated without its order.
+    if (!plan.tag) await client.deliveries.finish(account);
     const clocks = clocksNow();
     const known = client.positions.take(account);
     const quoted = known && !dryRun ? this.#takeQuote(known) : undefined;
