@@ -9,6 +9,7 @@ import re
 import shutil
 import signal
 import tarfile
+import time
 import unittest
 import urllib.request
 from concurrent.futures import ThreadPoolExecutor
@@ -51,9 +52,18 @@ class Stored(unittest.TestCase):
 
     def serve(self, *flags, heals=False):
         """Without healers, the stored state stays as it is until the test changes it."""
-        server = Server("net", "up", "--dir", self.dir, "--json", *flags, *(() if heals else ("--no-healing",)))
-        self.addCleanup(server.kill)
-        self.assertIn("validators", server.ready())
+
+        def start():
+            """An epoch fixes a stored network's ports, so another test may have drawn one, until it ends."""
+            server = Server("net", "up", "--dir", self.dir, "--json", *flags, *(() if heals else ("--no-healing",)))
+            self.addCleanup(server.kill)
+            if "of 127.0.0.1 is in use" not in server.ready().get("message", ""):
+                return server
+            server.kill()
+            return time.sleep(2)
+
+        server = wait_until(start, "the stored network's ports are free")
+        self.assertIn("validators", server.line)
         return server
 
     def accounts(self, *wallet):
