@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
+import { addressOf } from "../src/index.js";
 import { orderOf } from "../src/protocol/attempts.js";
 import { alice, refuse } from "./committee.js";
 import { LockStep } from "./lock_step.js";
@@ -28,18 +29,25 @@ test("payments with references that wait for each other take two round trips eac
   assert.ok(result.every((it) => !("executed" in it)));
 });
 
-test("without a reference, a round trip lies between a result and the next saved order", async (t) => {
+test("unless both have a reference, a round trip lies between a result and the next saved order", async (t) => {
   const { world, payAll } = await start(t);
-  const { kinds, waited } = await world.run(payAll([{}, {}]));
+  const { kinds, waited } = await world.run(payAll([{}, {}, { reference: "a" }, {}]));
   const alone = [["SubmitAttempt"], ["SubmitRelease"], ["SubmitProof"]];
-  assert.deepEqual([kinds, waited], [[...alone, ...alone], 0]);
+  assert.deepEqual([kinds, waited], [[...alone, ...alone, ...alone, ...alone], 0]);
+});
+
+test("payments run in the order of their calls, however long their options take to check", async (t) => {
+  const { world, client, payAll } = await start(t);
+  const [from, to] = await Promise.all(["0", "1"].map((it) => addressOf(client.network, it)));
+  const { result } = await world.run(payAll([{ from, to, reference: "a" }, { reference: "b" }, { from }, { to }, {}]));
+  assert.deepEqual(numbersOf(result), [1, 2, 3, 4, 5]);
 });
 
 test("a payment after an early result takes its certificate along", async (t) => {
   const { world, client } = await start(t);
   const payTwice = async () => {
-    const { executed } = await client.pay({ ...basic, wait: "certificate" });
-    await client.pay({ ...basic, reference: "a" });
+    const { executed } = await client.pay({ ...basic, reference: "a", wait: "certificate" });
+    await client.pay({ ...basic, reference: "b" });
     await executed;
   };
   const { kinds } = await world.run(payTwice());
@@ -61,7 +69,9 @@ test("nothing is saved or released before a quorum has acknowledged its predeces
   const withhold = ({ SubmitProof: it }) =>
     it && ((validators.proofs["0"][1] = it.proof), refuse({ Unavailable: { why: "" } }));
   validators.faults = Array(4).fill(withhold);
-  const calls = [client.pay(basic), client.pay({ ...basic, reference: "a", save: assert.fail })];
+  const calls = [{ reference: "a" }, { reference: "b", save: assert.fail }].map((it) =>
+    client.pay({ ...basic, ...it }),
+  );
   const { result } = await world.run(Promise.allSettled(calls));
   assert.deepEqual(
     result.map((it) => it.reason.name),
@@ -80,7 +90,7 @@ test("an attempt that overtakes the certificate is sent again, without a read", 
       ? ((hasRefused = true), refuse({ UnexpectedSequenceNumber: { expected: 1n } }))
       : null;
   validators.faults = [0, 1, 2, 3].map(() => overtakeOnce(false));
-  const { kinds } = await world.run(payAll([{}, { reference: "a" }]));
+  const { kinds } = await world.run(payAll([{ reference: "a" }, { reference: "b" }]));
   assert.deepEqual(kinds.slice(3), [["SubmitAttempt"], ["SubmitRelease"], ["SubmitProof"]]);
 });
 
@@ -92,7 +102,7 @@ for (const [name, mistake] of Object.entries({
   test(`a payment that fails with ${name} holds up no other`, async (t) => {
     const { world, validators, client, executed } = await start(t);
     validators.faults = Array(4).fill((it) => (it.QueryAccount?.account === "2/0" ? refuse({ NotFound: {} }) : null));
-    const calls = [basic, { ...basic, reference: "a", ...mistake }, basic].map((it) => client.pay(it));
+    const calls = [{}, mistake, {}].map((it, i) => client.pay({ ...basic, reference: `r${i}`, ...it }));
     const { result } = await world.run(Promise.allSettled(calls));
     assert.deepEqual(
       result.map((it) => it.reason?.name),
@@ -103,7 +113,7 @@ for (const [name, mistake] of Object.entries({
 
 test("a key that signs slowly does not delay the earlier payment", async (t) => {
   const { world, client } = await start(t);
-  const first = client.pay(basic);
+  const first = client.pay({ ...basic, reference: "b" });
   void client.pay({
     ...basic,
     reference: "a",

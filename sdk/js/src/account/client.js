@@ -5,6 +5,7 @@ import { Directory } from "../connection/directory.js";
 import { unitsOf } from "../foundation/amounts.js";
 import { NotPossible, Unavailable } from "../foundation/errors.js";
 import { checkOptions, onceOptions, signingOf, signingOptions } from "../foundation/options.js";
+import { handled } from "../foundation/overlap.js";
 import { readAddress, readPayee } from "../protocol/address.js";
 import { orderIn, savedOrderOf } from "../protocol/attempts.js";
 import { readKey } from "../protocol/checked_keys.js";
@@ -39,9 +40,13 @@ import { referenceOf, References, referenceTag } from "./references.js";
  * @typedef {Omit<import("../../index.js").Done, "request"> & { request: any, executed?: Promise<void> }} Done
  */
 
+const ignore = () => {};
+
 export class Client extends Reader {
   /** @type {Map<string, Promise<any>>} by account: its operations come one after the other */
   #busy = new Map();
+  /** Settles once the earlier calls of `pay` have their plans, so that payments take their turns in the order of the calls. */
+  #planned = Promise.resolve();
   /** @type {Map<string, Promise<void>>} moves in progress, by epoch and account */
   #moves = new Map();
   /** @type {WeakMap<object, import("./operation.js").Quote>} by the result of a dry run, until it is used */
@@ -78,6 +83,21 @@ export class Client extends Reader {
   /** @overload @param {Payment} payment @returns {Promise<Done>} */
   /** Pays, and returns once a quorum has executed it, or once it is final. @param {Payment} payment */
   async pay(payment) {
+    const planning = handled(this.#plan(payment));
+    const inOrder = this.#planned.then(() => planning);
+    this.#planned = inOrder.then(ignore, ignore);
+    const { wish, plan, isEarly } = await inOrder;
+    const done = await this.run(wish, plan);
+    if (!done.proof) return done;
+    // The account's turn has ended at the certificate, so that its next payment can take that along.
+    const { executed = Promise.resolve(), ...paid } = done;
+    if (isEarly) return { ...paid, executed, status: "final", receipt: writeReceipt(this.network, done) };
+    await executed;
+    return paid;
+  }
+
+  /** Checks a payment's options, without the network. @param {Payment} payment */
+  async #plan(payment) {
     checkOptions(payment, [...signingOptions, "memo", "memoText", "reference"], ["idempotencyKey", "customer"]);
     const { from, to, amount, memo, memoText, wait, quote } = payment;
     const reference = referenceOf(payment.reference);
@@ -100,13 +120,10 @@ export class Client extends Reader {
       plan.recall = (state) => this.references.find(state, reference, payments[0]);
     }
     const operation = () => ({ Transfer: { payments } });
-    const done = await this.run({ ...signingOf(payment), account: from, operation }, plan);
-    if (!done.proof) return done;
-    // The account's turn has ended at the certificate, so that its next payment can take that along.
-    const { executed = Promise.resolve(), ...paid } = done;
-    if (isEarly) return { ...paid, executed, status: "final", receipt: writeReceipt(this.network, done) };
-    await executed;
-    return paid;
+    const wish = { ...signingOf(payment), account: from, operation };
+    // `run` reports an invalid address. It reads a bare ID at once, so that no later payment overtakes this one.
+    wish.account = await readAddress(this.network, from).catch(() => from);
+    return { wish, plan, isEarly };
   }
 
   /** @param {Signing & { from: string, owner: string, funding?: bigint | number }} wish */

@@ -9,7 +9,10 @@ import { afterTask, handled } from "../foundation/overlap.js";
 const handoverMaxMs = 50;
 
 export class Deliveries {
-  /** @type {Map<string, () => Promise<void>>} by account: sends the certificate, unless that is in progress */
+  /**
+   * By account. `send` sends the certificate, unless that is in progress.
+   * @type {Map<string, { send: () => Promise<void>, isRepeatable: boolean }>}
+   */
   #senders = new Map();
 
   /** @param {import("./client.js").Client} client */
@@ -22,11 +25,16 @@ export class Deliveries {
     return this.#senders.has(account);
   }
 
+  /** Whether the account has a certificate to send, of a payment with a reference. @param {string} account */
+  isRepeatable(account) {
+    return this.#senders.get(account)?.isRepeatable ?? false;
+  }
+
   /**
    * Has a quorum execute a proof soon. After a failure, the account's next operation tries again.
-   * @param {import("../protocol/attempts.js").Proof} proof @returns {Promise<void>}
+   * @param {import("../protocol/attempts.js").Proof} proof @param {boolean} isRepeatable @returns {Promise<void>}
    */
-  add(proof) {
+  add(proof, isRepeatable) {
     const { account } = proof;
     /** @type {Promise<void> | undefined} */
     let sending;
@@ -44,7 +52,7 @@ export class Deliveries {
         resolve((sending ??= handled(execute())));
         return sending;
       };
-      this.#senders.set(account, send);
+      this.#senders.set(account, { send, isRepeatable });
       // By then, a caller that continues at once has asked for its next payment.
       afterTask(() => {
         if (hasBegun) return;
@@ -57,7 +65,7 @@ export class Deliveries {
 
   /** Sends the account's certificate at once, if it has one, and waits for its execution. @param {string} account */
   async finish(account) {
-    const send = this.#senders.get(account);
+    const send = this.#senders.get(account)?.send;
     if (!send) return;
     await send();
     // The earlier call returns first, so that its caller cannot discard the next order in the place of its own.

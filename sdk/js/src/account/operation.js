@@ -2,7 +2,7 @@
 // If another signer takes the sequence number, it starts again at the next one.
 //
 // A payment from a known position (positions.js) sends its first attempt together with the read of the recipient and
-// so is final after two round trips. With a reference, it also takes the previous payment's certificate along
+// so is final after two round trips. If both have references, it also takes the previous payment's certificate along
 // (deliveries.js). Any other operation reads first. So does a sole signer, because a fast order cannot be abandoned. A
 // quote replaces all reads.
 
@@ -103,9 +103,9 @@ export class Operation {
       await plan.check?.();
       throw new TypeError("the key option is required, or proposeTo for a shared account");
     }
-    // The previous caller may still be discarding its saved order, and with it one that is saved right after its result.
-    // Only a payment with a reference can be repeated without its order.
-    if (!plan.tag) await client.deliveries.finish(account);
+    // The previous caller may discard this order in the place of its own, or lose its own under this one. Only a payment
+    // with a reference can be repeated without its order.
+    if (!plan.tag || !client.deliveries.isRepeatable(account)) await client.deliveries.finish(account);
     const clocks = clocksNow();
     const known = client.positions.take(account);
     const quoted = known && !dryRun ? this.#takeQuote(known) : undefined;
@@ -370,9 +370,11 @@ export class Operation {
     if (saved) await save(saved);
     const sign = ownerSigning(network, key);
     const contender = { account, number, request, start, saved, isFresh: true, sign, save, ...beside };
-    const finished = await decide(client, contender, { key, isEarly: plan.isEarly }).catch((error) => {
-      throw this.#isSaved ? error : this.#explain(error, draft.cost);
-    });
+    const finished = await decide(client, contender, { key, isEarly: plan.isEarly, isRepeatable: !!plan.tag }).catch(
+      (error) => {
+        throw this.#isSaved ? error : this.#explain(error, draft.cost);
+      },
+    );
     if (!request.operation.LockInto) {
       client.references.note(request);
       const owner = request.operation.ChangeOwner?.new_owner ?? key.publicKey;

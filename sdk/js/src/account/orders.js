@@ -37,11 +37,11 @@ export const whyLocked = ({ account, operation }) =>
  * Decides a sequence number, and executes its request. Returns if that is the wallet's own. Throws LostRace if it is
  * not, Outdated, or NotPossible if the request is invalid. Any other error leaves a saved order pending.
  * @param {Client} client @param {Contender & { request: Request }} contender
- * @param {{ key?: import("../protocol/keys.js").Key, isEarly?: boolean }} [how] `key`: the owner's. `isEarly`: return at the
- *   certificate
+ * @param {{ key?: import("../protocol/keys.js").Key, isEarly?: boolean, isRepeatable?: boolean }} [how] `key`: the
+ *   owner's. `isEarly`: return at the certificate. `isRepeatable`: the request has a reference
  * @returns {Promise<Finished>}
  */
-export async function decide(client, contender, { key, isEarly = false } = {}) {
+export async function decide(client, contender, { key, isEarly = false, isRepeatable = false } = {}) {
   const { request } = contender;
   // An equal request of another signer is not the wallet's own, but an order file is the same for all its holders.
   const isOwn = () => !!(contender.saved ?? contender.approved ?? contender.isSaved);
@@ -65,7 +65,7 @@ export async function decide(client, contender, { key, isEarly = false } = {}) {
   }
   if (certificate.value.kind.Lock) return { request, proof: null, lock: certificate };
   const proof = proofOf(certificate, request);
-  if (isEarly) return { request, proof, lock: null, executed: client.deliveries.add(proof) };
+  if (isEarly) return { request, proof, lock: null, executed: client.deliveries.add(proof, isRepeatable) };
   await client.executeVerified(proof);
   if (request.operation.LockInto)
     throw new NotPossible(`proposal ${request.operation.LockInto.instance} is from an earlier epoch; propose it again`);
