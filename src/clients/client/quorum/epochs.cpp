@@ -103,9 +103,9 @@ void QuorumDriver::Impl::follow() {
     for (const auto& validator : earlier->validators)
       if (next->committee.is_member(validator->info().public_key))
         validator->set_address(addresses.at(validator->index().value()));
-  // A network may have many past epochs, whose signatures are rare.
+  // A network may have many past epochs. A sweep verifies the standings of the last one, and other signatures are rare.
   constexpr std::size_t past_roots = 64;
-  last.caches.validators = crypto::RootCache(past_roots);
+  if (last.previous != nullptr) last.previous->caches.validators = crypto::RootCache(past_roots);
   last.following->previous = &last;
   last.following->source = last.source;
   last.following->first_refresh = last.first_refresh;
