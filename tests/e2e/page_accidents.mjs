@@ -13,6 +13,21 @@ import { newClient, savedOrders } from "./page_steps.mjs";
 const save = () => {};
 const dropReleases = (query, route) => (query.SubmitRelease ? route.abort() : route.continue());
 
+/** Safari keeps the locks of a page that it has frozen for the Back button. Chromium freezes no page that has one. */
+async function leavesNoLockWhenFrozen(newPage) {
+  const page = await newPage();
+  await restore(page, (await newUser(1_000_000)).phrase);
+  await visit(page, "pay=1&amount=5");
+  await check(page);
+  await intercept(page, (query, route) => (query.SubmitAttempt ? undefined : route.continue()));
+  await press(page, "Sign and send");
+  const locks = () => page.evaluate("navigator.locks.query().then((it) => it.held.length + it.pending.length)");
+  await until(async () => (await locks()) >= 2);
+  await page.evaluate("dispatchEvent(new PageTransitionEvent('pagehide', { persisted: true }))");
+  await page.evaluate("new Promise((resolve) => setTimeout(resolve))");
+  assert.equal(await locks(), 0);
+}
+
 async function survivesOutages(newPage) {
   const { phrase, account } = await newUser(1_000_000);
   const page = await newPage();
@@ -371,6 +386,7 @@ async function asksAgainAtANewFee(newPage) {
 await run(
   [
     survivesOutages,
+    leavesNoLockWhenFrozen,
     losesRaces,
     finishesContendedOrders,
     abortsWithThePhraseAlone,

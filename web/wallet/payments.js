@@ -88,7 +88,7 @@ export class Payments {
    */
   async track(intent, work) {
     const { wallet } = this;
-    return await navigator.locks.request(lockOf(intent.id), async () => {
+    return await wallet.store.withLock(lockOf(intent.id), async () => {
       this.#seen.delete(intent.id);
       await wallet.change((state) => begin(state, intent));
       try {
@@ -189,7 +189,7 @@ export class Payments {
     this.#watched.add(id);
     const why = "the page was closed or reloaded before the validators had responded";
     const fail = () => this.wallet.change((state) => abandon(state, id, why));
-    await navigator.locks.request(lockOf(id), fail).catch(() => {}); // the next reading of the list tries again
+    await this.wallet.store.withLock(lockOf(id), fail).catch(() => {}); // the next reading of the list tries again
     this.#watched.delete(id);
   }
 }

@@ -16,25 +16,52 @@ export class Store {
   #isClosed = false;
   /** @type {Promise<void> | undefined} */
   #reopening;
-  /** @type {Set<IDBTransaction>} */
+  #hasLeft = false;
+  /** @type {Set<{ abort: () => void }>} transactions, and requests for locks */
   #running = new Set();
 
   /** @param {IDBDatabase} database */
   constructor(database) {
     this.database = this.#watch(database);
-    // WebKit freezes a page for its Back button in the middle of a transaction, which then blocks every later page.
+    // WebKit freezes a page for its Back button with its transactions and locks, which then block every later page.
     addEventListener("pagehide", (event) => event.persisted && this.#leave());
-    addEventListener("pageshow", (event) => event.persisted && location.reload());
+    addEventListener("pageshow", (event) => event.persisted && this.#hasLeft && location.reload());
   }
 
   #leave() {
+    this.#hasLeft ||= !this.#isClosed;
     this.close();
-    for (const transaction of this.#running)
+    for (const running of this.#running)
       try {
-        transaction.abort();
+        running.abort();
       } catch {
-        // It is committing, which needs no page.
+        // The transaction is committing, which needs no page.
       }
+  }
+
+  /**
+   * As `navigator.locks.request`, but a page that is frozen gives the lock up. Its work can then store nothing more.
+   * @template T @param {string} name @param {(lock: Lock | null) => Promise<T>} work
+   * @param {{ signal?: AbortSignal, ifAvailable?: boolean }} [options] @returns {Promise<T>}
+   */
+  async withLock(name, work, { signal, ifAvailable } = {}) {
+    const left = new Error("the page was left; reload it");
+    if (this.#hasLeft) throw left;
+    const waiting = new AbortController();
+    signal?.addEventListener("abort", () => waiting.abort());
+    const running = { abort: () => waiting.abort(left) };
+    const hold = (/** @type {Lock | null} */ lock) =>
+      new Promise((resolve, reject) => {
+        if (this.#hasLeft) throw left;
+        running.abort = () => reject(left);
+        work(lock).then(resolve, reject);
+      });
+    this.#running.add(running);
+    try {
+      return await navigator.locks.request(name, ifAvailable ? { ifAvailable } : { signal: waiting.signal }, hold);
+    } finally {
+      this.#running.delete(running);
+    }
   }
 
   /** @param {IDBDatabase} database */

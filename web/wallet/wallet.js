@@ -122,10 +122,10 @@ export class Wallet {
   /** Runs work while no other tab signs or changes keys. @template T @param {() => Promise<T>} work @returns {Promise<T>} */
   async exclusively(work) {
     let started = false;
-    const start = () => ((started = true), work());
+    const start = async () => ((started = true), work());
     ++this.busy;
     try {
-      return await navigator.locks.request(nameOf(this.client), { signal: AbortSignal.timeout(lockWaitMs) }, start);
+      return await this.store.withLock(nameOf(this.client), start, { signal: AbortSignal.timeout(lockWaitMs) });
     } catch (error) {
       throw started ? error : new Error("an earlier operation is still in progress, perhaps in another tab; try again");
     } finally {
@@ -297,14 +297,15 @@ export class Wallet {
     const instances = this.keyring.isLocked ? [] : await this.proposals.open();
     const pending = (await this.payments.list()).filter((it) => it.status === "pending" && (it.order || it.file));
     if (Object.keys(orders).length + instances.length + pending.length === 0) return;
-    await navigator.locks.request(nameOf(this.client), { ifAvailable: true }, async (lock) => {
+    const resumeAll = async (/** @type {Lock | null} */ lock) => {
       if (lock === null) return;
       const state = await this.change((it) => restoreOrders(it, (order) => requestOf(order).account));
       // Whatever fails here stays pending, and the next call retries it.
       for (const account of Object.keys(state.orders)) await this.#finish(account).catch(() => {});
       for (const instance of instances) await this.proposals.advance(instance).catch(() => {});
       for (const { id } of pending.filter((it) => it.file)) await this.approvals.complete(id).catch(() => {});
-    });
+    };
+    await this.store.withLock(nameOf(this.client), resumeAll, { ifAvailable: true });
   }
 
   /** @param {string} account @param {Key} [key] */
