@@ -112,6 +112,24 @@ async function paysFromATerminal(newPage) {
   await isThanked(page);
 }
 
+async function remembersAnInvoiceWithoutAMemo(newPage) {
+  const page = await newPage();
+  await restore(page, (await newUser(10_000_000)).phrase);
+  const route = "pay=1&amount=700000&invoice=1";
+  await visit(page, route);
+  await press(page, "Pay 0.70 DEMO");
+  await appears(page, ".note.good", "Paid");
+  await page.goto("about:blank");
+  await page.goBack();
+  await appears(page, ".note.good", "Paid");
+  await offersNoPayment(page);
+
+  // The shop's next order may have an equal link.
+  await page.goto("about:blank");
+  await visit(page, route);
+  await appears(page, "button", "Pay 0.70 DEMO");
+}
+
 async function countsPartsAndLatePayments(newPage) {
   const page = await newPage();
   const { phrase, keys, account } = await newUser(10_000_000);
@@ -189,6 +207,7 @@ await run(
     startsWithoutAWallet,
     noticesItsFirstAccount,
     paysFromATerminal,
+    remembersAnInvoiceWithoutAMemo,
     countsPartsAndLatePayments,
     staysOpenWhenAFriendPays,
     mergesTwoCheques,

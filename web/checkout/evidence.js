@@ -27,6 +27,8 @@ export class EvidenceWatch {
   #followed = new Set();
   /** @type {Entry[]} those with the link's recipient and memo */
   #entries = [];
+  /** That of an invoice without a memo. */
+  #route = "";
 
   /** @param {import("../page.js").App} app @param {import("./view.js").Invoice} invoice @param {() => void} onChange */
   constructor({ client, wallet }, invoice, onChange) {
@@ -35,6 +37,9 @@ export class EvidenceWatch {
     this.onChange = onChange;
     // Nothing would tell a payment without a memo from others.
     this.ledger = invoice.memo === "" ? null : new Ledger(client, invoice);
+    // The tab's history entry remembers it instead, so that Back or a reload does not offer to pay again.
+    if (!this.ledger && invoice.link.isInvoice) this.#route = location.hash;
+    if (history.state?.route === this.#route && this.#route) this.#own = history.state.own;
   }
 
   /** @returns {Evidence} */
@@ -61,6 +66,7 @@ export class EvidenceWatch {
   addOwn(request, amount) {
     const id = idOf(request);
     this.#own.set(id, { id, amount, byMs: this.#own.get(id)?.byMs ?? Date.now() });
+    if (this.#route && this.#route === location.hash) history.replaceState({ route: this.#route, own: this.#own }, "");
   }
 
   /** A payment that had ended before this view may be for an earlier link, so only its reference tells. @param {Entry[]} journal */
