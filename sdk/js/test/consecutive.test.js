@@ -39,8 +39,10 @@ test("unless both have a reference, a round trip lies between a result and the n
 test("payments run in the order of their calls, however long their options take to check", async (t) => {
   const { world, client, payAll } = await start(t);
   const [from, to] = await Promise.all(["0", "1"].map((it) => addressOf(client.network, it)));
-  const { result } = await world.run(payAll([{ from, to, reference: "a" }, { reference: "b" }, { from }, { to }, {}]));
-  assert.deepEqual(numbersOf(result), [1, 2, 3, 4, 5]);
+  const payments = payAll([{ from, to, reference: "a" }, { reference: "b" }, { from }, { to }, {}]);
+  const skip = client.run({ account: "0", key: alice, operation: () => ({ Skip: {} }), save() {} });
+  const { result } = await world.run(Promise.all([payments, skip]));
+  assert.deepEqual(numbersOf(result.flat()), [1, 2, 3, 4, 5, 6]);
 });
 
 test("a payment after an early result takes its certificate along", async (t) => {

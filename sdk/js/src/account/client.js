@@ -45,7 +45,7 @@ const ignore = () => {};
 export class Client extends Reader {
   /** @type {Map<string, Promise<any>>} by account: its operations come one after the other */
   #busy = new Map();
-  /** Settles once the earlier calls of `pay` have their plans, so that payments take their turns in the order of the calls. */
+  /** Settles once the earlier calls of `pay` have their plans, so that no later call overtakes them. */
   #planned = Promise.resolve();
   /** @type {Map<string, Promise<void>>} moves in progress, by epoch and account */
   #moves = new Map();
@@ -87,7 +87,7 @@ export class Client extends Reader {
     const inOrder = this.#planned.then(() => planning);
     this.#planned = inOrder.then(ignore, ignore);
     const { wish, plan, isEarly } = await inOrder;
-    const done = await this.run(wish, plan);
+    const done = await this.#run(wish, plan);
     if (!done.proof) return done;
     // The account's turn has ended at the certificate, so that its next payment can take that along.
     const { executed = Promise.resolve(), ...paid } = done;
@@ -121,7 +121,7 @@ export class Client extends Reader {
     }
     const operation = () => ({ Transfer: { payments } });
     const wish = { ...signingOf(payment), account: from, operation };
-    // `run` reports an invalid address. It reads a bare ID at once, so that no later payment overtakes this one.
+    // `#run` reports an invalid address. It reads a bare ID at once, so that no later payment overtakes this one.
     wish.account = await readAddress(this.network, from).catch(() => from);
     return { wish, plan, isEarly };
   }
@@ -142,6 +142,12 @@ export class Client extends Reader {
 
   /** @param {Run} wish @param {import("./operation.js").Plan} [plan] @returns {Promise<Done>} */
   async run(wish, plan = {}) {
+    await this.#planned;
+    return this.#run(wish, plan);
+  }
+
+  /** @param {Run} wish @param {import("./operation.js").Plan} plan @returns {Promise<Done>} */
+  async #run(wish, plan) {
     checkOptions(wish, signingOptions, onceOptions);
     const account = await readAddress(this.network, wish.account).catch(async (error) => {
       await plan.check?.(); // its errors come first
