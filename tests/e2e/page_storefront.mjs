@@ -7,7 +7,7 @@ import { promisify } from "node:util";
 
 import { appears, fill, inspect, press, scan, until } from "./browser.mjs";
 import { directory, home, newUser, openFor, payFromOutside, restore, run, visit, wallet } from "./page_steps.mjs";
-import { balanceOf, client, expand, offersNoPayment, operationsOf, reaches } from "./page_steps.mjs";
+import { balanceOf, client, expand, intercept, offersNoPayment, operationsOf, reaches } from "./page_steps.mjs";
 
 const shop = process.env.ZEF_SHOP;
 const follow = (page, name) => page.getByRole("link", { name }).first().click();
@@ -112,22 +112,27 @@ async function paysFromATerminal(newPage) {
   await isThanked(page);
 }
 
-async function remembersAnInvoiceWithoutAMemo(newPage) {
+async function warnsOfEqualInvoicesWithoutAMemo(newPage) {
   const page = await newPage();
   await restore(page, (await newUser(10_000_000)).phrase);
-  const route = "pay=1&amount=700000&invoice=1";
-  await visit(page, route);
+  await visit(page, "pay=1&amount=700000&invoice=1");
   await press(page, "Pay 0.70 DEMO");
   await appears(page, ".note.good", "Paid");
   await page.goto("about:blank");
   await page.goBack();
-  await appears(page, ".note.good", "Paid");
-  await offersNoPayment(page);
-
-  // The shop's next order may have an equal link.
-  await page.goto("about:blank");
-  await visit(page, route);
+  // The shop's next order may have an equal link, so the page can only warn.
+  await appears(page, ".note.warn", "You may have paid this already");
   await appears(page, "button", "Pay 0.70 DEMO");
+
+  // Another link does not take a pending payment for its own.
+  const end = await intercept(page, (query, route) => (query.SubmitRelease ? route.abort() : route.continue()));
+  await visit(page, "pay=1&amount=800000&invoice=1");
+  await press(page, "Pay 0.80 DEMO");
+  await appears(page, "main", "Pending");
+  await visit(page, "pay=1&amount=800000&invoice=2");
+  await end();
+  await appears(page, "button", "Pay a second time");
+  assert.equal(await page.getByText("The payment is final").count(), 0);
 }
 
 async function countsPartsAndLatePayments(newPage) {
@@ -207,7 +212,7 @@ await run(
     startsWithoutAWallet,
     noticesItsFirstAccount,
     paysFromATerminal,
-    remembersAnInvoiceWithoutAMemo,
+    warnsOfEqualInvoicesWithoutAMemo,
     countsPartsAndLatePayments,
     staysOpenWhenAFriendPays,
     mergesTwoCheques,

@@ -3,17 +3,26 @@
 
 import { Unavailable } from "../../sdk/index.js";
 import { payeeIn } from "../../sdk/protocol/payees.js";
+import { tabStorage } from "../storage.js";
 import { inBatches } from "../wallet/batches.js";
 import { isOpen } from "../wallet/journal.js";
 import { watchAccount } from "../watch.js";
 import { Ledger, noFindings } from "./ledger.js";
 
 /**
- * @typedef {import("./state.js").Evidence & import("./ledger.js").Findings} Evidence
+ * @typedef {import("./state.js").Evidence & import("./ledger.js").Findings & { equalMs: number | null }} Evidence
+ *   `equalMs`: when this tab last began to pay an equal link without a memo, which may have been for the same order
  * @typedef {import("../wallet/journal.js").Payment} Entry
  */
 
 const idOf = (/** @type {any} */ request) => `${request.account}:${request.sequence_number}`;
+
+/** A link, whichever account it suggests to pay from. @param {string} fragment */
+function withoutPayer(fragment) {
+  const params = new URLSearchParams(fragment);
+  params.delete("from");
+  return params.toString();
+}
 
 export class EvidenceWatch {
   /** Until the first read has ended, an invoice may be paid already. */
@@ -27,8 +36,6 @@ export class EvidenceWatch {
   #followed = new Set();
   /** @type {Entry[]} those with the link's recipient and memo */
   #entries = [];
-  /** That of an invoice without a memo. */
-  #route = "";
 
   /** @param {import("../page.js").App} app @param {import("./view.js").Invoice} invoice @param {() => void} onChange */
   constructor({ client, wallet }, invoice, onChange) {
@@ -37,9 +44,8 @@ export class EvidenceWatch {
     this.onChange = onChange;
     // Nothing would tell a payment without a memo from others.
     this.ledger = invoice.memo === "" ? null : new Ledger(client, invoice);
-    // The tab's history entry remembers it instead, so that Back or a reload does not offer to pay again.
-    if (!this.ledger && invoice.link.isInvoice) this.#route = location.hash;
-    if (history.state?.route === this.#route && this.#route) this.#own = history.state.own;
+    this.storageKey = `paid ${invoice.to} ${invoice.amount}`;
+    this.equalMs = this.ledger ? null : Number(tabStorage.getItem(this.storageKey)) || null;
   }
 
   /** @returns {Evidence} */
@@ -49,6 +55,7 @@ export class EvidenceWatch {
       own: [...this.#own.values()],
       sent: this.#sent ?? [],
       isPending: this.#entries.some(isOpen),
+      equalMs: this.equalMs,
     };
   }
 
@@ -66,15 +73,17 @@ export class EvidenceWatch {
   addOwn(request, amount) {
     const id = idOf(request);
     this.#own.set(id, { id, amount, byMs: this.#own.get(id)?.byMs ?? Date.now() });
-    if (this.#route && this.#route === location.hash) history.replaceState({ route: this.#route, own: this.#own }, "");
   }
 
   /** A payment that had ended before this view may be for an earlier link, so only its reference tells. @param {Entry[]} journal */
   #follow(journal) {
-    const { to, amount, memo } = this.invoice;
+    const { link, to, amount, memo } = this.invoice;
+    const isForLink = (/** @type {Entry} */ { pays, route = "" }) =>
+      link.isInvoice ? withoutPayer(route) === withoutPayer(link.fragment) : amount === null || pays?.amount === amount;
     this.#entries = journal.filter(
-      ({ pays }) => pays?.to === to && pays.memo === memo && (memo !== "" || amount === null || pays.amount === amount),
+      (it) => it.pays?.to === to && it.pays.memo === memo && (memo !== "" || isForLink(it)),
     );
+    if (!this.ledger && this.#entries.some(isOpen)) tabStorage.setItem(this.storageKey, String(Date.now()));
     for (const entry of this.#entries) {
       const { id, status, pays, result } = entry;
       if (isOpen(entry)) this.#followed.add(id);

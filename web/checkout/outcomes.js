@@ -15,7 +15,7 @@ import { totalOf } from "./state.js";
 /**
  * @typedef {import("./view.js").Invoice} Invoice
  * @typedef {import("./state.js").Standing} Standing
- * @typedef {Omit<import("./ledger.js").Findings, "payments" | "returns">} Coverage
+ * @typedef {Omit<import("./ledger.js").Findings, "payments" | "returns"> & { equalMs: number | null }} Coverage
  * @typedef {Node | string} Part
  * @typedef {(invoice: Invoice, standing: Standing, coverage: Coverage) => Part[]} Report
  */
@@ -30,11 +30,15 @@ export function outcome(invoice, standing, coverage) {
 }
 
 /** @type {Report} */
-function open({ link }, standing) {
+function open({ link }, standing, { equalMs }) {
   const { paid, due } = standing;
   if (!link.isInvoice) {
     const words = `The recipient has just received ${money(paid)} with this reference. Other people may use the same link.`;
     return paid > 0n ? [card("", note("", words), transfers(standing))] : [];
+  }
+  if (equalMs !== null) {
+    const words = `This tab began to pay an equal link on ${timeText(equalMs)}. Check your activity before you pay again.`;
+    return [note("warn", strong("You may have paid this already. "), words)];
   }
   if (paid === 0n) return [];
   const words =
@@ -47,7 +51,7 @@ function open({ link }, standing) {
 /** What the page cannot know about an invoice that it offers to pay. @type {Report} */
 export function limits(invoice, { state, paid }, { searched }) {
   if (state !== "open" || !invoice.link.isInvoice) return [];
-  const search = invoice.memo === "" ? "" : searchWords(searched, paid);
+  const search = searchWords(invoice.memo === "" ? "none" : searched, paid);
   return [hint(search, "This page cannot see whether the order is still open. ", askTheShop(invoice, "what is due"))];
 }
 
