@@ -127,15 +127,21 @@ export async function offersNoPayment(page) {
   assert.deepEqual(await page.locator(offers).allTextContents(), []);
 }
 
+/** The size of a part of the wallet's stored state. */
+export const storedCount = (page, part) =>
+  page.evaluate(
+    async ([name, part]) => {
+      const result = (request) => new Promise((resolve) => (request.onsuccess = () => resolve(request.result)));
+      const database = await result(globalThis.indexedDB.open(name));
+      const state = await result(database.transaction("values").objectStore("values").get("state"));
+      database.close();
+      return Object.keys(state[part]).length;
+    },
+    [`zefchain ${network.id}`, part],
+  );
+
 /** How many orders the wallet has saved and not yet seen executed. */
-export const savedOrders = (page) =>
-  page.evaluate(async (name) => {
-    const result = (request) => new Promise((resolve) => (request.onsuccess = () => resolve(request.result)));
-    const database = await result(globalThis.indexedDB.open(name));
-    const { orders } = await result(database.transaction("values").objectStore("values").get("state"));
-    database.close();
-    return Object.keys(orders).length;
-  }, `zefchain ${network.id}`);
+export const savedOrders = (page) => storedCount(page, "orders");
 
 /** Pays, and waits for the execution, which continues after the page shows "Paid". */
 export async function signAndSend(page, button = "Sign and send") {

@@ -7,7 +7,16 @@ import { promisify } from "node:util";
 
 import { appears, fill, inspect, press, scan, until } from "./browser.mjs";
 import { directory, home, newUser, openFor, payFromOutside, restore, run, visit, wallet } from "./page_steps.mjs";
-import { balanceOf, client, expand, intercept, offersNoPayment, operationsOf, reaches } from "./page_steps.mjs";
+import {
+  balanceOf,
+  client,
+  expand,
+  intercept,
+  offersNoPayment,
+  operationsOf,
+  reaches,
+  storedCount,
+} from "./page_steps.mjs";
 
 const shop = process.env.ZEF_SHOP;
 const follow = (page, name) => page.getByRole("link", { name }).first().click();
@@ -118,6 +127,7 @@ async function warnsOfEqualInvoicesWithoutAMemo(newPage) {
   await visit(page, "pay=1&amount=700000&invoice=1");
   await press(page, "Pay 0.70 DEMO");
   await appears(page, ".note.good", "Paid");
+  await until(async () => (await storedCount(page, "journal")) === 0); // the record itself would warn too
   await page.goto("about:blank");
   await page.goBack();
   // The shop's next order may have an equal link, so the page can only warn.
