@@ -99,6 +99,9 @@ test("a link for the rest does not count the payments that preceded it", () => {
     // The page learns only now of the payment that the shop has counted.
     [{ own: paying(700) }, "unclear", null],
     [{ payments: seen("700", 700n) }, "unclear", null],
+    // The rest equals the earlier part, which the search does not find.
+    [{ own: paying(600) }, "unclear", null, 600n],
+    [{ own: timed({ amount: 600n, isOfLink: true }) }, "paid", 0n, 600n],
   ];
   for (const [i, [evidence, state, due, paidBefore = 700n]] of rows.entries()) {
     const found = standing("invoice=1", evidence, paidBefore);

@@ -70,24 +70,25 @@ export class EvidenceWatch {
   }
 
   /** This wallet has just paid the link. @param {any} request @param {bigint} amount */
-  addOwn(request, amount) {
+  addOwn(request, amount, isOfLink = true) {
     const id = idOf(request);
-    this.#own.set(id, { id, amount, byMs: this.#own.get(id)?.byMs ?? Date.now() });
+    const known = this.#own.get(id);
+    this.#own.set(id, { id, amount, byMs: known?.byMs ?? Date.now(), isOfLink: known?.isOfLink || isOfLink });
   }
 
   /** A payment that had ended before this view may be for an earlier link, so only its reference tells. @param {Entry[]} journal */
   #follow(journal) {
     const { link, to, amount, memo } = this.invoice;
-    const isForLink = (/** @type {Entry} */ { pays, route = "" }) =>
-      link.isInvoice ? withoutPayer(route) === withoutPayer(link.fragment) : amount === null || pays?.amount === amount;
-    this.#entries = journal.filter(
-      (it) => it.pays?.to === to && it.pays.memo === memo && (memo !== "" || isForLink(it)),
-    );
+    const isOfLink = (/** @type {Entry} */ { route = "" }) => withoutPayer(route) === withoutPayer(link.fragment);
+    const fits = (/** @type {Entry} */ it) =>
+      link.isInvoice ? isOfLink(it) : amount === null || it.pays?.amount === amount;
+    this.#entries = journal.filter((it) => it.pays?.to === to && it.pays.memo === memo && (memo !== "" || fits(it)));
     if (!this.ledger && this.#entries.some(isOpen)) tabStorage.setItem(this.storageKey, String(Date.now()));
     for (const entry of this.#entries) {
       const { id, status, pays, result } = entry;
       if (isOpen(entry)) this.#followed.add(id);
-      if (status === "done" && pays && result && this.#followed.has(id)) this.addOwn(result.request, pays.amount);
+      if (status === "done" && pays && result && this.#followed.has(id))
+        this.addOwn(result.request, pays.amount, isOfLink(entry));
     }
     this.isKnown ||= this.evidence.isPending; // that needs no validator
     this.#report();
@@ -118,7 +119,7 @@ export class EvidenceWatch {
     if (!wallet || !link.isInvoice || !amount) return;
     const own = await wallet.history.invoicePayment({ to, amount, memo });
     if (own?.isPending) return;
-    if (own && !this.#own.has(own.id)) this.#own.set(own.id, { id: own.id, amount });
+    if (own) this.#own.set(own.id, { id: own.id, amount, ...this.#own.get(own.id), isOfLink: true });
     const search = (/** @type {string} */ account) => wallet.history.paymentsSince({ account, number: 0n }, invoice);
     this.#sent = (await inBatches((await wallet.state()).accounts, search)).flat();
   }

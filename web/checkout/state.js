@@ -10,7 +10,9 @@ import { isExpired } from "../wallet/links.js";
 /**
  * A final payment with the link's recipient and memo. It arrived between `afterMs` and `byMs`, as far as this tab saw.
  * `statedMs` is the payer's word. `follows`: the `paid` of the link that was open when this tab saw it arrive.
- * @typedef {{ id: string, amount: bigint, statedMs?: number | null, afterMs?: number, byMs?: number, follows?: string }} Payment
+ * `isOfLink`: this wallet made it from this very link, and not only with its memo.
+ * @typedef {{ id: string, amount: bigint, statedMs?: number | null, afterMs?: number, byMs?: number, follows?: string,
+ *             isOfLink?: boolean }} Payment
  *
  * Money that the recipient has sent back. `fee` is what it deducted from that.
  * @typedef {{ id: string, amount: bigint, fee: bigint }} Return
@@ -44,7 +46,8 @@ export function standingOf({ link, paidBefore }, evidence, nowMs) {
   const mayPrecede = payments.filter((it) => !isOwn(it) && it.follows !== String(paidBefore));
   const part = partWithin(mayPrecede, paidBefore);
   // A payment that seemed to follow the link may have been the shop's `paid`, which this page saw late.
-  const isDoubtful = part !== paidBefore && partWithin(payments, paidBefore) === paidBefore;
+  const unsure = payments.filter(({ id }) => !own.some((it) => it.id === id && it.isOfLink));
+  const isDoubtful = part !== paidBefore && partWithin(unsure, paidBefore) === paidBefore;
   const earlier = isDoubtful ? paidBefore : (part ?? paidBefore);
   const price = link.isInvoice && link.amount !== null ? link.amount + earlier : null;
   const paid = totalOf(payments);
