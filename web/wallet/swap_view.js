@@ -1,10 +1,10 @@
 // @ts-check
 // One swap or settlement: its participants, its consequences for this wallet, and the actions that are possible now.
 
-import { objection, Swaps } from "../../sdk/index.js";
+import { objection, Swaps, Unavailable } from "../../sdk/index.js";
 import { accountOf } from "../addresses.js";
 import { badge, card, pageHead, redraw } from "../components.js";
-import { ask, link, listOf, make, more, note, siteUrl, table, text } from "../dom.js";
+import { ask, link, listOf, make, more, note, sentence, siteUrl, table, text } from "../dom.js";
 import { narrow, stack } from "../layout.js";
 import { money } from "../money.js";
 import { newIntent } from "./journal.js";
@@ -149,7 +149,10 @@ function acceptBox(wallet, report, { account, receives, fee }) {
   const box = ask([meaning], `Accept and lock account ${account}`, async () => {
     const intent = { ...newIntent(what), swap: { instance, account } };
     const limits = { atLeast: comes?.balance ?? 0n, feeMax: fee };
-    const delay = await attend(wallet, intent, box, () => wallet.proposals.accept(intent, limits));
+    const delay = await attend(wallet, intent, box, () => wallet.proposals.accept(intent, limits)).catch((error) => {
+      // Once the lock is saved, an outage is a delay instead.
+      throw error instanceof Unavailable ? new Error(`${sentence(error.message)} Nothing was sent`) : error;
+    });
     if (delay) return [note("warn", `Signed but not confirmed yet (${delay.message}). The wallet retries.`)];
     return [note("good", `✓ Account ${account} is locked.`)];
   });
