@@ -279,7 +279,9 @@ class Visitor final : public HttpConnection, public std::enable_shared_from_this
     });
   }
   void discard() {
-    stream_.plain().async_read_some(asio::buffer(unread_),
+    // Large, so that a refused body of many MiB ends within the time to linger. Nobody reads it, so connections share it.
+    thread_local std::array<char, long_read_bytes> discarded;
+    stream_.plain().async_read_some(asio::buffer(discarded),
                                     [self = shared_from_this()](const ErrorCode& error, std::size_t) {
                                       if (error) return self->close();
                                       self->discard();
