@@ -7,6 +7,7 @@ import signal
 import subprocess
 import unittest
 
+from relay import SUBMIT_PROOF, first_held
 from support import Network, Server, patience, remove, run, temporary_folder, wait_until, zef
 
 
@@ -114,6 +115,17 @@ class Payments(unittest.TestCase):
         with open(receipt, "w") as file:
             json.dump(content, file)
         self.assertNotEqual(run("wallet", "verify", receipt, "--genesis", genesis).status, 0)
+
+    def test_verifying_a_receipt_delivers_a_withheld_payment(self):
+        genesis, network = (os.path.join(self.net.dir, name) for name in ("genesis.json", "network.json"))
+        account = self.wallet("open", "2", "--funding", "100000", "--json").json["new_account"]
+        transfer = ("wallet", "transfer", account, "3", "77", "--dir", self.net.dir)
+        first_held(network, transfer, lambda variant: variant == SUBMIT_PROOF)
+        receipt = os.path.join(self.folder, "withheld.json")
+        self.wallet("receipt", account, "0", "--out", receipt)
+        before = int(self.wallet("show", "3", "--json").json["accounts"][0]["balance"])
+        self.assertEqual(run("wallet", "verify", receipt, "--genesis", genesis).status, 0)
+        wait_until(lambda: int(self.wallet("show", "3", "--json").json["accounts"][0]["balance"]) == before + 77, "the payment arrives")
 
     def assert_another_network_confirms_nothing(self, receipt, genesis):
         folder = temporary_folder()

@@ -4,6 +4,7 @@
 #include "cli/committee_flags.h"
 #include "cli/wallet/commands.h"
 #include "client/epochs_file.h"
+#include "client/foreign_proof.h"
 #include "client/receipt.h"
 #include "client/tags.h"
 #include "files/files.h"
@@ -68,7 +69,8 @@ Exit make_receipt(const ReceiptFlags& flags) {
                                        flags.file.string(), at.value(), session->address(uid)));
 }
 
-// E11 in docs/reference/epoch-rules.md. Without a session, only the known epochs count.
+// E11 in docs/reference/epoch-rules.md. Without a session, only the known epochs count. With one, the validators execute the
+// proof, because a payer may withhold its certificate from them until they no longer trust its signers.
 wallet_app::Attempt<> check_signers(WalletSession* session, const protocol::Network& network,
                                     const protocol::Proof& proof) {
   if (session == nullptr) {
@@ -78,7 +80,7 @@ wallet_app::Attempt<> check_signers(WalletSession* session, const protocol::Netw
                   "omit --offline");
   }
   if (!session->knows_newest()) return reject({client::FailureKind::unavailable, std::string(committee_is_unknown)});
-  const auto heard = session->run("querying the validators", session->quorum->bear_out(proof));
+  const auto heard = session->run("querying the validators", client::execute_receipt(*session->quorum, proof));
   if (heard) return {};
   if (heard.error().kind != client::FailureKind::not_found) return reject(heard.error());
   return reject("proves_nothing", "the receipt is not valid: " + heard.error().message);
@@ -145,7 +147,8 @@ void add_wallet_receipts(Program& program, CLI::App& wallet) {
                    "After an account: the sequence number of its operation, as shown by 'zef wallet history'");
   make->add_option("--out", made.file, "Receipt file to create. Default: stdout");
 
-  auto [check, checked] = add_command(program, wallet, "verify", "Verify a receipt. Needs no wallet", run_verify);
+  auto [check, checked] = add_command(
+      program, wallet, "verify", "Verify a receipt, and make sure that it is executed. Needs no wallet", run_verify);
   check.add_option("file", checked.file, "Receipt file to verify")->required();
   check.add_option("--genesis", checked.genesis, "Genesis file of the network");
   checked.committee.add_to(check);
