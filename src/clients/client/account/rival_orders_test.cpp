@@ -189,6 +189,20 @@ TEST_F(RivalOrders, a_sweep_completes_an_inherited_lock_although_a_late_standing
   EXPECT_EQ(received(), 100);
 }
 
+TEST_F(RivalOrders, an_attempt_at_one_member_does_not_hold_up_the_sweep_while_another_is_silent) {
+  for (const std::size_t voter : {0, 1, 2}) vote(voter, transfer(100));
+  net.set_away(3, true);
+  const ShowEpochs shown{{net.change({})}};
+  for (const auto& validator : net.validators) (void)validator->answer(shown);
+  net.run(driver->learn_epochs());
+  ASSERT_TRUE(net.run(driver->migrate_to_newest(payer)));
+  prepare(attempt(100, 0), {0});
+  migration::Sweeper sweeper(*driver, {});
+  EXPECT_TRUE(net.run(sweeper.run()).unfinished.empty());
+  EXPECT_EQ(pay(5).value().request.sequence_number, SequenceNumber(1));
+  EXPECT_EQ(received(), 105);
+}
+
 TEST_F(RivalOrders, a_wallet_completes_an_inherited_lock_before_the_sweep) {
   lock(attempt(100, 0), {0, 1});
   const ShowEpochs shown{{net.change({0, 1})}};

@@ -3,16 +3,18 @@
 #include <fmt/ranges.h>
 
 #include "client/quorum/standings.h"
+#include "client/quorum/submission.h"
 #include "protocol/group.h"
 
 namespace zef::client {
 namespace {
 
-// Whether the validator voted, for this order or for a conflicting one.
+// Whether the validator voted: for this order, for a conflicting one, or in a round.
 Task<bool> ask_once(ValidatorConnection& validator, Query order, Duration time, std::optional<Refusal>& conflict) {
   const auto answer = co_await validator.ask(std::move(order), time);
   const auto* refused = answer ? std::get_if<Refused>(&*answer) : nullptr;
-  const bool conflicts = refused != nullptr && std::holds_alternative<PreviousRequestPending>(refused->why);
+  const bool conflicts = refused != nullptr &&
+                         (std::holds_alternative<PreviousRequestPending>(refused->why) || is_permanent(refused->why));
   if (conflicts) conflict = refused->why;
   co_return conflicts || (answer && std::holds_alternative<Voted>(*answer));
 }
@@ -22,8 +24,8 @@ struct ConflictQuery : Broadcast {
   std::optional<Refusal> conflict;
 };
 
-// An owner who signed several requests may have taken the vote of at most f weight away from this one. If a Byzantine member
-// withholds its vote too, no retry helps: that is reported as a conflict, so that the two cannot hold up a sweep.
+// With another request or an attempt, the owner may have taken the vote of at most f weight away from this order. If a
+// Byzantine member withholds its vote too, no retry helps: that is reported as a conflict, so that the two cannot hold up a sweep.
 Task<Outcome<Certificate>> submit_bound(QuorumDriver::Impl& driver, RequestOrder order) {
   Poll poll;
   auto certificate = co_await driver.submit(order, poll);

@@ -28,6 +28,8 @@ struct Submission : Gathering {
 
 inline constexpr int vote_helps_max = 4;  // for one validator that lags
 
+// Whether waiting cannot help, as for a fast order at a validator that has entered a round (P5).
+[[nodiscard]] bool is_permanent(const Refusal& refusal);
 // Whether a validator that has executed a request with this number would refuse so.
 [[nodiscard]] bool may_be_ahead(const Refusal& refusal, const Request& request);
 Task<void> end_if_number_is_used(QuorumDriver::Impl& driver, std::shared_ptr<Submission> submission);

@@ -36,12 +36,6 @@ Asked<SignedAnswer> read_vote(const Submission& submission, ValidatorConnection&
                       std::move(vote.signature)};
 }
 
-// P5: the validator has entered a round, so waiting does not help a fast order.
-bool is_permanent(const Refusal& refusal) {
-  const auto* unavailable = std::get_if<Unavailable>(&refusal);
-  return unavailable != nullptr && unavailable->why.starts_with(permanent_refusal_prefix);
-}
-
 // An attempt overlaps the first query for epochs. The members that a new epoch has replaced may never respond.
 Task<void> end_if_replaced(std::shared_ptr<Submission> submission) {
   co_await submission->driver.first_refresh->wait();
@@ -68,6 +62,11 @@ bool may_be_bound(const Refusal& refusal, Epoch epoch) {
 }
 
 }  // namespace
+
+bool is_permanent(const Refusal& refusal) {
+  const auto* unavailable = std::get_if<Unavailable>(&refusal);
+  return unavailable != nullptr && unavailable->why.starts_with(permanent_refusal_prefix);
+}
 
 Commitment verified_commitment(QuorumDriver::Impl& driver, const ValidatorConnection& validator,
                                const AccountFacts& account, const Uid& uid, Contended reported) {
