@@ -21,7 +21,7 @@ Task<Result<Anchored<Ballot>>> read_ballot_at(store::ObjectStore& store, std::st
 }
 
 Result<void> check_one_intact(const Anchored<Ballot>& own, const Anchored<Ballot>& copy) {
-  if (own.intact || copy.intact || (!own.tag && !copy.tag)) return {};
+  if (own.intact || copy.intact) return {};
   return corrupt_object(ballot_key(), "damaged or missing, and the anchor has no intact copy");
 }
 
@@ -67,6 +67,11 @@ Task<Result<bool>> try_cast_vote(store::ObjectStore& store, const CastVote& vote
 }
 
 }  // namespace
+
+Task<Result<void>> create_ballot(store::ObjectStore& store) {
+  ZEF_CO_TRY(co_await create_object(store, ballot_key(), encode_checksummed(Ballot{})));
+  co_return Result<void>{};
+}
 
 Task<Result<Ballot>> read_ballot(store::ObjectStore& store) {
   ZEF_CO_TRY_ASSIGN(auto& ballot, co_await read_ballot_at(store, ballot_key()));

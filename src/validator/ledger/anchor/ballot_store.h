@@ -15,6 +15,9 @@
 
 namespace zef::ledger {
 
+// Gives a store that has never had a ballot an empty one. Everywhere else, two missing ballots are damage.
+Task<Result<void>> create_ballot(store::ObjectStore& store);
+
 // The store's ballot; an empty one if there is none. Errors: corrupt, and those of the store.
 Task<Result<protocol::Ballot>> read_ballot(store::ObjectStore& store);
 

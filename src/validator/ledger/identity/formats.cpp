@@ -193,6 +193,8 @@ Task<Result<void>> mark_upgrade_begun(store::ObjectStore& store) {
 Task<Result<void>> prepare_format(store::ObjectStore& store, Rng& rng, std::uint32_t format) {
   ZEF_CO_TRY_ASSIGN(const auto& owners, co_await read_owners_or_marker(store));
   if (!owners.tag) ZEF_CO_TRY(co_await write_owners(store, rng, owners));
+  ZEF_CO_TRY_ASSIGN(const auto& named, co_await read_format(store, format_key()));
+  if (named.value_or(0) < served_format_min) ZEF_CO_TRY(co_await create_ballot(store));
   ZEF_CO_TRY(co_await copy_ballot(store, store));
   co_return co_await write_format(store, format);
 }

@@ -131,9 +131,12 @@ TEST_F(Repair, of_either_ballot_needs_the_other) {
       EXPECT_THAT(findings(), ::testing::IsEmpty());
       EXPECT_EQ(get(ledger::ballot_key()), ballot);
     }
-  for (const std::string& key : keys) spoil(key, false);
-  pass(61);
-  EXPECT_THAT(findings(), ::testing::ElementsAre(::testing::HasSubstr("no intact copy")));
+  for (const bool is_lost : {false, true}) {
+    for (const std::string& key : keys) spoil(key, is_lost);
+    pass(61);
+    EXPECT_THAT(findings(), ::testing::ElementsAre(::testing::HasSubstr("no intact copy")));
+    EXPECT_FALSE(run(ledger::cast_vote(joined, [](protocol::Ballot ballot) { return ballot; })));
+  }
 }
 
 TEST_F(Repair, of_a_stale_ballot_happens_at_the_start_and_a_lagging_copy_is_no_finding) {
