@@ -122,8 +122,11 @@ Task<Result<FoundSeat>> find_seat(store::ObjectStore& store, const protocol::Net
   ZEF_CO_TRY_ASSIGN(const auto index,
                     co_await index_of_key(store, network, key, of_network ? &*identity : nullptr, newcomer));
   ZEF_CO_TRY(identity);
-  ZEF_CO_TRY(check_same_identity(*identity, {network.id, index}));
   ZEF_CO_TRY_ASSIGN(const auto& bound, co_await read_bound_key(store));
+  if (of_network && bound.key == key && identity->validator != index)
+    co_return damaged_identity(network_key(), fmt::format("damaged, because the store's key has the index {}, not {}",
+                                                          index.value(), identity->validator.value()));
+  ZEF_CO_TRY(check_same_identity(*identity, {network.id, index}));
   if (bound.key) {
     ZEF_CO_TRY(check_same_key(*bound.key, key));
     co_return FoundSeat{index, !bound.intact};

@@ -96,5 +96,14 @@ TEST_F(StoreKey, a_wrong_key_cannot_lock_a_founder_out_of_the_store_of_an_earlie
   EXPECT_TRUE(would_bind(net.validator_key(1).public_key()));
 }
 
+TEST_F(StoreKey, another_index_beside_the_bound_key_is_damage) {
+  initialise();
+  ASSERT_TRUE(executor.run_until(bind_store(*store, seated)));
+  ASSERT_TRUE(executor.run_until(store->del(network_key())));
+  ASSERT_TRUE(
+      bucket->put_if_absent(network_key(), encode_object(StoreIdentity{net.id(), protocol::ValidatorIndex(1)})));
+  EXPECT_EQ(executor.run_until(find_seat(*store, net.network(), seated, true)).error().object, network_key());
+}
+
 }  // namespace
 }  // namespace zef::ledger
