@@ -63,7 +63,7 @@ async function payFourTimes({ genesis, phrase, gateways }) {
 }
 
 const site = createServer(({ url }, response) => {
-  if (!/^\/\w+\.js$/.test(url)) return response.setHeader("Content-Type", "text/html").end();
+  if (!/^(\/[\w-]+)+\.js$/.test(url)) return response.setHeader("Content-Type", "text/html").end();
   response.setHeader("Content-Type", "text/javascript").end(readFileSync(`${sdk}/src${url}`));
 });
 try {
