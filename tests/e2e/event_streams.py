@@ -119,7 +119,7 @@ class EventStreams(unittest.TestCase):
     def test_the_shops_events_pass_nginx_at_once_and_match_its_openapi_document(self):
         tokens = os.path.join(self.folder, "tokens.json")
         with open(tokens, "w", opener=lambda name, flags: os.open(name, flags, 0o600)) as file:
-            json.dump([{"name": "shop", "token": TOKEN, "invoices": True, "pay_from": ["2"], "a_day": 100}], file)
+            json.dump([{"name": "shop", "token": TOKEN, "invoices": True, "pay_from": ["2"], "a_day": 9000}], file)
         shop = self.serve("wallet", "serve", "--tokens", tokens, "--metrics", "127.0.0.1:0").line
         with urllib.request.urlopen(shop["url"] + "/v1/openapi.json", timeout=patience) as response:
             document = json.load(response)

@@ -37,7 +37,7 @@ class OpenApi(ShopCase):
 
     def test_the_documents_are_clean_and_a_generated_client_pays(self):
         rights = [
-            {"name": "shop", "token": self.tokens["shop"], "invoices": True, "pay_from": ["0", "1"], "a_day": 2000}
+            {"name": "shop", "token": self.tokens["shop"], "invoices": True, "pay_from": ["0", "1"], "a_day": 5000}
         ]
         private_file(self.path("tokens.json"), json.dumps(rights))
         done("wallet", "backup", self.path("faucet"), "--dir", self.net.dir)

@@ -85,7 +85,7 @@ class ShopCase(unittest.TestCase):
         self.tokens = {name: os.urandom(32).hex() for name in ("shop", "poor", "looks")}
         rights = [
             {"name": "shop", "invoices": True, "pay_from": ["0"], "a_day": 10**9},
-            {"name": "poor", "invoices": False, "pay_from": ["0"], "a_day": 100},
+            {"name": "poor", "invoices": False, "pay_from": ["0"], "a_day": 2000},
             {"name": "looks", "invoices": False, "pay_from": [], "a_day": 0},
         ]
         rights = [{**right, "token": self.tokens[right["name"]]} for right in rights]
@@ -342,7 +342,7 @@ class Shop(ShopCase):
         at_once([(f"other {i}", 10, "shop") for i in range(8)])
         self.assertEqual(balance() - before, 90)
         at_once([(f"poor {i}", 30, "poor") for i in range(8)])
-        self.assertEqual(balance() - before, 90 + 90)  # three of them are 100 at most
+        self.assertEqual(balance() - before, 90 + 30)  # the limit covers one of them with its fee
 
     def test_a_rejected_webhook_blocks_nothing_and_can_be_replayed(self):
         scripts = {"bad": [400, 500], "busy": [(429, {"Retry-After": "2"})], "gone": [410]}
@@ -431,7 +431,7 @@ class Shop(ShopCase):
         other = ("--dir", self.net.dir, "--wallet", self.path("other"))
         done("wallet", "create", *other)
         foreign = done("wallet", "key", *other).out.strip()
-        right = {"name": "shop", "token": self.tokens["shop"], "invoices": True, "pay_from": [*"012"], "a_day": 40}
+        right = {"name": "shop", "token": self.tokens["shop"], "invoices": True, "pay_from": [*"012"], "a_day": 10**6}
         private_file(self.path("tokens.json"), json.dumps([right]))
         self.serve("--metrics", "127.0.0.1:0")
         for account in "12":

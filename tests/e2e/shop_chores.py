@@ -105,7 +105,7 @@ class Chores(StatementCase):
         )
         self.assertEqual([it["id"] for it in self.statement("1", 2, opening)], [it["id"] for it in paid["payments"]])
 
-        self.allow("1", "2", a_day=opening)
+        self.allow("1", "2", a_day=opening + 5000)
         wait_until(lambda: self.refusal("quotes", "", {**one, "from": "2"})[0] == 200, "the limit is raised")
         everything = {"from": "1", "to": self.address(9, "3"), "amount": "everything"}
         quote = self.post("quotes", "", everything)

@@ -14,7 +14,6 @@ class ReturnedExcess : public Handlers {
   ReturnedExcess() {
     // Each round trip then takes one turn.
     for (std::size_t i = 0; i < 4; ++i) services_.net[i].set_delays([] { return std::chrono::milliseconds(10); });
-    token_ = "rich";
     restart();
     bill("r");
   }

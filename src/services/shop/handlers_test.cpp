@@ -26,8 +26,12 @@ TEST_F(Handlers, every_endpoint_of_the_shop_needs_a_token) {
   EXPECT_EQ(protected_endpoints, 22U);
 }
 
-TEST_F(Handlers, the_shop_pays_once_for_a_key_and_within_the_tokens_limit) {
-  const net::HttpRequest payment = post("/v1/payments", R"({"from": "0", "to": "3", "amount": 60})");
+TEST_F(Handlers, the_shop_pays_once_for_a_key_and_within_the_tokens_limit_with_its_fees) {
+  restart_as("poor");
+  const net::HttpRequest payment = post("/v1/payments", R"({"from": "0", "to": "3", "amount": 200})");
+  EXPECT_EQ(
+      ask_shop(post("/v1/accounts", R"({"from": "0", "amount": 100})"), {{"idempotency-key", "o"}}).json()["title"],
+      "LimitReached");
   EXPECT_EQ(ask_shop(payment).status(), 400U);
   for (int i = 0; i < 2; ++i) EXPECT_EQ(ask_shop(payment, {{"idempotency-key", "a/b"}}).json()["sequence_number"], "0");
   EXPECT_EQ(ask_shop(payment, {{"idempotency-key", "c"}}).json()["title"], "LimitReached");
@@ -111,9 +115,7 @@ TEST_F(Handlers, a_key_does_not_pay_again_beside_an_account_that_the_wallet_lack
   wallet::testing::Person other(services_.net, services_.directory / "other", 4, 1);
   ASSERT_TRUE(services_.net.run(
       wallet::testing::transfer_once(other.wallet(), protocol::Uid::genesis(4), {transfer.payments.front()}, "/k")));
-  token_ = "wide";
-  services_.stop();
-  services_.start({"wide"});
+  restart_as("wide");
   EXPECT_EQ(pay("k").status(), 422U);
   EXPECT_EQ(pay("new").json()["sequence_number"], "0");
 }
@@ -449,6 +451,7 @@ TEST_F(Handlers, a_restored_shop_completes_a_payment_that_one_validator_holds) {
 }
 
 TEST_F(Handlers, a_return_that_loses_its_number_frees_its_payment_and_the_daily_limit) {
+  restart_as("poor");
   customer_pays(2, 60, "typo");
   ASSERT_EQ(create_invoice().status(), 200U);
   const std::string id = ask_shop(get("/v1/unmatched-payments")).json()["payments"][0]["id"];
@@ -460,7 +463,7 @@ TEST_F(Handlers, a_return_that_loses_its_number_frees_its_payment_and_the_daily_
   ASSERT_TRUE(services_.net.run(services_.net.account(*customers_, 0)->run(protocol::Skip{})));
   const std::string body = codec::Json{{"payment", id}}.dump();
   EXPECT_TRUE(eventually([&] { return ask_shop(post("/v1/invoices/r/assign", body)).status() == 200U; }));
-  EXPECT_EQ(pay("k", 60).status(), 200U);
+  EXPECT_EQ(pay("k", 200).status(), 200U);
 }
 
 TEST_F(Handlers, the_faucet_does_not_pay_a_new_account_again_under_its_uid) {

@@ -5,6 +5,8 @@
 #include <algorithm>
 
 #include "client/tags.h"
+#include "wallet/accounts/fees.h"
+#include "wallet/accounts/openings.h"
 #include "wallet/payouts/payouts.h"
 
 namespace zef::shop {
@@ -56,6 +58,16 @@ bool fulfils(const protocol::NetworkId& network, const protocol::Request& reques
     wanted.front().recipient = paid.front().recipient;
   }
   return paid == wanted;
+}
+
+protocol::Balance cost_of(const protocol::Network& network, PaymentOrder order) {
+  protocol::Balance cost = 0;
+  if (const auto child = wallet::sample_child(order.from); child && order.opens) {
+    order.payments.front().recipient = protocol::Account{*child};
+    cost = wallet::opening_fee(network, *child);
+  }
+  for (const Payment& payment : order.payments) cost += payment.amount.value();
+  return cost + wallet::transfer_fee(network, order.from, order.payments).value();
 }
 
 wallet::PaymentRequest request_for(const PaymentOrder& order) {

@@ -15,6 +15,8 @@ namespace zef::shop {
 // Whether the request is what the order asks for. `token_name` is that of the caller.
 [[nodiscard]] bool fulfils(const protocol::NetworkId& network, const protocol::Request& request,
                            const PaymentOrder& order, const std::string& token_name);
+// The amounts and the fees, as if the order were paid outside a batch.
+[[nodiscard]] protocol::Balance cost_of(const protocol::Network& network, PaymentOrder order);
 // Without a reference.
 [[nodiscard]] wallet::PaymentRequest request_for(const PaymentOrder& order);
 

@@ -7,7 +7,6 @@
 #include "base/log_digest.h"
 #include "client/receipt.h"
 #include "protocol/address.h"
-#include "wallet/accounts/fees.h"
 #include "wallet/file/storage_failure.h"
 
 namespace zef::shop {
@@ -213,17 +212,16 @@ std::expected<void, Problem> Payer::reserve(const std::string& reference, const 
       static_cast<std::uint64_t>(std::clamp<protocol::Balance>(sum, 0, protocol::Amount::max)));
   ZEF_TRY_ASSIGN(const bool allowed, or_problem(file_.reserve(reference, token.name, day, amount, token.a_day)));
   if (allowed) return {};
-  return problem(
-      403, "LimitReached",
-      fmt::format("the payment would exceed this token's limit of {} per day", file_.currency().format(token.a_day)));
+  return problem(403, "LimitReached",
+                 fmt::format("the payment and its fee would exceed this token's limit of {} per day",
+                             file_.currency().format(token.a_day)));
 }
 
 // Runs when the wallet has just read the balance that it is about to send. The wallet knows no Problem, so `result` keeps it.
 Task<client::Outcome<void>> Payer::reserve_balance(const PaymentOrder& order, const std::string& reference,
                                                    const Token& token, std::expected<void, Problem>& result) {
   ZEF_CO_TRY_ASSIGN(const auto& view, wallet::or_storage(session_.wallet->accounts().view(order.from)));
-  const protocol::Amount fee = wallet::transfer_fee(session_.quorum->network(), order.from, order.payments);
-  result = reserve(reference, token, view.chain.balance - fee.value());
+  result = reserve(reference, token, view.chain.balance);
   co_return result ? client::Outcome<void>() : client::failed(client::FailureKind::invalid, "the limit is reached");
 }
 
@@ -244,9 +242,7 @@ Task<Payer::Paid> Payer::pay_new(const PaymentOrder& order, const std::string& r
                                  HistoryCheck check) {
   if (const auto view = session_.wallet->accounts().view(order.from); view && view->pays_by_order())
     co_return cannot_sign_alone(*view);
-  protocol::Balance sum = 0;
-  for (const protocol::Payment& payment : order.payments) sum += payment.amount.value();
-  ZEF_CO_TRY(reserve(reference, token, sum));
+  ZEF_CO_TRY(reserve(reference, token, cost_of(session_.quorum->network(), order)));
   co_return co_await transfer(order, reference, std::move(check));
 }
 

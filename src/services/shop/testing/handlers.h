@@ -67,6 +67,11 @@ class Handlers : public ::testing::Test {
   std::uint64_t operations_of_the_shop() {
     return services_.net[0].account(protocol::Uid::genesis(0)).value().next.value();
   }
+  void restart_as(const std::string& token) {
+    token_ = token;
+    services_.stop();
+    services_.start({token});
+  }
   void back_up() {
     for (const char* name : {"backup", "backup.shop"}) std::filesystem::remove(services_.directory / name);
     ASSERT_TRUE(services_.session->wallet->backup(services_.directory / "backup"));

@@ -47,7 +47,7 @@ void Services::start(const std::vector<std::string>& token_names, std::set<proto
                       {"token", secret_of(name)},
                       {"invoices", true},
                       {"pay_from", accounts},
-                      {"a_day", name == "rich" ? 100'000 : 100}});
+                      {"a_day", name == "poor" ? 1000 : 100'000}});
   }
   ZEF_CHECK(files::write_file(directory / "tokens", as_bytes(tokens.dump()), 0600));
   shop = make_shop(*session, *file, Rights::read(directory / "tokens", session->network.id).value(),

@@ -19,8 +19,8 @@ class Services {
   // The faucet pays 1,000 from account 1, and asks for no work.
   explicit Services(protocol::Amount faucet_a_day) : faucet_a_day_(faucet_a_day) { start(); }
 
-  // Closes all files. Each token may pay 100 per day from account 0; "other" pays from account 1, "both" from either.
-  // "wide" also names account 4, which the wallet lacks, and "rich" may pay 100,000.
+  // Closes all files. Each token may spend 100,000 per day from account 0; "other" pays from account 1, "both" from either.
+  // "wide" also names account 4, which the wallet lacks, and "poor" may spend 1,000.
   void stop();
   void start(const std::vector<std::string>& token_names = {"shop"}, std::set<protocol::Uid> ignored = {});
 
