@@ -104,13 +104,13 @@ class Exchange:
     # ---- withdrawals
 
     def balance(self, customer: int) -> int:
-        """What the customer may withdraw: a withdrawal is deducted from its request on, and only once."""
+        """What the customer may spend: a withdrawal's amount is deducted from its request on, and only once."""
         amounts = self.books.execute(
-            "SELECT amount FROM entries WHERE customer = :it "
-            "UNION ALL SELECT '-' || amount FROM due WHERE customer = :it",
+            "SELECT amount, fee FROM entries WHERE customer = :it "
+            "UNION ALL SELECT '-' || amount, 0 FROM due WHERE customer = :it",
             {"it": str(customer)},
         )
-        return sum(int(amount) for (amount,) in amounts)
+        return sum(int(amount) - int(fee) for amount, fee in amounts)
 
     def withdraw(self, customer: int, name: str, recipient: str, amount: int) -> Json:
         """Only notes the request. Repeating it changes nothing."""
@@ -146,13 +146,14 @@ class Exchange:
             (count,) = self.books.execute(
                 "SELECT count(*) FROM entries WHERE customer = ? AND withdrawal != ''", (customer,)
             ).fetchone()
-            entries = self.books.execute("SELECT amount FROM entries WHERE customer = ?", (customer,))
-            held = sum(int(amount) for (amount,) in entries)
+            entries = self.books.execute("SELECT amount, fee FROM entries WHERE customer = ?", (customer,))
+            held = sum(int(amount) - int(fee) for amount, fee in entries)
         if not oldest:
             return
         name, recipient, amount = oldest
         order = {"from": self.account, "to": recipient, "amount": amount, "memo": f"Withdrawal {customer}/{name}"}
-        is_covered = int(amount) <= held  # restored books may have accepted too much
+        order["max_fee"] = rest = held - int(amount)  # the customer pays the fee
+        is_covered = rest >= 0  # restored books may have accepted too much
         why = self.pay(order, f"withdrawal-{customer}-{count}") if is_covered else "the customer has too little"
         if why:
             print(f"withdrawal {customer}/{name} is refused: {why}", file=sys.stderr)
@@ -162,11 +163,11 @@ class Exchange:
                 )
 
     def pay(self, order: Json, key: str) -> str:
-        """Returns why the order is wrong, if it is. After an exception it may have paid, or may pay later."""
+        """Returns why the order is refused, if it is. After an exception it may have paid, or may pay later."""
         try:
             self.call("payments", order, key=key)
         except Problem as problem:
-            if problem.status not in (400, 422):
+            if problem.status not in (400, 422) and problem.title != "LimitReached":
                 raise
             return "" if self.is_used(key) else str(problem)  # the events will bring the withdrawal that used it
         return ""
@@ -227,13 +228,12 @@ class Exchange:
         opening = int(held)
         for line in self.statement():
             opening = int(line["balance"]) - int(line["amount"]) + int(line["fee"])
-        sums, balances = {"customers": 0, "own": opening}, collections.Counter[str]()
+        balances = collections.Counter({"": opening})
         for customer, amount, fee in self.books.execute("SELECT customer, amount, fee FROM entries"):
-            sums["customers" if customer else "own"] += int(amount)
-            sums["own"] -= int(fee)
-            balances[customer] += int(amount)
-        if overdrawn := [customer for customer, balance in balances.items() if customer and balance < 0]:
-            raise ValueError(f"these customers have withdrawn more than they had: {overdrawn}")
+            balances[customer] += int(amount) - int(fee)
+        if overdrawn := {customer or "the exchange": balance for customer, balance in balances.items() if balance < 0}:
+            raise ValueError(f"these have spent other customers' money: {overdrawn}")
+        sums = {"customers": balances.total() - balances[""], "own": balances[""]}
         if sum(sums.values()) != int(held):
             raise ValueError(f"the books have {sums}, but the account holds {held}: a payment may be in flight")
         return {**sums, "held": int(held)}

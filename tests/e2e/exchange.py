@@ -48,8 +48,9 @@ class Exchange(StatementCase):
 
     def withdraw(self, customer, name, amount):
         self.exchange("withdraw", customer, name, self.address(7, "3"), amount)
-        self.expected[customer] -= amount
-        self.withdrawn[f"Withdrawal {customer}/{name}"] = amount
+        order = {"from": "1", "to": self.address(7, "3"), "amount": amount, "memo": f"Withdrawal {customer}/{name}"}
+        self.expected[customer] -= int(self.post("quotes", "", order)["total"])
+        self.withdrawn[order["memo"]] = amount
 
     def kill_while_paying(self, name, victim):
         key = f"withdrawal-42-{sum(memo.startswith('Withdrawal 42/') for memo in self.withdrawn)}"
@@ -94,7 +95,8 @@ class Exchange(StatementCase):
         self.assertEqual(self.attempt("withdraw", 42, "too-much", 3, 10_001), [])
         self.assertIn("has less than", self.complaint)
         self.exchange("withdraw", 42, "nowhere", "3/99", 100)
-        self.await_balances()  # it was refused
+        self.exchange("withdraw", 0, "no-fee", 3, 9999)
+        self.await_balances()  # they were refused
         self.withdraw(0, "due-in-backup", 300)
         done("wallet", "backup", self.path("backup"), "--dir", self.net.dir)
         shutil.copy(self.path("books"), self.path("books.backup"))
@@ -142,7 +144,7 @@ class Exchange(StatementCase):
         opening, balance, fees = export.execute(
             "SELECT opening, balance, fees_paid + burned FROM account WHERE uid = '1'"
         ).fetchone()
-        self.assertEqual(sums, {"customers": self.expected.total(), "own": opening + 555 - fees, "held": balance})
+        self.assertEqual(sums, {"customers": self.expected.total(), "own": opening + 555, "held": balance})
 
         days = [self.exchange("close", first_day + datetime.timedelta(days)) for days in (0, 1)]  # past midnight too
         self.assertEqual(sum(day["fees"] for day in days), fees)
@@ -154,12 +156,12 @@ class Exchange(StatementCase):
         self.serve()
         self.deposit_for_all(9000)
         self.await_balances()
-        self.exchange("withdraw", 42, "refused", "3/0", 9000)
+        self.exchange("withdraw", 42, "refused", "3/0", 7000)
         shutil.copy(self.path("books"), self.path("books.backup"))
         self.await_balances()
         self.customers("open", 3)
-        self.withdraw(42, "paid", 8000)
-        self.await_sent(42, "paid", 8000)
+        self.withdraw(42, "paid", 6000)
+        self.await_sent(42, "paid", 6000)
         self.exchange("reconcile")
 
         shutil.copy(self.path("books.backup"), self.path("books"))
@@ -174,28 +176,34 @@ class Exchange(StatementCase):
         self.deposit_for_all(9000)
         self.await_balances()
         shutil.copy(self.path("books"), self.path("books.backup"))
-        self.withdraw(42, "first", 9000)
-        self.await_sent(42, "first", 9000)
+        self.withdraw(42, "first", 7000)
+        self.await_sent(42, "first", 7000)
         held = self.net.balance(1)
 
         # As if the first were still waiting in the server, these books get no event of it.
         shutil.copy(self.path("books.backup"), self.path("books"))
         with contextlib.closing(sqlite3.connect(self.path("books"))) as books, books:
             books.execute("UPDATE cursor SET after = ?", (self.get("events")["next"],))
-        self.assertEqual(self.exchange("withdraw", 42, "second", 3, 9000), {"state": "due"})
+        self.assertEqual(self.exchange("withdraw", 42, "second", 3, 7000), {"state": "due"})
         self.exchange("sync")
         self.assertEqual(self.net.balance(1), held)
         self.exchange("reconcile")
         self.await_balances()
-        self.assertEqual(self.exchange("withdraw", 42, "second", 3, 9000), {"state": "refused"})
+        self.assertEqual(self.exchange("withdraw", 42, "second", 3, 7000), {"state": "refused"})
 
     def test_a_withdrawal_that_cannot_be_paid_now_delays_nothing_else(self):
         self.expected, self.withdrawn = collections.Counter(), {}
         for customer in CUSTOMERS:  # before the server's first start, so there are no events
-            self.customers("transfer", 2, deposit_address(self.net.line["network"], 1, customer), 9000)
-            self.expected[customer] = 9000
+            self.customers("transfer", 2, deposit_address(self.net.line["network"], 1, customer), 12_000)
+            self.expected[customer] = 12_000
+        self.allow("1", a_day=5000)
         self.serve()
         self.await_balances()
+        self.exchange("withdraw", 42, "over-the-limit", 3, 5000)
+        self.await_balances()  # it was refused
+        self.allow("1", "2")
+        order = {"from": "2", "to": "3", "amount": 5}
+        wait_until(lambda: self.ask("POST", "/v1/quotes", order)[0] == 200, "the limit is raised")
         self.exchange("withdraw", 0, "small", 3, 1000)
         self.exchange("withdraw", 42, "large", 3, 9000)
         self.exchange("withdraw", CUSTOMERS[-1], "later", 3, 1000)
@@ -204,6 +212,8 @@ class Exchange(StatementCase):
         self.assertRegex(self.complaint, r"^exchange: a withdrawal of customer 42 stays due: [^\n]*\n$")
         for customer in (0, CUSTOMERS[-1]):
             self.assertEqual(self.ask("GET", f"/v1/payments/withdrawal-{customer}-0")[0], 200)
+        self.assertEqual(self.attempt("reconcile"), [])
+        self.assertIn("spent other customers' money: {'the exchange': -", self.complaint)
 
 
 if __name__ == "__main__":
