@@ -60,9 +60,11 @@ class Chores(StatementCase):
         self.addCleanup(stream.close)
         stream.request("GET", "/v1/events", headers={"Authorization": f"Bearer {old}", "Accept": "text/event-stream"})
         events = stream.getresponse()
+        self.assertEqual(self.refusal("payments", "a", payment), (403, "Forbidden"))
         private_file(self.path("tokens.json"), "[{")
         wait_until(lambda: "cannot reload the tokens" in self.server.errors(), "the server complains")
-        self.assertEqual(self.refusal("payments", "a", payment), (403, "Forbidden"))
+        self.assertEqual(self.refusal("payments", "a", {**payment, "from": "1"}), (503, "NotReady"))
+        self.assertIn("tokens file", self.ask("GET", "/readyz")[1]["detail"])
 
         self.tokens["shop"] = "n" * 32
         self.allow("2")

@@ -17,6 +17,7 @@ Health health_of(const ShopStatus& status) {
   std::string obstacle;
   if (!status.network_reachable) obstacle = no_quorum;
   if (!status.storage_works) obstacle = "the state file cannot be used: check the disk and the service log";
+  if (!status.has_tokens) obstacle = unusable_tokens;
   if (!status.losses.empty()) obstacle = status.losses;
   const ShopCounts& counts = status.counts;
   return {

@@ -20,9 +20,13 @@ struct Health {
   std::vector<Gauge> gauges;
 };
 
+// Anybody may read this, so it must not quote the file.
+inline constexpr const char* unusable_tokens = "the tokens file cannot be used: check the service log";
+
 struct ShopStatus {
   bool network_reachable = false;
   bool storage_works = true;
+  bool has_tokens = true;
   Duration lag{};  // since the last complete read of incoming payments started
   std::size_t payments_in_flight = 0;
   bool webhooks_disabled = false;

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "codec/json_parser.h"
 #include "crypto/sha256.h"
@@ -80,9 +81,13 @@ Result<Rights> Rights::read(const std::filesystem::path& path, const protocol::N
 }
 
 Result<bool> Rights::reload() {
+  std::optional<Bytes> before = std::exchange(text_, std::nullopt);
   ZEF_TRY(files::open_private_file(path_));
   ZEF_TRY_ASSIGN(auto& text, files::read_file(path_, file_bytes_max));
-  if (text == text_) return false;
+  if (text == before) {
+    text_ = std::move(before);
+    return false;
+  }
   auto tokens = parse_tokens(as_text(text), network_, currency_);
   const auto wrong = [&](std::string_view what) {
     return fail(ErrorKind::invalid_input, fmt::format("{}: {}", path_.string(), what));
@@ -113,7 +118,7 @@ const Token* Rights::find(std::string_view authorization) const {
   const Token* found = nullptr;
   for (std::size_t i = 0; i < tokens_.size(); ++i)
     if (hashes_[i] == hash) found = &tokens_[i];
-  return found;
+  return is_usable() ? found : nullptr;
 }
 
 }  // namespace zef::shop

@@ -34,8 +34,10 @@ class Rights {
   [[nodiscard]] static Result<Rights> read(const std::filesystem::path& path, const protocol::NetworkId& network,
                                            const protocol::Currency& currency = {});
   // Reads the file again, and returns whether it has changed. That invalidates all references to tokens. A file without
-  // tokens revokes them all, and any failure of read() keeps them all.
+  // tokens revokes them all. After a failure, find() finds none until a reload succeeds, because the change may have been
+  // a revocation. tokens() then keeps the last list, which payments in progress still need.
   [[nodiscard]] Result<bool> reload();
+  [[nodiscard]] bool is_usable() const { return text_.has_value(); }
   // Of "Authorization: Bearer <token>"; nullptr: it is none. Takes the same time whatever is wrong.
   [[nodiscard]] const Token* find(std::string_view authorization) const;
   // A name may occur several times, as while its secret is being replaced.
@@ -45,7 +47,7 @@ class Rights {
   std::filesystem::path path_;
   protocol::NetworkId network_;
   protocol::Currency currency_;
-  std::optional<Bytes> text_;  // of the file that `tokens_` are from
+  std::optional<Bytes> text_;  // of the file that `tokens_` are from; empty after a failed reload
   std::vector<Token> tokens_;
   std::vector<protocol::Hash> hashes_;  // of the tokens: comparing hashes leaks nothing about them
 };

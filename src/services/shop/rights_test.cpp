@@ -76,13 +76,17 @@ TEST_F(RightsTest, a_subtree_has_its_root_and_all_descendants_and_no_other_accou
     EXPECT_FALSE(read(R"([{"name": "shop", "token": ")" + secret + R"(", "pay_from": [")" + pattern + "\"]}]"));
 }
 
-TEST_F(RightsTest, a_reload_replaces_the_tokens_unless_the_file_is_wrong) {
+TEST_F(RightsTest, a_reload_replaces_the_tokens_and_none_is_valid_while_the_file_is_unusable) {
   const std::string next(32, 'y');
   Rights rights = read("[" + entry("shop", secret) + "]").value();
   EXPECT_FALSE(rights.reload().value());
   ASSERT_FALSE(read("[" + entry("shop", next) + "," + entry("till", "short") + "]"));
   EXPECT_THAT(rights.reload().error().message, HasSubstr("guessed"));
-  EXPECT_TRUE(rights.find("Bearer " + secret) != nullptr && rights.find("Bearer " + next) == nullptr);
+  EXPECT_TRUE(rights.find("Bearer " + secret) == nullptr && rights.find("Bearer " + next) == nullptr);
+  ASSERT_TRUE(read("[" + entry("shop", secret) + "]"));
+  EXPECT_TRUE(rights.reload().value() && rights.find("Bearer " + secret) != nullptr);
+  std::filesystem::remove(directory_ / "tokens");
+  EXPECT_FALSE(rights.reload() || rights.find("Bearer " + secret) != nullptr);
   ASSERT_TRUE(read("[" + entry("shop", next) + "]"));
   EXPECT_TRUE(rights.reload().value());
   EXPECT_TRUE(rights.find("Bearer " + secret) == nullptr && rights.find("Bearer " + next) != nullptr);

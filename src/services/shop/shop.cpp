@@ -87,6 +87,7 @@ class Shop final : public WalletService {
     return health_of(
         ShopStatus{.network_reachable = incoming_.network_reachable(),
                    .storage_works = incoming_.storage_works() && counts,
+                   .has_tokens = rights_.is_usable(),
                    .lag = incoming_.lag(),
                    .payments_in_flight = payer_.in_flight(),
                    .webhooks_disabled = webhooks != nullptr && webhooks->state() == Webhooks::State::disabled,
@@ -106,6 +107,7 @@ class Shop final : public WalletService {
     routes_.add(std::move(endpoint), [this, handler = std::move(handler)](const rest::Request& request, Reply reply) {
       const Token* token = rights_.find(request.header("authorization"));
       if (token != nullptr) return handler(request, *token, std::move(reply));
+      if (!rights_.is_usable()) return reply.send(problem(503, "NotReady", unusable_tokens, 2));
       reply.send(problem(401, "Unauthorized",
                          "send the header 'Authorization: Bearer <token>' with a token that this wallet knows"));
     });
@@ -137,11 +139,9 @@ class Shop final : public WalletService {
     while (true) {
       co_await sleep_for(session_.loop, options_.poll_period);
       const auto changed = rights_.reload();
-      if (!changed)
-        digest.warning("cannot reload the tokens; the old ones stay valid", {{"why", changed.error().message}});
-      if (!changed.value_or(false)) continue;
-      log::info("shop", "reloaded {} tokens", rights_.tokens().size());
-      events_.end_revoked_streams(rights_);
+      if (!changed) digest.warning("cannot reload the tokens, so none is valid", {{"why", changed.error().message}});
+      if (changed.value_or(false)) log::info("shop", "reloaded {} tokens", rights_.tokens().size());
+      if (changed.value_or(true)) events_.end_revoked_streams(rights_);
     }
   }
 
