@@ -145,18 +145,13 @@ TEST_F(Handlers, a_key_pays_once_across_a_restore_and_a_renamed_token) {
   EXPECT_EQ(operations_of_the_shop(), 2U);
 }
 
-TEST_F(Handlers, two_tokens_may_use_one_key_for_different_payments) {
+TEST_F(Handlers, a_token_cannot_use_the_key_of_another) {
   services_.stop();
   services_.start({"shop", "till"});
-  back_up();
-  for (int round = 0; round < 2; ++round) {
-    token_ = "shop";
-    EXPECT_EQ(pay("1", 10).json()["sequence_number"], "0");
-    token_ = "till";
-    EXPECT_EQ(pay("1", 20).json()["sequence_number"], "1");
-    restore({"shop", "till"});
-  }
-  EXPECT_EQ(operations_of_the_shop(), 2U);
+  EXPECT_EQ(pay("1", 10).status(), 200U);
+  token_ = "till";
+  for (const int amount : {10, 20}) EXPECT_EQ(pay("1", amount).status(), 422U);
+  EXPECT_EQ(operations_of_the_shop(), 1U);
 }
 
 TEST_F(Handlers, after_a_restore_a_token_is_never_shown_the_payment_of_another) {
@@ -165,8 +160,9 @@ TEST_F(Handlers, after_a_restore_a_token_is_never_shown_the_payment_of_another) 
   back_up();
   pay("both", 10);
   pay("one", 11);
-  token_ = "till";
-  pay("both", 20);
+  const protocol::Payment earlier{protocol::Account{protocol::Uid::genesis(3)}, protocol::Amount(20), {}};
+  ASSERT_TRUE(services_.net.run(
+      wallet::testing::transfer_once(*services_.session->wallet, protocol::Uid::genesis(0), {earlier}, "till/both")));
   const auto shown = [&](const char* token, const std::string& key) {
     token_ = token;
     const codec::Json json = ask_shop(get("/v1/payments/" + key)).json();

@@ -192,24 +192,24 @@ Task<std::expected<KeyLookup::Found, Problem>> KeyLookup::look_up(const std::str
                                                                   std::vector<Uid> accounts,
                                                                   const PaymentMatcher& matches) {
   ZEF_CO_TRY_ASSIGN(auto& uses, uses_in_wallet(key));
-  const KeyUse* use = use_to_repeat(uses, rights_, token, matches);
+  const KeyUse* use = use_to_repeat(uses, token, matches);
   // If the order has lost its sequence number, a payment in its place must pass every check again.
   if (use != nullptr && matches(use->payment.request) && !use->payment.is_final) {
     const auto finished = co_await session_.wallet->accounts().finish_own(use->payment.request.account);
     ZEF_CO_TRY_SET(uses, uses_in_wallet(key));
-    use = use_to_repeat(uses, rights_, token, matches);
+    use = use_to_repeat(uses, token, matches);
     if (!finished && use != nullptr && !use->payment.is_final)
       co_return problem_of(client::Failure{client::FailureKind::unavailable, finished.error().message, std::nullopt});
   }
   if (use == nullptr || !matches(use->payment.request)) {  // the wallet may be a restored backup
     ZEF_CO_TRY_SET(uses, co_await uses_on_ledger(key, token, std::move(accounts)));
-    use = use_to_repeat(uses, rights_, token, matches);
+    use = use_to_repeat(uses, token, matches);
   }
+  if (use == nullptr) co_return Found{"/" + key};
   const auto shared = std::ranges::find_if(uses, &KeyUse::is_shared);  // the first is the one that the wallet records
-  if (use == nullptr) co_return Found{shared == uses.end() ? "/" + key : token.name + "/" + key};
   if (!use->spender && use == &*shared && matches(use->payment.request))
     ZEF_CO_TRY(or_problem(file_.attribute(use->reference, token.name)));
-  co_return Found{use->reference, use->payment};
+  co_return Found{use->reference, use->payment, is_of_other_token(*use, rights_, token)};
 }
 
 }  // namespace zef::shop

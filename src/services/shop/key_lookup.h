@@ -3,10 +3,9 @@
 // A key names a wallet reference, and the wallet derives a tag from the reference and the paying account. So the ledger
 // records which keys have paid, and no restore forgets one. The reference of a key is:
 //
-//   /KEY       as a rule. It has no token in it, so the key outlives any token. The wallet treats it as the
-//              same payment as the reference KEY of a command, a payout file or the SDK.
-//   NAME/KEY   if a token of another name has used the key for a different payment. Earlier releases always used this
-//              form, and kept the quotes of a quoted key.
+//   /KEY       It has no token in it, so the key outlives any token. The wallet treats it as the same payment as the
+//              reference KEY of a command, a payout file or the SDK.
+//   NAME/KEY   Only found, never made: earlier releases used this form, and kept the quotes of a quoted key.
 //
 // A reference pays once from one account, but a key must pay once among all of a token's `pay_from`. What the shop signs
 // from now on is in the wallet's table of references. To find what a restore has lost, the shop completes the locks that
@@ -31,6 +30,7 @@ class KeyLookup {
   struct Found {
     std::string reference;
     std::optional<wallet::ReferencedPayment> payment{};  // Empty if the reference is unused.
+    bool is_of_other_token = false;
   };
 
   KeyLookup(wallet::Session& session, ShopFile& file, RefundIndex& refunds, const Rights& rights)

@@ -5,11 +5,6 @@
 namespace zef::shop {
 namespace {
 
-bool is_of_other_token(const KeyUse& use, const Rights& rights, const Token& token) {
-  return use.spender && use.spender != token.name &&
-         std::ranges::count(rights.tokens(), *use.spender, &Token::name) > 0;
-}
-
 const KeyUse* use_of(std::span<const KeyUse> uses, const std::string& name) {
   const auto found = std::ranges::find_if(uses, [&](const KeyUse& use) { return use.spender == name; });
   return found == uses.end() ? nullptr : &*found;
@@ -17,15 +12,18 @@ const KeyUse* use_of(std::span<const KeyUse> uses, const std::string& name) {
 
 }  // namespace
 
-const KeyUse* use_to_repeat(std::span<const KeyUse> uses, const Rights& rights, const Token& token,
-                            const PaymentMatcher& matches) {
+bool is_of_other_token(const KeyUse& use, const Rights& rights, const Token& token) {
+  return use.spender && use.spender != token.name &&
+         std::ranges::count(rights.tokens(), *use.spender, &Token::name) > 0;
+}
+
+const KeyUse* use_to_repeat(std::span<const KeyUse> uses, const Token& token, const PaymentMatcher& matches) {
   const KeyUse* own = use_of(uses, token.name);
   if (own != nullptr && !own->is_shared()) return own;
   for (const KeyUse& use : uses)
     if (matches(use.payment.request)) return &use;
-  for (const KeyUse& use : uses)
-    if (use.is_shared() && !is_of_other_token(use, rights, token)) return &use;
-  return nullptr;
+  const auto shared = std::ranges::find_if(uses, &KeyUse::is_shared);
+  return shared == uses.end() ? nullptr : &*shared;
 }
 
 OwnUse use_to_report(std::span<const KeyUse> uses, const Rights& rights, const Token& token) {

@@ -23,8 +23,10 @@ struct KeyUse {
 using PaymentMatcher = std::function<bool(const protocol::Request&)>;
 
 // The payment that a request repeats, or conflicts with if it does not match. nullptr: the request is a new payment.
-[[nodiscard]] const KeyUse* use_to_repeat(std::span<const KeyUse> uses, const Rights& rights, const Token& token,
+[[nodiscard]] const KeyUse* use_to_repeat(std::span<const KeyUse> uses, const Token& token,
                                           const PaymentMatcher& matches);
+// Whether the payment is known to be that of a token with another name, which has not been removed.
+[[nodiscard]] bool is_of_other_token(const KeyUse& use, const Rights& rights, const Token& token);
 
 struct OwnUse {
   const KeyUse* use = nullptr;  // nullptr: the token has made no payment with the key
