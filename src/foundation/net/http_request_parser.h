@@ -49,7 +49,8 @@ class HttpRequestParser final : public boost::beast::http::basic_parser<true> {
     ++fields_;
     charge(name.size() + value.size() + std::string_view(":\r\n").size(), error);
     if (error || in_body_) return;  // trailers are discarded
-    request_.headers[lower(name)] = value;
+    const auto [field, is_new] = request_.headers.try_emplace(lower(name), value);
+    if (!is_new && Text(field->second) != value) field->second.append("\n").append(value.data(), value.size());
   }
   void on_header_impl(ErrorCode& /*error*/) override { in_body_ = true; }
   void on_chunk_header_impl(std::uint64_t /*size*/, Text extensions, ErrorCode& error) override {

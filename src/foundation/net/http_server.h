@@ -31,7 +31,7 @@ struct Page {
 struct HttpRequest {
   std::string method;                          // "GET"
   std::string target;                          // as it was sent: path and query
-  std::map<std::string, std::string> headers;  // names in lower case; of one that comes twice the last
+  std::map<std::string, std::string> headers;  // names in lower case; a line feed separates different values
   std::string body;
   std::string peer{};  // "address:port"; empty: it came by a Unix socket
 

@@ -131,6 +131,12 @@ class HttpHandlerTest : public HttpServerTest {
   std::map<std::string, Page> pages_;
 };
 
+TEST_F(HttpHandlerTest, a_repeated_field_hides_none_of_its_values) {
+  const std::string head = "POST / HTTP/1.1\r\nHost: a\r\nConnection: close\r\nX-Some: 1\r\n";
+  EXPECT_TRUE(ask(head + "x-some: 1\r\n\r\n").ends_with("\r\n\r\nPOST1"));
+  EXPECT_TRUE(ask(head + "x-some: 2\r\n\r\n").ends_with("\r\n\r\nPOST1\n2"));
+}
+
 TEST_F(HttpHandlerTest, trailers_do_not_replace_header_fields) {
   EXPECT_TRUE(post_chunks("1;x=y\r\na\r\n1\r\nb\r\n0\r\nX-Some: 2\r\n\r\n").ends_with("\r\n\r\nPOST1ab"));
 }

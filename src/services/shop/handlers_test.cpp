@@ -57,6 +57,17 @@ TEST_F(Handlers, a_key_pays_once_whether_it_is_quoted_or_not) {
   EXPECT_EQ(operations_of_the_shop(), 1U);
 }
 
+TEST_F(Handlers, a_new_key_is_ascii_and_has_one_value) {
+  for (const char* key : {"M\xfcller", "M\xc3\xbcller", "a\nb", "\"a\";x\nb"})
+    EXPECT_EQ(pay(key).status(), 400U) << key;
+  EXPECT_EQ(operations_of_the_shop(), 0U);
+  const protocol::Uid till = protocol::Uid::genesis(0);
+  const protocol::Payment payment{protocol::Account{protocol::Uid::genesis(3)}, protocol::Amount(10), {}};
+  const protocol::Payment tag = wallet::reference_tag(services_.session->network.id, till, "/M\xc3\xbcller");
+  ASSERT_TRUE(services_.net.run(services_.net.account(*customers_, 0)->run(protocol::Transfer{{payment, tag}})));
+  EXPECT_EQ(pay("M\xc3\xbcller").json()["sequence_number"], "0") << "an earlier release has paid it";
+}
+
 TEST_F(Handlers, keys_that_an_earlier_release_stored_with_quotes_or_a_name_do_not_pay_again) {
   const protocol::Payment payment{protocol::Account{protocol::Uid::genesis(3)}, protocol::Amount(10), {}};
   for (const char* reference : {R"(shop/"a")", "retired/b"})
@@ -472,7 +483,7 @@ TEST_F(Handlers, the_faucet_does_not_pay_a_new_account_again_under_its_uid) {
 TEST(ClientAddress, is_the_proxys_own_entry_and_only_behind_a_proxy) {
   net::HttpRequest request = get("/");
   request.peer = "10.0.0.1:5";
-  request.headers["x-forwarded-for"] = "1.1.1.1, 10.0.0.2:77";
+  request.headers["x-forwarded-for"] = "1.1.1.1, 2.2.2.2\n10.0.0.2:77";
   EXPECT_EQ(client_address_of(request, false), "10.0.0.1");
   EXPECT_EQ(client_address_of(request, true), "10.0.0.2");
 }

@@ -205,6 +205,9 @@ Task<std::expected<KeyLookup::Found, Problem>> KeyLookup::look_up(const std::str
     ZEF_CO_TRY_SET(uses, co_await uses_on_ledger(key, token, std::move(accounts)));
     use = use_to_repeat(uses, token, matches);
   }
+  // HTTP libraries encode other characters in different ways, so a retry through another one would pay again.
+  if (use == nullptr && !std::ranges::all_of(key, [](char c) { return c >= ' ' && c <= '~'; }))
+    co_return rest::bad_request("a new payment's Idempotency-Key must be printable ASCII: percent-encode the rest");
   if (use == nullptr) co_return Found{"/" + key};
   const auto shared = std::ranges::find_if(uses, &KeyUse::is_shared);  // the first is the one that the wallet records
   if (!use->spender && use == &*shared && matches(use->payment.request))

@@ -144,7 +144,9 @@ std::expected<std::optional<std::uint64_t>, Problem> whole_number_in(const Json&
 
 std::expected<std::string, Problem> key_in(const net::HttpRequest& request) {
   constexpr std::size_t key_length_max = 200;
-  std::string key = unquote_key(request.header("idempotency-key"));
+  const std::string header = request.header("idempotency-key");
+  if (header.contains('\n')) return bad_request("the header 'Idempotency-Key' has two different values: send one");
+  std::string key = unquote_key(header);
   if (!key.empty() && key.size() <= key_length_max) return key;
   return bad_request(
       fmt::format("send the header 'Idempotency-Key' with a unique name for this payment, at most {} characters; "
@@ -296,7 +298,7 @@ std::expected<GrantRequest, Problem> grant_request_in(const net::HttpRequest& re
 std::string client_address_of(const net::HttpRequest& request, bool behind_proxy) {
   if (!behind_proxy) return net::crowd_of(request.peer);
   std::string address = request.header("x-forwarded-for");
-  address.erase(0, address.find_last_of(", ") + 1);  // the last one is the proxy's own word
+  address.erase(0, address.find_last_of(", \n") + 1);  // the last one is the proxy's own word
   if (std::ranges::count(address, ':') > 1 && !address.starts_with('[')) address = "[" + address + "]";
   const std::size_t end = std::min(address.rfind(':'), address.rfind(']'));  // some add a port
   return net::crowd_of(!address.starts_with('[') && end != std::string::npos ? address : address + ":0");
