@@ -121,11 +121,15 @@ Result<std::vector<Refund>> ShopFile::refunds_of(const Invoice& invoice) {
 
 // The memo has a hash in place of a long reference.
 Result<std::vector<Refund>> ShopFile::counted_refunds(const std::string& account, const std::string& memo) {
-  ZEF_TRY_ASSIGN(
-      const auto& references,
-      database_->all(
-          "SELECT reference FROM invoices WHERE account = ? AND (reference = ? OR length(CAST(reference AS BLOB)) > ?)",
-          first_text, account, memo.substr(refund_memo_prefix.size()), memo_bytes_max - refund_memo_prefix.size()));
+  std::vector<std::string> references{memo.substr(refund_memo_prefix.size())};
+  ZEF_TRY_ASSIGN(const bool is_plain, has_row(*database_, "SELECT 1 FROM invoices WHERE account = ? AND reference = ?",
+                                              account, references.front()));
+  if (!is_plain) {
+    ZEF_TRY_SET(
+        references,
+        database_->all("SELECT reference FROM invoices WHERE account = ? AND length(CAST(reference AS BLOB)) > ?",
+                       first_text, account, memo_bytes_max - refund_memo_prefix.size()));
+  }
   const auto reference = std::ranges::find(references, memo, refund_memo);
   if (reference == references.end()) return std::vector<Refund>();
   ZEF_TRY_ASSIGN(const auto& found, invoice(*reference));
@@ -143,19 +147,19 @@ Result<protocol::Balance> ShopFile::uncounted_since(const IncomingPayment& payme
 
 Result<void> ShopFile::mark_unrelated(std::string_view memo) { return set(fmt::format("unrelated {}", memo), "1"); }
 
-// Refunds to the payer that neither an invoice nor an unmatched payment with their reference accounts for.
+// Later refunds, to anybody, that neither an invoice nor an unmatched payment with their reference accounts for.
 Result<std::vector<std::string>> ShopFile::unexplained_refunds(const IncomingPayment& payment) {
-  ZEF_TRY_ASSIGN(
-      const auto& memos,
-      database_->all("SELECT DISTINCT memo FROM refunds WHERE account = ? AND sequence_number >= ? AND recipient = ?"
-                     " AND 'unrelated ' || memo NOT IN (SELECT name FROM settings)",
-                     first_text, payment.account, payment.refunds_from, payment.sender));
+  ZEF_TRY_ASSIGN(const auto& memos,
+                 database_->all("SELECT DISTINCT memo FROM refunds WHERE account = ? AND sequence_number >= ?"
+                                " AND 'unrelated ' || memo NOT IN (SELECT name FROM settings)",
+                                first_text, payment.account, payment.refunds_from));
   std::vector<std::string> unexplained;
+  std::vector<IncomingPayment> others;
   for (const std::string& memo : memos) {
     if (!memo.starts_with(refund_memo_prefix)) continue;
     ZEF_TRY_ASSIGN(protocol::Balance left, uncounted_since(payment, memo));
     if (left == 0) continue;
-    ZEF_TRY_ASSIGN(const auto& others, unmatched({.limit = Paging::start}));
+    if (others.empty()) ZEF_TRY_SET(others, unmatched({.limit = Paging::start}));
     for (const IncomingPayment& other : others)
       if (other.account == payment.account && refund_memo(other.memo) == memo) left -= other.remaining().value();
     if (left > 0) unexplained.push_back(memo);

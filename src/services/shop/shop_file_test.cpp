@@ -360,7 +360,7 @@ TEST_F(ShopFileTest, a_refund_cancels_an_invoice_that_is_still_open_once_all_pay
 TEST_F(ShopFileTest, a_refunded_payment_whose_assignment_is_lost_is_not_used_again) {
   add({payment(till_, 1, 0, 100, "typo"), payment(till_, 1, 1, 100, "other")});
   const std::string refunded = till_.text() + ":1:0:0", reference(60, 'r');
-  ASSERT_TRUE(file_->add_refunds(till_, {{0, 0, refund_memo(reference), "1", Amount(100)}}, 1));
+  ASSERT_TRUE(file_->add_refunds(till_, {{0, 0, refund_memo(reference), "9", Amount(100)}}, 1));  // not the payer
   add_invoice("new");
   add_invoice(reference);
   EXPECT_FALSE(file_->check_returnable(file_->payment(refunded).value()));
