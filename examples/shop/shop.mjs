@@ -179,7 +179,8 @@ async function catalogue() {
 /** Creates the invoice, and sends the customer to its checkout. @param {(typeof products)[number]} product @returns {Promise<Reply>} */
 async function buy({ title, cents }) {
   const id = randomBytes(6).toString("hex");
-  const terms = { amount: String((await priceOf(cents)).units), description: title, expires_in: 15 * 60 };
+  const expires_at = Math.floor(Date.now() / 1000) + 15 * 60; // not expires_in, which a restore would count anew
+  const terms = { amount: String((await priceOf(cents)).units), description: title, expires_at };
   const { link } = await invoiceFor(`order ${id}`, { ...terms, return_url: `${site}/orders/${id}` });
   return { status: 303, headers: { location: link } };
 }

@@ -43,12 +43,12 @@ std::optional<InvoiceStatus> parse_invoice_status(std::string_view name) {
 
 Balance Invoice::due() const { return is_payable() ? amount.value() - net() : 0; }
 
-bool Invoice::receive(protocol::Amount remaining, std::int64_t now) {
-  paid_late |= status == InvoiceStatus::expired || status == InvoiceStatus::cancelled;
+bool Invoice::receive(protocol::Amount remaining, std::int64_t now, Balance late) {
+  paid_late |= late > 0 || status == InvoiceStatus::expired || status == InvoiceStatus::cancelled;
   // After a restore, a payment is counted again when its later refund is already known. A payment in full still
   // settles, unless the merchant may have rejected it: its amount was refunded, or it may have been late.
   const bool kept = remaining >= amount && refunded < amount.value() && (expires_at == 0 || now < expires_at);
-  if (status != InvoiceStatus::open || (net() < amount.value() && !kept)) return false;
+  if (status != InvoiceStatus::open || paid - late < amount.value() || (net() < amount.value() && !kept)) return false;
   status = InvoiceStatus::settled;
   return true;
 }

@@ -49,14 +49,15 @@ struct Invoice {
   std::uint64_t refunds_from = 0;  // the least IncomingPayment::refunds_from of its future payments
 
   [[nodiscard]] bool settled() const { return status == InvoiceStatus::settled; }
-  // An open invoice with a refund is cancelled as soon as all payments are read.
-  [[nodiscard]] bool is_payable() const { return status == InvoiceStatus::open && refunded == 0; }
+  // An open invoice with a refund is cancelled as soon as all payments are read, and one that was paid late expires.
+  [[nodiscard]] bool is_payable() const { return status == InvoiceStatus::open && refunded == 0 && !paid_late; }
   // What the shop keeps.
   [[nodiscard]] protocol::Balance net() const { return paid - refunded - excess.sent_or_owed(); }
   [[nodiscard]] protocol::Balance due() const;
   // Applies a payment that the totals include already, and returns whether it settled the invoice. `remaining` excludes
-  // excess that has gone back. `now` is in Unix seconds.
-  bool receive(protocol::Amount remaining, std::int64_t now = 0);
+  // excess that has gone back. `now` is in Unix seconds. `late` is the part of `paid` that followed the deadline by both
+  // the shop's clock and the payer's, and so cannot settle the invoice.
+  bool receive(protocol::Amount remaining, std::int64_t now = 0, protocol::Balance late = 0);
 };
 
 // The first term in which a request differs from the invoice with its reference; empty: the request repeats it. If

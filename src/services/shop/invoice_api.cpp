@@ -131,13 +131,10 @@ Response InvoiceApi::get(const rest::Request& request) { return details_of(file_
 
 Response InvoiceApi::qr_code(const rest::Request& request) {
   ZEF_TRY_ASSIGN(const auto& invoice, or_problem(file_.invoice(request.argument)));
-  if (invoice.status != InvoiceStatus::open)
-    return problem(
-        409, "Conflict",
-        fmt::format("invoice '{}' is {}, so it has no payment link", invoice.reference, name_of(invoice.status)));
   if (!invoice.is_payable())
     return problem(409, "Conflict",
-                   fmt::format("invoice '{}' has a refund, so it has no payment link", invoice.reference));
+                   fmt::format("invoice '{}' is {}, so it has no payment link", invoice.reference,
+                               invoice.status == InvoiceStatus::open ? "refunded or late" : name_of(invoice.status)));
   ZEF_TRY(check_payable(invoice.account));
   auto image = qr_code_svg(payment_link(invoice, checkout_));
   if (!image) return problem(422, "Invalid", image.error().message);

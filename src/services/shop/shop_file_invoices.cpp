@@ -79,6 +79,7 @@ Result<void> ShopFile::add_transfer(const client::Arrival& arrival, const Excess
                          .sequence_number = std::to_string(arrival.credit.sequence_number.value()),
                          .received_at = unix_seconds(now)};
   ZEF_TRY_SET(shared.refunds_from, refund_watermark(shared.account));
+  ZEF_TRY(add_credits(arrival, now));  // first, because receive() reads the payer's time there
   Json entries = Json::array();
   std::vector<Invoice> settled;
   for (const protocol::Payment& payment : arrival.payments) {
@@ -100,7 +101,6 @@ Result<void> ShopFile::add_transfer(const client::Arrival& arrival, const Excess
     ZEF_TRY(save(*paid));
     if (settled_now) settled.push_back(std::move(*paid));
   }
-  ZEF_TRY(add_credits(arrival, now));
   ZEF_TRY(add_event(payment_received, subject, transfer_data(shared, arrival.credit.amount, std::move(entries)), now));
   for (const Invoice& it : settled) ZEF_TRY(report_settled(it, now));
   return {};
@@ -136,7 +136,18 @@ Result<std::optional<Invoice>> ShopFile::add_payment(IncomingPayment& payment, c
 Result<bool> ShopFile::receive(Invoice& invoice, const IncomingPayment& payment, WallTime now) {
   invoice.paid += payment.amount.value();
   ZEF_TRY(tally(invoice));
-  return invoice.receive(payment.remaining(), unix_seconds(now));
+  // Payments may be read in any order, so a late one must not close the invoice to a punctual one.
+  protocol::Balance late = 0;
+  if (invoice.status == InvoiceStatus::open && invoice.expires_at != 0 && invoice.expires_at <= unix_seconds(now)) {
+    ZEF_TRY_ASSIGN(
+        const auto& amounts,
+        database_->all(
+            "SELECT p.amount FROM payments AS p CROSS JOIN transactions AS t ON t.id = p.payment_id"
+            " WHERE p.invoice = ?1 AND t.direction = 1 AND min(p.received_at, CAST(t.stated_at AS INTEGER)) >= ?2",
+            [](const Statement& row) { return sum_at(row, 0); }, invoice.reference, invoice.expires_at));
+    for (const protocol::Balance amount : amounts) late += amount;
+  }
+  return invoice.receive(payment.remaining(), unix_seconds(now), late);
 }
 
 // The key follows from the reference alone, so it is the same whichever payment settles the invoice after a restore.

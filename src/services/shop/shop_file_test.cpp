@@ -127,6 +127,31 @@ TEST_F(ShopFileTest, late_payments_count_but_settle_only_when_accepted) {
   EXPECT_TRUE(file_->invoice("expires")->settled());
 }
 
+TEST_F(ShopFileTest, a_payment_that_is_found_after_the_deadline_is_late_only_if_its_payer_states_that) {
+  const std::int64_t deadline = unix_seconds(now_) - 10;
+  std::uint64_t number = 0;
+  const auto pay = [&](const char* reference, std::uint64_t amount, std::int64_t delay) {
+    client::Arrival arrival = payment(till_, 1, number++, amount, reference);
+    arrival.stated_at = static_cast<std::uint64_t>(deadline + delay);
+    add({arrival});
+  };
+  for (const char* reference : {"late", "parts", "both"}) add_invoice(reference, deadline);
+  add_invoice("fast clock", deadline + 11);
+  pay("late", 100, 0);
+  pay("parts", 60, 5);
+  pay("parts", 40, -5);
+  pay("both", 100, 5);
+  pay("both", 100, -1);
+  pay("fast clock", 100, 3600);
+  pay("lost", 100, 0);
+  ASSERT_TRUE(file_->add_invoice({.reference = "lost", .account = till_, .amount = Amount(100), .expires_at = deadline},
+                                 true, now_));
+  ASSERT_TRUE(file_->expire(now_, now_));
+  for (const char* reference : {"late", "parts", "lost"})
+    EXPECT_TRUE(shown(reference)["status"] == "expired" && shown(reference)["paid_late"] == true) << reference;
+  for (const char* reference : {"both", "fast clock"}) EXPECT_EQ(shown(reference)["status"], "settled") << reference;
+}
+
 TEST_F(ShopFileTest, an_unmatched_payment_is_listed_with_a_similar_invoice_and_assigned_once) {
   add({payment(till_, 0, 0, 100, "order 8")});
   add_invoice("order 7");
