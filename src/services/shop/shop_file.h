@@ -269,7 +269,7 @@ class ShopFile {
   // Inside a transaction:
   Result<Invoice> invoice_of(const sqlite::Statement& row);
   Result<void> save(const Invoice& invoice);
-  // Counts a payment whose row names the invoice, and returns whether that settled it.
+  // Counts a payment whose row names the invoice, and returns whether that settled it. The caller then tallies it.
   Result<bool> receive(Invoice& invoice, const IncomingPayment& payment, WallTime now);
   // Sets `refunded` and `excess` from the invoice's payments and the indexed refunds.
   Result<void> tally(Invoice& invoice);
@@ -289,8 +289,8 @@ class ShopFile {
   Result<void> unmatch_returned();
   Result<void> mark_returned(const std::string& account, const std::string& memo);
   Result<void> add_transfer(const client::Arrival& arrival, const ExcessMinimum& excess_min, WallTime now);
-  // Completes and stores the payment's row. Returns the invoice that it pays, which has not counted it yet.
-  Result<std::optional<Invoice>> add_payment(IncomingPayment& payment, const ExcessMinimum& excess_min);
+  // Completes and stores the payment's row. `found` is its account's invoice with its memo, if there is one.
+  Result<void> add_payment(IncomingPayment& payment, const Invoice* found, const ExcessMinimum& excess_min);
   Result<void> add_credits(const client::Arrival& arrival, WallTime now);
   // Completes and stores the transaction, unless the file has it. The caller saves `state`.
   Result<void> append(StatementState& state, Transaction& transaction);

@@ -81,6 +81,7 @@ Result<void> ShopFile::add_transfer(const client::Arrival& arrival, const Excess
   ZEF_TRY_SET(shared.refunds_from, refund_watermark(shared.account));
   ZEF_TRY(add_credits(arrival, now));  // first, because receive() reads the payer's time there
   Json entries = Json::array();
+  std::map<std::string, Invoice> named;  // each is tallied once, because that reads all its payments
   std::vector<Invoice> settled;
   for (const protocol::Payment& payment : arrival.payments) {
     IncomingPayment incoming = shared;
@@ -94,12 +95,21 @@ Result<void> ShopFile::add_transfer(const client::Arrival& arrival, const Excess
       continue;
     }
     if (incoming.memo == opening_memo && arrival.account.parent() == arrival.credit.sender) continue;
-    ZEF_TRY_ASSIGN(auto& paid, add_payment(incoming, excess_min));
-    if (!paid) continue;
+    if (!named.contains(incoming.memo)) {
+      auto found = invoice(incoming.memo);
+      if (!found && found.error().kind != ErrorKind::not_found) return std::unexpected(found.error());
+      if (found && found->account == arrival.account) named.emplace(incoming.memo, std::move(*found));
+    }
+    Invoice* paid = named.contains(incoming.memo) ? &named.at(incoming.memo) : nullptr;
+    ZEF_TRY(add_payment(incoming, paid, excess_min));
+    if (paid == nullptr || incoming.invoice.empty()) continue;
     ZEF_TRY_ASSIGN(const bool settled_now, receive(*paid, incoming, now));
     entries.back()["invoice"] = summary_of(*paid, settled_now);
-    ZEF_TRY(save(*paid));
-    if (settled_now) settled.push_back(std::move(*paid));
+    if (settled_now) settled.push_back(*paid);
+  }
+  for (auto& [reference, paid] : named) {
+    ZEF_TRY(tally(paid));
+    ZEF_TRY(save(paid));
   }
   ZEF_TRY(add_event(payment_received, subject, transfer_data(shared, arrival.credit.amount, std::move(entries)), now));
   for (const Invoice& it : settled) ZEF_TRY(report_settled(it, now));
@@ -107,13 +117,10 @@ Result<void> ShopFile::add_transfer(const client::Arrival& arrival, const Excess
 }
 
 // After a restore, the ledger may show that the payment has gone back already, in whole or in part.
-Result<std::optional<Invoice>> ShopFile::add_payment(IncomingPayment& payment, const ExcessMinimum& excess_min) {
-  auto found = invoice(payment.memo);
-  if (!found && found.error().kind != ErrorKind::not_found) return std::unexpected(found.error());
+Result<void> ShopFile::add_payment(IncomingPayment& payment, const Invoice* found, const ExcessMinimum& excess_min) {
   ZEF_TRY_ASSIGN(const auto& returns, refunds_with(payment.account, return_memo(payment.id)));
   ZEF_TRY_SET(payment.excess_sent, excess_sent_for(payment));
-  const bool matches = found && found->account.text() == payment.account && returns.empty();
-  if (matches) {
+  if (found != nullptr && returns.empty()) {
     payment.invoice = found->reference;
     payment.refunds_from = std::max(payment.refunds_from, found->refunds_from);
     ZEF_TRY_ASSIGN(const auto& refunds, refunds_of(*found));
@@ -129,13 +136,12 @@ Result<std::optional<Invoice>> ShopFile::add_payment(IncomingPayment& payment, c
       payment.memo, payment.received_at, payment.invoice, payment.refunds_from,
       std::to_string(payment.excess_sent.value()), payment.unwanted,
       std::to_string(payment.excess_min.value_or(protocol::Amount(0)).value()), payment.payment_id));
-  if (!returns.empty()) ZEF_TRY(mark_returned(payment.account, returns.front().memo));
-  return matches ? std::optional(std::move(*found)) : std::nullopt;
+  return returns.empty() ? Result<void>() : mark_returned(payment.account, returns.front().memo);
 }
 
 Result<bool> ShopFile::receive(Invoice& invoice, const IncomingPayment& payment, WallTime now) {
   invoice.paid += payment.amount.value();
-  ZEF_TRY(tally(invoice));
+  if (invoice.status == InvoiceStatus::open && invoice.paid >= invoice.amount.value()) ZEF_TRY(tally(invoice));
   // Payments may be read in any order, so a late one must not close the invoice to a punctual one.
   protocol::Balance late = 0;
   if (invoice.status == InvoiceStatus::open && invoice.expires_at != 0 && invoice.expires_at <= unix_seconds(now)) {
@@ -299,6 +305,7 @@ Result<void> ShopFile::assign_to(Invoice& invoice, const IncomingPayment& paymen
   ZEF_TRY(check_not_refunded(payment, invoice.reference));
   ZEF_TRY(database_->run("UPDATE payments SET invoice = ? WHERE number = ?", invoice.reference, payment.number));
   ZEF_TRY_ASSIGN(const bool settled_now, receive(invoice, payment, now));
+  ZEF_TRY(tally(invoice));
   // Repeated after a restore, an assignment may settle what it left open before, and must not pass for a duplicate
   // then. A payment.received keeps its key in that case, because it reports money.
   const std::string subject = fmt::format("{}{} {}", settled_now ? "settles " : "", payment.id, invoice.reference);

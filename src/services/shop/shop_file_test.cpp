@@ -104,6 +104,20 @@ TEST_F(ShopFileTest, invoices_are_settled_by_payments_with_their_reference) {
   EXPECT_EQ(file_->invoice("order 8").error().kind, ErrorKind::not_found);
 }
 
+TEST_F(ShopFileTest, one_of_many_payments_in_a_transfer_settles_an_invoice) {
+  add_invoice("r");
+  client::Arrival many = payment(till_, 1, 0, 40, "r");
+  for (std::uint8_t index = 1; index < 4; ++index) {
+    many.payments.push_back(many.payments.front());
+    many.ids.push_back({many.credit.sender, many.credit.sequence_number, index});
+  }
+  add({many});
+  const Json entries = newest_event("payment.received")["data"]["payments"];
+  for (std::size_t i = 0; i < 4; ++i) EXPECT_EQ(entries[i]["invoice"]["settled_now"], i == 2) << i;
+  EXPECT_EQ(newest_event()["data"]["invoice"]["paid"], "120");
+  EXPECT_EQ(shown("r")["overpaid"], "60");
+}
+
 TEST_F(ShopFileTest, late_payments_count_but_settle_only_when_accepted) {
   add_invoice("expires", unix_seconds(now_));
   add_invoice("cancelled");
