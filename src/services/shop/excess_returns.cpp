@@ -62,19 +62,17 @@ Task<> ExcessReturns::send_owed() {
 }
 
 Task<> ExcessReturns::send_for(std::string reference) {
-  const auto invoice = file_.invoice(reference);
-  if (!invoice)
-    co_return digest_.warning("cannot read an invoice that owes excess", {{"why", invoice.error().message}});
-  const auto lock = co_await refunds_.lock(invoice->account);
-  if (const auto sent = co_await send_all(reference); !sent)
+  if (const auto sent = co_await send_all(reference, /*has_lock=*/false); !sent)
     digest_.warning("excess will go back later", {{"invoice", reference}, {"why", sent.error().detail}});
 }
 
-Task<std::expected<void, Problem>> ExcessReturns::send_all(std::string reference) {
+Task<std::expected<void, Problem>> ExcessReturns::send_all(std::string reference, bool has_lock) {
   ZEF_CO_TRY_ASSIGN(const auto& invoice, or_problem(file_.invoice(reference)));
   std::map<std::string, Problem> changed_owners;  // by payer, because finding that out can take seconds
   // The first look spares the network. Each later one follows the index, and each send() removes one transfer or fails.
   for (bool first = true;; first = false) {
+    std::optional<client::PrioritySemaphore::Pass> lock;
+    if (!has_lock) lock.emplace(co_await refunds_.lock(invoice.account));
     ZEF_CO_TRY_ASSIGN(const auto& owed, or_problem(file_.next_excess(reference)));
     if (!owed) co_return std::expected<void, Problem>();
     if (!first || !can_sign_for(session_, invoice.account)) {

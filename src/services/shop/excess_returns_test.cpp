@@ -196,6 +196,18 @@ TEST_F(ReturnedExcess, precedes_a_refund_of_the_rest_which_goes_to_the_first_pay
   EXPECT_EQ(totals("s"), "settled 10000 10000 0");
 }
 
+TEST_F(ReturnedExcess, lets_the_refund_of_another_invoice_pass) {
+  customer_pays(4, 5000, "r");
+  bill("s");
+  const protocol::Payment one{protocol::Account{protocol::Uid::genesis(0)}, protocol::Amount(5000), {'s'}};
+  ASSERT_TRUE(services_.net.run(services_.net.account(*customers_, 5)->transfer({one, one, one, one, one})));
+  ASSERT_TRUE(eventually([&] { return owes("s"); }));
+  EXPECT_EQ(refund("k").status(), 200U);
+  EXPECT_TRUE(owes("s"));
+  ASSERT_TRUE(comes_to_rest(25'000, "s"));
+  EXPECT_EQ(totals("s"), "settled 25000 20000 0");
+}
+
 TEST_F(ReturnedExcess, is_a_payment_after_a_refund_has_cancelled_the_invoice) {
   customer_pays(4, 2000, "r");
   EXPECT_EQ(refund("k", R"({"amount": 500})").status(), 200U);

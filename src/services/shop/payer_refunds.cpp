@@ -85,7 +85,7 @@ Task<Payer::Paid> Payer::refund_once(RefundOrder order, Uid account, Token token
   if (view.pending && is_refund_for(order, *view.pending, false))
     co_return problem(503, "UnderWay", "another refund of this invoice or payment is in progress: retry shortly", 2);
   // A refund pays back excess first, so it would take the place of what another payer is owed.
-  if (!order.is_return) ZEF_CO_TRY(co_await returns_.send_all(order.subject));
+  if (!order.is_return) ZEF_CO_TRY(co_await returns_.send_all(order.subject, /*has_lock=*/true));
   ZEF_CO_TRY_ASSIGN(const auto& plan, plan_refund(order));
   order.amount = plan.payment.payments.front().amount;
   // pay() checks the recipient only after recheck_refund() has cancelled the invoice.
