@@ -35,7 +35,7 @@ PAST = """
 CREATE TEMP VIEW past AS WITH RECURSIVE numbers(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM numbers WHERE n < {size})
   SELECT n, n % 19 != 0 AS incoming, n * 7919 % {customers} AS customer FROM numbers;
 INSERT INTO transactions SELECT {first} + n * {gap}, 'pay_3/' || customer || '_' || n || '_0', incoming, 0, '1',
-  '3/' || customer, iif(incoming, customer, ''), '5000', '0', '', '1700000000', 5000 * n FROM past;
+  '3/' || customer, iif(incoming, customer, ''), '5000', '0', '', '1700000000', 5000 * n, 0 FROM past;
 INSERT INTO events(id, key, type, subject, account, json) SELECT n, 'evt_' || hex(randomblob(16)), 'payment.received',
   '1:3/' || customer || ':' || n, '1', json_object('padding', hex(zeroblob(120))) FROM past;
 """

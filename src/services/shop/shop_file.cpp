@@ -88,7 +88,8 @@ CREATE INDEX payments_by_payment_id ON payments(payment_id);
 CREATE INDEX invoices_by_creation ON invoices(created_at);
 CREATE TABLE transactions(time INTEGER PRIMARY KEY, id TEXT NOT NULL, direction INTEGER NOT NULL, kind INTEGER NOT NULL,
   account TEXT NOT NULL, other TEXT NOT NULL, customer TEXT NOT NULL, amount TEXT NOT NULL, fee TEXT NOT NULL,
-  memo TEXT NOT NULL, stated_at TEXT NOT NULL, balance TEXT NOT NULL, UNIQUE(id, direction));
+  memo TEXT NOT NULL, stated_at TEXT NOT NULL, balance TEXT NOT NULL, seen INTEGER NOT NULL, UNIQUE(id, direction));
+CREATE INDEX transactions_by_seen ON transactions(seen) WHERE seen != 0;
 CREATE INDEX transactions_by_account ON transactions(account);
 CREATE INDEX deposits_by_customer ON transactions(customer) WHERE direction = 1 AND customer != '';
 CREATE INDEX deposits_by_account ON transactions(account, customer) WHERE direction = 1 AND customer != '';

@@ -3,6 +3,9 @@
 // A transaction's time in microseconds is its primary key. So a cursor and a date range are both bounds of that key, every
 // index ends in it, and a page costs one descent of one index. Until an account's statement is open, its incoming
 // transactions wait without a balance, and no query returns them.
+//
+// The key ascends within an account, also after the clock is set back. `seen` then has the clock's time, which is the one
+// that is shown and that date ranges select by.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -19,7 +22,7 @@ using sqlite::Statement;
 namespace {
 
 constexpr std::string_view transaction_columns =
-    "time, id, direction, kind, account, other, customer, amount, fee, memo, stated_at, balance";
+    "time, id, direction, kind, account, other, customer, amount, fee, memo, stated_at, balance, seen";
 
 Result<Transaction> transaction_of(const Statement& row) {
   Transaction found{.time = number_at(row, 0),
@@ -31,7 +34,8 @@ Result<Transaction> transaction_of(const Statement& row) {
                     .customer = parse_integer<protocol::Customer>(row.text(6)),
                     .memo = row.text(9),
                     .stated_at = parse_integer<std::uint64_t>(row.text(10)),
-                    .balance = codec::parse_decimal(row.text(11))};
+                    .balance = codec::parse_decimal(row.text(11)),
+                    .seen = number_at(row, 12)};
   if (number_at(row, 3) > static_cast<std::uint64_t>(TransactionKind::fee)) return damaged_row("transaction");
   ZEF_TRY_SET(found.amount, amount_at(row, 7));
   ZEF_TRY_SET(found.fee, amount_at(row, 8));
@@ -92,16 +96,19 @@ Result<void> ShopFile::begin_statements(const Positions& operations) {
 }
 
 Result<void> ShopFile::append(StatementState& state, Transaction& transaction) {
-  ZEF_TRY_SET(transaction.time, unused_time(*database_, std::max(transaction.time, state.newest + 1)));
+  const Microseconds seen = transaction.time;
+  ZEF_TRY_SET(transaction.time, unused_time(*database_, std::max(seen, state.newest + 1)));
+  transaction.seen = seen / microseconds_per_second != transaction.time / microseconds_per_second ? seen : 0;
   if (state.is_open) transaction.balance = state.balance + transaction.change();
   ZEF_TRY(database_->run(
-      fmt::format("INSERT INTO transactions({}) VALUES(?,?,?,?,?,?,?,?,?,?,?,?) ON CONFLICT(id, direction) DO NOTHING",
-                  transaction_columns),
+      fmt::format(
+          "INSERT INTO transactions({}) VALUES(?,?,?,?,?,?,?,?,?,?,?,?,?) ON CONFLICT(id, direction) DO NOTHING",
+          transaction_columns),
       transaction.time, transaction.id, transaction.direction == Direction::in,
       static_cast<std::int64_t>(transaction.kind), transaction.account, transaction.other,
       text_or_empty(transaction.customer), std::to_string(transaction.amount.value()),
       std::to_string(transaction.fee.value()), transaction.memo, text_or_empty(transaction.stated_at),
-      transaction.balance ? codec::to_decimal(*transaction.balance) : ""));
+      transaction.balance ? codec::to_decimal(*transaction.balance) : "", transaction.seen));
   if (database_->changed_rows() == 0 || !state.is_open) return {};
   state.balance += transaction.change();
   state.newest = transaction.time;
@@ -155,7 +162,8 @@ Result<void> ShopFile::open_statements(const std::vector<AccountHistory>& histor
       std::vector<Debits> operations = history.operations;
       operations.resize(state.operations);
       for (Transaction& transaction : in_order_seen(std::move(credits), std::move(operations), history.opening)) {
-        if (!state.is_backdated) transaction.time = microseconds_of(now);
+        const Microseconds latest = microseconds_of(now);
+        transaction.time = state.is_backdated ? std::min(std::max(transaction.time, state.newest), latest) : latest;
         ZEF_TRY(append(state, transaction));
       }
       ZEF_TRY(save(history.account.text(), state));
@@ -209,12 +217,18 @@ Result<std::vector<Transaction>> ShopFile::transactions(const TransactionFilter&
     selection = "INDEXED BY deposits_by_customer WHERE direction = 1 AND customer != '' AND ?1 = '' AND customer = ?2";
   else if (filter.account)
     selection = "INDEXED BY transactions_by_account WHERE account = ?1 AND ?2 = ''";
-  return database_->all(fmt::format("SELECT {} FROM transactions {} AND time >= ?3 AND time < ?4 AND balance != ''"
-                                    " ORDER BY time DESC LIMIT ?5",
-                                    transaction_columns, selection),
-                        std::bind_front(&ShopFile::shown_transaction, this),
-                        filter.account ? filter.account->text() : "", text_or_empty(filter.customer), filter.range.from,
-                        std::min(filter.range.to, page.below), page.limit);
+  ZEF_TRY_ASSIGN(
+      const auto& last_raised,
+      database_->first("SELECT coalesce(max(time), 0) FROM transactions INDEXED BY transactions_by_seen"
+                       " WHERE seen != 0 AND seen >= ? AND seen < ?",
+                       first_number, filter.range.from, filter.range.to < TimeRange::end ? filter.range.to : 0));
+  return database_->all(
+      fmt::format("SELECT {} FROM transactions {} AND time >= ?3 AND time < ?4 AND balance != ''"
+                  " AND iif(seen, seen, time) >= ?3 AND iif(seen, seen, time) < ?5 ORDER BY time DESC LIMIT ?6",
+                  transaction_columns, selection),
+      std::bind_front(&ShopFile::shown_transaction, this), filter.account ? filter.account->text() : "",
+      text_or_empty(filter.customer), filter.range.from,
+      std::min(std::max(filter.range.to, last_raised.value_or(0) + 1), page.below), filter.range.to, page.limit);
 }
 
 Result<std::optional<Transaction>> ShopFile::transaction(const std::string& id, Direction direction) {

@@ -87,6 +87,20 @@ TEST_F(StatementTest, an_operation_waits_for_its_funds_and_is_one_event_that_cre
   EXPECT_EQ(file_->transaction("pay_3_2_0", Direction::out).value().value().balance.has_value(), false);
 }
 
+TEST_F(StatementTest, a_clock_that_was_ahead_misdates_only_what_it_saw) {
+  open_empty(till_);
+  const std::chrono::days day(1);
+  ASSERT_TRUE(file_->add({deposit(till_, 0, 42)}, "s", now_ + 30 * day));
+  add({deposit(till_, 1, 42), deposit(till_, 2, 42)});
+  const auto day_from = [&](WallTime start) { return TimeRange{microseconds_of(start), microseconds_of(start + day)}; };
+  EXPECT_THAT(listed(), ElementsAre("pay_1_2_0 300", "pay_1_1_0 200", "pay_1_0_0 100"));
+  EXPECT_THAT(listed({.range = day_from(now_)}), ElementsAre("pay_1_2_0 300", "pay_1_1_0 200"));
+  EXPECT_THAT(listed({.range = day_from(now_ + 30 * day)}), ElementsAre("pay_1_0_0 100"));
+  const Transaction newest = file_->transactions({}, {}).value().front();
+  EXPECT_EQ(json_of(newest)["time"], "2023-11-14T22:13:20Z");
+  EXPECT_THAT(listed({.range = day_from(now_)}, {.below = newest.time}), ElementsAre("pay_1_1_0 200"));
+}
+
 TEST_F(StatementTest, a_held_deposit_keeps_its_id_and_is_listed_only_once_it_counts) {
   open_empty(till_);
   client::Arrival held = deposit(till_, 0, 42);

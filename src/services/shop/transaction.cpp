@@ -188,7 +188,7 @@ Json json_of(const Transaction& transaction) {
   json["fee"] = std::to_string(transaction.fee.value());
   json["balance"] = transaction.balance ? Json(codec::to_decimal(*transaction.balance)) : Json(nullptr);
   json["memo"] = transaction.memo;
-  json["time"] = rfc3339(transaction.time / microseconds_per_second);
+  json["time"] = rfc3339((transaction.seen != 0 ? transaction.seen : transaction.time) / microseconds_per_second);
   json["stated_time"] = transaction.stated_at ? Json(rfc3339(*transaction.stated_at)) : Json(nullptr);
   return json;
 }

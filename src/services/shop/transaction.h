@@ -49,6 +49,7 @@ struct Transaction {
   std::string memo;
   std::optional<std::uint64_t> stated_at;    // Unix seconds, according to the payer
   std::optional<protocol::Balance> balance;  // afterwards
+  Microseconds seen = 0;                     // the time before it was raised, if that was in another second
 
   [[nodiscard]] protocol::Balance change() const;
 };
