@@ -210,7 +210,10 @@ void Database::leave_inode() {
 
 Error Database::error(int code) const {
   const std::string name = path_.string();
-  switch (code & 0xff) {
+  const int kind = code & 0xff;
+  has_disk_failure_ |=
+      kind == SQLITE_FULL || kind == SQLITE_IOERR || kind == SQLITE_READONLY || kind == SQLITE_CANTOPEN;
+  switch (kind) {
     case SQLITE_FULL:
       return {
           ErrorKind::io,

@@ -118,6 +118,8 @@ class Database {
   [[nodiscard]] bool in_transaction() const;
   // What the last failure means for people: disk full, damaged, in use.
   [[nodiscard]] Error error(int code) const;
+  // Whether the file or its disk has caused a failure since the last call.
+  [[nodiscard]] bool take_disk_failure() { return std::exchange(has_disk_failure_, false); }
 
  private:
   friend class Statement;
@@ -137,6 +139,7 @@ class Database {
   std::unique_ptr<Cache> cache_;
   std::optional<std::pair<std::uint64_t, std::uint64_t>> inode_;  // device and number
   bool has_inode_lock_ = false;
+  mutable bool has_disk_failure_ = false;
   enum class WalUse { none, found, started } wal_use_ = WalUse::none;
 };
 

@@ -418,6 +418,15 @@ TEST_F(Handlers, an_invoice_expires_only_after_the_payments_up_to_its_deadline_a
   EXPECT_EQ(ask_shop(get("/readyz")).status(), 200U);
 }
 
+TEST_F(Handlers, the_shop_is_not_ready_from_a_failed_write_until_its_file_works_again) {
+  std::filesystem::rename(services_.directory / "wallet.shop", services_.directory / "away");
+  EXPECT_EQ(create_invoice().status(), 500U);
+  ASSERT_TRUE(eventually([&] { return ask_shop(get("/readyz")).page->body.contains("state file"); }));
+  std::filesystem::rename(services_.directory / "away", services_.directory / "wallet.shop");
+  EXPECT_TRUE(eventually([&] { return ask_shop(get("/readyz")).status() == 200; }));
+  EXPECT_EQ(create_invoice().status(), 200U);
+}
+
 TEST_F(Handlers, bad_invoices_and_list_parameters_are_refused_by_name) {
   for (const std::string field : {R"("expires_in": 0)", R"("expires_at": 900)", R"("expires_at": 1900000000000)",
                                   R"("count_earlier": "yes")", R"("description": 5)"}) {

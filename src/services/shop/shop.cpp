@@ -70,7 +70,7 @@ class Shop final : public WalletService {
     ZEF_CO_TRY(co_await incoming_.start());
     if (options_.webhooks) ZEF_CO_TRY(events_.start_webhooks(session_.rng, *options_.webhooks));
     ZEF_CO_TRY(payer_.start());
-    scope_.spawn(reload_tokens());
+    scope_.spawn(watch_files());
     if (session_.wallet->keys().is_unlocked()) scope_.spawn(find_accounts());
     ZEF_CO_TRY_SET(server_, net::HttpServer::serve(session_.loop, options_.address, routes_.handler(),
                                                    {.connections_max = 1024,
@@ -86,7 +86,7 @@ class Shop final : public WalletService {
     const auto lost = std::ranges::count_if(accounts_.all(), [](const auto& one) { return is_lost(one.second); });
     return health_of(
         ShopStatus{.network_reachable = incoming_.network_reachable(),
-                   .storage_works = incoming_.storage_works() && counts,
+                   .storage_works = disk_works_ && incoming_.storage_works() && counts,
                    .has_tokens = rights_.is_usable(),
                    .lag = incoming_.lag(),
                    .payments_in_flight = payer_.in_flight(),
@@ -134,10 +134,13 @@ class Shop final : public WalletService {
     });
   }
 
-  Task<> reload_tokens() {
+  Task<> watch_files() {
     log::Digest digest(session_.loop, "shop");
     while (true) {
       co_await sleep_for(session_.loop, options_.poll_period);
+      const auto written = file_.check_disk();
+      disk_works_ = written.has_value();
+      if (!written) digest.warning("cannot write the state file", {{"why", written.error().message}});
       const auto changed = rights_.reload();
       if (!changed) digest.warning("cannot reload the tokens, so none is valid", {{"why", changed.error().message}});
       if (changed.value_or(false)) log::info("shop", "reloaded {} tokens", rights_.tokens().size());
@@ -205,6 +208,7 @@ class Shop final : public WalletService {
   ShopFile& file_;
   Rights rights_;
   ShopOptions options_;
+  bool disk_works_ = true;
   rest::Router routes_{shop_service(options_.version)};
   std::unique_ptr<net::HttpServer> server_;  // outlives the replies and streams below
   RefundIndex refunds_{session_, file_};

@@ -228,6 +228,15 @@ Result<void> ShopFile::set_progress(std::string_view name, std::string_view valu
   return database_->run("INSERT OR REPLACE INTO progress(name, value) VALUES(?, ?)", name, value);
 }
 
+Result<void> ShopFile::check_disk() {
+  if (!database_->take_disk_failure()) return {};
+  // The update needs room for its journal, also if the insertion has reused free pages.
+  return database_->run(
+      "INSERT OR REPLACE INTO progress VALUES('probe', zeroblob(262144));"
+      " UPDATE progress SET value = randomblob(262144) WHERE name = 'probe'; DELETE FROM progress WHERE name = "
+      "'probe'");
+}
+
 Result<ShopCounts> ShopFile::counts(bool has_webhooks) {
   const auto read = [](const Statement& row) -> Result<ShopCounts> {
     return ShopCounts{number_at(row, 0), number_at(row, 1), number_at(row, 2),

@@ -123,6 +123,8 @@ class ShopFile {
   // Empty: never set.
   [[nodiscard]] Result<std::string> setting(std::string_view name);
   [[nodiscard]] Result<void> set(std::string_view name, std::string_view value);
+  // Writes nothing unless the disk has failed. It then fails until a write succeeds that is larger than those of a sale.
+  [[nodiscard]] Result<void> check_disk();
   // Costs the same for a file of any size. Without a webhook receiver, no event counts as pending.
   [[nodiscard]] Result<ShopCounts> counts(bool has_webhooks = true);
 
