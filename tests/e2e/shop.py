@@ -286,7 +286,7 @@ class Shop(ShopCase):
         self.assertEqual(self.ask("POST", "/v1/invoices/r/refunds", Idempotency_Key="e")[0], 200)
 
         self.server.kill()
-        self.serve("--state", self.path("new.shop"))
+        self.serve("--state", private_file(self.path("new.shop"), ""))
         pay_unmatched()
         again = self.ask("POST", "/v1/invoices", invoice)[1]
         self.assertEqual((again["status"], again["refunded"]), ("settled", "0"))

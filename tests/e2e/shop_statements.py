@@ -163,7 +163,7 @@ class Statements(StatementCase):
         self.assertEqual(facts(self.statement("1", 10, opening)), facts(lines))
         self.assertLessEqual(keys, {event["key"] for event in self.events("payment.sent")})
         self.server.kill()
-        self.serve("--state", self.path("new.shop"))
+        self.serve("--state", private_file(self.path("new.shop"), ""))
         self.assertEqual(facts(self.statement("1", 10, opening)), facts(lines))
         self.assertEqual([line["amount"] for line in self.listed("customer=7")], ["5000"])
 

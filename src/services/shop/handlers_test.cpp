@@ -397,10 +397,12 @@ TEST_F(Handlers, after_a_restore_events_keep_their_keys_and_order_and_a_stale_cu
   EXPECT_EQ(ask_shop(get("/v1/events"), {{"accept", "text/event-stream"}, {"last-event-id", "2"}}).status(), 409U);
 }
 
-TEST_F(Handlers, a_new_state_file_does_not_reuse_the_ids_of_a_lost_one) {
+TEST_F(Handlers, a_missing_state_file_is_refused_and_an_empty_one_does_not_reuse_its_ids) {
   customer_pays(4, 30, "");
+  EXPECT_EQ(open_state_file(*services_.session, services_.directory / "missing").error().kind, ErrorKind::not_found);
+  EXPECT_FALSE(std::filesystem::exists(services_.directory / "missing"));
   services_.stop();
-  std::filesystem::remove(services_.directory / "wallet.shop");
+  std::filesystem::resize_file(services_.directory / "wallet.shop", 0);
   services_.start();
   customer_pays(5, 30, "");
   EXPECT_EQ(ask_shop(get("/v1/events?after=1")).status(), 409U);

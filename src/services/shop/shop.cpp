@@ -1,5 +1,7 @@
 #include "shop/shop.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "base/log.h"
@@ -11,6 +13,7 @@
 #include "shop/invoice_api.h"
 #include "shop/payer.h"
 #include "shop/transaction_api.h"
+#include "wallet/file/wallet_file.h"
 
 namespace zef::shop {
 
@@ -225,6 +228,21 @@ class Shop final : public WalletService {
 };
 
 }  // namespace
+
+Result<std::unique_ptr<ShopFile>> open_state_file(wallet::Session& session, const std::filesystem::path& path) {
+  wallet::WalletFile& ours = session.wallet->file();
+  ZEF_TRY_ASSIGN(const auto& served, ours.read_setting(wallet::setting::served));
+  if (std::error_code ignored; served && !std::filesystem::exists(path, ignored))
+    return fail(ErrorKind::not_found,
+                fmt::format("this wallet has been served before, but the state file {0} is missing: check --state, or "
+                            "restore the file from any backup. To start without invoices, and without events for the "
+                            "payments so far, run 'install -m 600 /dev/null {0}'",
+                            path.string()));
+  ZEF_TRY_ASSIGN(auto& file, ShopFile::open(path, session.network.id));
+  ZEF_TRY(session.wallet->set_shop_file(path));
+  if (!served) ZEF_TRY(ours.put_setting(wallet::setting::served, "1"));
+  return std::move(file);
+}
 
 std::unique_ptr<WalletService> make_shop(wallet::Session& session, ShopFile& file, Rights rights, ShopOptions options) {
   return std::make_unique<Shop>(session, file, std::move(rights), std::move(options));

@@ -31,6 +31,10 @@ struct ShopOptions {
   bool batch = false;                 // payments that wait together share a transfer
 };
 
+// Opens the wallet's state file, and creates it only at the wallet's first start. not_found: it is missing.
+[[nodiscard]] Result<std::unique_ptr<ShopFile>> open_state_file(wallet::Session& session,
+                                                                const std::filesystem::path& path);
+
 // The first start waits for a quorum, to learn which payments are old. Operations that were signed earlier finish in
 // the background. start() fails with the state file's errors.
 [[nodiscard]] std::unique_ptr<WalletService> make_shop(wallet::Session& session, ShopFile& file, Rights rights,

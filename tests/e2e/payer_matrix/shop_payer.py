@@ -135,6 +135,7 @@ class ShopPayer(Payer):
         for file in glob.glob(path(f"{self.name}.shop*")):
             os.remove(file)
         self.case.restore_wallet(self.name)
+        os.close(os.open(path(f"{self.name}.shop"), os.O_CREAT, 0o600))
         with contextlib.suppress(FileNotFoundError):
             shutil.copy(path(f"before-refund-{self.name}.shop"), path(f"{self.name}.shop"))
 

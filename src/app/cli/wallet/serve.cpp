@@ -106,8 +106,7 @@ Exit run_shop(const ServeFlags& given) {
     ZEF_TRY(session->unlock(passphrase));
   }
   ZEF_TRY_ASSIGN(auto& ignored, ignored_accounts(given, *session));
-  ZEF_TRY_ASSIGN(auto& file, shop::ShopFile::open(state, session->network.id));
-  ZEF_TRY(session->wallet->set_shop_file(state));
+  ZEF_TRY_ASSIGN(auto& file, shop::open_state_file(*session, state));
   ZEF_TRY_ASSIGN(const auto& listener, given.http.open(session->loop));
   ServerSignals stop(session->loop);
   const auto shop = shop::make_shop(*session, *file, std::move(rights),

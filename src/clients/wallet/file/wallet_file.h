@@ -128,6 +128,7 @@ namespace setting {
 inline constexpr std::string_view rekeying = "rekeying";            // present while accounts remain to be moved
 inline constexpr std::string_view erasing = "erasing";              // present until the file has been rebuilt
 inline constexpr std::string_view shop_file = "shop_file";          // an absolute path, unless it is the default
+inline constexpr std::string_view served = "served";                // present once a shop has a state file
 inline constexpr std::string_view receiving_key = "receiving_key";  // hexadecimal
 // The owner's key, in hexadecimal, when another wallet last signed for the account.
 inline std::string other_signer(const Uid& account) { return "other_signer " + account.text(); }

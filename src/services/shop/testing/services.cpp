@@ -37,7 +37,7 @@ void Services::stop() {
 
 void Services::start(const std::vector<std::string>& token_names, std::set<protocol::Uid> ignored) {
   session = std::make_unique<MemorySession>(net, directory / "wallet");
-  file = ShopFile::open(directory / "wallet.shop", session->network.id).value();
+  file = open_state_file(*session, directory / "wallet.shop").value();
   codec::Json tokens;
   for (const std::string& name : token_names) {
     codec::Json accounts = codec::Json::array({name == "other" ? "1" : "0"});
