@@ -420,7 +420,7 @@ class Shop(ShopCase):
         self.assertRegex(call(metrics, "GET", "/metrics")[1], r"zef_shop_network_reachable\{.*\} 0\n")
         self.assertEqual(call(self.place, "GET", "/healthz")[0], 200)
 
-    def test_a_stolen_account_stops_selling_until_a_rekey_and_a_shared_one_sells(self):
+    def test_a_stolen_account_stops_selling_until_a_rekey_and_a_shared_one_sells_once_adopted(self):
         def copy(*words):
             return done("wallet", *words, "--dir", self.net.dir, "--wallet", self.path("copy"), "--json").json
 
@@ -441,8 +441,12 @@ class Shop(ShopCase):
         for account in "12":
             payment = {"from": "0", "to": account, "amount": 10, "memo": account}
             self.assertEqual(self.ask("POST", "/v1/payments", payment, Idempotency_Key=account)[0], 200)
+        wait_until(lambda: str(self.ask("GET", "/v1/events")).count("payment.withheld") == 2, "both are withheld")
+        self.assertEqual(statuses(), ["owned", "taken", "taken"])
+        self.server.stop()
+        done("wallet", "adopt", "2", "--dir", self.net.dir)
+        self.serve("--metrics", "127.0.0.1:0")
         wait_until(lambda: self.ask("GET", "/v1/invoices/2")[1]["settled"], "the shared account sells")
-        wait_until(lambda: "payment.withheld" in str(self.ask("GET", "/v1/events")), "the other payment is withheld")
         self.assertEqual(statuses(), ["owned", "taken", "shared"])
         self.assertFalse(self.ask("GET", "/v1/invoices/1")[1]["settled"])
         for target, body in (("invoices/2/refunds", {}), ("payments", {"from": "2", "to": "0", "amount": 20})):

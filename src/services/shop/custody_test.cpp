@@ -133,6 +133,24 @@ TEST_F(Takeover, is_not_a_shared_account_whose_refunds_other_members_make) {
   EXPECT_TRUE(eventually([&] { return ask_shop(get("/v1/invoices/r")).json()["refunded"] == "50"; }));
 }
 
+TEST_F(Takeover, is_a_group_that_outvotes_the_wallet_and_stays_one_after_it_was_ignored) {
+  wallet::SharedAccounts accounts(*copy_);
+  const protocol::Group group =
+      protocol::make_group({copy_->keys().make_key().value(), thief_, net_.key(6).public_key()}, 2).value();
+  const std::vector<wallet::Step> steps = net_.run(accounts.plan_sharing(till_, group)).value();
+  for (const wallet::Step& step : steps) ASSERT_TRUE(net_.run(accounts.run(till_, step)));
+  customer_pays(4, 50, "r");
+  restart_as("shop");
+  EXPECT_EQ(events_of("payment.withheld").size(), 1U);
+  EXPECT_EQ(status(), "taken");
+  EXPECT_FALSE(is_ready() || is_settled());
+  for (const auto& ignored : {std::set{till_}, std::set<protocol::Uid>()}) {
+    services_.stop();
+    services_.start({"shop"}, ignored);
+    EXPECT_EQ(create_invoice().status(), 404U);
+  }
+}
+
 TEST_F(Takeover, ends_for_the_shop_when_the_account_is_ignored) {
   steal(till_);
   ASSERT_TRUE(eventually([&] { return !is_ready(); }));

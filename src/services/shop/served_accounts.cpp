@@ -4,6 +4,7 @@
 
 #include "base/log.h"
 #include "base/parallel.h"
+#include "wallet/file/wallet_file.h"
 
 namespace zef::shop {
 
@@ -19,7 +20,8 @@ constexpr std::string_view served_setting = "accounts";  // each UID between spa
 std::unexpected<rest::Problem> not_served(const Uid& account) {
   return rest::problem(
       404, "NotFound",
-      fmt::format("account {} is closed, is ignored, or does not belong to this wallet", account.text()));
+      fmt::format("account {} is closed, is ignored, is shared and not adopted, or does not belong to this wallet",
+                  account.text()));
 }
 
 std::string loss_message(const std::map<Uid, Custody>& accounts) {
@@ -34,13 +36,21 @@ std::string loss_message(const std::map<Uid, Custody>& accounts) {
   return fmt::format(
       "another wallet has {}, so this wallet cannot spend payments to {}. If you ran 'zef wallet rekey' in a copy, or "
       "restored a backup from before a rekey, serve the wallet that has the new phrase. After a theft, stop the server "
-      "and run 'zef wallet rekey'. If you gave a watch-only account another key, adopt it again. Only if you gave away "
-      "or closed an account, restart with --ignore-account ACCOUNT",
+      "and run 'zef wallet rekey'. If you shared an account or gave a watch-only one another key, stop the server and "
+      "adopt it again. Only if you gave away or closed an account, restart with --ignore-account ACCOUNT",
       losses, count > 1 ? "them" : "it");
 }
 
 bool ServedAccounts::was_served(const Uid& account) const {
   return saved_.contains(fmt::format(" {} ", account.text()));
+}
+
+Custody ServedAccounts::unless_outvoted(const Uid& account, Custody custody) {
+  if (custody != Custody::shared) return custody;
+  const auto view = session_.wallet->accounts().view(account);
+  const auto adopted = session_.wallet->file().read_setting(wallet::setting::adopted(account));
+  return view && adopted && (!view->needs_approvals() || *adopted == view->chain.owner.hex()) ? custody
+                                                                                              : Custody::taken;
 }
 
 Result<void> ServedAccounts::load() {
@@ -56,15 +66,18 @@ Result<void> ServedAccounts::add_found(const std::optional<Uid>& invoiced) {
   const bool only_watches = std::ranges::all_of(views, &wallet::AccountView::watched);
   for (const wallet::AccountView& view : views) {
     if (is_lost(custody_of(view)) || ignored_.contains(view.uid) || accounts_.contains(view.uid)) continue;
-    if (!view.watched || only_watches || view.uid == invoiced || was_served(view.uid))
+    if (is_lost(unless_outvoted(view.uid, custody_of(view)))) {
+      if (was_served(view.uid)) record(view.uid, Custody::taken);
+    } else if (!view.watched || only_watches || view.uid == invoiced || was_served(view.uid)) {
       accounts_.emplace(view.uid, custody_of(view));
+    }
   }
   for (const wallet::AccountView& view : views) note(view);
   return save();
 }
 
 void ServedAccounts::note(const wallet::AccountView& view) {
-  if (!view.announced || is_lost(custody_of(view)) || !accounts_.contains(view.uid)) return;
+  if (!view.announced || !accounts_.contains(view.uid) || is_lost(unless_outvoted(view.uid, custody_of(view)))) return;
   std::uint64_t& known = operations_[view.uid];
   known = std::max(known, view.chain.next.value());
 }
@@ -95,8 +108,8 @@ void ServedAccounts::record(const Uid& account, Custody custody) {
 }
 
 void ServedAccounts::record(const Uid& account, const Holding& holding) {
-  record(account, holding.custody);
-  if (const auto known = operations_.find(account); known != operations_.end() && !is_lost(holding.custody))
+  record(account, unless_outvoted(account, holding.custody));
+  if (const auto known = operations_.find(account); known != operations_.end() && !is_lost(accounts_.at(account)))
     known->second = std::max(known->second, holding.next.value());
 }
 

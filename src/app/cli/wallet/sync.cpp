@@ -3,6 +3,7 @@
 
 #include "cli/wallet/commands.h"
 #include "wallet/cheques/cheques.h"
+#include "wallet/file/wallet_file.h"
 #include "wallet_app/instance_text.h"
 #include "wallet_app/order_text.h"
 #include "wallet_app/orders.h"
@@ -32,6 +33,8 @@ Exit adopt_account(const SyncFlags& flags) {
                  session->run("adopting the account", flags.watch_only ? shared.watch(uid, group, flags.label)
                                                       : group          ? shared.adopt(uid, *group, flags.label)
                                                               : session->wallet->accounts().adopt(uid, flags.label)));
+  if (adopted.group)
+    ZEF_TRY(session->wallet->file().put_setting(wallet::setting::adopted(uid), adopted.chain.owner.hex()));
   if (adopted.group && !flags.json)
     print_out("The account is shared; compare these keys with their holders. {}",
               group_text(*adopted.group, adopted.members));

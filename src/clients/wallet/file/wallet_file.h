@@ -138,6 +138,8 @@ inline std::string reported(const Uid& account) { return "reported " + account.t
 inline std::string all_tags_indexed(const Uid& account) { return "all_tags_indexed " + account.text(); }
 // Present for a watch-only account: its last known owner, a key or a group, as hexadecimal BCS.
 inline std::string watched(const Uid& account) { return "watched " + account.text(); }
+// The key of the group, in hexadecimal, with which the user has last accepted a shared account.
+inline std::string adopted(const Uid& account) { return "adopted " + account.text(); }
 // Present for an account that was closed (AccountView::archived).
 inline std::string archived(const Uid& account) { return "archived " + account.text(); }
 // The stub key, in hexadecimal, for which the account is known to have opened a stub (cheque_stubs.h).
