@@ -245,8 +245,10 @@ class Accounts {
 
  private:
   Task<Outcome<void>> sync_history(Uid uid, SequenceNumber to, SyncReport& report);  // what the file lacks
-  // Adds the accounts that these certified requests opened for, or handed to, keys of this wallet.
-  Outcome<void> take_accounts(const std::vector<Request>& requests, SyncReport& report);
+  // The file must have the requests below `at`. Empty for the first owner of a genesis account, which no request states.
+  Task<Outcome<std::optional<PublicKey>>> owner_before(Uid uid, SequenceNumber at);
+  // Adds the groups and accounts that this request, or the decision that it is part of, has given the wallet.
+  Outcome<void> take_accounts(const Request& executed, const Commit* commit, SyncReport& report);
   Task<Outcome<void>> sync_credits(Uid account, SyncReport& report);
   // Keys::acts_for(), after a search for the owner's description on the ledger.
   Task<Outcome<bool>> learn_owner(Uid account, SequenceNumber next, PublicKey owner);

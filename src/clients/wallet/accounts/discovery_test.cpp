@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include "wallet/shared/shared_accounts.h"
 #include "wallet/testing/wallets.h"
 
 namespace zef::wallet::testing {
@@ -12,6 +13,14 @@ class Discovering : public ::testing::Test {
  protected:
   Uid open_for(const PublicKey& key, std::uint64_t funding) {
     return net.run(bob->accounts().open_account(c, Amount(funding), {}, key)).value().uid;
+  }
+  // Opens an account that Alice and Bob share.
+  Uid open_shared(Person& who, const Uid& parent) {
+    SharedAccounts shared(*who);
+    const Group group = make_group({*alice->keys().make_key(), *bob->keys().make_key()}, 2).value();
+    const std::vector<Step> steps = net.run(shared.plan_opening(parent, group, Amount(0))).value();
+    EXPECT_TRUE(net.run(shared.run(parent, steps.front())));
+    return std::get<OpenAccount>(net.run(shared.run(parent, steps.back())).value().request.operation).new_id;
   }
   Uid propose_and_lock() {
     const Uid swap = net.run(alice->instances().propose_swap(a, {a, c})).value();
@@ -53,6 +62,31 @@ TEST_F(Discovering, limits_dust_but_not_money) {
   found = net.run(alice->accounts().discover()).value();
   EXPECT_EQ(found.added, std::vector{gift});
   EXPECT_EQ(net.run(alice->accounts().discover(true))->added.size(), 3U);
+}
+
+TEST_F(Discovering, takes_nothing_from_what_a_gift_did_for_its_giver) {
+  const PublicKey key = *alice->keys().make_key();
+  for (const Uid& gift : {net.run(bob->accounts().open_account(c, Amount(100'000)))->uid, c}) {
+    const Uid shared = open_shared(bob, gift);
+    ASSERT_TRUE(net.run(bob->accounts().open_account(gift, Amount(0), {}, key)));
+    ASSERT_TRUE(net.run(bob->accounts().give(gift, key)) && net.run(alice->accounts().adopt(gift)));
+    EXPECT_EQ(net.run(alice->accounts().sync(gift)).value().found, std::vector<Uid>());
+    ASSERT_TRUE(net.run(alice->accounts().discover()));
+    EXPECT_FALSE(alice->accounts().view(shared));
+  }
+}
+
+TEST_F(Discovering, takes_the_shared_accounts_that_a_copy_has_opened) {
+  Person desktop(alice, directory / "desktop");
+  const Uid gift = open_for(*alice->keys().make_key(), 100'000);
+  ASSERT_TRUE(net.run(alice->accounts().adopt(gift)));
+  for (const Uid& parent : {a, gift}) {
+    const Uid first = open_shared(alice, parent);
+    ASSERT_TRUE(net.run(alice->accounts().rotate(parent)) && net.run(desktop->accounts().discover()));
+    EXPECT_EQ(net.run(desktop->accounts().sync(parent)).value().found, std::vector{first});
+    const Uid second = open_shared(alice, parent);
+    EXPECT_EQ(net.run(desktop->accounts().sync(parent)).value().found, std::vector{second});
+  }
 }
 
 TEST_F(Discovering, finds_what_a_copy_swapped_for_without_an_owner_index) {

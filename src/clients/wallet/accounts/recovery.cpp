@@ -23,6 +23,7 @@ class Walk {
       : quorum_(quorum), search_(keys, 0, options.gap), options_(std::move(options)) {}
 
   Task<Outcome<Recovery>> run(const Genesis& genesis) {
+    genesis_ = &genesis;
     for (std::size_t i = 0; i < genesis.accounts.size(); ++i) {
       note_owner(genesis.accounts[i].owner, Uid::genesis(i));
       if (options_.everywhere) visit(Uid::genesis(i));
@@ -54,6 +55,8 @@ class Walk {
   }
 
  private:
+  [[nodiscard]] bool is_named(const Uid& account) const { return std::ranges::count(options_.accounts, account) > 0; }
+
   void visit(const Uid& account) {
     if (seen_.insert(account).second) next_.push_back(account);
   }
@@ -88,8 +91,7 @@ class Walk {
   // An account that was opened for a group has the description in its parent's history, which the walk may never reach.
   Task<Outcome<void>> read_description(Uid account, PublicKey owner) {
     const auto parent = account.parent();
-    if (!parent || number_of(owner) || std::ranges::find(options_.accounts, account) == options_.accounts.end())
-      co_return Outcome<void>{};
+    if (!parent || number_of(owner) || !is_named(account)) co_return Outcome<void>{};
     ZEF_CO_TRY_ASSIGN(auto& group,
                       co_await find_description(quorum_, *parent, SequenceNumber(account.parts().back()), owner));
     if (group) groups_.emplace(owner, std::move(*group));
@@ -124,6 +126,7 @@ class Walk {
   void read(const Uid& account, const Request& request) {
     for (const Group& group : described_groups(request)) groups_.emplace(group_key(group), group);
     if (const auto* open = std::get_if<OpenAccount>(&request.operation)) {
+      first_owners_.emplace(open->new_id, open->new_owner);
       note_owner(open->new_owner, open->new_id);
       if (options_.everywhere) visit(open->new_id);
     } else if (const auto* change = std::get_if<ChangeOwner>(&request.operation)) {
@@ -131,14 +134,23 @@ class Walk {
     }
   }
 
+  // What an account did for another owner counts only where the user has asked for it.
   Task<Outcome<void>> read_history(Uid account, SequenceNumber to) {
+    std::optional<PublicKey> owner;
+    if (!account.parent()) owner = genesis_->accounts.at(account.parts().front()).owner;
+    if (const auto first = first_owners_.find(account); first != first_owners_.end()) owner = first->second;
     SequenceNumber from(0);
     while (from < to) {
       ZEF_CO_TRY_ASSIGN(const auto& proofs, co_await fetch_history_page(quorum_, account, from, to, ""));
       for (const Proof& proof : proofs) {
         const auto requests = form_of(proof);
         ZEF_CHECK(requests);  // verified by the driver
-        for (const auto& item : *requests) read(account, *item.request);
+        for (const auto& item : *requests) {
+          const auto* change = std::get_if<ChangeOwner>(&item.request->operation);
+          if (change != nullptr) owner = change->new_owner;
+          if (change != nullptr || options_.everywhere || is_named(account) || (owner && number_of(*owner)))
+            read(account, *item.request);
+        }
         // A decision contains the requests of all participants.
         if (const auto* commit = std::get_if<Commit>(&proof.certificate.value.kind))
           for (const Request& request : commit->requests) read(request.account, request);
@@ -173,6 +185,8 @@ class Walk {
   QuorumDriver& quorum_;
   KeySearch search_;
   RecoveryOptions options_;
+  const Genesis* genesis_ = nullptr;
+  std::map<Uid, PublicKey> first_owners_;  // of the openings that were read
   std::vector<Uid> next_;
   std::unordered_set<Uid> seen_;
   std::unordered_set<Uid> once_owned_;

@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "wallet/file/phrase_keys.h"
+#include "wallet/shared/shared_accounts.h"
 #include "wallet/testing/wallets.h"
 
 namespace zef::wallet::testing {
@@ -105,6 +106,16 @@ TEST_F(Recovering, walks_from_the_genesis_to_all_that_the_phrase_opened) {
   const auto fresh = (*again)->keys().make_key();
   ASSERT_TRUE(fresh);
   EXPECT_EQ(*fresh, keys.key(found.accounts[0].number + 1).public_key());  // that of a was the newest
+}
+
+TEST_F(Recovering, takes_no_group_from_the_later_owner_of_an_account) {
+  genesis.accounts[0].owner = *alice->keys().make_key();
+  ASSERT_TRUE(net.run(alice->accounts().give(a, *bob->keys().make_key())) && net.run(bob->accounts().adopt(a)));
+  SharedAccounts shared(*bob);
+  const Group group = make_group({*alice->keys().make_key(), *bob->keys().make_key()}, 2).value();
+  const std::vector<Step> steps = net.run(shared.plan_opening(a, group, Amount(0))).value();
+  for (const Step& step : steps) ASSERT_TRUE(net.run(shared.run(a, step)));
+  EXPECT_THAT(uids_of(recover_all(alice, {})), IsEmpty());
 }
 
 TEST_F(Recovering, finds_what_came_by_a_swap) {

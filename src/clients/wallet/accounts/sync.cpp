@@ -1,10 +1,25 @@
 // Synchronises an account's state and history from the validators. Its credits are read in credits.cpp.
+#include <fmt/core.h>
+
 #include "client/account/groups.h"
+#include "client/quorum/proofs.h"
 #include "wallet/accounts.h"
 #include "wallet/accounts/drivers.h"
 #include "wallet/accounts/history_pages.h"
 
 namespace zef::wallet {
+namespace {
+
+// Whether the request opens an account for the wallet, or describes a group with one of its keys.
+Result<bool> names_wallet(Keys& keys, const Request& request) {
+  if (const auto* open = std::get_if<OpenAccount>(&request.operation)) return keys.acts_for(open->new_owner);
+  for (const Group& group : described_groups(request))
+    for (const PublicKey& key : group.keys)
+      if (auto mine = keys.recognise(key); !mine || *mine) return mine;
+  return false;
+}
+
+}  // namespace
 
 Task<Outcome<SyncReport>> Accounts::sync_received(Uid account_uid) {
   if (!drivers_.is_connected()) co_return failed(FailureKind::unavailable, not_connected);
@@ -56,7 +71,11 @@ Task<Outcome<SequenceNumber>> Accounts::sync_state(Uid account_uid, SyncReport& 
 
 // What the account executed while this wallet did not know: made by a copy of it, or before it was imported. Saved part
 // by part, as a long history with its certificates may be larger than memory.
+//
+// Anyone can give the wallet an account, so only the requests that it executed as the wallet's add groups and accounts.
 Task<Outcome<void>> Accounts::sync_history(Uid uid, SequenceNumber to, SyncReport& report) {
+  std::optional<PublicKey> owner;  // before the request at hand, once that is known
+  bool is_looked_up = false;
   ZEF_CO_TRY_ASSIGN(SequenceNumber from, or_storage(file_.first_missing(uid, to)));
   while (from < to) {
     ZEF_CO_TRY_ASSIGN(auto& proofs,
@@ -64,17 +83,21 @@ Task<Outcome<void>> Accounts::sync_history(Uid uid, SequenceNumber to, SyncRepor
     const auto last = form_of(proofs.back());
     ZEF_CHECK(last);  // verified by the driver
     const SequenceNumber next(std::min(to.value(), last->back().request->sequence_number.value() + 1));
-    std::vector<Request> acquiring;
-    for (const Proof& proof : proofs) {
+    for (const Proof& proof : proofs) {  // first, as saved history is never read again
       const auto requests = form_of(proof);
-      for (const auto& item : *requests)
-        if (std::holds_alternative<OpenAccount>(item.request->operation) || !described_groups(*item.request).empty())
-          acquiring.push_back(*item.request);
-      // A confirmed swap names the new owners of all its accounts.
-      if (const auto* commit = std::get_if<Commit>(&proof.certificate.value.kind))
-        acquiring.insert(acquiring.end(), commit->requests.begin(), commit->requests.end());
+      for (const auto& item : *requests) {
+        const Request& request = *item.request;
+        if (request.sequence_number < from) continue;
+        const auto* commit = &item == &requests->back() ? std::get_if<Commit>(&proof.certificate.value.kind) : nullptr;
+        ZEF_CO_TRY_ASSIGN(const bool is_named, or_storage(names_wallet(keys_, request)));
+        if (is_named || commit != nullptr) {
+          if (!std::exchange(is_looked_up, true) && !owner) ZEF_CO_TRY_SET(owner, co_await owner_before(uid, from));
+          ZEF_CO_TRY_ASSIGN(const bool was_ours, or_storage(owner ? keys_.acts_for(*owner) : file_.had_entered(uid, request.sequence_number)));
+          if (was_ours) ZEF_CO_TRY(take_accounts(request, commit, report));
+        }
+        if (const auto* change = std::get_if<ChangeOwner>(&request.operation)) owner = change->new_owner;
+      }
     }
-    ZEF_CO_TRY(take_accounts(acquiring, report));  // first, as saved history is never read again
     ZEF_CO_TRY(or_storage(co_await file_.save_history(std::move(proofs), from, next)));
     report.executed += next.value() - from.value();
     from = next;
@@ -82,9 +105,26 @@ Task<Outcome<void>> Accounts::sync_history(Uid uid, SequenceNumber to, SyncRepor
   co_return Outcome<void>{};
 }
 
-Outcome<void> Accounts::take_accounts(const std::vector<Request>& requests, SyncReport& report) {
-  for (const Request& request : requests) {
-    for (const Group& group : described_groups(request)) ZEF_TRY(or_storage(keys_.recognise_group(group)));
+Task<Outcome<std::optional<PublicKey>>> Accounts::owner_before(Uid uid, SequenceNumber at) {
+  ZEF_CO_TRY_ASSIGN(const auto& owner, or_storage(file_.last_new_owner(uid, at)));
+  const auto parent = uid.parent();
+  if (owner || !parent) co_return owner;
+  const SequenceNumber number(uid.parts().back());
+  auto proof = file_.find_proof(*parent, number);
+  if (!proof)
+    if (auto fetched = co_await drivers_.quorum().fetch_proof(*parent, number)) proof = std::move(*fetched);
+  const Request* opening = proof ? vouched_request(*proof, number) : nullptr;
+  if (const auto* open = opening != nullptr ? std::get_if<OpenAccount>(&opening->operation) : nullptr)
+    co_return open->new_owner;
+  co_return failed(
+      FailureKind::unavailable,
+      fmt::format("no reachable validator has the opening of account {}; synchronise again later", uid.text()));
+}
+
+Outcome<void> Accounts::take_accounts(const Request& executed, const Commit* commit, SyncReport& report) {
+  for (const Group& group : described_groups(executed)) ZEF_TRY(or_storage(keys_.recognise_group(group)));
+  // A confirmed swap names the new owners of all its accounts.
+  for (const Request& request : commit != nullptr ? std::span(commit->requests) : std::span(&executed, 1)) {
     // Not synced: what it did since is still to be seen.
     ChainState chain{.head = hash_of(drivers_.network().id, request)};
     if (const auto* open = std::get_if<OpenAccount>(&request.operation)) {

@@ -18,6 +18,10 @@ constexpr std::string_view has_key =
 constexpr std::string_view request_columns = "request, signed_order, proof, state, at_ms";
 
 Result<void> update_chain(Database& database, const ChainState& chain) {
+  ZEF_TRY(database.run(
+      "INSERT OR REPLACE INTO settings SELECT ?, hex(owner) FROM accounts AS a WHERE uid = ? AND owner != ? AND "
+      "(EXISTS (SELECT 1 FROM keys WHERE public_key = a.owner) OR EXISTS (SELECT 1 FROM owning_groups WHERE owner = a.owner))",
+      setting::former_owner(chain.account), chain.account.text(), chain.owner.view()));
   return database.run(
       "UPDATE accounts SET owner = ?, next = ?, head = ?, balance = ?, closed = ?, synced = ? WHERE uid = ?",
       chain.owner.view(), chain.next.value(), chain.head.view(), codec::to_decimal(chain.balance), chain.closed,
@@ -87,6 +91,8 @@ Result<StoredEvent> received_event(const Uid& uid, const Statement& row) {
 }  // namespace
 
 Result<void> insert_account(Database& database, const ChainState& chain, const std::string& label, bool announced) {
+  if (!chain.account.parent() && chain.next.value() > 0)
+    ZEF_TRY(write_setting(database, setting::entered(chain.account), std::to_string(chain.next.value())));
   return database.run(fmt::format("INSERT INTO accounts ({}) VALUES (?,?,?,?,?,?,?,?,?)", account_columns),
                       chain.account.text(), label, chain.owner.view(), chain.next.value(), chain.head.view(),
                       codec::to_decimal(chain.balance), chain.closed, chain.synced, announced);

@@ -132,6 +132,10 @@ inline constexpr std::string_view served = "served";                // present o
 inline constexpr std::string_view receiving_key = "receiving_key";  // hexadecimal
 // The owner's key, in hexadecimal, when another wallet last signed for the account.
 inline std::string other_signer(const Uid& account) { return "other_signer " + account.text(); }
+// The next sequence number of a genesis account when it entered the wallet, unless that was 0.
+inline std::string entered(const Uid& account) { return "entered " + account.text(); }
+// The last key or group of this wallet that the account has left, in upper-case hexadecimal.
+inline std::string former_owner(const Uid& account) { return "former_owner " + account.text(); }
 // The last sequence number whose certificate was reported before its execution.
 inline std::string reported(const Uid& account) { return "reported " + account.text(); }
 // The sequence number below which `transfer_tags` has every tag.
@@ -241,7 +245,11 @@ class WalletFile final : public AccountStorage, public ProofSource {
   [[nodiscard]] Result<bool> is_reported(const Request& request);  // setting::reported
   // The certified transfer of this account that has this tag.
   [[nodiscard]] Result<std::optional<SequenceNumber>> find_tag(const Uid& account, ByteView tag);
-  // Of an account that the wallet no longer controls (wallet_losses.cpp).
+  // According to the account's requests below that number. Empty if none of them changes its owner.
+  [[nodiscard]] Result<std::optional<PublicKey>> last_new_owner(const Uid& account, SequenceNumber below);
+  // Whether this genesis account was in the wallet before its request `at`.
+  [[nodiscard]] Result<bool> had_entered(const Uid& account, SequenceNumber at);
+  // Of an account that the wallet no longer controls (wallet_file_losses.cpp).
   [[nodiscard]] Result<bool> is_lost(const Uid& account);
   [[nodiscard]] Result<std::uint64_t> count_unsaved_keys();
   [[nodiscard]] Result<std::vector<StoredAccount>> accounts();

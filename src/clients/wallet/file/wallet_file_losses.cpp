@@ -1,4 +1,5 @@
-// Accounts that left the wallet through an operation that this file did not sign: a thief's, or another copy's.
+// The past owners of the wallet's accounts, and its losses: accounts that left it through an operation that this file did
+// not sign, but a thief or another copy.
 //
 // A loss counts until a rekey has reported it. The setting "lost UID" then holds the account's next sequence number, so
 // that the account can be regained and lost again.
@@ -11,6 +12,23 @@ namespace {
 std::string loss_setting(const Uid& account) { return "lost " + account.text(); }
 
 }  // namespace
+
+Result<std::optional<PublicKey>> WalletFile::last_new_owner(const Uid& account, SequenceNumber below) {
+  ZEF_TRY_ASSIGN(auto& rows, database_->prepare("SELECT request FROM requests WHERE uid = ? AND state IN (1, 2) "
+                                                "AND number < ? ORDER BY number DESC"));
+  rows.bind(account.text()).bind(below.value());
+  while (true) {
+    ZEF_TRY_ASSIGN(const bool more, rows.step());
+    if (!more) return std::nullopt;
+    ZEF_TRY_ASSIGN(const auto& request, decoded<Request>(rows.bytes(0), "a request"));
+    if (const auto* change = std::get_if<ChangeOwner>(&request.operation)) return change->new_owner;
+  }
+}
+
+Result<bool> WalletFile::had_entered(const Uid& account, SequenceNumber at) {
+  ZEF_TRY_ASSIGN(const auto& entered, select_number(*database_, "SELECT CAST(value AS INTEGER) FROM settings WHERE name = ?", setting::entered(account)));
+  return entered <= at.value();
+}
 
 // The newest operation that this file signed, or that gave the account to this wallet, decides.
 Result<bool> WalletFile::is_lost(const Uid& account) {
