@@ -77,6 +77,16 @@ class Recovery(unittest.TestCase):
         found = self.do("restored", "restore", "--phrase-file", self.private("new", new), *self.passphrase)
         self.assertEqual([one["account"] for one in found["accounts"]], [known, empty])
 
+    def test_one_sync_of_a_backup_finds_every_key_that_was_handed_out(self):
+        self.create("lavish")
+        account = self.gift("lavish", 50_000)
+        self.do("lavish", "adopt", account)
+        self.do("lavish", "backup", f"{self.directory}/spare")
+        self.assertEqual(len({self.do("lavish", "key")["public_key"] for _ in range(22)}), 20)
+        self.do("lavish", "open", account)
+        paid = self.gift("lavish", 5000)
+        self.assertIn(paid, self.do("spare", "sync")["added"])
+
     def test_passphrases_change(self):
         self.create("guarded")
         new = self.private("passphrase", "another one\n")

@@ -31,7 +31,9 @@ class Keys {
   [[nodiscard]] Result<bool> has_key(const PublicKey& key);
   // Saves a key that was generated elsewhere. Call Accounts::adopt() or discover() to add its accounts. Needs the keys unlocked.
   [[nodiscard]] Result<void> import_key(const crypto::SigningKey& key);
-  // Generates and saves a new key, to which another party can give an account (see Accounts::adopt()). Needs the keys unlocked.
+  // Returns a saved key that owns no account, to which another party can give one (see Accounts::adopt()). It is a new
+  // key until 20 follow the last one that has owned an account. Those 20 then repeat, because other copies of the wallet
+  // search no further. Needs the keys unlocked.
   [[nodiscard]] Result<PublicKey> make_key();
   // Works like make_key(), but returns the same key until an account of this wallet has it. Use it for requests that
   // may be retried.
@@ -54,6 +56,7 @@ class Keys {
   // ---- For the wallet's other parts. While the keys are locked, only those in the file are recognised.
 
   [[nodiscard]] Result<void> unlock(const crypto::SecretBytes& passphrase);
+  // Always a new one, for a request of the wallet's own accounts, in whose history other copies find it.
   [[nodiscard]] Result<crypto::SigningKey> new_key();
   [[nodiscard]] Result<std::optional<crypto::SigningKey>> find_key(const PublicKey& public_key);
   // Returns whether the key is in the file. If it is one of a phrase's next keys, it is put there.

@@ -2,6 +2,7 @@
 #include <fmt/core.h>
 
 #include "cli/wallet/commands.h"
+#include "wallet/accounts/discovery.h"
 #include "wallet/cheques/cheques.h"
 #include "wallet/file/wallet_file.h"
 #include "wallet_app/instance_text.h"
@@ -46,8 +47,7 @@ using wallet::SyncReport;
 using SyncOutcome = client::Outcome<SyncReport>;
 
 // Accounts that turn up are appended to `uids`, and synchronised too.
-std::vector<SyncOutcome> sync_all(WalletSession& session, std::vector<protocol::Uid>& uids) {
-  std::vector<SyncOutcome> reports;
+void sync_all(WalletSession& session, std::vector<protocol::Uid>& uids, std::vector<SyncOutcome>& reports) {
   while (reports.size() < uids.size()) {
     const auto sync_one = [&](std::size_t i) { return session.wallet->accounts().sync(uids[reports.size() + i]); };
     for (const auto& one :
@@ -60,7 +60,6 @@ std::vector<SyncOutcome> sync_all(WalletSession& session, std::vector<protocol::
       }
     }
   }
-  return reports;
 }
 
 struct Finished {
@@ -156,6 +155,25 @@ wallet::Discovery discover_accounts(WalletSession& session, bool all, std::vecto
       print_err("the recovery phrase does not cover account {0}; run 'zef wallet rotate {0}'\n", uid.text());
     uids.push_back(uid);
   }
+  return discovery;
+}
+
+// A history can show that another copy has used further keys, after which it may have handed out more.
+Result<wallet::Discovery> sync_wallet(WalletSession& session, bool all, std::vector<protocol::Uid>& uids,
+                                      std::vector<SyncOutcome>& reports) {
+  ZEF_TRY_ASSIGN(const auto& views, session.wallet->accounts().all());
+  for (const wallet::AccountView& view : views) uids.push_back(view.uid);
+  wallet::Discovery discovery;
+  bool is_due = true;
+  for (std::size_t round = 0; is_due && round < wallet::discovery_rounds_max; ++round) {
+    const auto added = std::exchange(discovery, discover_accounts(session, all, uids)).added;
+    discovery.added.insert(discovery.added.begin(), added.begin(), added.end());
+    ZEF_TRY_ASSIGN(const auto searched, session.wallet->file().next_phrase_key());
+    sync_all(session, uids, reports);
+    ZEF_TRY_ASSIGN(const auto known, session.wallet->file().next_phrase_key());
+    is_due = known > searched;
+  }
+  if (is_due) discovery.coverage = client::Coverage::partial;
   warn_of_undiscovered(discovery);
   return discovery;
 }
@@ -168,13 +186,14 @@ Exit sync(const SyncFlags& flags) {
   apply_decisions(*session);
   finish_cheques(*session);
   codec::Json search = codec::Json::object();
+  std::vector<SyncOutcome> reports;
   if (uids.empty()) {
-    ZEF_TRY_ASSIGN(const auto& all, session->wallet->accounts().all());
-    for (const auto& account : all) uids.push_back(account.uid);
-    const wallet::Discovery discovery = discover_accounts(*session, flags.all, uids);
+    ZEF_TRY_ASSIGN(const auto& discovery, sync_wallet(*session, flags.all, uids, reports));
     if (uids.empty() && discovery.coverage == client::Coverage::partial)
       return reject({client::FailureKind::unavailable, "no quorum responded; check that the network is running"});
     search = json_with({{"added", codec::to_json(discovery.added)}}, discovery_json(discovery));
+  } else {
+    sync_all(*session, uids, reports);
   }
 
   codec::Json accounts = codec::Json::array();
@@ -183,7 +202,6 @@ Exit sync(const SyncFlags& flags) {
                    {"new credits", true},
                    {"new operations", true},
                    {"validators with unverified credits", true}});
-  std::vector<SyncOutcome> reports = sync_all(*session, uids);
   for (const auto& [account, why] : finished.failures) {
     if (const auto asked = std::ranges::find(uids, account); asked != uids.end())
       reports[static_cast<std::size_t>(asked - uids.begin())] = std::unexpected(why);

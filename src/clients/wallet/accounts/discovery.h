@@ -12,8 +12,6 @@ namespace zef::wallet {
 inline constexpr std::size_t dust_accounts_max = 20;
 // The limit per key when the user wants all accounts.
 inline constexpr std::size_t all_accounts_max = 100'000;
-// How many unused keys a routine search queries. Each may cost every validator a GET, which nobody pays for.
-inline constexpr std::uint32_t routine_keys_ahead = 20;
 // Each round queries the keys that the previous one brought within the gap limit.
 inline constexpr std::size_t discovery_rounds_max = 256;
 

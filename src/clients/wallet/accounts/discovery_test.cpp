@@ -44,10 +44,22 @@ TEST_F(Discovering, adds_an_account_of_a_key_that_another_copy_made) {
   EXPECT_TRUE(net.run(desktop->accounts().discover())->added.empty());
 }
 
+TEST_F(Discovering, searches_every_key_that_another_copy_hands_out) {
+  Person desktop(alice, directory / "desktop");
+  for (int round = 0; round < 2; ++round) {
+    std::set<PublicKey> keys;
+    for (std::size_t i = 0; i < 2 * routine_keys_ahead - 1; ++i) keys.insert(*alice->keys().make_key());
+    EXPECT_EQ(keys.size(), routine_keys_ahead);
+    const Uid gift = open_for(*alice->keys().make_key(), 5000);
+    EXPECT_EQ(net.run(desktop->accounts().discover())->added, std::vector{gift});
+    ASSERT_TRUE(net.run(alice->accounts().discover()));
+  }
+}
+
 TEST_F(Discovering, looks_far_ahead_only_on_request) {
   Person desktop(alice, directory / "desktop");
-  for (std::size_t i = 0; i < routine_keys_ahead; ++i) ASSERT_TRUE(alice->keys().make_key());
-  const Uid gift = open_for(*alice->keys().make_key(), 5000);
+  for (std::size_t i = 0; i < routine_keys_ahead; ++i) ASSERT_TRUE(alice->keys().new_key());
+  const Uid gift = open_for(alice->keys().new_key()->public_key(), 5000);
   EXPECT_TRUE(net.run(desktop->accounts().discover())->added.empty());
   EXPECT_EQ(net.run(desktop->accounts().discover(true))->added, std::vector{gift});
 }

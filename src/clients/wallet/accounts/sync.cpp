@@ -76,6 +76,7 @@ Task<Outcome<SequenceNumber>> Accounts::sync_state(Uid account_uid, SyncReport& 
 Task<Outcome<void>> Accounts::sync_history(Uid uid, SequenceNumber to, SyncReport& report) {
   std::optional<PublicKey> owner;  // before the request at hand, once that is known
   bool is_looked_up = false;
+  ZEF_CO_TRY_ASSIGN(const std::uint64_t entered, or_storage(file_.read_number(setting::entered(uid))));
   ZEF_CO_TRY_ASSIGN(SequenceNumber from, or_storage(file_.first_missing(uid, to)));
   while (from < to) {
     ZEF_CO_TRY_ASSIGN(auto& proofs,
@@ -92,7 +93,7 @@ Task<Outcome<void>> Accounts::sync_history(Uid uid, SequenceNumber to, SyncRepor
         ZEF_CO_TRY_ASSIGN(const bool is_named, or_storage(names_wallet(keys_, request)));
         if (is_named || commit != nullptr) {
           if (!std::exchange(is_looked_up, true) && !owner) ZEF_CO_TRY_SET(owner, co_await owner_before(uid, from));
-          ZEF_CO_TRY_ASSIGN(const bool was_ours, or_storage(owner ? keys_.acts_for(*owner) : file_.had_entered(uid, request.sequence_number)));
+          ZEF_CO_TRY_ASSIGN(const bool was_ours, or_storage(owner ? keys_.acts_for(*owner) : Result<bool>(request.sequence_number.value() >= entered)));
           if (was_ours) ZEF_CO_TRY(take_accounts(request, commit, report));
         }
         if (const auto* change = std::get_if<ChangeOwner>(&request.operation)) owner = change->new_owner;

@@ -24,6 +24,9 @@ namespace zef::wallet {
 using KeyNumber = std::uint32_t;
 // How far a search looks beyond the last key in use: 30 ms of work.
 inline constexpr KeyNumber usual_key_gap = 1000;
+// How many unused keys a wallet hands out, and a routine search queries. Each may cost every validator a GET, which nobody
+// pays for.
+inline constexpr KeyNumber routine_keys_ahead = 20;
 
 // The data key as the file stores it.
 struct SealedDataKey {

@@ -130,6 +130,7 @@ inline constexpr std::string_view erasing = "erasing";              // present u
 inline constexpr std::string_view shop_file = "shop_file";          // an absolute path, unless it is the default
 inline constexpr std::string_view served = "served";                // present once a shop has a state file
 inline constexpr std::string_view receiving_key = "receiving_key";  // hexadecimal
+inline constexpr std::string_view repeated_keys = "repeated_keys";  // how often Keys::make_key() has repeated a key
 // The owner's key, in hexadecimal, when another wallet last signed for the account.
 inline std::string other_signer(const Uid& account) { return "other_signer " + account.text(); }
 // The next sequence number of a genesis account when it entered the wallet, unless that was 0.
@@ -238,17 +239,17 @@ class WalletFile final : public AccountStorage, public ProofSource {
   [[nodiscard]] Result<std::optional<SealedSecret>> key(const crypto::PublicKey& public_key);
   [[nodiscard]] Result<std::optional<SealedSecret>> phrase();
   [[nodiscard]] Result<KeyNumber> next_phrase_key();
+  [[nodiscard]] Result<KeyNumber> used_phrase_keys();  // the number after the last key that has owned an account
   [[nodiscard]] Result<std::vector<RetiredPhrase>> retired_phrases(std::uint64_t limit);  // newest first
   [[nodiscard]] Result<std::vector<crypto::PublicKey>> public_keys();
   [[nodiscard]] Result<std::optional<std::string>> read_setting(std::string_view name);
+  [[nodiscard]] Result<std::uint64_t> read_number(std::string_view name);  // a setting; 0 if it is absent
   [[nodiscard]] Result<std::optional<std::filesystem::path>> shop_file();
   [[nodiscard]] Result<bool> is_reported(const Request& request);  // setting::reported
   // The certified transfer of this account that has this tag.
   [[nodiscard]] Result<std::optional<SequenceNumber>> find_tag(const Uid& account, ByteView tag);
   // According to the account's requests below that number. Empty if none of them changes its owner.
   [[nodiscard]] Result<std::optional<PublicKey>> last_new_owner(const Uid& account, SequenceNumber below);
-  // Whether this genesis account was in the wallet before its request `at`.
-  [[nodiscard]] Result<bool> had_entered(const Uid& account, SequenceNumber at);
   // Of an account that the wallet no longer controls (wallet_file_losses.cpp).
   [[nodiscard]] Result<bool> is_lost(const Uid& account);
   [[nodiscard]] Result<std::uint64_t> count_unsaved_keys();

@@ -25,11 +25,6 @@ Result<std::optional<PublicKey>> WalletFile::last_new_owner(const Uid& account, 
   }
 }
 
-Result<bool> WalletFile::had_entered(const Uid& account, SequenceNumber at) {
-  ZEF_TRY_ASSIGN(const auto& entered, select_number(*database_, "SELECT CAST(value AS INTEGER) FROM settings WHERE name = ?", setting::entered(account)));
-  return entered <= at.value();
-}
-
 // The newest operation that this file signed, or that gave the account to this wallet, decides.
 Result<bool> WalletFile::is_lost(const Uid& account) {
   ZEF_TRY_ASSIGN(const auto& reported, read_setting(loss_setting(account)));

@@ -39,7 +39,7 @@ class WalletSecrets : public ::testing::Test {
 };
 
 TEST_F(WalletSecrets, a_new_passphrase_leaves_no_old_ciphertext) {
-  for (int i = 0; i < 200; ++i) ASSERT_TRUE(alice->keys().make_key());  // splits pages
+  for (int i = 0; i < 200; ++i) ASSERT_TRUE(alice->keys().new_key());  // splits pages
   ASSERT_TRUE(alice->keys().begin_rekey(crypto::RecoveryPhrase::generate()));
   const std::vector<Bytes> old = ciphertexts();
   const crypto::SecretBytes fresh = other_passphrase();

@@ -27,4 +27,8 @@ Result<std::optional<std::string>> WalletFile::read_setting(std::string_view nam
   return database_->first("SELECT value FROM settings WHERE name = ?", read, name);
 }
 
+Result<std::uint64_t> WalletFile::read_number(std::string_view name) {
+  return select_number(*database_, "SELECT CAST(value AS INTEGER) FROM settings WHERE name = ?", name);
+}
+
 }  // namespace zef::wallet

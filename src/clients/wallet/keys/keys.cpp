@@ -101,6 +101,7 @@ Result<void> Keys::look_ahead() {
   if (!keys) return {};
   ZEF_TRY_ASSIGN(const auto& next, file_.next_phrase_key());
   if (!derived_->search || next >= derived_->search->end()) derived_->search.emplace(*keys, next);
+  if (next > derived_->search->used()) static_cast<void>(derived_->search->find(keys->key(next - 1).public_key()));
   return {};
 }
 
@@ -126,9 +127,17 @@ Result<bool> Keys::recognise(const PublicKey& public_key) {
 }
 
 Result<PublicKey> Keys::make_key() {
-  if (!vault_) return fail(ErrorKind::refused, still_locked);
-  ZEF_TRY_ASSIGN(const auto& key, new_key());
-  return key.public_key();
+  ZEF_TRY_ASSIGN(const auto& keys, keys_of_phrase());
+  ZEF_TRY_ASSIGN(const KeyNumber used, file_.used_phrase_keys());
+  ZEF_TRY_ASSIGN(const KeyNumber next, file_.next_phrase_key());
+  if (next - used < routine_keys_ahead) {
+    ZEF_TRY_ASSIGN(const auto& key, new_key());
+    return key.public_key();
+  }
+  ZEF_CHECK(keys != nullptr);
+  ZEF_TRY_ASSIGN(const std::uint64_t repeated, file_.read_number(setting::repeated_keys));
+  ZEF_TRY(file_.put_setting(setting::repeated_keys, std::to_string(repeated + 1)));
+  return keys->key(used + static_cast<KeyNumber>(repeated % routine_keys_ahead)).public_key();
 }
 
 Result<PublicKey> Keys::receiving_key() {

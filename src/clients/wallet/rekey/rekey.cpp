@@ -211,7 +211,10 @@ class Rekey {
   // A key that was not signed for is used for the next account, so that failures leave no gap among the phrase's keys.
   Task<Outcome<void>> change_key(Uid account) {
     ZEF_CO_TRY_ASSIGN(const auto& driver, drivers_.signer_of(account));
-    if (spare_keys_.empty()) ZEF_CO_TRY_SET(spare_keys_.emplace_back(), or_storage(keys_.make_key()));
+    if (spare_keys_.empty()) {
+      ZEF_CO_TRY_ASSIGN(const auto& fresh, or_storage(keys_.new_key()));
+      spare_keys_.push_back(fresh.public_key());
+    }
     const PublicKey owner = spare_keys_.back();
     spare_keys_.pop_back();
     ZEF_CO_TRY_ASSIGN(auto& key, or_storage(keys_.find_key(owner)));
