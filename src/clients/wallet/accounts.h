@@ -94,12 +94,19 @@ struct SyncReport {
   std::vector<Uid> found;
 };
 
+struct AccountFailure {
+  Uid account;
+  Failure why;
+};
+
 // The result of Accounts::discover().
 struct Discovery {
   std::vector<Uid> added;    // the new accounts, which the caller should synchronise
   std::size_t left_out = 0;  // the number of nearly empty accounts that exceeded the limit per key
   bool truncated = false;    // whether a key owns further accounts, none richer than those examined
   Coverage coverage = Coverage::complete;
+  std::vector<Uid> moved{};               // from a key of a replaced phrase to one of the current phrase
+  std::vector<AccountFailure> exposed{};  // those that a replaced phrase still controls
 };
 
 // The result of Accounts::open_account(): the new account, and the operation that opened it.
@@ -121,11 +128,6 @@ struct Unfinished {
   bool may_have_reference = false;  // then no command repeats it by its content
 };
 
-struct AccountFailure {
-  Uid account;
-  Failure why;
-};
-
 class Drivers;
 
 class Accounts {
@@ -138,8 +140,7 @@ class Accounts {
   [[nodiscard]] Result<AccountView> view(const Uid& uid);
   // Returns the accounts that another wallet has given away or closed, unless finish_rekey() has reported them.
   [[nodiscard]] Result<std::vector<AccountView>> lost_accounts();
-  // Returns the accounts whose keys a replaced phrase derives, such as those that were opened for an old key after a
-  // rekey. rotate() moves one. Needs the keys unlocked.
+  // Returns the accounts whose keys a replaced phrase derives. discover() moves them. Needs the keys unlocked.
   [[nodiscard]] Result<std::vector<Uid>> exposed_accounts();
   // Returns up to `limit` events of the account, newest first, after skipping the `skip` newest.
   [[nodiscard]] Result<std::vector<HistoryEntry>> history(const Uid& uid, std::size_t limit = 1000,
@@ -204,7 +205,8 @@ class Accounts {
   [[nodiscard]] Task<Outcome<void>> catch_up(Uid from);
   // Adds the accounts that belong to the wallet's keys, or to the next keys of its phrases, according to the
   // validators' owner indexes. Each account is verified with a quorum. `all` raises the limits on nearly empty accounts
-  // and on the unused keys that are searched. Needs the keys unlocked.
+  // and on the unused keys that are searched. It also moves the accounts of replaced phrases to the current one. Without
+  // `all`, such an account is added only once it has moved. Needs the keys unlocked.
   [[nodiscard]] Task<Outcome<Discovery>> discover(bool all = false);
 
   // ---- Completing interrupted operations.
@@ -235,7 +237,8 @@ class Accounts {
                                                          SyncFor use = SyncFor::display);
   // Updates the account's state and history, without its credits.
   [[nodiscard]] Task<Outcome<void>> sync_operations(Uid account, SyncReport& report);
-  [[nodiscard]] Task<Outcome<Discovery>> discover_up_to(std::size_t dust_max, KeyNumber keys_ahead = usual_key_gap);
+  // Moves nothing. With `exposed`, the accounts of replaced phrases go there and not into the wallet.
+  [[nodiscard]] Task<Outcome<Discovery>> discover_up_to(std::size_t dust_max, KeyNumber keys_ahead = usual_key_gap, std::vector<ChainState>* exposed = nullptr);
   // Takes in a change of the account's owner that another wallet has made.
   [[nodiscard]] Task<Outcome<void>> follow_owner(Uid account);
   // Fails with `invalid` for a new owner that nobody can sign for, or that is a group, which needs its description.
@@ -249,6 +252,7 @@ class Accounts {
   Task<Outcome<std::optional<PublicKey>>> owner_before(Uid uid, SequenceNumber at);
   // Adds the groups and accounts that this request, or the decision that it is part of, has given the wallet.
   Outcome<void> take_accounts(const Request& executed, const Commit* commit, SyncReport& report);
+  Task<Outcome<void>> move_to_phrase(AccountDriver* driver, Discovery& discovery);
   Task<Outcome<void>> sync_credits(Uid account, SyncReport& report);
   // Keys::acts_for(), after a search for the owner's description on the ledger.
   Task<Outcome<bool>> learn_owner(Uid account, SequenceNumber next, PublicKey owner);

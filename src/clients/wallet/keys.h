@@ -71,8 +71,8 @@ class Keys {
   [[nodiscard]] Result<std::vector<const PhraseKeys*>> all_phrases();
   // Returns the unused keys of all phrases, up to `ahead` numbers beyond the last one that is in use.
   [[nodiscard]] Result<std::vector<PublicKey>> next_keys(KeyNumber ahead);
-  // Returns those of these keys that a replaced phrase derives.
-  [[nodiscard]] Result<std::vector<PublicKey>> retired_among(const std::vector<PublicKey>& keys);
+  // Returns whether a replaced phrase derives this key.
+  [[nodiscard]] Result<bool> is_retired(const PublicKey& key);
 
  private:
   struct Derived;

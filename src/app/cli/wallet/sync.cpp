@@ -127,19 +127,6 @@ void finish_cheques(WalletSession& session) {
                                                             : "was claimed by another wallet");
 }
 
-// Moves the accounts that a replaced phrase controls, such as those that a payer has opened for an old key.
-Result<void> move_exposed(WalletSession& session) {
-  ZEF_TRY_ASSIGN(const auto& exposed, session.wallet->accounts().exposed_accounts());
-  for (const protocol::Uid& uid : exposed) {
-    if (const auto moved =
-            session.run("moving an account to the current phrase", session.wallet->accounts().rotate(uid)))
-      print_err("moved account {} from a key of an old recovery phrase to the current one\n", uid.text());
-    else
-      print_err("warning: an old recovery phrase still controls account {}: {}\n", uid.text(), moved.error().message);
-  }
-  return {};
-}
-
 // Appends the accounts that it adds to `uids`.
 wallet::Discovery discover_accounts(WalletSession& session, bool all, std::vector<protocol::Uid>& uids) {
   constexpr std::size_t named_max = 20;
@@ -149,7 +136,10 @@ wallet::Discovery discover_accounts(WalletSession& session, bool all, std::vecto
     print_err("added account {} to this wallet; it belongs to one of the wallet's keys\n", discovery.added[i].text());
   if (discovery.added.size() > named_max)
     print_err("added {}\n", counted(discovery.added.size() - named_max, "more account"));
-  if (const auto moved = move_exposed(session); !moved) print_err("warning: {}\n", moved.error().message);
+  for (const protocol::Uid& uid : discovery.moved)
+    print_err("moved account {} from a key of an old recovery phrase to the current one\n", uid.text());
+  for (const auto& [uid, why] : discovery.exposed)
+    print_err("warning: an old recovery phrase still controls account {}: {}\n", uid.text(), why.message);
   for (const protocol::Uid& uid : discovery.added) {
     if (const auto view = session.wallet->accounts().view(uid); view && !view->by_phrase)
       print_err("the recovery phrase does not cover account {0}; run 'zef wallet rotate {0}'\n", uid.text());

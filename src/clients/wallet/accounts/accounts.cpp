@@ -217,13 +217,12 @@ Result<std::vector<AccountView>> Accounts::lost_accounts() {
 
 Result<std::vector<Uid>> Accounts::exposed_accounts() {
   ZEF_TRY_ASSIGN(auto& views, all());
-  std::erase_if(views, [](const AccountView& view) { return !view.owned || !view.announced || view.by_phrase; });
-  std::vector<PublicKey> owners;
-  for (const AccountView& view : views) owners.push_back(view.chain.owner);
-  ZEF_TRY_ASSIGN(const auto& retired, keys_.retired_among(owners));
   std::vector<Uid> exposed;
-  for (const AccountView& view : views)
-    if (std::ranges::count(retired, view.chain.owner) > 0) exposed.push_back(view.uid);
+  for (const AccountView& view : views) {
+    if (!view.owned || !view.announced || view.by_phrase) continue;
+    ZEF_TRY_ASSIGN(const bool is_retired, keys_.is_retired(view.chain.owner));
+    if (is_retired) exposed.push_back(view.uid);
+  }
   return exposed;
 }
 

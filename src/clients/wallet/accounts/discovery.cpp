@@ -33,10 +33,38 @@ std::vector<AccountSummary> select_accounts(const Network& network, OwnedAccount
 }
 
 Task<Outcome<Discovery>> Accounts::discover(bool all) {
-  return all ? discover_up_to(all_accounts_max) : discover_up_to(dust_accounts_max, routine_keys_ahead);
+  std::vector<ChainState> outside;
+  ZEF_CO_TRY_ASSIGN(auto& discovery, co_await (all ? discover_up_to(all_accounts_max)
+                                                   : discover_up_to(dust_accounts_max, routine_keys_ahead, &outside)));
+  // The validators keep an interrupted move, and the next search finds the account under either key.
+  for (const ChainState& chain : outside) {
+    ZEF_CO_TRY_ASSIGN(auto& key, or_storage(keys_.find_key(chain.owner)));
+    AccountDriver driver(drivers_.quorum(), chain, std::move(key));
+    ZEF_CO_TRY(co_await move_to_phrase(&driver, discovery));
+    if (std::ranges::count(discovery.moved, chain.account) > 0) discovery.added.push_back(chain.account);
+  }
+  ZEF_CO_TRY_ASSIGN(const auto& inside, or_storage(exposed_accounts()));
+  for (const Uid& account : inside) {
+    ZEF_CO_TRY_ASSIGN(const auto& driver, drivers_.signer_of(account));
+    ZEF_CO_TRY(co_await move_to_phrase(driver, discovery));
+  }
+  co_return std::move(discovery);
 }
 
-Task<Outcome<Discovery>> Accounts::discover_up_to(std::size_t dust_max, KeyNumber keys_ahead) {
+// Failed attempts do not use the receiving key up, so they leave no gap among the phrase's keys.
+Task<Outcome<void>> Accounts::move_to_phrase(AccountDriver* driver, Discovery& discovery) {
+  const Uid account = driver->uid();
+  ZEF_CO_TRY_ASSIGN(const auto& owner, or_storage(keys_.receiving_key()));
+  ZEF_CO_TRY_ASSIGN(auto& key, or_storage(keys_.find_key(owner)));
+  if (auto moved = co_await driver->rotate(std::move(key.value())); !moved) {
+    discovery.exposed.push_back({account, std::move(moved.error())});
+    co_return Outcome<void>{};
+  }
+  discovery.moved.push_back(account);
+  co_return or_storage(file_.put_account(driver->chain(), ""));
+}
+
+Task<Outcome<Discovery>> Accounts::discover_up_to(std::size_t dust_max, KeyNumber keys_ahead, std::vector<ChainState>* exposed) {
   if (!drivers_.is_connected()) co_return failed(FailureKind::unavailable, not_connected);
   if (!keys_.is_unlocked()) co_return failed(FailureKind::invalid, still_locked);
   Discovery discovery;
@@ -63,6 +91,11 @@ Task<Outcome<Discovery>> Accounts::discover_up_to(std::size_t dust_max, KeyNumbe
     for (const AccountSummary& one : owned.accounts) ZEF_CO_TRY(or_storage(keys_.recognise(*one.owner)));
     std::erase_if(owned.accounts, [&](const AccountSummary& one) { return known.contains(one.account); });
     for (const AccountSummary& one : select_accounts(drivers_.network(), std::move(owned), held, dust_max, discovery)) {
+      ZEF_CO_TRY_ASSIGN(const bool is_retired, or_storage(keys_.is_retired(*one.owner)));
+      if (is_retired && exposed != nullptr) {
+        exposed->push_back(unsynced_chain(one.account, one));
+        continue;
+      }
       ZEF_CO_TRY(or_storage(file_.put_account(unsynced_chain(one.account, one), "")));
       discovery.added.push_back(one.account);
     }

@@ -1,5 +1,6 @@
 #include "wallet/keys.h"
 
+#include <algorithm>
 #include <deque>
 
 #include "wallet/file/phrase_keys.h"
@@ -13,6 +14,7 @@ struct RetiredKeys {
   RetiredKeys(const crypto::RecoveryPhrase& phrase, KeyNumber first) : keys(phrase), search(keys, first) {}
   PhraseKeys keys;
   KeySearch search;
+  std::optional<KeySearch> earlier;  // the keys before those of `search`
 };
 
 }  // namespace
@@ -240,16 +242,12 @@ Result<std::vector<PublicKey>> Keys::next_keys(KeyNumber ahead) {
   return keys;
 }
 
-Result<std::vector<PublicKey>> Keys::retired_among(const std::vector<PublicKey>& keys) {
-  std::vector<PublicKey> found;
-  if (keys.empty()) return found;
+Result<bool> Keys::is_retired(const PublicKey& key) {
   ZEF_TRY(look_ahead());
-  for (const RetiredKeys& old : *derived_->retired) {
-    KeySearch all(old.keys, 0, old.search.end());
-    std::ranges::copy_if(keys, std::back_inserter(found),
-                         [&](const PublicKey& key) { return all.find(key).has_value(); });
-  }
-  return found;
+  return std::ranges::any_of(*derived_->retired, [&](RetiredKeys& old) {
+    if (!old.earlier) old.earlier.emplace(old.keys, 0, old.search.used());
+    return old.earlier->find(key) || old.search.find(key);
+  });
 }
 
 }  // namespace zef::wallet

@@ -156,6 +156,22 @@ TEST_F(Rekeying, leaves_an_account_that_is_later_opened_for_an_old_key_exposed_u
   EXPECT_TRUE(alice->accounts().exposed_accounts()->empty());
 }
 
+TEST_F(Rekeying, adds_an_account_of_an_old_key_only_once_it_has_moved) {
+  const PublicKey published = *alice->keys().make_key();
+  begin();
+  ASSERT_TRUE(finish().finished());
+  const Uid paid = net.run(bob->accounts().open_account(c, Amount(5000), "", published)).value().uid;
+  const Uid empty = net.run(bob->accounts().open_account(c, Amount(0), "", published)).value().uid;
+  const Discovery found = net.run(alice->accounts().discover()).value();
+  EXPECT_EQ(found.added, std::vector{paid});
+  EXPECT_TRUE(alice->accounts().view(paid)->by_phrase);
+  EXPECT_EQ(found.exposed.at(0).account, empty);
+  EXPECT_FALSE(alice->accounts().view(empty));
+  ASSERT_TRUE(net.run(alice->accounts().adopt(empty)) && net.run(transfer(*bob, c, to(empty, 5000))));
+  EXPECT_EQ(net.run(alice->accounts().discover()).value().moved, std::vector{empty});
+  expect_moved({a, b, paid, empty});
+}
+
 TEST_F(Rekeying, reports_an_account_again_that_was_regained_and_lost_again) {
   for (int round = 0; round < 2; ++round) {
     const PublicKey returned = *alice->keys().make_key();
