@@ -268,8 +268,8 @@ class Accidents(Wallets):
 
         cancelled = self.do("bank", "rekey")["cancelled_cheques"]
         self.assertLessEqual({second["cheque"], orphan["cheque"]}, set(cancelled))
-        self.refused(1, "cancelled by its writer", "restored", "cheque", "claim", second["link"])
-        self.refused(1, "cancelled by its writer", "restored", "cheque", "claim", orphan["link"])
+        self.refused(1, "cancelled by its writer", "bob", "cheque", "claim", second["link"])
+        self.refused(1, "cancelled by its writer", "bob", "cheque", "claim", orphan["link"])
 
     def test_the_phrase_finds_the_cheque_of_an_account_that_came_and_left(self):
         for name in ("carol", "dave"):

@@ -65,11 +65,17 @@ class Recovery(unittest.TestCase):
         self.assertEqual(self.do("robbed", "sync")["added"], [known])
         empty = self.gift("robbed", 0)
         old = self.do("robbed", "phrase")["phrase"]
+        self.do("robbed", "backup", f"{self.directory}/desktop")
         self.assertIn("zef wallet rekey", done("wallet", "rotate", known, *self.files("robbed")).err)
         moved = done("wallet", "rekey", *self.files("robbed"), "--json")
         self.assertEqual((moved.json["moved"], moved.json["not_moved"]), ([known, empty], []))
         new = self.do("robbed", "phrase")["phrase"]
         self.assertNotIn(new, moved.out + moved.err)
+        link = self.do("bank", "cheque", "write", 0, 5000)["link"]
+        for words, status in ((("cheque", "claim", link), 1), (("key",), 4), (("sync",), 0)):
+            stale = run("wallet", *words, *self.files("desktop"))
+            self.assertEqual((stale.status, "must receive no more money" in stale.err), (status, True), stale)
+        self.assertIn("given away", stale.out)
         thief = run(
             "wallet", "restore", "--phrase-file", self.private("old", old), *self.files("thief"), *self.passphrase
         )

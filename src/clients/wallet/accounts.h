@@ -241,6 +241,8 @@ class Accounts {
   [[nodiscard]] Task<Outcome<Discovery>> discover_up_to(std::size_t dust_max, KeyNumber keys_ahead = usual_key_gap, std::vector<ChainState>* exposed = nullptr);
   // Takes in a change of the account's owner that another wallet has made.
   [[nodiscard]] Task<Outcome<void>> follow_owner(Uid account);
+  // Keys::check_phrase() after a read of the phrase's richest account, which a rekey moves first. Fails with `not_owner`.
+  [[nodiscard]] Task<Outcome<void>> confirm_phrase();
   // Fails with `invalid` for a new owner that nobody can sign for, or that is a group, which needs its description.
   [[nodiscard]] Outcome<void> refuse_group_key(const PublicKey& owner);
   // Completes the wallet's unfinished payments to this account, before it is locked or given away.

@@ -33,11 +33,14 @@ class Keys {
   [[nodiscard]] Result<void> import_key(const crypto::SigningKey& key);
   // Returns a saved key that owns no account, to which another party can give one (see Accounts::adopt()). It is a new
   // key until 20 follow the last one that has owned an account. Those 20 then repeat, because other copies of the wallet
-  // search no further. Needs the keys unlocked.
+  // search no further. Fails as check_phrase() does. Needs the keys unlocked.
   [[nodiscard]] Result<PublicKey> make_key();
-  // Works like make_key(), but returns the same key until an account of this wallet has it. Use it for requests that
-  // may be retried.
+  // Works like make_key(), but does not check the phrase, and returns the same key until an account of this wallet has
+  // it. Use it for requests that may be retried.
   [[nodiscard]] Result<PublicKey> receiving_key();
+  // Fails with `refused` if the file shows that another wallet has taken an account from a key of the recovery phrase. The
+  // phrase may then be replaced or stolen, and must receive no more money.
+  [[nodiscard]] Result<void> check_phrase();
   // Returns the recovery phrase. Empty if the wallet was created by a release without phrases and has not been given
   // one since. Needs the keys unlocked.
   [[nodiscard]] Result<std::optional<crypto::RecoveryPhrase>> phrase();
@@ -77,6 +80,7 @@ class Keys {
  private:
   struct Derived;
 
+  Result<PublicKey> unused_key();
   Result<void> look_ahead();  // prepares the searches in `derived_`
   void forget_phrase();
 

@@ -208,11 +208,13 @@ Exit sync(const SyncFlags& flags) {
       accounts.push_back({{"account", uid}, {"error", failure->message}});
       continue;
     }
+    ZEF_TRY_ASSIGN(const auto& view, session->wallet->accounts().view(uids[i]));
+    const bool is_gone = !view.held() && !view.watched && !view.chain.closed;
     accounts.push_back(json_with(
-        session->with_addresses({{"account", uid}}),
+        session->with_addresses({{"account", uid}, {"given_away", is_gone}}),
         members_json<&SyncReport::balance, &SyncReport::received, &SyncReport::executed, &SyncReport::unverified>(
             *one)));
-    table.add({uid, flags.currency.format(one->balance), grouped(one->received), grouped(one->executed),
+    table.add({uid, is_gone ? "given away" : flags.currency.format(one->balance), grouped(one->received), grouped(one->executed),
                grouped(one->unverified)});
   }
   codec::Json json = {{"ok", failure == nullptr},
@@ -222,6 +224,7 @@ Exit sync(const SyncFlags& flags) {
                       {"accounts", std::move(accounts)}};
   if (failure != nullptr) json.update({{"error", client::to_string(failure->kind)}, {"message", failure->message}});
   flags.print(json_with(std::move(json), search), table.text());
+  if (const auto phrase = session->wallet->keys().check_phrase(); !phrase) print_err("warning: {}\n", phrase.error().message);
   return failure != nullptr ? wallet_app::exit_code_for(failure->kind) : ExitCode::ok;
 }
 

@@ -55,6 +55,18 @@ Task<Outcome<AccountView>> Accounts::adopt(Uid account_uid, std::string label) {
   co_return or_storage(view(account_uid));
 }
 
+Task<Outcome<void>> Accounts::confirm_phrase() {
+  ZEF_CO_TRY_ASSIGN(auto& views, or_storage(all()));
+  std::erase_if(views, [](const AccountView& view) { return !view.owned || !view.by_phrase || !view.announced || view.pending; });
+  const auto richest = std::ranges::max_element(views, {}, [](const AccountView& view) { return view.chain.balance; });
+  if (richest != views.end())
+    if (auto read = co_await follow_owner(richest->uid); !read && read.error().kind != FailureKind::not_found)
+      co_return read;
+  const auto checked = keys_.check_phrase();
+  if (checked || checked.error().kind != ErrorKind::refused) co_return or_storage(checked);
+  co_return failed(FailureKind::not_owner, checked.error().message);
+}
+
 Outcome<void> Accounts::refuse_group_key(const PublicKey& owner) {
   ZEF_TRY(refuse_network_id(drivers_.network().id, ChangeOwner{owner}));
   ZEF_TRY_ASSIGN(const auto& stored, or_storage(file_.group(owner)));

@@ -1,5 +1,7 @@
 #include "wallet/keys.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <deque>
 
@@ -128,7 +130,28 @@ Result<bool> Keys::recognise(const PublicKey& public_key) {
   return true;
 }
 
+Result<void> Keys::check_phrase() {
+  ZEF_TRY_ASSIGN(const auto& taken, file_.taken_from_phrase());
+  for (const Uid& account : taken) {
+    ZEF_TRY_ASSIGN(const auto& stored, file_.account(account));
+    ZEF_TRY_ASSIGN(const bool is_ours, recognise(stored.value().chain.owner));
+    if (!is_ours)
+      return fail(ErrorKind::refused,
+                  fmt::format("another wallet has given account {} to a key that this wallet lacks, so this wallet's "
+                              "recovery phrase may be replaced or stolen, and must receive no more money. If you did "
+                              "that on another device, as with 'zef wallet rekey', restore this one from that device's "
+                              "phrase or backup. Otherwise run 'zef wallet rekey' at once",
+                              account.text()));
+  }
+  return {};
+}
+
 Result<PublicKey> Keys::make_key() {
+  ZEF_TRY(check_phrase());
+  return unused_key();
+}
+
+Result<PublicKey> Keys::unused_key() {
   ZEF_TRY_ASSIGN(const auto& keys, keys_of_phrase());
   ZEF_TRY_ASSIGN(const KeyNumber used, file_.used_phrase_keys());
   ZEF_TRY_ASSIGN(const KeyNumber next, file_.next_phrase_key());
@@ -146,7 +169,7 @@ Result<PublicKey> Keys::receiving_key() {
   ZEF_TRY_ASSIGN(const auto& kept, file_.read_setting(setting::receiving_key));
   const auto bytes = kept ? from_hex(*kept) : std::nullopt;
   if (const auto key = bytes ? PublicKey::from(*bytes) : std::nullopt) return *key;
-  ZEF_TRY_ASSIGN(const auto& key, make_key());
+  ZEF_TRY_ASSIGN(const auto& key, unused_key());
   ZEF_TRY(file_.put_setting(setting::receiving_key, key.hex()));
   return key;
 }

@@ -172,6 +172,20 @@ TEST_F(Rekeying, adds_an_account_of_an_old_key_only_once_it_has_moved) {
   expect_moved({a, b, paid, empty});
 }
 
+TEST_F(Rekeying, stops_another_device_from_receiving_for_the_old_phrase) {
+  Person desktop(alice, directory / "desktop");
+  ASSERT_TRUE(net.run(alice->accounts().rotate(a)) && net.run(alice->accounts().rotate(b)));
+  EXPECT_TRUE(net.run(desktop->accounts().confirm_phrase()));
+  begin();
+  ASSERT_TRUE(finish().finished());
+  EXPECT_EQ(net.run(desktop->accounts().confirm_phrase()).error().kind, FailureKind::not_owner);
+  EXPECT_EQ(desktop->keys().make_key().error().kind, ErrorKind::refused);
+  ASSERT_TRUE(desktop->keys().begin_rekey(crypto::RecoveryPhrase::generate()));
+  EXPECT_TRUE(desktop->keys().make_key());
+  ASSERT_TRUE(net.run(alice->accounts().give(a, *bob->keys().make_key())));
+  EXPECT_TRUE(net.run(alice->accounts().confirm_phrase())) << "its own gift is no loss";
+}
+
 TEST_F(Rekeying, reports_an_account_again_that_was_regained_and_lost_again) {
   for (int round = 0; round < 2; ++round) {
     const PublicKey returned = *alice->keys().make_key();
