@@ -245,6 +245,14 @@ class Operations(WithMembers):
         self.assertNotIn(key, self.approve("alice", self.second)["new_group"]["members"])
         self.assertTrue(self.do("erin", "rekey")["ok"])
 
+    def test_a_member_replaces_its_key_in_an_account_that_its_rekey_did_not_know(self):
+        key = self.people.member("frank")
+        account = self.do("bank", "open", 0, "--funding", 9000, *members([key, self.keys[0]], 1))["new_account"]
+        self.assertIn("only those in 'zef wallet show' were checked", self.do("frank", "rekey")["warnings"][0])
+        wait_until(lambda: f"rotate {account}" in self.people.attempt("frank", "adopt", account).err, "it is adopted")
+        self.do("frank", "rotate", account)
+        self.assertEqual(self.do("frank", "phrase")["not_covered"], [])
+
     def test_a_key_is_paid_by_an_order_and_a_cheque_is_refused(self):
         self.share(10)
         payment = ("transfer", 10, f"key:{self.keys[2]}", 700)

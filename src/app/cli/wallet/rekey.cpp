@@ -22,9 +22,8 @@ struct RekeyFlags : WalletFlags {
 };
 
 constexpr const char* unknown_groups =
-    "the old phrase can still approve for any shared account that this wallet does not list, as after a restore, "
-    "because validators cannot find accounts by member. For each, run 'zef wallet adopt ACCOUNT', then 'zef wallet "
-    "rotate ACCOUNT --out FILE'";
+    "Validators cannot list shared accounts by member, so only those in 'zef wallet show' were checked. For each other "
+    "one, run 'zef wallet adopt ACCOUNT', then 'zef wallet rotate ACCOUNT --out FILE'";
 
 // Why the rekey is unfinished. A missing quorum counts only if it is the sole cause, because a retry then suffices.
 client::Failure rekey_failure(const wallet::RekeyReport& done) {
@@ -82,12 +81,11 @@ std::string rekey_text(const wallet::RekeyReport& done, const std::vector<protoc
     text += fmt::format("NOT moved: account {}: {}\n", one.account.text(), one.why.message);
   if (done.finished())
     text +=
-        "The accounts that this wallet knows are out of the old phrase's reach. Make a new "
-        "backup, and replace the copies.\n";
+        "The accounts that your keys own are out of the old phrase's reach. Make a new backup, and replace the copies.\n";
   if (!addresses.empty())
     text += fmt::format("Withdraw any key that you have published, and give payers an address instead: {}\n",
                         abridged(addresses));
-  return text + "warning: " + unknown_groups + "\n";
+  return text + unknown_groups + ".\n";
 }
 
 Exit rekey(const RekeyFlags& flags) {
@@ -159,8 +157,9 @@ Exit change_wallet_passphrase(const RekeyFlags& flags) {
 void add_wallet_rekey(Program& program, CLI::App& wallet) {
   auto [flags, add] = wallet_commands<RekeyFlags>(program, wallet);
   CLI::App* app = add("rekey",
-                      "Move all accounts to a new recovery phrase. Use it after a theft of the phrase or the wallet "
-                      "file. Repeating an unfinished run resumes it",
+                      "Move the accounts that this wallet's keys own to a new recovery phrase. Use it after a theft of the "
+                      "phrase or the wallet file. A key in a shared account needs 'zef wallet rotate'. Repeating an "
+                      "unfinished run resumes it",
                       rekey);
   app->add_flag("--restart", flags.restart, "Create another phrase even if the previous run is unfinished");
   app->add_flag("--show-phrase", flags.show_phrase, show_phrase_help);

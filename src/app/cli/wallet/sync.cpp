@@ -39,6 +39,8 @@ Exit adopt_account(const SyncFlags& flags) {
   if (adopted.group && !flags.json)
     print_out("The account is shared; compare these keys with their holders. {}",
               group_text(*adopted.group, adopted.members));
+  if (adopted.held() && !adopted.by_phrase)
+    print_err("the recovery phrase does not cover account {0}; run 'zef wallet rotate {0}'\n", uid.text());
   return flags.print(json_with({{"ok", true}}, session->with_addresses(account_json(adopted))),
                      fmt::format("added account {} to this wallet\n", session->address(uid)));
 }
