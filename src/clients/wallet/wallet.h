@@ -79,7 +79,8 @@ class Wallet {
   [[nodiscard]] Drivers& drivers() { return *drivers_; }
 
   // Writes a consistent snapshot of the wallet to a new file of mode 0600. If there is a shop_file(), it is copied to
-  // `path` plus ".shop". Fails with `refused` if either file exists.
+  // `path` plus ".shop". Fails with `refused` if either file exists, and with `corrupt` if an original is damaged. If
+  // only the shop's database cannot be copied, the call fails and the wallet's snapshot stays.
   [[nodiscard]] Result<void> backup(const std::filesystem::path& path);
   // Records where `zef wallet serve` keeps its database, for backup().
   [[nodiscard]] Result<void> set_shop_file(const std::filesystem::path& path);

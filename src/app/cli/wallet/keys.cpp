@@ -117,8 +117,6 @@ Exit backup(const WalletKeyFlags& flags) {
                                  wallet::Wallet::has_passphrase(flags.with_directory().wallet)
                                      ? "the backup has the same passphrase"
                                      : "the backup has no passphrase, so its keys are not encrypted");
-  ZEF_TRY_ASSIGN(const auto& expected, session->wallet->shop_file());
-  if (expected && !shop) print_err("the shop's database {} is missing, so the backup lacks it\n", expected->string());
   if (shop) text += fmt::format("backed up the shop's database to {}.shop; restore both files together\n", path);
   return flags.print({{"ok", true}, {"backup", path}, {"shop", shop ? codec::Json(path + ".shop") : codec::Json()}},
                      text);

@@ -277,8 +277,9 @@ class WalletFile final : public AccountStorage, public ProofSource {
   [[nodiscard]] Result<std::uint64_t> cursor(const Uid& uid, ValidatorIndex validator);
 
   // A whole copy as of one moment, in a new file of mode 0600, durable when this returns. Also beside a process that
-  // changes the wallet. Refuses to overwrite; a failure leaves nothing. The shop's
-  // database, if there is one, is copied first, so the wallet's copy is never the older of the two.
+  // changes the wallet. Refuses to overwrite, and to copy a damaged database. The shop's database, if there is one, is
+  // copied first, so the wallet's copy is never the older of the two. If only the shop's copy fails, the wallet's stays;
+  // any other failure leaves nothing.
   [[nodiscard]] Result<void> copy_to(const std::filesystem::path& path);
 
   // For tests of a full disk.

@@ -49,6 +49,10 @@ Result<void> write_snapshot(Database& source, const std::filesystem::path& path,
   const auto fill = [&]() -> Result<void> {
     ZEF_TRY_ASSIGN(const auto& copy, Database::open(temporary));
     ZEF_TRY(source.copy_to(*copy));
+    const auto verdict = copy->first("PRAGMA integrity_check(1)", read_bytes);
+    if (!verdict && verdict.error().kind != ErrorKind::corrupt) return std::unexpected(verdict.error());
+    if (!verdict || as_text(verdict->value()) != "ok")
+      return fail(ErrorKind::corrupt, fmt::format("the original of {} is damaged, so it was not copied; keep your earlier backups, and restore from one", path.string()));
     if (adjust) ZEF_TRY(adjust(*copy));
     return copy->run("PRAGMA journal_mode = DELETE");
   };
@@ -60,6 +64,12 @@ Result<void> write_snapshot(Database& source, const std::filesystem::path& path,
   }
   if (!move_file(made, temporary, path)) return std::unexpected(machine_error(path));
   return files::sync_directory_of(path);
+}
+
+Result<void> copy_shop(const std::filesystem::path& from, const std::filesystem::path& to) {
+  if (!is_present(from)) return files::io_error("read", from);
+  ZEF_TRY_ASSIGN(const auto& database, Database::open(from));
+  return write_snapshot(*database, to, nullptr);
 }
 
 }  // namespace
@@ -86,12 +96,7 @@ Result<void> WalletFile::copy_to(const std::filesystem::path& path) {
   for (const auto& target : {path, shop_copy})
     if (is_present(target)) return std::unexpected(machine_error(target, EEXIST));
   ZEF_TRY_ASSIGN(const auto& shop_path, shop_file());
-  const bool shop = shop_path && is_present(*shop_path);  // a shop that is gone must not prevent a backup of the keys
-  if (shop_path && !shop && errno != ENOENT && errno != ENOTDIR) return files::io_error("read", *shop_path);
-  if (shop) {
-    ZEF_TRY_ASSIGN(const auto& database, Database::open(*shop_path));
-    ZEF_TRY(write_snapshot(*database, shop_copy, nullptr));
-  }
+  const auto shop = shop_path ? copy_shop(*shop_path, shop_copy) : Result<void>{};  // must not prevent a backup of the keys
   std::vector<Bytes> saved;
   auto copied = write_snapshot(*database_, path, [&](Database& copy) -> Result<void> {
     ZEF_TRY(complete_schema(copy));  // a reader has not migrated the original
@@ -100,7 +105,7 @@ Result<void> WalletFile::copy_to(const std::filesystem::path& path) {
     return copy.run("DELETE FROM unsaved_keys");
   });
   if (!copied) {
-    if (shop) ::unlink(shop_copy.c_str());
+    if (shop_path && shop) ::unlink(shop_copy.c_str());
     return copied;
   }
   // Beside another process this is the one thing that is changed; if it fails, one more backup is asked for.
@@ -108,7 +113,8 @@ Result<void> WalletFile::copy_to(const std::filesystem::path& path) {
   for (const Bytes& key : saved)
     static_cast<void>(database_->run("DELETE FROM unsaved_keys WHERE public_key = ?", key));
   if (!lock_) static_cast<void>(database_->run("PRAGMA query_only = ON"));
-  return {};
+  if (shop) return {};
+  return fail(shop.error().kind, fmt::format("{} has the wallet, but not its shop's database: {}. If the shop is gone for good, use that backup as the wallet", path.string(), shop.error().message));
 }
 
 }  // namespace zef::wallet

@@ -131,13 +131,23 @@ TEST_F(WalletSecrets, a_new_phrase_survives_the_loss_of_the_wal) {
   EXPECT_EQ(file->retired_phrases(2)->size(), 1U);
 }
 
+TEST_F(WalletSecrets, a_damaged_wallet_is_not_backed_up) {
+  alice.crash();
+  const auto database = Database::open(alice.file()).value();
+  ASSERT_TRUE(database->run("PRAGMA ignore_check_constraints = ON; CREATE TABLE t (x CHECK (x > 0)); INSERT INTO t VALUES (0)"));
+  alice.start();
+  EXPECT_EQ(alice->backup(directory / "backup").error().kind, ErrorKind::corrupt);
+  EXPECT_FALSE(std::filesystem::exists(directory / "backup"));
+}
+
 TEST_F(WalletSecrets, a_backup_has_what_the_running_shop_has_committed) {
   std::filesystem::create_symlink("loop", directory / "loop");  // unreadable for root too
   ASSERT_TRUE(alice->set_shop_file(directory / "loop/state"));
   EXPECT_FALSE(alice->backup(directory / "incomplete"));
   const std::filesystem::path state = directory / "elsewhere";
   ASSERT_TRUE(alice->set_shop_file(state));
-  ASSERT_TRUE(alice->backup(directory / "early"));
+  EXPECT_FALSE(alice->backup(directory / "early"));
+  EXPECT_TRUE(std::filesystem::exists(directory / "early")) << "the keys are saved without the shop";
   EXPECT_FALSE(std::filesystem::exists(directory / "early.shop"));
   ASSERT_TRUE(files::write_file(state, {}, 0600));
   const auto shop = Database::open(state);
