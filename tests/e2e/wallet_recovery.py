@@ -150,6 +150,12 @@ class Recovery(unittest.TestCase):
         done(*example.split(), cwd=self.directory)
         done(*example.replace("create", "key").split(), cwd=self.directory)
 
+    def test_the_default_wallet_works_with_the_files_of_a_network(self):
+        os.mkdir(home := f"{self.directory}/home")
+        for command in ("create", "key", "show"):
+            done("wallet", command, *self.files("")[2:], *self.passphrase, cwd=home)
+        self.assertTrue(os.path.exists(f"{home}/wallet.sqlite"))
+
     def test_a_wait_for_the_lock_is_announced_and_a_dry_run_needs_none(self):
         with open(f"{self.network.dir}/wallet.sqlite.lock", "a", encoding="utf-8") as lock:
             fcntl.flock(lock, fcntl.LOCK_EX)

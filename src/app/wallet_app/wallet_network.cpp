@@ -69,8 +69,12 @@ Result<void> WalletFlags::find_network() {
     return terminal::invalid_usage("--id needs --network with a gateway's URL, such as https://node.example.com");
   if (has_url && has_files)
     return terminal::invalid_usage("--network with a URL replaces --genesis and --dir; remove them");
-  if (has_url) return connect_to_url(*this);
-  if (has_files || !network.empty()) return {};
+  if (has_url) ZEF_TRY(connect_to_url(*this));
+  if (has_url || has_files || !network.empty()) {
+    if (wallet.empty() && dir.empty() && (role == WalletRole::created || terminal::path_exists(default_wallet)))
+      wallet = default_wallet;
+    return {};
+  }
   const bool has_variable = !with_directory().genesis.empty();  // $ZEF_DIR
   if (has_variable && wallet.empty() && role != WalletRole::created)
     if (const auto saved = wallet::read_saved_network(default_wallet); saved && saved->found)

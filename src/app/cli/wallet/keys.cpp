@@ -35,9 +35,8 @@ Exit create_wallet(const WalletKeyFlags& flags) {
   const WalletFlags files = flags.genesis.empty() ? flags.with_directory() : WalletFlags(flags);
   if (!flags.found && (flags.wallet.empty() || files.genesis.empty()))
     return invalid_usage(
-        "name the network with --network URL and --id ID; with files instead, --wallet (the file to create) and "
-        "--genesis "
-        "or --dir (its network) are required");
+        "name the network with --network URL and --id ID; with files instead, use --genesis, or --dir and --wallet "
+        "(the file to create)");
   ZEF_TRY_ASSIGN(const auto& genesis, files.read_new_genesis());
   ZEF_TRY_ASSIGN(const auto& passphrase, files.passphrase.read("New wallet passphrase: ", crypto::Confirm::yes));
   const protocol::NetworkId network = protocol::network_id_of(genesis);
