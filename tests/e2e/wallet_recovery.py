@@ -93,6 +93,20 @@ class Recovery(unittest.TestCase):
         paid = self.gift("lavish", 5000)
         self.assertIn(paid, self.do("spare", "sync")["added"])
 
+    def test_watch_prints_no_payment_to_an_account_that_was_given_away(self):
+        self.create("seller")
+        account = self.gift("seller", 50_000)
+        self.do("seller", "adopt", account)
+        self.do("seller", "backup", f"{self.directory}/till")
+        watch = ("wallet", "watch", account, "--once", "--cursor", f"{self.directory}/cursor")
+        done(*watch, *self.files("till"))
+        self.do("seller", "give", account, self.do("bank", "key")["checked_key"])
+        self.do("bank", "transfer", 0, account, 2500)
+        wait_until(lambda: run(*watch, *self.files("till")).status != 0, "the payment arrives")
+        for name in ("till", "seller"):
+            refused = run(*watch, *self.files(name))
+            self.assertEqual((refused.out, "has an owner that this wallet" in refused.err), ("", True), refused)
+
     def test_passphrases_change(self):
         self.create("guarded")
         new = self.private("passphrase", "another one\n")

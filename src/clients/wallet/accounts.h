@@ -238,7 +238,8 @@ class Accounts {
   // Updates the account's state and history, without its credits.
   [[nodiscard]] Task<Outcome<void>> sync_operations(Uid account, SyncReport& report);
   // Moves nothing. With `exposed`, the accounts of replaced phrases go there and not into the wallet.
-  [[nodiscard]] Task<Outcome<Discovery>> discover_up_to(std::size_t dust_max, KeyNumber keys_ahead = usual_key_gap, std::vector<ChainState>* exposed = nullptr);
+  [[nodiscard]] Task<Outcome<Discovery>> discover_up_to(std::size_t dust_max, KeyNumber keys_ahead = usual_key_gap,
+                                                        std::vector<ChainState>* exposed = nullptr);
   // Takes in a change of the account's owner that another wallet has made.
   [[nodiscard]] Task<Outcome<void>> follow_owner(Uid account);
   // Keys::check_phrase() after a read of the phrase's richest account, which a rekey moves first. Fails with `not_owner`.

@@ -141,7 +141,9 @@ Exit claim_cheque(const ChequeFlags& flags) {
   ZEF_TRY_ASSIGN(const auto& text, link_text(flags));
   ZEF_TRY_ASSIGN(auto& link, wallet::parse_cheque_link(session->network.id, text));
   const Uid cheque = link.cheque;
-  ZEF_TRY(session->query("checking the wallet's phrase", session->wallet->accounts().confirm_phrase()));
+  if (const auto safe = session->run("checking the wallet's phrase", session->wallet->accounts().confirm_phrase());
+      !safe)
+    return reject(safe.error());
   wallet::Cheques cheques(*session->wallet);
   const auto end = session->run("claiming the cheque", cheques.claim(std::move(link), flags.label));
   if (!end) return reject_ending(end.error());

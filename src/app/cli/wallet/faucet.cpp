@@ -35,7 +35,9 @@ Exit get_test_money(const WalletFaucetFlags& flags) {
   ZEF_TRY_ASSIGN(const auto& session, WalletSession::open(flags, Reach::online, opens ? Keys::unlocked : Keys::locked));
   shop::GrantTarget target;
   if (opens) {
-    ZEF_TRY(session->query("checking the wallet's phrase", session->wallet->accounts().confirm_phrase()));
+    if (const auto safe = session->run("checking the wallet's phrase", session->wallet->accounts().confirm_phrase());
+        !safe)
+      return reject(safe.error());
     ZEF_TRY_SET(target, session->wallet->keys().receiving_key());
     warn_of_unsaved_keys(*session->wallet);
   } else {

@@ -152,8 +152,10 @@ void add_wallet_keys(Program& program, CLI::App& wallet) {
   app->alias("init");
   app->add_flag("--show-phrase", created.show_phrase, show_phrase_help);
 
-  add("key", "Print a public key of this wallet. Others can pay that key, or give accounts to it. Each key is new, until 20 "
-      "in a row own no account; those 20 then repeat", make_key);
+  add("key",
+      "Print a public key of this wallet. Others can pay that key, or give accounts to it. Each key is new, until 20 "
+      "in a row own no account; those 20 then repeat",
+      make_key);
 
   app = add("phrase", "Show the recovery phrase from which the wallet's keys are derived", show_phrase);
   app->add_flag("--new", flags.fresh,

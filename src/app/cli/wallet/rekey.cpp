@@ -81,7 +81,8 @@ std::string rekey_text(const wallet::RekeyReport& done, const std::vector<protoc
     text += fmt::format("NOT moved: account {}: {}\n", one.account.text(), one.why.message);
   if (done.finished())
     text +=
-        "The accounts that your keys own are out of the old phrase's reach. Make a new backup, and replace the copies.\n";
+        "The accounts that your keys own are out of the old phrase's reach. Make a new backup, and replace the "
+        "copies.\n";
   if (!addresses.empty())
     text += fmt::format("Withdraw any key that you have published, and give payers an address instead: {}\n",
                         abridged(addresses));
@@ -156,11 +157,12 @@ Exit change_wallet_passphrase(const RekeyFlags& flags) {
 
 void add_wallet_rekey(Program& program, CLI::App& wallet) {
   auto [flags, add] = wallet_commands<RekeyFlags>(program, wallet);
-  CLI::App* app = add("rekey",
-                      "Move the accounts that this wallet's keys own to a new recovery phrase. Use it after a theft of the "
-                      "phrase or the wallet file. A key in a shared account needs 'zef wallet rotate'. Repeating an "
-                      "unfinished run resumes it",
-                      rekey);
+  CLI::App* app =
+      add("rekey",
+          "Move the accounts that this wallet's keys own to a new recovery phrase. Use it after a theft of the "
+          "phrase or the wallet file. A key in a shared account needs 'zef wallet rotate'. Repeating an "
+          "unfinished run resumes it",
+          rekey);
   app->add_flag("--restart", flags.restart, "Create another phrase even if the previous run is unfinished");
   app->add_flag("--show-phrase", flags.show_phrase, show_phrase_help);
   add_ranged(*app, "--time-limit", flags.seconds, 1, 86'400,

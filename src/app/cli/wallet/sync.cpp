@@ -216,8 +216,8 @@ Exit sync(const SyncFlags& flags) {
         session->with_addresses({{"account", uid}, {"given_away", is_gone}}),
         members_json<&SyncReport::balance, &SyncReport::received, &SyncReport::executed, &SyncReport::unverified>(
             *one)));
-    table.add({uid, is_gone ? "given away" : flags.currency.format(one->balance), grouped(one->received), grouped(one->executed),
-               grouped(one->unverified)});
+    table.add({uid, is_gone ? "given away" : flags.currency.format(one->balance), grouped(one->received),
+               grouped(one->executed), grouped(one->unverified)});
   }
   codec::Json json = {{"ok", failure == nullptr},
                       {"finished", finished.count},
@@ -226,7 +226,8 @@ Exit sync(const SyncFlags& flags) {
                       {"accounts", std::move(accounts)}};
   if (failure != nullptr) json.update({{"error", client::to_string(failure->kind)}, {"message", failure->message}});
   flags.print(json_with(std::move(json), search), table.text());
-  if (const auto phrase = session->wallet->keys().check_phrase(); !phrase) print_err("warning: {}\n", phrase.error().message);
+  if (const auto phrase = session->wallet->keys().check_phrase(); !phrase)
+    print_err("warning: {}\n", phrase.error().message);
   return failure != nullptr ? wallet_app::exit_code_for(failure->kind) : ExitCode::ok;
 }
 

@@ -1,12 +1,16 @@
 // `zef wallet watch`: prints each payment as it arrives. Needs no key, and no wallet where accounts are named.
 #include <fmt/core.h>
 
+#include <set>
+
+#include "base/parallel.h"
 #include "base/unix_time.h"
 #include "cli/wallet/commands.h"
 #include "client/arrivals.h"
 #include "files/file_lock.h"
 #include "files/files.h"
 #include "terminal/stop_signals.h"
+#include "wallet/file/saved_network.h"
 #include "wallet_app/text.h"
 
 namespace zef::cli {
@@ -34,6 +38,59 @@ Result<std::vector<protocol::Uid>> watched(const WatchFlags& flags) {
     if (view.held() || view.watched) uids.push_back(view.uid);
   if (uids.empty()) return invalid_usage("the wallet has no open accounts; specify the accounts to watch");
   return uids;
+}
+
+// Empty without a wallet of this network.
+Result<std::filesystem::path> wallet_of(const WatchFlags& flags, const protocol::NetworkId& network) {
+  const std::filesystem::path path = flags.with_directory().wallet;
+  if (!path_exists(path)) return std::filesystem::path();
+  ZEF_TRY_ASSIGN(const auto& saved, wallet::read_saved_network(path));
+  return saved.id == network ? path : std::filesystem::path();
+}
+
+// The wallet's records of the accounts that were paid. It is open only briefly, as other commands need its lock.
+Result<std::vector<wallet::AccountView>> paid_accounts(const std::filesystem::path& path, WalletSession& session,
+                                                       const std::vector<client::Arrival>& arrivals) {
+  std::vector<wallet::AccountView> views;
+  if (arrivals.empty() || path.empty()) return views;
+  ZEF_TRY_ASSIGN(const auto& own, wallet::Wallet::open(path, session.loop, session.network, {.only_look = true}));
+  std::set<protocol::Uid> seen;
+  for (const client::Arrival& arrival : arrivals) {
+    if (!seen.insert(arrival.account).second) continue;
+    auto view = own->account(arrival.account);
+    if (view || view.error().kind != ErrorKind::not_found) ZEF_TRY_SET(views.emplace_back(), std::move(view));
+  }
+  return views;
+}
+
+// A payment to an account that the wallet has lost is not the wallet's. Without --once, it waits for a quorum.
+Task<client::Outcome<void>> check_owner(const WatchFlags& flags, WalletSession& session,
+                                        const wallet::AccountView& view) {
+  auto state = co_await session.quorum->read_account(view.uid, client::Fresh::operations);
+  while (!state && !flags.once) {
+    co_await sleep_for(session.loop, std::chrono::seconds(1));
+    state = co_await session.quorum->read_account(view.uid, client::Fresh::operations);
+  }
+  if (!state) co_return std::unexpected(state.error());
+  const bool has_left =
+      state->closed || (state->owner && state->owner != view.chain.owner && state->next > view.chain.next);
+  if ((view.held() || view.watched) && !has_left) co_return client::Outcome<void>{};
+  co_return client::failed(
+      client::FailureKind::not_owner,
+      fmt::format("account {} was paid, but is closed or has an owner that this wallet does not know; run "
+                  "'zef wallet sync', and stop watching the account if it is no longer yours",
+                  view.uid.text()));
+}
+
+Task<client::Outcome<void>> check_owners(const WatchFlags& flags, WalletSession& session,
+                                         std::vector<wallet::AccountView> views) {
+  constexpr std::size_t reads_at_once = 16;
+  std::vector<std::optional<client::Outcome<void>>> checks(views.size());
+  co_await in_parallel(session.loop, views.size(), reads_at_once, [&](std::size_t i) {
+    return net::detail::keep_result(check_owner(flags, session, views[i]), checks[i]);
+  });
+  for (const auto& check : checks) ZEF_CO_TRY(*check);
+  co_return client::Outcome<void>{};
 }
 
 void print_arrival(const WatchFlags& flags, const WalletSession& session, const client::Arrival& arrival,
@@ -67,6 +124,7 @@ Result<files::FileLock> open_cursor(const std::filesystem::path& cursor, client:
 Exit watch(const WatchFlags& flags) {
   ZEF_TRY_ASSIGN(auto& accounts, watched(flags));
   ZEF_TRY_ASSIGN(const auto& session, WalletSession::open_network(flags));
+  ZEF_TRY_ASSIGN(const auto& wallet_path, wallet_of(flags, session->network.id));
   StopSignals stop(session->loop);
   client::Arrivals arrivals(*session->quorum, std::move(accounts));
   std::optional<files::FileLock> cursor_lock;
@@ -79,10 +137,15 @@ Exit watch(const WatchFlags& flags) {
   bool began = false;
   do {
     const auto found = run_unless_stopped(session->loop, stop, arrivals.next());
-    if (!found && flags.once)
+    std::vector<wallet::AccountView> views;
+    if (found && *found) ZEF_TRY_SET(views, paid_accounts(wallet_path, *session, **found));
+    const auto owned =
+        found ? run_unless_stopped(session->loop, stop, check_owners(flags, *session, std::move(views))) : std::nullopt;
+    if (!owned && flags.once)
       return reject("interrupted", "interrupted before the payments were read; run the command again",
                     ExitCode::unavailable);
-    if (!found) break;
+    if (!owned) break;
+    if (!*owned) return reject(owned->error());
     if (!*found) {
       if (flags.once) return reject(found->error());
       if (!std::exchange(away, true))

@@ -64,7 +64,8 @@ Task<Outcome<void>> Accounts::move_to_phrase(AccountDriver* driver, Discovery& d
   co_return or_storage(file_.put_account(driver->chain(), ""));
 }
 
-Task<Outcome<Discovery>> Accounts::discover_up_to(std::size_t dust_max, KeyNumber keys_ahead, std::vector<ChainState>* exposed) {
+Task<Outcome<Discovery>> Accounts::discover_up_to(std::size_t dust_max, KeyNumber keys_ahead,
+                                                  std::vector<ChainState>* exposed) {
   if (!drivers_.is_connected()) co_return failed(FailureKind::unavailable, not_connected);
   if (!keys_.is_unlocked()) co_return failed(FailureKind::invalid, still_locked);
   Discovery discovery;

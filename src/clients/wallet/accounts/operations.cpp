@@ -57,7 +57,8 @@ Task<Outcome<AccountView>> Accounts::adopt(Uid account_uid, std::string label) {
 
 Task<Outcome<void>> Accounts::confirm_phrase() {
   ZEF_CO_TRY_ASSIGN(auto& views, or_storage(all()));
-  std::erase_if(views, [](const AccountView& view) { return !view.owned || !view.by_phrase || !view.announced || view.pending; });
+  std::erase_if(
+      views, [](const AccountView& view) { return !view.owned || !view.by_phrase || !view.announced || view.pending; });
   const auto richest = std::ranges::max_element(views, {}, [](const AccountView& view) { return view.chain.balance; });
   if (richest != views.end())
     if (auto read = co_await follow_owner(richest->uid); !read && read.error().kind != FailureKind::not_found)

@@ -93,7 +93,9 @@ Task<Outcome<void>> Accounts::sync_history(Uid uid, SequenceNumber to, SyncRepor
         ZEF_CO_TRY_ASSIGN(const bool is_named, or_storage(names_wallet(keys_, request)));
         if (is_named || commit != nullptr) {
           if (!std::exchange(is_looked_up, true) && !owner) ZEF_CO_TRY_SET(owner, co_await owner_before(uid, from));
-          ZEF_CO_TRY_ASSIGN(const bool was_ours, or_storage(owner ? keys_.acts_for(*owner) : Result<bool>(request.sequence_number.value() >= entered)));
+          ZEF_CO_TRY_ASSIGN(
+              const bool was_ours,
+              or_storage(owner ? keys_.acts_for(*owner) : Result<bool>(request.sequence_number.value() >= entered)));
           if (was_ours) ZEF_CO_TRY(take_accounts(request, commit, report));
         }
         if (const auto* change = std::get_if<ChangeOwner>(&request.operation)) owner = change->new_owner;

@@ -20,7 +20,8 @@ constexpr std::string_view request_columns = "request, signed_order, proof, stat
 Result<void> update_chain(Database& database, const ChainState& chain) {
   ZEF_TRY(database.run(
       "INSERT OR REPLACE INTO settings SELECT ?, hex(owner) FROM accounts AS a WHERE uid = ? AND owner != ? AND "
-      "(EXISTS (SELECT 1 FROM keys WHERE public_key = a.owner) OR EXISTS (SELECT 1 FROM owning_groups WHERE owner = a.owner))",
+      "(EXISTS (SELECT 1 FROM keys WHERE public_key = a.owner) OR EXISTS (SELECT 1 FROM owning_groups WHERE owner = "
+      "a.owner))",
       setting::former_owner(chain.account), chain.account.text(), chain.owner.view()));
   return database.run(
       "UPDATE accounts SET owner = ?, next = ?, head = ?, balance = ?, closed = ?, synced = ? WHERE uid = ?",

@@ -52,7 +52,11 @@ Result<void> write_snapshot(Database& source, const std::filesystem::path& path,
     const auto verdict = copy->first("PRAGMA integrity_check(1)", read_bytes);
     if (!verdict && verdict.error().kind != ErrorKind::corrupt) return std::unexpected(verdict.error());
     if (!verdict || as_text(verdict->value()) != "ok")
-      return fail(ErrorKind::corrupt, fmt::format("the original of {} is damaged, so it was not copied; keep your earlier backups, and restore from one", path.string()));
+      return fail(
+          ErrorKind::corrupt,
+          fmt::format(
+              "the original of {} is damaged, so it was not copied; keep your earlier backups, and restore from one",
+              path.string()));
     if (adjust) ZEF_TRY(adjust(*copy));
     return copy->run("PRAGMA journal_mode = DELETE");
   };
@@ -96,7 +100,8 @@ Result<void> WalletFile::copy_to(const std::filesystem::path& path) {
   for (const auto& target : {path, shop_copy})
     if (is_present(target)) return std::unexpected(machine_error(target, EEXIST));
   ZEF_TRY_ASSIGN(const auto& shop_path, shop_file());
-  const auto shop = shop_path ? copy_shop(*shop_path, shop_copy) : Result<void>{};  // must not prevent a backup of the keys
+  const auto shop =
+      shop_path ? copy_shop(*shop_path, shop_copy) : Result<void>{};  // must not prevent a backup of the keys
   std::vector<Bytes> saved;
   auto copied = write_snapshot(*database_, path, [&](Database& copy) -> Result<void> {
     ZEF_TRY(complete_schema(copy));  // a reader has not migrated the original
@@ -114,7 +119,9 @@ Result<void> WalletFile::copy_to(const std::filesystem::path& path) {
     static_cast<void>(database_->run("DELETE FROM unsaved_keys WHERE public_key = ?", key));
   if (!lock_) static_cast<void>(database_->run("PRAGMA query_only = ON"));
   if (shop) return {};
-  return fail(shop.error().kind, fmt::format("{} has the wallet, but not its shop's database: {}. If the shop is gone for good, use that backup as the wallet", path.string(), shop.error().message));
+  return fail(shop.error().kind, fmt::format("{} has the wallet, but not its shop's database: {}. If the shop is gone "
+                                             "for good, use that backup as the wallet",
+                                             path.string(), shop.error().message));
 }
 
 }  // namespace zef::wallet

@@ -47,12 +47,13 @@ Result<bool> WalletFile::is_lost(const Uid& account) {
 }
 
 Result<std::vector<Uid>> WalletFile::taken_from_phrase() {
-  ZEF_TRY_ASSIGN(const auto& left,
-                 database_->all("SELECT uid FROM accounts JOIN settings ON name = 'former_owner ' || uid "
-                                "WHERE value IN (SELECT hex(public_key) FROM phrase_keys) "
-                                "AND owner NOT IN (SELECT public_key FROM keys UNION ALL SELECT owner FROM owning_groups) "
-                                "AND 'watched ' || uid NOT IN (SELECT name FROM settings)",
-                                read_uid));
+  ZEF_TRY_ASSIGN(
+      const auto& left,
+      database_->all("SELECT uid FROM accounts JOIN settings ON name = 'former_owner ' || uid "
+                     "WHERE value IN (SELECT hex(public_key) FROM phrase_keys) "
+                     "AND owner NOT IN (SELECT public_key FROM keys UNION ALL SELECT owner FROM owning_groups) "
+                     "AND 'watched ' || uid NOT IN (SELECT name FROM settings)",
+                     read_uid));
   std::vector<Uid> taken;
   for (const Uid& account : left) {
     ZEF_TRY_ASSIGN(const bool lost, is_lost(account));

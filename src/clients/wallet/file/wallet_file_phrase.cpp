@@ -69,11 +69,13 @@ Result<KeyNumber> WalletFile::next_phrase_key() {
 }
 
 Result<KeyNumber> WalletFile::used_phrase_keys() {
-  ZEF_TRY_ASSIGN(const auto& used,
-                 select_number(*database_,
-                               "SELECT number + 1 FROM phrase_keys WHERE public_key IN (SELECT owner FROM accounts WHERE announced) "
-                               "OR hex(public_key) IN (SELECT value FROM settings WHERE name GLOB 'former_owner *') "
-                               "ORDER BY number DESC LIMIT 1"));
+  ZEF_TRY_ASSIGN(
+      const auto& used,
+      select_number(
+          *database_,
+          "SELECT number + 1 FROM phrase_keys WHERE public_key IN (SELECT owner FROM accounts WHERE announced) "
+          "OR hex(public_key) IN (SELECT value FROM settings WHERE name GLOB 'former_owner *') "
+          "ORDER BY number DESC LIMIT 1"));
   return static_cast<KeyNumber>(used);
 }
 

@@ -134,7 +134,8 @@ TEST_F(WalletSecrets, a_new_phrase_survives_the_loss_of_the_wal) {
 TEST_F(WalletSecrets, a_damaged_wallet_is_not_backed_up) {
   alice.crash();
   const auto database = Database::open(alice.file()).value();
-  ASSERT_TRUE(database->run("PRAGMA ignore_check_constraints = ON; CREATE TABLE t (x CHECK (x > 0)); INSERT INTO t VALUES (0)"));
+  ASSERT_TRUE(database->run(
+      "PRAGMA ignore_check_constraints = ON; CREATE TABLE t (x CHECK (x > 0)); INSERT INTO t VALUES (0)"));
   alice.start();
   EXPECT_EQ(alice->backup(directory / "backup").error().kind, ErrorKind::corrupt);
   EXPECT_FALSE(std::filesystem::exists(directory / "backup"));
