@@ -348,8 +348,9 @@ export type PaymentOptions = Memo & {
   /** What the call waits for. Default: "execution". */
   wait?: "certificate" | "execution";
   /**
-   * The result of this payment's dry run. With `wait: "certificate"`, it replaces the read once, within 10 s. The
-   * client reads anyway if the quote is for another payment, or if it has seen another request or epoch since.
+   * The result of this payment's dry run. With `wait: "certificate"`, it replaces the read once, within 10 s. Only
+   * a sole signer skips the read of the recipient too. The client reads anyway if the quote is for another payment, or
+   * if it has seen another request or epoch since.
    */
   quote?: Done;
 };

@@ -8,9 +8,10 @@ import { alice, refuse } from "./committee.js";
 import { LockStep } from "./lock_step.js";
 
 const basic = { from: "0", key: alice, to: "1", amount: 50n, save() {} };
+const attempt = ["QueryAccount", "SubmitAttempt"]; // with the read of the recipient
 const numbersOf = (results) => results.map((it) => Number(it.request.sequence_number));
 
-/** With a client that has paid once, and so knows its position and the recipient. */
+/** With a client that has paid once, and so knows its position. */
 async function start(t, options) {
   const world = await LockStep.start(t);
   const client = await world.client(options);
@@ -23,8 +24,8 @@ async function start(t, options) {
 test("payments with references that wait for each other take two round trips each", async (t) => {
   const { world, payAll } = await start(t);
   const { result, kinds, waited } = await world.run(payAll(["a", "b", "c"].map((reference) => ({ reference }))));
-  const later = [["SubmitAttempt", "SubmitProof"], ["SubmitRelease"]];
-  assert.deepEqual(kinds, [["SubmitAttempt"], ["SubmitRelease"], ...later, ...later, ["SubmitProof"]]);
+  const later = [[...attempt, "SubmitProof"], ["SubmitRelease"]];
+  assert.deepEqual(kinds, [attempt, ["SubmitRelease"], ...later, ...later, ["SubmitProof"]]);
   assert.deepEqual([numbersOf(result), waited], [[1, 2, 3], 0]);
   assert.ok(result.every((it) => !("executed" in it)));
 });
@@ -32,7 +33,7 @@ test("payments with references that wait for each other take two round trips eac
 test("unless both have a reference, a round trip lies between a result and the next saved order", async (t) => {
   const { world, payAll } = await start(t);
   const { kinds, waited } = await world.run(payAll([{}, {}, { reference: "a" }, {}]));
-  const alone = [["SubmitAttempt"], ["SubmitRelease"], ["SubmitProof"]];
+  const alone = [attempt, ["SubmitRelease"], ["SubmitProof"]];
   assert.deepEqual([kinds, waited], [[...alone, ...alone, ...alone, ...alone], 0]);
 });
 
@@ -53,7 +54,7 @@ test("a payment after an early result takes its certificate along", async (t) =>
     await executed;
   };
   const { kinds } = await world.run(payTwice());
-  assert.deepEqual([kinds[2], kinds.length], [["SubmitAttempt", "SubmitProof"], 5]);
+  assert.deepEqual([kinds[2], kinds.length], [[...attempt, "SubmitProof"], 5]);
 });
 
 test("each call returns after its execution, and before the next order is saved", async (t) => {
@@ -147,17 +148,13 @@ for (const kind of ["SubmitProof", "SubmitAttempt", "SubmitRelease"])
       assert.equal(executed(), other ? 5 : 4);
     });
 
-test("a recipient is read again after 10 s, and once any read has found it closed", async (t) => {
+test("a recipient that has closed since the last payment or the quote is not paid", async (t) => {
   const { world, validators, client } = await start(t);
-  const reads = async () => (await world.run(client.pay(basic))).kinds.flat().includes("QueryAccount");
-  world.now += 10_000;
-  assert.equal(await reads(), false);
-  world.now += 1;
-  assert.deepEqual([await reads(), await reads()], [true, false]);
+  const { result: quote } = await world.run(client.pay({ ...basic, dryRun: true }));
   const closed = { closed: true, owner: null };
   const close = (i) => (query) =>
     query.QueryAccount?.account === "1" ? validators.state(i, "1", query.QueryAccount.nonce, closed) : null;
   validators.faults = [0, 1, 2, 3].map(close);
-  for (const dryRun of [true, false])
-    await assert.rejects(world.run(client.pay({ ...basic, dryRun, save: assert.fail })), /account 1 is closed/);
+  for (const options of [{ quote, wait: "certificate" }, {}, { dryRun: true }])
+    await assert.rejects(world.run(client.pay({ ...basic, ...options, save: assert.fail })), /account 1 is closed/);
 });

@@ -139,8 +139,7 @@ for (const restarts of [false, true])
     });
 
 test("a quote replaces the reads only once, for 10 s, for its own payment and for an early result", async (t) => {
-  const { world, client, pay } = await start(t);
-  client.recipients.has = () => false; // so that only a quote can save a read
+  const { world, pay } = await start(t, { soleSigner: true });
   const newQuote = async () => (await pay({ ...basic, dryRun: true })).result;
   let next = 0n;
   const reads = async (options) => {

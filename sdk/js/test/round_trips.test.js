@@ -118,7 +118,6 @@ test("a payment to a busy account does not wait for a silent validator again", a
   world.validators.faults[0] = ({ QueryAccount: asked }) =>
     asked?.account === "1" ? world.validators.state(0, "1", asked.nonce, { balance: 5n }) : null;
   await world.run(client.pay(basic));
-  world.now += 10_001; // the recipient is read again
   assert.equal((await world.run(client.pay({ ...basic, amount: 51n }))).waited, 0);
   assert.ok((await world.run(client.account("1"))).waited > 0);
 });

@@ -17,8 +17,7 @@ namespace zef::wallet {
 
 struct PaymentRequest {
   Uid from;
-  // 1 to 254 payments. Each recipient must be `Burn`, or an account whose opening is certified and that is not closed. One
-  // that a payment has read in the last 10 s is not read again.
+  // 1 to 254 payments. Each recipient must be `Burn`, or an account whose opening is certified and that is not closed.
   // payment_to() makes the payment for a deposit address (protocol/address.h).
   std::vector<Payment> payments;
   // If set, an account is opened for this key, and replaces the recipient of the only payment.

@@ -4,7 +4,6 @@
 #include <set>
 
 #include "base/concurrent.h"
-#include "wallet/accounts/known_recipients.h"
 #include "wallet/cheques/cheques.h"
 #include "wallet/file/phrase_keys.h"
 #include "wallet/payouts/payout_run.h"
@@ -116,9 +115,7 @@ TEST_F(RoundTrips, until_the_certificate) {
   EXPECT_EQ(until_final(), 2);
   alice.restart({.sole_signer = true});
   EXPECT_EQ(until_final(), 2) << "a sole signer reads its account once";
-  EXPECT_EQ(until_final(), 1) << "the recipient is known";
-  net.executor.advance(recipient_age_max);
-  EXPECT_EQ(until_final(), 2) << "any other is checked before the order is signed";
+  EXPECT_EQ(until_final(), 2) << "the recipient is checked before the order is signed";
   EXPECT_EQ(trips(transfer_unconfirmed(*alice, a, {{Burn{}, Amount(500), {}}})), 1);
 }
 

@@ -12,8 +12,7 @@ using namespace protocol;
 
 namespace {
 
-constexpr Duration recipient_read_lasts = std::chrono::seconds(10);  // as in the clients
-constexpr int refusals_max = 100;                                    // of one query, while the validator is overloaded
+constexpr int refusals_max = 100;  // of one query, while the validator is overloaded
 
 bool is_refusal(ByteView answer) { return answer.empty() || answer.front() == Answer(Refused{}).index(); }
 
@@ -91,12 +90,8 @@ Task<Result<Bytes>> HttpsWallets::ask_together(HttpsPoster& link, const std::vec
 }
 
 Task<Result<std::vector<Bytes>>> HttpsWallets::ask_all_first(std::size_t wallet, Bytes query) {
-  std::vector<Bytes> queries;
+  std::vector<Bytes> queries{codec::encode(Query(QueryAccount{recipient_of(wallet), {}}))};
   Wallet& payer = wallets_[wallet];
-  if (payer.unsent_proof.empty() || loop_.now() >= payer.recipient_read_at + recipient_read_lasts) {
-    queries.push_back(codec::encode(Query(QueryAccount{recipient_of(wallet), {}})));
-    payer.recipient_read_at = loop_.now();
-  }
   queries.push_back(payer.unsent_proof.empty() ? codec::encode(Query(AskEpochs{Epoch(1)}))
                                                : std::exchange(payer.unsent_proof, {}));
   queries.push_back(std::move(query));

@@ -1,6 +1,7 @@
 // Wallets that each have their own HTTPS connection to every gateway. A payment sends what the SDK sends when it knows the
 // account's position: the epoch query, a read of the recipient and the attempt in one request, then the release, and the
-// certificate. In a run of payments, each certificate goes with the next attempt, in place of the reads. No response is verified.
+// certificate. In a run of payments, each certificate goes with the next attempt, in place of the epoch query.
+// No response is verified.
 //
 // Thread rule: the loop's thread. The network outlives them.
 #pragma once
@@ -39,7 +40,6 @@ class HttpsWallets {
     TransferChain chain;
     std::deque<Prepared> prepared{};
     Bytes unsent_proof{};
-    MonotonicTime recipient_read_at{};
   };
   [[nodiscard]] Prepared next_prepared(std::size_t wallet);
   Task<Result<void>> certify_with_votes(std::size_t wallet);

@@ -22,7 +22,6 @@ import { moveAccount } from "../quorum/migration.js";
 import { Reader } from "../quorum/reader.js";
 import { checkRecipients } from "../quorum/recipients.js";
 import { Deliveries } from "./deliveries.js";
-import { KnownRecipients } from "./known_recipients.js";
 import { finishTransfer, openAccount, refuseUnfunded } from "./openings.js";
 import { Operation } from "./operation.js";
 import { finishOrder, refuseClosing } from "./orders.js";
@@ -53,7 +52,6 @@ export class Client extends Reader {
   quotes = new WeakMap();
   references = new References(this);
   deliveries = new Deliveries(this);
-  recipients = new KnownRecipients();
   positions = new Positions();
   otherSigners = new OtherSigners();
 
@@ -76,7 +74,7 @@ export class Client extends Reader {
     checkOptions(options, ["timeout", "tries", "retired", "nodeHttp", "soleSigner"], ["feeMax", "dryRun"]);
     super(network, gateways, options);
     this.soleSigner = options.soleSigner ?? false;
-    this.observers.push(this.otherSigners, this.positions, this.recipients);
+    this.observers.push(this.otherSigners, this.positions);
   }
 
   /** @overload @param {Payment & { wait: "certificate", dryRun?: false }} payment @returns {Promise<Final>} */
@@ -107,11 +105,10 @@ export class Client extends Reader {
     const uid = payee.account;
     const payments = [paymentFor(payee, unitsOf(amount), memoOf({ memo, memoText }))];
     const isEarly = wait === "certificate";
-    const check = () => (payment.dryRun ? checkRecipients(this, [uid]) : this.recipients.check(this, uid));
-    const isChecked = () => this.recipients.has(uid);
+    const check = () => checkRecipients(this, [uid]);
     const terms = [uid, payments[0].amount, payments[0].memo, reference].join();
     /** @type {import("./operation.js").Plan} */
-    const plan = { check, isChecked, isEarly: true, terms, quote: isEarly ? quote : undefined };
+    const plan = { check, isEarly: true, terms, quote: isEarly ? quote : undefined };
     if (reference !== undefined) {
       const tag = await referenceTag(this.network, await readAddress(this.network, from), reference);
       if (tag === payments[0].memo.toLowerCase())

@@ -4,7 +4,7 @@
 // A payment from a known position (positions.js) sends its first attempt together with the read of the recipient and
 // so is final after two round trips. If both have references, it also takes the previous payment's certificate along
 // (deliveries.js). Any other operation reads first. So does a sole signer, because a fast order cannot be abandoned. A
-// quote replaces all reads.
+// quote replaces the read of the account, and for a fast order that of the recipient too.
 
 import { insufficientFunds } from "../foundation/amounts.js";
 import { decode, encode } from "../foundation/bcs.js";
@@ -38,7 +38,6 @@ import { decide, decideBegun, finishOthers, whyLocked } from "./orders.js";
  * @typedef {object} Plan
  * @property {() => Promise<unknown>} [check] reads other accounts beside the first round trip, and throws to stop the
  *   operation. Without it, the recipients are checked once the request is built
- * @property {() => boolean} [isChecked] whether `check` has passed so recently that a payment need not repeat it
  * @property {boolean} [isEarly] return at the certificate
  * @property {string} [terms] identify a payment, for its `quote`
  * @property {object} [quote]
@@ -136,7 +135,9 @@ export class Operation {
     if (dryRun && plan.terms && !state.begun)
       client.quotes.set(draft, { terms: plan.terms, state, epoch: request.epoch, ...clocks });
     if (dryRun || !key) return draft;
-    return this.#sign(draft, state, key, { isFast: this.#mayBeFast(state, draft.cost) });
+    const isFast = this.#mayBeFast(state, draft.cost);
+    const beside = quoted && !isFast ? () => this.#checkBeside(request.epoch) : undefined;
+    return this.#sign(draft, state, key, { isFast, check: beside });
   }
 
   /**
@@ -167,8 +168,7 @@ export class Operation {
   async #checkBeside(epoch) {
     const { client, plan } = this;
     const executing = handled(client.deliveries.finish(this.wish.account));
-    if (!plan.isChecked?.())
-      await plan.check?.().catch((error) => Promise.reject(error instanceof NotPossible ? new Outdated() : error));
+    await plan.check?.().catch((error) => Promise.reject(error instanceof NotPossible ? new Outdated() : error));
     await executing;
     if (client.network.epoch !== epoch) throw new Outdated();
   }

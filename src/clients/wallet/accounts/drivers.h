@@ -6,7 +6,6 @@
 #include <unordered_map>
 
 #include "client/connection/priority_semaphore.h"
-#include "wallet/accounts/known_recipients.h"
 #include "wallet/file/storage_failure.h"
 #include "wallet/file/wallet_file.h"
 #include "wallet/keys.h"
@@ -49,7 +48,6 @@ class Drivers {
   }
   // AccountDriver::is_awaited(), without making a driver.
   [[nodiscard]] bool is_awaited(const Uid& uid) const;
-  [[nodiscard]] KnownRecipients& recipients() { return recipients_; }
 
  private:
   Outcome<AccountDriver*> with_membership(AccountDriver& driver);
@@ -62,7 +60,6 @@ class Drivers {
   QuorumDriver* quorum_ = nullptr;
   std::unordered_map<Uid, std::unique_ptr<AccountDriver>> drivers_;
   std::map<Uid, PrioritySemaphore> paying_;
-  KnownRecipients recipients_;
 };
 
 }  // namespace zef::wallet

@@ -1,6 +1,5 @@
 // Payments of one account that overlap: each certificate travels with the next payment's attempt.
 #include "base/concurrent.h"
-#include "wallet/accounts/known_recipients.h"
 #include "wallet/testing/payees.h"
 
 namespace zef::wallet::testing {
@@ -151,25 +150,13 @@ TEST_F(ConsecutivePayments, continue_in_an_epoch_that_begins_at_any_step) {
   }
 }
 
-TEST_F(ConsecutivePayments, read_their_recipient_again_only_after_a_while) {
-  int reads = 0;
-  net[0].intercept([&](const Query& query) {
-    const auto* read = std::get_if<QueryAccount>(&query);
-    reads += read != nullptr && read->account == b ? 1 : 0;
-    return std::nullopt;
-  });
-  ASSERT_TRUE(are_made(net.run(pay_at_once(alice, std::vector(3, request())))));
-  EXPECT_EQ(reads, 1);
-  net.executor.advance(recipient_age_max);
-  ASSERT_TRUE(net.run(pay(alice, request())));
-  EXPECT_EQ(reads, 2);
-}
-
-TEST_F(ConsecutivePayments, refuse_a_recipient_that_a_quote_has_found_closed) {
+TEST_F(ConsecutivePayments, refuse_a_recipient_that_has_closed_since_the_last_one) {
   ASSERT_TRUE(net.run(pay(alice, request())));
   ASSERT_TRUE(net.run(close_for_good(*alice, alice.quorum(), b)));
+  const auto refused = net.run(pay(alice, request()));
+  EXPECT_TRUE(!refused && refused.error().kind == FailureKind::closed);
   EXPECT_EQ(net.run(alice->payments().quote(request())).error().kind, FailureKind::closed);
-  EXPECT_EQ(net.run(pay(alice, request())).error().kind, FailureKind::closed);
+  EXPECT_EQ(summary(a).next, SequenceNumber(1));
 }
 
 }  // namespace

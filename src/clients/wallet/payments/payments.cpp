@@ -78,7 +78,7 @@ Task<Outcome<PaymentResult>> Payments::pay_in_turn(PaymentRequest request) {
     for (const std::string& reference : request.references) references_in_flight_.erase(reference);
   });
 
-  Call call{request, {drivers_.executor(), drivers_.recipients().check(drivers_.quorum(), recipients_of(request))}};
+  Call call{request, {drivers_.executor(), check_recipients(drivers_.quorum(), recipients_of(request))}};
   Repetitions repetitions(file_, drivers_, accounts_, references_);
   for (int attempt = 0; attempt < numbers_max; ++attempt) {
     ZEF_CO_TRY_ASSIGN(auto& earlier, co_await repetitions.resume(request));
@@ -183,7 +183,6 @@ Task<Outcome<Quote>> Payments::quote(PaymentRequest request) {
   QuorumDriver& quorum = drivers_.quorum();
   ZEF_CO_TRY(check_form(request));
   if (request.key) ZEF_CO_TRY(accounts_.refuse_group_key(*request.key));
-  drivers_.recipients().forget(recipients_of(request));  // no payment may contradict this read
   Concurrent recipients(drivers_.executor(), check_recipients(quorum, recipients_of(request)));
   Concurrent epochs(drivers_.executor(), quorum.learn_epochs(quorum.options().query_time_max));
   Repetitions repetitions(file_, drivers_, accounts_, references_);
