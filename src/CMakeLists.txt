@@ -105,8 +105,8 @@ zef_module(client OPTIMIZE size HOT "/(submit|execute|gathering|validator_connec
   PARTS "connection" "quorum: connection" "account: connection quorum")
 
 # A person's accounts, keys, orders and certificates in one file, and operations that survive a crash.
-zef_module(wallet OPTIMIZE size FUZZED "/([a-z]+_link|payout_(amounts|file|layout)|spreadsheet_values)\\.cpp$"
-  USES base files codec crypto protocol net sqlite client TEST_USES shard migration
+zef_module(wallet OPTIMIZE size FUZZED "/([a-z]+_link|payout_(amounts|file|layout)|reference_spellings|spreadsheet_values)\\.cpp$"
+  USES base files codec crypto protocol net sqlite client TEST_USES shard migration LIBRARIES PkgConfig::utf8proc
   PARTS "file" "keys: file" "accounts: file keys" "payments: file keys accounts" "instances: file keys accounts"
     "root: file keys accounts payments instances" "shared: file keys accounts payments instances root"
     "cheques: file keys accounts payments root" "payouts: file accounts payments root"

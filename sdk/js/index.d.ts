@@ -342,7 +342,7 @@ export type PaymentOptions = Memo & {
    * A non-empty text with which the paying account pays once, also across restarts, copies of the key and `zef wallet`.
    * An equal earlier payment is returned with `repeated`, and a different one throws NotPossible. A client's first
    * use reads the account's history. Other calls that could pay twice throw TypeError for this option.
-   * "R", "/R" and the shop's key "R" name the same payment.
+   * "R", "/R" and the shop's key "R" name the same payment. So do composed and decomposed accents.
    */
   reference?: string | null;
   /** What the call waits for. Default: "execution". */

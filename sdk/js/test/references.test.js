@@ -65,6 +65,18 @@ test("a reference finds the payment of the shop's key", async (t) => {
   assert.deepEqual(outcome(await pay({ ...basic, reference: "//invoice 7" })), [1n, false]);
 });
 
+test("a reference pays once however its accents are composed", async (t) => {
+  const { pay } = await start(t);
+  const pairs = [
+    ["caf\u00e9-1", "cafe\u0301-1"],
+    ["/cafe\u0301-2", "caf\u00e9-2"],
+  ];
+  for (const [i, [first, second]] of pairs.entries()) {
+    await pay({ ...basic, reference: first });
+    assert.deepEqual(outcome(await pay({ ...basic, ...unsigned, reference: second })), [BigInt(i), true]);
+  }
+});
+
 test("after a lost race, the winner is searched for the reference", async (t) => {
   for (const retries of [16, 0])
     await t.test(`${retries} retries`, async (t) => {

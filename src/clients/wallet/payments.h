@@ -25,7 +25,8 @@ struct PaymentRequest {
   // Whether the whole balance, less the fees, replaces the amount of the only payment.
   bool everything = false;
   // No reference, or one for the whole request. With one for each of 2 to 127 payments, the request is a batch, which
-  // fails with `out_of_date` if any of them is in use. R and "/R", the shop's key R, name the same payment.
+  // fails with `out_of_date` if any of them is in use. R and "/R", the shop's key R, name the same payment, and so do
+  // the composed and decomposed spellings of an accent.
   std::vector<std::string> references{};
   std::optional<Amount> fee_max{};  // for all operations of the payment together
   // With `certified`, the call returns one round trip sooner. The account's next payment delivers this one. If none

@@ -4,9 +4,9 @@
 //   tag = the first 8 bytes of SHA-256("zefchain-reference-1", network id, BCS of the account, reference)
 //
 // A transfer of the whole balance has the tag's last bit inverted, because no amount shows later that it was everything.
-// Both forms count as the reference's tag. The shop pays its key R under the reference "/R", so a search for either
-// spelling also finds the other. The file also records the references that it has paid or found. That adds what no tag
-// shows: the references of other accounts, and untagged transfers of earlier releases.
+// Both forms count as the reference's tag. A search also finds the reference with or without one leading slash, and with
+// composed or decomposed accents. The file also records the references that it has paid or found. That adds what no tag
+// shows, such as untagged transfers of earlier releases.
 //
 // Use it on the executor's thread.
 #pragma once

@@ -4,7 +4,8 @@
 //   tag = the first 8 bytes of SHA-256("zefchain-reference-1", network ID, BCS of the account, reference)
 //
 // `zef wallet` inverts the last bit for a transfer of the whole balance. Both forms count. The shop pays its key R
-// under the reference "/R", so a search for either spelling also finds the other.
+// under the reference "/R", so a search for either spelling also finds the other. It likewise finds composed and
+// decomposed accents.
 //
 // Invariant: sequence number n is signed only after all requests below n were searched for the tag. At most one request
 // is certified per number, so at most one certified request has the tag.
@@ -41,10 +42,10 @@ export async function referenceTag(network, account, reference) {
   return toHex(hash.subarray(0, tagBytes));
 }
 
-/** The reference, and its other spelling if it has one. @param {string} reference */
+/** The reference, and then its other spellings. @param {string} reference */
 function spellingsOf(reference) {
-  if (reference.startsWith("//")) return [reference];
-  return [reference, reference.startsWith("/") ? reference.slice(1) : `/${reference}`];
+  const forms = new Set([reference, reference.normalize("NFC"), reference.normalize("NFD")]);
+  return [...forms].flatMap((it) => (it.startsWith("//") ? [it] : [it, it.startsWith("/") ? it.slice(1) : `/${it}`]));
 }
 
 /** What both forms of a tag have in common. @param {string} memo */
@@ -75,11 +76,12 @@ export class References {
   async find({ account, next }, reference, payment) {
     const { client } = this;
     const tags = await Promise.all(spellingsOf(reference).map((it) => referenceTag(client.network, account, it)));
-    const [exact, other = exact] = tags.map(keyOf);
+    const keys = tags.map(keyOf);
+    const [exact] = keys;
     const index = this.#indexes.get(account) ?? { next: 0n, numbers: new Map() };
     this.#indexes.set(account, index);
     // Validators show only what they have executed.
-    if (index.next < next || index.numbers.has(exact) || index.numbers.has(other))
+    if (index.next < next || keys.some((it) => index.numbers.has(it)))
       await client.deliveries.finish(account);
     await client.again(async () => {
       if (index.numbers.has(exact)) return;
@@ -88,7 +90,7 @@ export class References {
         if (index.numbers.has(exact)) return;
       }
     });
-    const key = index.numbers.has(exact) ? exact : other;
+    const key = keys.find((it) => index.numbers.has(it)) ?? exact;
     const number = index.numbers.get(key);
     if (number === undefined) return null;
     const found = await client.certified(account, number);

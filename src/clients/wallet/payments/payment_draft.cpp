@@ -7,6 +7,7 @@
 #include "crypto/verify.h"
 #include "protocol/effects.h"
 #include "wallet/accounts/openings.h"
+#include "wallet/payments/reference_spellings.h"
 
 namespace zef::wallet {
 namespace {
@@ -50,8 +51,9 @@ Outcome<void> check_form(const PaymentRequest& request) {
   if (request.key && customer_of({Account{}, {}, request.payments.front().memo}))
     return invalid("a payment to a key cannot be for a customer; pay the deposit address, or change the memo");
   const bool is_batch = request.references.size() > 1;
-  const std::set<std::string_view> distinct(request.references.begin(), request.references.end());
-  if (distinct.contains("")) return invalid("a reference must not be empty");
+  std::set<std::string> distinct;
+  for (const std::string& reference : request.references) distinct.insert(plain_spelling(reference));
+  if (std::ranges::count(request.references, "") > 0) return invalid("a reference must not be empty");
   if (is_batch && (distinct.size() != count || request.references.size() != count || count > batch_payments_max))
     return invalid(fmt::format("a batch has up to {} payments, each with a reference of its own", batch_payments_max));
   for (const Payment& payment : request.payments) {

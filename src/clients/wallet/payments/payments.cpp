@@ -16,6 +16,7 @@
 #include "protocol/effects.h"
 #include "wallet/accounts/drivers.h"
 #include "wallet/payments/payment_draft.h"
+#include "wallet/payments/reference_spellings.h"
 #include "wallet/payments/repetitions.h"
 #include "wallet/recipients.h"
 
@@ -71,11 +72,11 @@ Task<Outcome<PaymentResult>> Payments::pay_in_turn(PaymentRequest request) {
   if (request.key) ZEF_CO_TRY(accounts_.refuse_group_key(*request.key));
   const PrioritySemaphore::Pass turn = co_await drivers_.turn_to_pay(request.from);
   for (const std::string& reference : request.references)
-    if (references_in_flight_.contains(reference))
+    if (references_in_flight_.contains(plain_spelling(reference)))
       co_return failed(FailureKind::unavailable, fmt::format("another account is paying '{}' now", reference));
-  references_in_flight_.insert(request.references.begin(), request.references.end());
+  for (const std::string& reference : request.references) references_in_flight_.insert(plain_spelling(reference));
   const AtExit in_flight([&] {
-    for (const std::string& reference : request.references) references_in_flight_.erase(reference);
+    for (const std::string& reference : request.references) references_in_flight_.erase(plain_spelling(reference));
   });
 
   Call call{request, {drivers_.executor(), check_recipients(drivers_.quorum(), recipients_of(request))}};

@@ -6,15 +6,10 @@
 #include "crypto/sha256.h"
 #include "wallet/accounts/drivers.h"
 #include "wallet/accounts/history_pages.h"
+#include "wallet/payments/reference_spellings.h"
 
 namespace zef::wallet {
 namespace {
-
-// "/R" for R, and R for "/R". Empty for "//R", because the shop's keys "/R" and R differ.
-std::optional<std::string> other_spelling(const std::string& reference) {
-  if (reference.starts_with("//")) return std::nullopt;
-  return reference.starts_with('/') ? reference.substr(1) : "/" + reference;
-}
 
 Result<std::optional<SequenceNumber>> find_either_tag(WalletFile& file, const Uid& account, const Payment& tag) {
   auto found = file.find_tag(account, tag.memo);
@@ -57,7 +52,9 @@ Payment tag_of_everything(Payment tag) {
 
 bool is_tagged_as_everything(const NetworkId& network, const Request& request, const std::string& reference) {
   const Payment* tag = tag_of(request.operation);
-  return tag != nullptr && *tag == tag_of_everything(reference_tag(network, request.account, reference));
+  return tag != nullptr && std::ranges::any_of(spellings_of(reference), [&](const std::string& spelling) {
+           return *tag == tag_of_everything(reference_tag(network, request.account, spelling));
+         });
 }
 
 PaymentId ReferencedPayment::id() const {
@@ -70,8 +67,9 @@ PaymentId ReferencedPayment::id() const {
 }
 
 PaymentId referenced_id(const NetworkId& network, const Request& request, const std::string& reference) {
-  const std::string spelling =
-      is_tagged_for(network, request, reference) ? reference : other_spelling(reference).value_or(reference);
+  const auto spellings = spellings_of(reference);
+  const auto tagged = std::ranges::find_if(spellings, std::bind_front(is_tagged_for, network, std::cref(request)));
+  const std::string& spelling = tagged != spellings.end() ? *tagged : reference;
   return referenced_part(network, std::make_shared<const Request>(request), spelling, RequestState::executed).id();
 }
 
@@ -107,7 +105,7 @@ class References::Lookup {
     ZEF_TRY(file_.in_snapshot([&]() -> Result<void> {
       ZEF_TRY_SET(pending_, shared(file_.unfinished(from)));
       for (const std::string& reference : references) {
-        ZEF_TRY_SET(found.emplace_back(), find_either_spelling(from, reference));
+        ZEF_TRY_SET(found.emplace_back(), find_any_spelling(from, reference));
         if (found.back() && !is_exhaustive) break;
       }
       return {};
@@ -150,13 +148,14 @@ class References::Lookup {
     return referenced_part(network_, stored.request, reference, stored.state);
   }
 
-  Found find_either_spelling(const Uid& from, const std::string& reference) {
-    ZEF_TRY_ASSIGN(auto& exact, find_spelling(from, reference));
-    const auto spelling = other_spelling(reference);
-    if (!spelling || (exact && exact->request.account == from)) return std::move(exact);
-    ZEF_TRY_ASSIGN(auto& other, find_spelling(from, *spelling));
-    if (other && (!exact || other->request.account == from)) return std::move(other);
-    return std::move(exact);
+  Found find_any_spelling(const Uid& from, const std::string& reference) {
+    std::optional<ReferencedPayment> of_another;  // account
+    for (const std::string& spelling : spellings_of(reference)) {
+      ZEF_TRY_ASSIGN(auto& found, find_spelling(from, spelling));
+      if (found && found->request.account == from) return std::move(found);
+      if (!of_another) of_another = std::move(found);
+    }
+    return of_another;
   }
 
   WalletFile& file_;
@@ -206,7 +205,7 @@ Task<Outcome<std::vector<std::optional<ReferencedPayment>>>> References::peek(Ui
   if (!state && state.error().kind != FailureKind::not_found) co_return std::unexpected(state.error());
   const SequenceNumber end = state ? state->next : SequenceNumber(0);
   std::vector<std::optional<ReferencedPayment>> found(references.size());
-  std::map<Bytes, std::pair<std::size_t, bool>> wanted;  // by both forms of a tag: the index, and whether it is exact
+  std::map<Bytes, std::pair<std::size_t, std::string>> wanted;  // by both forms of a tag: the index and the spelling
   std::size_t exact_found = 0;
   const auto search = [&](const Request& request) {
     std::shared_ptr<const Request> whole;  // kept once for all its payments
@@ -214,26 +213,27 @@ Task<Outcome<std::vector<std::optional<ReferencedPayment>>>> References::peek(Ui
       const auto entry = wanted.extract(tag->memo);
       if (!entry) continue;
       wanted.erase(tag_of_everything(*tag).memo);
-      const auto [index, is_exact] = entry.mapped();
+      const auto& [index, spelling] = entry.mapped();
+      const bool is_exact = spelling == references[index];
       if (!is_exact && found[index]) continue;
       if (is_exact) ++exact_found;
-      const std::string spelling = is_exact ? references[index] : other_spelling(references[index]).value();
       if (!whole) whole = std::make_shared<const Request>(request);
       found[index] = referenced_part(drivers_.network().id, whole, spelling, RequestState::executed);
     }
   };
   std::set<SequenceNumber> in_file;
-  const auto want = [&](const std::string& spelling, std::size_t index, bool is_exact) -> Result<void> {
+  const auto want = [&](const std::string& spelling, std::size_t index) -> Result<void> {
     const Payment tag = reference_tag(drivers_.network().id, from, spelling);
-    wanted[tag.memo] = wanted[tag_of_everything(tag).memo] = std::pair(index, is_exact);
+    wanted[tag.memo] = wanted[tag_of_everything(tag).memo] = std::pair(index, spelling);
     ZEF_TRY_ASSIGN(const auto& number, find_either_tag(file_, from, tag));
     if (number) in_file.insert(*number);
     return {};
   };
   const auto want_all = [&]() -> Result<void> {
     for (std::size_t i = 0; i < references.size(); ++i)
-      if (const auto other = other_spelling(references[i])) ZEF_TRY(want(*other, i, false));
-    for (std::size_t i = 0; i < references.size(); ++i) ZEF_TRY(want(references[i], i, true));
+      for (const std::string& other : spellings_of(references[i]))
+        if (other != references[i]) ZEF_TRY(want(other, i));
+    for (std::size_t i = 0; i < references.size(); ++i) ZEF_TRY(want(references[i], i));
     return {};
   };
   ZEF_CO_TRY(or_storage(file_.in_snapshot(want_all)));

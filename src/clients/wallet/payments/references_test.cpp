@@ -60,6 +60,21 @@ TEST_F(ReferenceTest, the_same_one_pays_once) {
   EXPECT_EQ(paid(), 600U + 2 * tag);
 }
 
+TEST_F(ReferenceTest, pay_once_however_their_accents_are_composed) {
+  Person copy(alice, directory / "copy");
+  using Pairs = std::vector<std::pair<std::string, std::string>>;
+  for (const auto& [first, second] : Pairs{{"caf\u00e9-1", "cafe\u0301-1"}, {"/cafe\u0301-2", "caf\u00e9-2"}}) {
+    const Request made = pay(first, 300).value().request;
+    EXPECT_TRUE(quote(copy, a, to(b, 300), second).value().earlier);
+    for (Person* who : {&alice, &copy})
+      EXPECT_EQ(net.run(transfer_once(who->wallet(), a, to(b, 300), second)).value().request, made);
+  }
+  const std::vector<Payment> two(2, to(b, 300).front());
+  EXPECT_FALSE(net.run(alice->payments().pay({.from = a, .payments = two, .references = {"\u00e9", "e\u0301"}})));
+  for (int i = 0; i < 2; ++i) EXPECT_TRUE(pay("caf\xe9", 300)) << "not UTF-8";
+  EXPECT_EQ(paid(), 900U + 3 * tag);
+}
+
 TEST_F(ReferenceTest, never_adopt_an_equal_order_that_has_none) {
   alice.leave_pending(a, to(b, 300));
   const auto refused = pay("invoice 7", 300);

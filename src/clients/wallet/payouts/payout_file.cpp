@@ -9,16 +9,12 @@
 #include "codec/text.h"
 #include "protocol/address.h"
 #include "protocol/operations.h"
+#include "wallet/payments/reference_spellings.h"
 #include "wallet/payouts/payout_amounts.h"
 #include "wallet/payouts/spreadsheet_values.h"
 
 namespace zef::wallet {
 namespace {
-
-// The same for R and "/R", which name one payment (PaymentRequest::references).
-std::string plain_spelling(const std::string& reference) {
-  return reference.starts_with('/') && !reference.starts_with("//") ? reference.substr(1) : reference;
-}
 
 // A row as the file has it.
 struct PayoutRecord {

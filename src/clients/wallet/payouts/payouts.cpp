@@ -6,6 +6,7 @@
 #include "protocol/request_rules.h"
 #include "wallet/accounts/drivers.h"
 #include "wallet/accounts/history_pages.h"
+#include "wallet/payments/reference_spellings.h"
 #include "wallet/payments/repetitions.h"
 
 namespace zef::wallet {
@@ -69,10 +70,10 @@ Task<Outcome<void>> Payouts::visit_history(SequenceNumber end, std::function<voi
 }
 
 Result<std::size_t> Payouts::count_unused(std::span<const Payout> payouts) {
-  std::set<std::string_view> seen;
+  std::set<std::string> seen;
   std::vector<std::string> distinct;
   for (const Payout& payout : payouts.first(std::min(payouts.size(), batch_payments_max))) {
-    if (!seen.insert(payout.reference).second) break;
+    if (!seen.insert(plain_spelling(payout.reference)).second) break;
     distinct.push_back(payout.reference);
   }
   return references_.count_unused(from_, distinct);
