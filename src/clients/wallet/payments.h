@@ -3,7 +3,8 @@
 //   auto result = co_await wallet.payments().pay({.from = from, .payments = {payment}, .references = {"invoice 7"}});
 //
 // Two calls that return Paid have made two payments. A call with a reference may be repeated by any copy of the wallet,
-// and pays once from its account. Use it on the executor's thread. The wallet must be connected.
+// and pays once from its account. Another account refuses the reference once the file has that payment.
+// Use it on the executor's thread. The wallet must be connected.
 #pragma once
 
 #include <functional>

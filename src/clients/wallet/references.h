@@ -48,16 +48,17 @@ class References {
   // Also searches the history of `from` that the file has, and prefers that account's payment. Call Accounts::catch_up()
   // first, to include the payments of other copies.
   [[nodiscard]] Result<std::optional<ReferencedPayment>> find(const Uid& from, const std::string& reference);
-  // The same for each of many references, at a fraction of the cost.
+  // The same for each of many references. It also searches what the wallet's other accounts have paid under their
+  // present owners.
   [[nodiscard]] Result<std::vector<std::optional<ReferencedPayment>>> find_all(const Uid& from,
                                                                                std::span<const std::string> references);
-  // Returns the number of references before the first for which find() has a payment.
+  // Returns the number of references before the first for which find_all() has a payment.
   [[nodiscard]] Result<std::size_t> count_unused(const Uid& from, std::span<const std::string> references);
   // Searches the executed history of `from`, fetching what the file lacks, and returns one result per reference. It
   // changes neither the wallet nor the account, and needs no unlock(). Later calls do not fetch the same part again.
   [[nodiscard]] Task<Outcome<std::vector<std::optional<ReferencedPayment>>>> peek(Uid from,
                                                                                   std::vector<std::string> references);
-  // Returns whether the file has all requests of `from` below `number`, and none of them has one of these references.
+  // Returns whether the file has all requests of `from` below `number`, and knows no payment with one of these references.
   [[nodiscard]] Result<bool> may_sign(const Uid& from, const std::vector<std::string>& references,
                                       SequenceNumber number);
 

@@ -269,6 +269,8 @@ class WalletFile final : public AccountStorage, public ProofSource {
   [[nodiscard]] Result<std::vector<Contact>> ambiguous_labels();
   [[nodiscard]] Result<std::optional<ReferencedRequest>> referenced(const std::string& reference);
   [[nodiscard]] Result<std::vector<std::pair<SequenceNumber, std::string>>> references_of(const Uid& account);
+  // Those whose references this file may not have recorded, because other wallets or order files have used them.
+  [[nodiscard]] Result<std::vector<Uid>> accounts_used_elsewhere();
   // What the account did and received, newest first.
   [[nodiscard]] Result<std::vector<StoredEvent>> events(const Uid& uid, std::size_t skip, std::size_t limit);
   [[nodiscard]] Result<bool> has_credit(const Uid& uid, const ReceivedCredit& credit);

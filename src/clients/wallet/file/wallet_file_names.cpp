@@ -51,6 +51,15 @@ Result<std::vector<std::pair<SequenceNumber, std::string>>> WalletFile::referenc
   return database_->all("SELECT number, reference FROM payment_references WHERE uid = ?", read, account.text());
 }
 
+// One seek for each account that it returns, however many accounts and requests the file has.
+Result<std::vector<Uid>> WalletFile::accounts_used_elsewhere() {
+  return database_->all(
+      "WITH RECURSIVE used (uid) AS (SELECT '' UNION ALL SELECT (SELECT MIN(uid) FROM requests WHERE signed_order IS "
+      "NULL AND uid > used.uid) FROM used WHERE uid IS NOT NULL) "
+      "SELECT uid FROM used WHERE uid > '' UNION SELECT uid FROM approvals",
+      read_uid);
+}
+
 Result<bool> WalletFile::has_reference(const Request& request) {
   return has_row(*database_, "SELECT 1 FROM payment_references WHERE uid = ? AND number = ?", request.account.text(),
                  request.sequence_number.value());

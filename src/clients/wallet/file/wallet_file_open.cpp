@@ -82,6 +82,7 @@ CREATE TABLE IF NOT EXISTS sync_times (uid TEXT PRIMARY KEY, at_ms INTEGER NOT N
 DROP TABLE IF EXISTS copy_mark;
 CREATE UNIQUE INDEX IF NOT EXISTS one_unfinished ON requests (uid) WHERE state < 2;
 CREATE INDEX IF NOT EXISTS requests_over ON requests (uid, number) WHERE state = 3;
+CREATE INDEX IF NOT EXISTS requests_fetched ON requests (uid) WHERE signed_order IS NULL;
 CREATE INDEX IF NOT EXISTS references_by_request ON payment_references (uid, number);
 DROP INDEX IF EXISTS received_from;
 CREATE INDEX IF NOT EXISTS received_in_order ON received (

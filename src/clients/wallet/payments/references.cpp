@@ -85,7 +85,9 @@ class References::Lookup {
  public:
   using Found = Result<std::optional<ReferencedPayment>>;
 
-  explicit Lookup(References& references) : file_(references.file_), network_(references.drivers_.network().id) {}
+  // find() also searches the tags of `others`.
+  explicit Lookup(References& references, std::vector<Uid> others = {})
+      : file_(references.file_), network_(references.drivers_.network().id), others_(std::move(others)) {}
 
   Found find_recorded(const std::string& reference) {
     if (!sequels_) ZEF_TRY_SET(sequels_, file_.sequels());
@@ -136,15 +138,40 @@ class References::Lookup {
     ZEF_TRY_ASSIGN(auto& recorded, find_recorded(reference));
     if (recorded && recorded->done && recorded->request.account == from)
       return std::move(recorded);  // it may lack a tag
-    ZEF_TRY_ASSIGN(const auto& number, find_either_tag(file_, from, reference_tag(network_, from, reference)));
-    if (!number) {  // the pending request of an order file has no row
-      if (!pending_.request || !is_tagged_for(network_, *pending_.request, reference)) return std::move(recorded);
+    ZEF_TRY_ASSIGN(auto& tagged, find_tagged(from, reference));
+    if (tagged && !recorded) unrecorded_.emplace_back(tagged->request.sequence_number, reference);
+    if (tagged) return std::move(tagged);
+    if (pending_.request && is_tagged_for(network_, *pending_.request, reference))  // an order file's has no row
       return referenced_part(network_, pending_.request, reference, pending_.state);
+    if (recorded) return std::move(recorded);
+    for (const Uid& other : others_) {
+      if (other == from) continue;
+      ZEF_TRY_SET(tagged, find_tagged(other, reference));
+      if (!tagged) continue;
+      ZEF_TRY_ASSIGN(const bool counts, has_same_owner_since(tagged->request));
+      if (counts) return std::move(tagged);
     }
-    ZEF_TRY_ASSIGN(const auto& stored, request(from, *number));
+    return std::nullopt;
+  }
+
+  // Otherwise a stranger could block references, by using them and then giving the account to a key of this wallet.
+  Result<bool> has_same_owner_since(const Request& made) {
+    ZEF_TRY_ASSIGN(const auto& account, file_.account(made.account));
+    SequenceNumber& since = owned_since_.try_emplace(made.account, account.value().chain.next).first->second;
+    for (; since > made.sequence_number; since = SequenceNumber(since.value() - 1)) {
+      ZEF_TRY_ASSIGN(const auto& later, file_.request(made.account, SequenceNumber(since.value() - 1)));
+      if (later && later->state == RequestState::executed && std::holds_alternative<ChangeOwner>(later->request.operation))
+        return false;
+    }
+    return true;
+  }
+
+  Found find_tagged(const Uid& account, const std::string& reference) {
+    ZEF_TRY_ASSIGN(const auto& number, find_either_tag(file_, account, reference_tag(network_, account, reference)));
+    if (!number) return std::nullopt;
+    ZEF_TRY_ASSIGN(const auto& stored, request(account, *number));
     if (!stored.request)
       return fail(ErrorKind::corrupt, "the wallet is missing a tagged request; restore it from a backup");
-    if (!recorded) unrecorded_.emplace_back(*number, reference);
     return referenced_part(network_, stored.request, reference, stored.state);
   }
 
@@ -160,6 +187,8 @@ class References::Lookup {
 
   WalletFile& file_;
   const NetworkId& network_;
+  std::vector<Uid> others_;
+  std::map<Uid, SequenceNumber> owned_since_;  // as far back as was needed
   std::optional<std::vector<Sequel>> sequels_;
   Shared pending_{};
   std::map<std::pair<Uid, SequenceNumber>, Shared> requests_;
@@ -171,17 +200,19 @@ Result<std::optional<ReferencedPayment>> References::find(const std::string& ref
 }
 
 Result<std::optional<ReferencedPayment>> References::find(const Uid& from, const std::string& reference) {
-  ZEF_TRY_ASSIGN(auto& found, find_all(from, {&reference, 1}));
+  ZEF_TRY_ASSIGN(auto& found, Lookup(*this).find(from, {&reference, 1}, /*is_exhaustive=*/true));
   return std::move(found.front());
 }
 
 Result<std::vector<std::optional<ReferencedPayment>>> References::find_all(const Uid& from,
                                                                            std::span<const std::string> references) {
-  return Lookup(*this).find(from, references, /*is_exhaustive=*/true);
+  ZEF_TRY_ASSIGN(auto& others, file_.accounts_used_elsewhere());
+  return Lookup(*this, std::move(others)).find(from, references, /*is_exhaustive=*/true);
 }
 
 Result<std::size_t> References::count_unused(const Uid& from, std::span<const std::string> references) {
-  ZEF_TRY_ASSIGN(const auto& found, Lookup(*this).find(from, references, /*is_exhaustive=*/false));
+  ZEF_TRY_ASSIGN(auto& others, file_.accounts_used_elsewhere());
+  ZEF_TRY_ASSIGN(const auto& found, Lookup(*this, std::move(others)).find(from, references, /*is_exhaustive=*/false));
   return found.size() - (!found.empty() && found.back() ? 1 : 0);
 }
 

@@ -119,6 +119,29 @@ TEST_F(ReferenceTest, that_a_copy_has_paid_are_found_although_another_account_us
   EXPECT_EQ(net.run(transfer_once(*alice, b, to(c, 9), "may")).value().request, paid_by_copy);
 }
 
+TEST_F(ReferenceTest, are_refused_from_another_account_by_a_copy_that_has_synchronised) {
+  Person copy(alice, directory / "copy");
+  ASSERT_TRUE(net.run(transfer_once(*alice, a, to(c, 300), "/rent")));
+  ASSERT_TRUE(net.run(copy->accounts().sync(a)));
+  const auto refused = net.run(transfer_once(*copy, b, to(c, 300), "rent"));
+  ASSERT_FALSE(refused);
+  EXPECT_TRUE(refused.error().message.contains("operation 0 of account 0")) << refused.error().message;
+  EXPECT_FALSE(quote(copy, b, to(c, 300), "rent"));
+  const std::vector<Payout> rows{{to(c, 300).front(), "gas"}, {to(c, 300).front(), "rent"}};
+  EXPECT_FALSE(net.run(copy->payments().pay(request_for(b, rows))));
+  PayoutRun run(copy.wallet(), copy.quorum(), b, {});
+  EXPECT_TRUE(net.run(run.plan(rows)).value().problems.contains(1));
+  EXPECT_EQ(net[0].account(b)->next, SequenceNumber(0));
+}
+
+TEST_F(ReferenceTest, are_not_blocked_by_the_history_of_a_gift) {
+  Person stranger(net, directory / "stranger", 2, 1);
+  ASSERT_TRUE(net.run(transfer_once(*stranger, c, to(b, 1), "rent")));
+  ASSERT_TRUE(net.run(stranger->accounts().give(c, alice->keys().make_key().value())));
+  ASSERT_TRUE(net.run(alice->accounts().adopt(c, "")) && net.run(alice->accounts().sync(c)));
+  EXPECT_TRUE(pay("rent", 300));
+}
+
 TEST_F(ReferenceTest, of_a_lost_order_are_unused_for_a_command_and_its_dry_run) {
   Person copy(alice, directory / "copy");
   for (std::size_t i = 0; i < 4; ++i) net[i].refuse_releases(true);

@@ -9,6 +9,11 @@
 
 namespace zef::wallet {
 
+Outcome<std::optional<ReferencedPayment>> Repetitions::find(const PaymentRequest& request) {
+  ZEF_TRY_ASSIGN(auto& found, or_storage(references_.find_all(request.from, request.references)));
+  return std::move(found.front());
+}
+
 Task<Outcome<bool>> Repetitions::is_same(const PaymentRequest& request, Request earlier, bool empties) {
   if (earlier.account != request.from || (request.everything && !empties)) co_return false;
   std::vector<Payment> wanted = request.payments;
@@ -96,17 +101,16 @@ Task<Outcome<std::optional<PaymentResult>>> Repetitions::resume_equal(const Paym
 }
 
 Task<Outcome<std::optional<PaymentResult>>> Repetitions::resume_referenced(const PaymentRequest& request) {
-  const auto find = [&] { return or_storage(references_.find(request.from, request.references.front())); };
-  ZEF_CO_TRY_ASSIGN(auto& earlier, find());
+  ZEF_CO_TRY_ASSIGN(auto& earlier, find(request));
   if (earlier && earlier->request.account != request.from) {  // a copy may have used it for this account too
     ZEF_CO_TRY(co_await accounts_.catch_up(request.from));
-    ZEF_CO_TRY_SET(earlier, find());
+    ZEF_CO_TRY_SET(earlier, find(request));
   }
   if (!earlier) ZEF_CO_TRY(co_await refuse_twin(request));
   if (earlier) ZEF_CO_TRY(co_await refuse_conflict(request, earlier->request));
   if (earlier && !earlier->done) {
     auto finished = co_await accounts_.finish_own(request.from);
-    ZEF_CO_TRY_SET(earlier, find());  // nothing if another request has won
+    ZEF_CO_TRY_SET(earlier, find(request));  // nothing if another request has won
     if (earlier && !earlier->done) {
       ZEF_CHECK(!finished);
       co_return Pending{earlier->whole(), std::move(finished.error())};
@@ -125,7 +129,7 @@ Task<Outcome<std::optional<PaymentResult>>> Repetitions::resume_referenced(const
 
 Task<Outcome<std::optional<ReferencedPayment>>> Repetitions::peek(const PaymentRequest& request) {
   if (request.references.size() != 1) co_return std::nullopt;
-  ZEF_CO_TRY_ASSIGN(auto& earlier, or_storage(references_.find(request.from, request.references.front())));
+  ZEF_CO_TRY_ASSIGN(auto& earlier, find(request));
   if (!earlier) ZEF_CO_TRY(co_await refuse_twin(request));
   const bool is_own = earlier && earlier->request.account == request.from;
   if (!is_own || !earlier->is_final) {

@@ -22,6 +22,7 @@ class Repetitions {
   [[nodiscard]] Task<Outcome<void>> refuse_twin(const PaymentRequest& request);
 
  private:
+  Outcome<std::optional<ReferencedPayment>> find(const PaymentRequest& request);  // for its only reference
   Task<Outcome<std::optional<PaymentResult>>> resume_referenced(const PaymentRequest& request);
   Task<Outcome<std::optional<PaymentResult>>> resume_equal(const PaymentRequest& request);
   // `empties`: whether `earlier` has paid everything.
