@@ -91,6 +91,15 @@ for (const [kind, number] of [
     assert.deepEqual(received("0/0"), [0n, 5000n]);
   });
 
+test("a skip that completes the opening cancels the transfer", async (t) => {
+  const { call, interrupt, received } = await start(t);
+  const saved = await interrupt(at("SubmitProof", 0n));
+  const { request } = await call("run", { account: "0", key: alice, operation: () => skip, save() {} });
+  assert.deepEqual([request.sequence_number, request.operation], [1n, skip]);
+  await assert.rejects(call("finish", saved, alice), { name: "NotPossible", message: /nothing was paid into it/ });
+  assert.deepEqual(received("0/0"), [0n]);
+});
+
 test("a saved payment is finished in the next epoch", async (t) => {
   const { call, interrupt, replace, received } = await start(t);
   const saved = await interrupt(at("SubmitAttempt", 1n));

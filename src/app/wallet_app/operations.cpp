@@ -176,6 +176,9 @@ Exit skip_number(const OperationFlags& flags) {
   if (signing.resumed) return signing.finish(*signing.resumed);
   wallet::SharedAccounts shared(*signing.session->wallet);
   ZEF_TRY_ASSIGN(const auto& step, signing.session->query("querying the account", shared.plan_skip(signing.uid)));
+  if (const auto view = signing.session->wallet->accounts().view(signing.uid);
+      view && view->pending && !view->locked_into)
+    signing.note = "The unfinished operation is cancelled.\n";
   return signing.run("skipping", {step}, shared.run(signing.uid, step));
 }
 

@@ -172,9 +172,9 @@ Result<SigningAccount> open_signing_account(const OperationFlags& flags, const R
         "settle status {1}'\n",
         uid.text(), view.locked_into->text());
   else if (view.pending)
-    print_err("account {} has an unfinished operation ({}), which {}\n", uid.text(),
+    print_err("account {} has an unfinished operation ({}){}\n", uid.text(),
               in_words(view.sequel.value_or(*view.pending).operation, flags.currency),
-              flags.dry_run ? "this dry run may not count" : "comes first");
+              flags.dry_run ? ", which this dry run may not count" : "");
   if (repeats && !flags.dry_run) signing.resumed = resume_repeated(*signing.session, uid, repeats);
   if (signing.resumed || (wanted && wanted == view.group && flags.order.out.empty())) return std::move(signing);
   ZEF_TRY_SET(signing.by_order, needs_order(*signing.session, uid, flags.order, flags.dry_run));

@@ -190,7 +190,8 @@ class AccountDriver {
   // Completes the pending operation, and reads an account that was never read. Unless can_carry(), every operation begins so.
   [[nodiscard]] Task<Outcome<void>> get_ready();
   // Uses this sequence number for a Skip, which cancels all other orders for it, including the pending one. Fails with
-  // `out_of_date` if one of them was faster, or had to be completed because it may have been certified.
+  // `out_of_date` if one of them was faster, or had to be completed because it may have been certified. If that is
+  // another wallet's empty opening, its Sequel may pay a key, so the Skip takes the following number.
   [[nodiscard]] Task<Outcome<Completed>> skip(SequenceNumber number);
   // Runs a transfer with a random tag, or completes an equal pending one. Fails with `invalid` unless it has 1 to 254
   // payments. The recipients are not checked.
@@ -301,6 +302,7 @@ class AccountDriver {
   Task<Outcome<void>> execute_beside(LastCheck check);
 
   // account_driver.cpp
+  Task<Outcome<Completed>> skip_only(SequenceNumber number);
   Task<Outcome<Completed>> complete_unsaved(Certificate certificate);
   Task<Outcome<Certificate>> certify_lock(Uid instance);
 

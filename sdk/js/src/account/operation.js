@@ -124,7 +124,8 @@ export class Operation {
     if (plan.recall && performance.now() - readAt > searchMaxMs) await this.#checkOthers();
 
     const draft = await this.#build(read);
-    if (draft.request.operation.Skip && this.#lostNumber !== undefined) return this.#earlierSkip(this.#lostNumber);
+    const skipped = draft.request.operation.Skip && (await this.#earlierSkip(read.next));
+    if (skipped) return skipped;
     const { request } = draft;
     if (!plan.check) await checkRecipients(client, recipientsIn(request.operation));
     const state = await this.#awaitFunds(read, draft.cost);
@@ -264,13 +265,19 @@ export class Operation {
   }
 
   /**
-   * The outcome of a Skip that has lost its number. The winner may be an interrupted Skip, which has cancelled too.
-   * @param {bigint} number
+   * The outcome of a Skip that has lost its number. The winner may be an interrupted Skip, which has cancelled too. An empty
+   * opening may begin a payment to a key (openings.js), so the following number counts in its place.
+   * @param {bigint} next of the account @returns {Promise<Done | null>} null: the Skip is still to be signed
    */
-  async #earlierSkip(number) {
-    const { account } = this.wish;
+  async #earlierSkip(next) {
+    const [{ account }, number] = [this.wish, this.#lostNumber];
+    if (number === undefined) return null;
     const found = await this.client.certified(account, number);
     if (found.request.operation.Skip) return this.#repeated(found);
+    if (found.request.operation.OpenAccount?.funding === 0n) {
+      this.#lostNumber = next > number + 1n ? number + 1n : undefined;
+      return this.#earlierSkip(next);
+    }
     throw new NotPossible(
       `nothing was cancelled: another order of account ${account} had been sent, and is now executed`,
     );

@@ -130,6 +130,19 @@ TEST_F(KeyPaymentTest, a_skip_cancels_it_although_its_opening_has_votes) {
   EXPECT_EQ(received(), 0);
 }
 
+TEST_F(KeyPaymentTest, a_skip_of_another_copy_completes_or_cancels_it_after_a_crash_at_any_step) {
+  Person copy(alice, directory / "copy");
+  SharedAccounts shared(copy.wallet());
+  slow_down();
+  for (int ticks = 0; !crash_after(ticks, alice, paying_key(alice, payment)); ++ticks) {
+    const auto skipped = net.run(shared.run(a, net.run(shared.plan_skip(a)).value()));
+    ASSERT_TRUE(skipped || skipped.error().kind == FailureKind::out_of_date) << ticks;
+    const Balance after_skip = received();
+    ASSERT_TRUE(net.run(alice->accounts().sync(a)) && net.run(alice->accounts().finish_pending()));
+    ASSERT_EQ(received(), after_skip) << ticks;
+  }
+}
+
 TEST_F(KeyPaymentTest, is_completed_before_its_account_is_given_away) {
   slow_down();
   payment.key = alice->keys().make_key().value();
