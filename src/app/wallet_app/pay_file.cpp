@@ -21,7 +21,9 @@ Exit reject_rows(const OperationFlags& flags, std::vector<wallet::RowProblem> pr
   const std::string message =
       fmt::format("{} cannot be paid, so nothing new was signed; correct the file and repeat the command",
                   counted(problems.size(), "row"));
-  return reject("invalid", message, ExitCode::usage, json_with({{"problems", rows}}, others));
+  // The status of bad input promises that nothing was paid. Another device's batch may have been completed, however.
+  return reject("invalid", message, has_completed_earlier_orders() ? ExitCode::failed : ExitCode::usage,
+                json_with({{"problems", rows}}, others));
 }
 
 // A file whose rows have all passed their checks.
@@ -141,10 +143,11 @@ Exit pay_file(const OperationFlags& flags) {
   ZEF_TRY_ASSIGN(auto& file, read_payouts(flags));
   ZEF_TRY_ASSIGN(auto& signing, open_signing_account(flags));
   WalletSession& session = *signing.session;
-  wallet::PayoutRun run(*session.wallet, *session.quorum, signing.uid,
-                        {.dry_run = flags.dry_run, .by_order = signing.by_order, .fee_max = signing.max_fee});
-  auto plan = session.run("checking the rows", run.plan(file.payouts));
   std::vector<wallet::RowProblem>& problems = file.table.problems;
+  wallet::PayoutRun run(
+      *session.wallet, *session.quorum, signing.uid,
+      {.dry_run = flags.dry_run || !problems.empty(), .by_order = signing.by_order, .fee_max = signing.max_fee});
+  auto plan = session.run("checking the rows", run.plan(file.payouts));
   if (plan)
     for (const auto& [position, message] : plan->problems) problems.push_back({file.lines[position], message});
   if (!problems.empty())

@@ -132,6 +132,8 @@ void print_finished(const Currency& currency, const protocol::Request& request) 
 
 }  // namespace
 
+bool has_completed_earlier_orders() { return !finished_requests().empty(); }
+
 void print_result(codec::Json result, const Currency& currency) {
   for (const protocol::Request& request : finished_requests()) {
     const codec::Json other = request_json(request);

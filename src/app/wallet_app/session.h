@@ -64,6 +64,8 @@ struct WalletFlags {
 
 // Prints a JSON result, with the other orders that the command has completed, and its amounts also in the currency.
 void print_result(codec::Json result, const Currency& currency);
+// Whether this process has completed an order that was signed earlier or elsewhere.
+[[nodiscard]] bool has_completed_earlier_orders();
 
 // A failure as it is printed: `words` on stderr, and with --json the object on stdout too.
 struct Rejection {

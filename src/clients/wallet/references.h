@@ -36,7 +36,7 @@ struct ReferencedPayment {
 // AlreadyPaid, which may be a batch.
 [[nodiscard]] PaymentId referenced_id(const NetworkId& network, const Request& request, const std::string& reference);
 // Returns the message for a reference that `other`, a different payment, has used.
-[[nodiscard]] std::string reference_conflict(const std::string& reference, const Request& other);
+[[nodiscard]] std::string reference_conflict(const std::string& reference, const ReferencedPayment& other);
 
 class References {
  public:

@@ -73,11 +73,13 @@ PaymentId referenced_id(const NetworkId& network, const Request& request, const 
   return referenced_part(network, std::make_shared<const Request>(request), spelling, RequestState::executed).id();
 }
 
-std::string reference_conflict(const std::string& reference, const Request& other) {
-  return fmt::format(
-      "the reference '{}' belongs to another payment, operation {} of account {}; use a new reference for a new "
-      "payment",
-      reference, other.sequence_number.value(), other.account.text());
+std::string reference_conflict(const std::string& reference, const ReferencedPayment& other) {
+  const std::string account = other.request.account.text();
+  return fmt::format("the reference '{}' belongs to another payment, operation {} of account {}; {}", reference,
+                     other.request.sequence_number.value(), account,
+                     other.is_final
+                         ? "use a new reference for a new payment"
+                         : "it is pending, so cancel it with 'zef wallet skip " + account + "' to replace it");
 }
 
 // Searches the file for any number of references, and reads each request once. The file must not change meanwhile.

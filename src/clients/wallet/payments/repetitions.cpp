@@ -44,7 +44,8 @@ Task<Outcome<bool>> Repetitions::is_same(const PaymentRequest& request, Request 
   co_return opening != nullptr && opening->new_owner == request.key;
 }
 
-Task<Outcome<void>> Repetitions::refuse_conflict(const PaymentRequest& request, Request earlier) {
+Task<Outcome<void>> Repetitions::refuse_conflict(const PaymentRequest& request, ReferencedPayment payment) {
+  const Request& earlier = payment.request;
   const std::string& reference = request.references.front();
   bool empties = is_tagged_as_everything(drivers_.network().id, earlier, reference);
   if (request.everything && !empties && earlier.account == request.from) {
@@ -54,7 +55,7 @@ Task<Outcome<void>> Repetitions::refuse_conflict(const PaymentRequest& request, 
   }
   ZEF_CO_TRY_ASSIGN(const bool same, co_await is_same(request, earlier, empties));
   if (!same || !std::holds_alternative<Transfer>(earlier.operation))
-    co_return failed(FailureKind::invalid, reference_conflict(reference, earlier));
+    co_return failed(FailureKind::invalid, reference_conflict(reference, payment));
   co_return Outcome<void>{};
 }
 
@@ -107,7 +108,7 @@ Task<Outcome<std::optional<PaymentResult>>> Repetitions::resume_referenced(const
     ZEF_CO_TRY_SET(earlier, find(request));
   }
   if (!earlier) ZEF_CO_TRY(co_await refuse_twin(request));
-  if (earlier) ZEF_CO_TRY(co_await refuse_conflict(request, earlier->request));
+  if (earlier) ZEF_CO_TRY(co_await refuse_conflict(request, *earlier));
   if (earlier && !earlier->done) {
     auto finished = co_await accounts_.finish_own(request.from);
     ZEF_CO_TRY_SET(earlier, find(request));  // nothing if another request has won
@@ -115,7 +116,7 @@ Task<Outcome<std::optional<PaymentResult>>> Repetitions::resume_referenced(const
       ZEF_CHECK(!finished);
       co_return Pending{earlier->whole(), std::move(finished.error())};
     }
-    if (earlier) ZEF_CO_TRY(co_await refuse_conflict(request, earlier->request));  // another copy's may have won
+    if (earlier) ZEF_CO_TRY(co_await refuse_conflict(request, *earlier));  // another copy's may have won
   }
   if (!earlier) co_return std::nullopt;
   auto proof = file_.find_proof(request.from, earlier->request.sequence_number);
@@ -140,7 +141,7 @@ Task<Outcome<std::optional<ReferencedPayment>>> Repetitions::peek(const PaymentR
     ZEF_CO_TRY_ASSIGN(auto& on_ledger, co_await references_.peek(request.from, request.references));
     if (on_ledger.front()) earlier = std::move(on_ledger.front());
   }
-  if (earlier) ZEF_CO_TRY(co_await refuse_conflict(request, earlier->request));
+  if (earlier) ZEF_CO_TRY(co_await refuse_conflict(request, *earlier));
   co_return std::move(earlier);
 }
 

@@ -27,7 +27,7 @@ class Repetitions {
   Task<Outcome<std::optional<PaymentResult>>> resume_equal(const PaymentRequest& request);
   // `empties`: whether `earlier` has paid everything.
   Task<Outcome<bool>> is_same(const PaymentRequest& request, Request earlier, bool empties);
-  Task<Outcome<void>> refuse_conflict(const PaymentRequest& request, Request earlier);
+  Task<Outcome<void>> refuse_conflict(const PaymentRequest& request, ReferencedPayment payment);
 
   WalletFile& file_;
   Drivers& drivers_;

@@ -49,11 +49,19 @@ Task<Outcome<void>> PayoutRun::find_rewritten(std::span<const Payout> payouts, S
 
 Task<Outcome<PayoutPlan>> PayoutRun::plan(std::vector<Payout> payouts) {
   ZEF_CO_TRY(co_await payouts_.refuse_twin(payouts));
-  if (!options_.dry_run) {  // a new order file may replace an order that cannot be completed
-    const auto finished = co_await wallet_.accounts().finish_own(from_);
-    if (!finished && (!options_.by_order || finished.error().kind != FailureKind::other_pending)) ZEF_CO_TRY(finished);
+  ZEF_CO_TRY_ASSIGN(const auto& view, or_storage(wallet_.accounts().view(from_)));
+  if (options_.dry_run || view.pending) {
+    auto checked = co_await check(payouts);
+    if (options_.dry_run || !checked || !checked->problems.empty()) co_return checked;
   }
-  if (!options_.dry_run) ZEF_CO_TRY(co_await wallet_.accounts().catch_up(from_));
+  // A new order file may replace an order that cannot be completed.
+  const auto finished = co_await wallet_.accounts().finish_own(from_);
+  if (!finished && (!options_.by_order || finished.error().kind != FailureKind::other_pending)) ZEF_CO_TRY(finished);
+  ZEF_CO_TRY(co_await wallet_.accounts().catch_up(from_));
+  co_return co_await check(payouts);
+}
+
+Task<Outcome<PayoutPlan>> PayoutRun::check(std::span<const Payout> payouts) {
   std::vector<std::string> references;
   for (const Payout& payout : payouts) references.push_back(payout.reference);
   Concurrent payer(quorum_.executor(), quorum_.read_account(from_, Fresh::operations));
@@ -71,7 +79,7 @@ Task<Outcome<PayoutPlan>> PayoutRun::plan(std::vector<Payout> payouts) {
       ++plan.paid;
       plan.paid_by[i] = earlier->id();
     } else if (earlier && !is_same) {
-      plan.problems[i] = reference_conflict(payouts[i].reference, earlier->request);
+      plan.problems[i] = reference_conflict(payouts[i].reference, *earlier);
     } else if (const auto refusal = broken_rule(quorum_.network(), from_, payouts[i].payment)) {
       plan.problems[i] =
           std::holds_alternative<InsufficientFunds>(*refusal) ? "the amount is too large" : describe(*refusal);

@@ -28,7 +28,7 @@ class PayoutRun {
   PayoutRun(Wallet& wallet, QuorumDriver& quorum, const Uid& from, Options options)
       : wallet_(wallet), quorum_(quorum), from_(from), options_(options), payouts_(wallet, from) {}
 
-  // Completes what the account has pending, and signs nothing new.
+  // Completes what the account has pending, unless a payout has a problem. Signs nothing new.
   [[nodiscard]] Task<Outcome<PayoutPlan>> plan(std::vector<Payout> payouts);
   // Pays `plan.unpaid` in order, and stops at the first failure. After each step, `on_paid` receives the number of payouts
   // made now and their fee. Those that another copy has made since the plan move to its `paid` and `paid_by`, and leave
@@ -36,6 +36,7 @@ class PayoutRun {
   [[nodiscard]] Task<Outcome<void>> pay(PayoutPlan& plan, OnPaid on_paid);
 
  private:
+  Task<Outcome<PayoutPlan>> check(std::span<const Payout> payouts);  // changes nothing
   // The recipients that must not be paid, with the reasons.
   Task<Outcome<std::map<Uid, Failure>>> refused_recipients(std::span<const Payout> payouts);
   Task<Outcome<void>> find_rewritten(std::span<const Payout> payouts, SequenceNumber end, PayoutPlan& plan);

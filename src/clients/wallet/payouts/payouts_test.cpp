@@ -3,6 +3,7 @@
 #include "client/tags.h"
 #include "wallet/file/wallet_file.h"
 #include "wallet/payouts/payout_run.h"
+#include "wallet/shared/shared_accounts.h"
 #include "wallet/testing/payees.h"
 
 namespace zef::wallet::testing {
@@ -124,6 +125,22 @@ TEST_F(Batches, skip_the_rows_that_the_shop_has_paid_under_the_same_key) {
     ASSERT_TRUE(net.run(transfer_once(who->wallet(), a, to(b, 1000), "row 1")));
   }
   EXPECT_EQ(received(), 2000);
+}
+
+TEST_F(Batches, stay_pending_while_a_row_has_a_problem) {
+  for (const auto& validator : net.validators) validator->refuse_releases(true);
+  ASSERT_FALSE(net.run(pay_all(alice, rows(0, 2))));
+  for (const auto& validator : net.validators) validator->refuse_releases(false);
+  alice.restart();
+  std::vector<Payout> corrected = rows(0, 2);
+  corrected.front().payment.amount = Amount(500);
+  PayoutRun run(alice.wallet(), alice.quorum(), a, {});
+  EXPECT_TRUE(net.run(run.plan(corrected)).value().problems.at(0).contains("'zef wallet skip 4'"));
+  EXPECT_EQ(received(), 0);
+  SharedAccounts shared(alice.wallet());
+  ASSERT_TRUE(net.run(shared.run(a, net.run(shared.plan_skip(a)).value())));
+  ASSERT_TRUE(net.run(pay_all(alice, corrected)));
+  EXPECT_EQ(received(), 1500);
 }
 
 TEST_F(Batches, are_refused_from_another_account) {
