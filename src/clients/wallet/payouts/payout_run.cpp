@@ -6,6 +6,7 @@
 #include "client/tags.h"
 #include "protocol/effects.h"
 #include "wallet/file/storage_failure.h"
+#include "wallet/file/wallet_file.h"
 #include "wallet/payments/payment_draft.h"
 #include "wallet/payouts/rewritten_references.h"
 #include "wallet/recipients.h"
@@ -38,10 +39,9 @@ Task<Outcome<std::map<Uid, Failure>>> PayoutRun::refused_recipients(std::span<co
 }
 
 Task<Outcome<void>> PayoutRun::find_rewritten(std::span<const Payout> payouts, SequenceNumber end, PayoutPlan& plan) {
-  KnownReferences known;
+  ZEF_CO_TRY_ASSIGN(const auto& known, or_storage(wallet_.file().references_of(from_)));
   RewrittenReferences rewritten(quorum_.network().id, from_, payouts, plan.positions, known);
   if (!rewritten.has_candidates()) co_return Outcome<void>{};
-  ZEF_CO_TRY_SET(known, or_storage(payouts_.known_references()));
   ZEF_CO_TRY(co_await payouts_.visit_history(end, [&](const Request& request) { rewritten.compare(request); }));
   plan.problems.insert(rewritten.problems().begin(), rewritten.problems().end());
   co_return Outcome<void>{};

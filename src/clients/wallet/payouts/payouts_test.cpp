@@ -113,6 +113,23 @@ TEST_F(Batches, suspect_a_rewritten_reference_only_for_the_same_customer) {
   EXPECT_EQ(net.run(dry.plan(row(43, "7")))->problems.size(), 0U);
 }
 
+TEST_F(Batches, suspect_a_reference_that_has_only_been_exported_differently) {
+  PayoutRun dry(alice.wallet(), alice.quorum(), a, {.dry_run = true});
+  std::uint64_t amount = 1000;
+  const auto row = [&](const char* reference) { return std::vector<Payout>{{to(b, amount).front(), reference}}; };
+  for (const auto& [paid, exported, next] :
+       std::vector<std::array<const char*, 3>>{{"lohn-05-Müller", "lohn-05-Muller", "lohn-06-Muller"},
+                                               {"INV–2027–7", "INV-2027-7", "REF-2027-7"},
+                                               {"3f2504e0-4f89", "3F2504E0-4F89", "3F2504E0-4A89"},
+                                               {"000123", "'000123", "'000124"}}) {
+    ASSERT_TRUE(net.run(pay_all(alice, row(paid))));
+    EXPECT_EQ(net.run(dry.plan(row(exported)))->problems.size(), 1U) << exported;
+    EXPECT_EQ(net.run(dry.plan(row(next)))->problems.size(), 0U) << next;
+    ++amount;
+    EXPECT_EQ(net.run(dry.plan(row(exported)))->problems.size(), 0U) << "another amount";
+  }
+}
+
 TEST_F(Batches, skip_the_rows_that_the_shop_has_paid_under_the_same_key) {
   Person backup(alice, directory / "backup");
   std::vector<Payout> keys = rows(0, 2);

@@ -3,7 +3,6 @@
 #include <fmt/core.h>
 
 #include "client/tags.h"
-#include "wallet/file/wallet_file.h"
 #include "wallet/payouts/spreadsheet_values.h"
 
 namespace zef::wallet {
@@ -11,25 +10,33 @@ namespace {
 
 bool may_be_rewritten(std::string_view cell) { return looks_like_value(cell) || depends_on_encoding(cell); }
 
-std::string safe_reference_advice(const std::string& reference) {
-  return depends_on_encoding(reference) ? std::string("give it a reference of ASCII letters, digits and hyphens")
-                                        : fmt::format("write 'ref-{}'", reference);
+// The forms of references that are no values. Their digits take the place of the value.
+constexpr std::string_view ascii_form = "ASCII text", encoded_form = "other text";
+
+CellValue cell_of(const std::string& reference) {
+  if (looks_like_value(reference)) return value_of(reference).value_or(CellValue());
+  return {std::string(depends_on_encoding(reference) ? encoded_form : ascii_form), digits_of(reference)};
 }
 
 }  // namespace
 
 RewrittenReferences::RewrittenReferences(const NetworkId& network, const Uid& from, std::span<const Payout> file,
-                                         std::span<const std::size_t> unpaid, const KnownReferences& known)
-    : file_(file), known_(known) {
+                                         std::span<const std::size_t> unpaid,
+                                         const std::vector<std::pair<SequenceNumber, std::string>>& known)
+    : file_(file) {
+  std::set<std::string> known_digits;  // which spare most files the history
+  for (const auto& [number, reference] : known) known_digits.insert(digits_of(reference));
   for (const std::size_t position : unpaid) {
     const Payment& payment = file[position].payment;
-    if (!may_be_rewritten(file[position].reference)) continue;
+    const CellValue cell = cell_of(file[position].reference);
+    if (cell.form == ascii_form && !known_digits.contains(cell.value)) continue;
     Terms terms(std::get<Account>(payment.recipient).uid, customer_of(payment), payment.amount, std::nullopt);
-    if (!may_be_rewritten(as_text(memo_of(payment)))) std::get<3>(terms) = to_bytes(memo_of(payment));
-    const CellValue cell = value_of(file[position].reference).value_or(CellValue());
+    if (cell.form != ascii_form && !may_be_rewritten(as_text(memo_of(payment))))
+      std::get<3>(terms) = to_bytes(memo_of(payment));
     candidates_[terms][cell.form].emplace(cell.value, position);
   }
   if (candidates_.empty()) return;
+  known_ = KnownReferences(network, from, known);
   for (const Payout& payout : file) {
     const Payment tag = reference_tag(network, from, payout.reference);
     tags_.insert({tag.memo, tag_of_everything(tag).memo});
@@ -60,16 +67,25 @@ void RewrittenReferences::report(Rows& rows, const Request& request, const std::
   const auto cell = earlier != nullptr ? value_of(*earlier) : std::nullopt;
   for (auto form = rows.begin(); form != rows.end();) {
     auto& values = form->second;
-    const auto [first, last] =
-        cell && cell->form == form->first ? values.equal_range(cell->value) : std::pair(values.begin(), values.end());
-    for (auto row = first; row != last; ++row)
+    const bool is_text = form->first == ascii_form || form->first == encoded_form;
+    auto [row, last] = std::pair(values.begin(), values.end());
+    if (earlier != nullptr && is_text) std::tie(row, last) = values.equal_range(digits_of(*earlier));
+    if (cell && cell->form == form->first) std::tie(row, last) = values.equal_range(cell->value);
+    if (earlier == nullptr && form->first == ascii_form) row = last;  // or no payment could recur
+    while (row != last) {
+      const std::string& reference = file_[row->second].reference;
+      if (earlier != nullptr && is_text && !may_have_same_letters(*earlier, reference)) {
+        ++row;
+        continue;
+      }
       problems_[row->second] = fmt::format(
-          "operation {0} made the same payment {1}, and a spreadsheet may have changed that reference to '{2}'. If the "
-          "row is paid, delete it; if it is a new payment, {3}",
+          "operation {} made the same payment {}, and an export may have changed that reference to '{}'. If the row is "
+          "paid, delete it; if it is a new payment, give it a reference of ASCII letters and another number",
           request.sequence_number.value(),
           earlier != nullptr ? fmt::format("under the reference '{}'", *earlier) : "under another reference",
-          file_[row->second].reference, safe_reference_advice(file_[row->second].reference));
-    values.erase(first, last);
+          reference);
+      row = values.erase(row);
+    }
     form = values.empty() ? rows.erase(form) : std::next(form);
   }
 }

@@ -1,5 +1,7 @@
 #include "wallet/payouts/spreadsheet_values.h"
 
+#include <fnmatch.h>
+
 #include <algorithm>
 #include <array>
 
@@ -59,20 +61,33 @@ std::string shape_of(std::string_view text) {
   return shape;
 }
 
-// The numbers and words that survive a change of encoding. A word with an accent goes as a whole, because Unicode's
-// decomposed form gives it other ASCII letters.
-std::string stable_parts_of(std::string_view text) {
-  std::string parts;
-  for (const std::string& word : runs_of(text, [](char c) { return is_letter(c) || c == '?'; }))
-    if (!depends_on_encoding(word)) parts += word + ' ';
-  for (const std::string& run : runs_of(text, is_decimal_digit)) parts += run + ' ';
-  return parts;
+// The ASCII letters in lower case, and `other` for each byte that depends on the encoding.
+std::string letters_of(std::string_view text, std::string_view other) {
+  std::string letters;
+  for (const char c : lower(text))
+    if (depends_on_encoding({&c, 1}))
+      letters += other;
+    else if (is_letter(c))
+      letters += c;
+  return letters;
 }
 
 }  // namespace
 
 bool depends_on_encoding(std::string_view text) {
   return std::ranges::any_of(text, [](char c) { return c == '?' || static_cast<unsigned char>(c) >= 0x80; });
+}
+
+std::string digits_of(std::string_view text) {
+  std::string digits;
+  for (const char c : text)
+    if (is_decimal_digit(c) && (c != '0' || !digits.empty())) digits += c;
+  return digits;
+}
+
+bool may_have_same_letters(std::string_view one, std::string_view other) {
+  return ::fnmatch(letters_of(one, "*").c_str(), letters_of(other, "").c_str(), 0) == 0 ||
+         ::fnmatch(letters_of(other, "*").c_str(), letters_of(one, "").c_str(), 0) == 0;
 }
 
 bool looks_like_date(std::string_view text) {
@@ -111,7 +126,7 @@ std::optional<CellValue> value_of(std::string_view text) {
       return std::nullopt;
     return CellValue{"integer", std::string(text)};
   }
-  if (!looks_like_value(text)) return CellValue{"text", stable_parts_of(text)};
+  if (!looks_like_value(text)) return std::nullopt;
   CellValue cell{shape_of(text), ""};
   if (const auto words = runs_of(text, is_letter); words.size() == 1 && month_of(words.front())) {
     cell.form.replace(lower(cell.form).find(words.front()), words.front().size(), "month");

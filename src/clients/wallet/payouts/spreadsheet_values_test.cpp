@@ -32,6 +32,7 @@ TEST(SpreadsheetValues, recognises_what_spreadsheets_write) {
 }
 
 bool are_distinct_values(const char* one, const char* other) {
+  if (!looks_like_value(other)) return digits_of(one) != digits_of(other) || !may_have_same_letters(one, other);
   const auto first = value_of(one);
   const auto second = value_of(other);
   return first && second && first->form == second->form && first->value != second->value;
@@ -46,7 +47,10 @@ TEST(SpreadsheetValues, tells_the_next_month_from_a_rewritten_reference) {
                                         {"2027.10", "2027.11"},
                                         {"May 2027", "June 2027"},
                                         {"Müller-2027-05", "Müller-2027-06"},
-                                        {"may-müller", "june-müller"}})
+                                        {"may-müller", "june-müller"},
+                                        {"ref-05-bob", "ref-06-bob"},
+                                        {"ref-05-bob", "ref-05-bob-bonus"},
+                                        {"123", "ref-123"}})
     EXPECT_TRUE(are_distinct_values(one, other)) << one;
   for (const auto& [one, other] : Pairs{{"000123", "123"},
                                         {"2027.10", "2027.1"},
@@ -54,6 +58,11 @@ TEST(SpreadsheetValues, tells_the_next_month_from_a_rewritten_reference) {
                                         {"2027-05-01", "5/1/2027"},
                                         {"05/01/27", "01/05/27"},
                                         {"May-27", "Mai-27"},
+                                        {"lohn-05-Müller", "lohn-05-Muller"},
+                                        {"lohn-05-Mueller", "lohn-05-Müller"},
+                                        {"INV–2027–7", "INV-2027-7"},
+                                        {"3f2504e0-4f89-41d3", "3F2504E04F8941D3"},
+                                        {"000123", "'000123"},
                                         {"2027-05-müller", "2027-05-mÃ¼ller"},
                                         {"ref-05-Иван", "ref-05-????"},
                                         {"ref-05-Łukasz", "ref-05-?ukasz"},
