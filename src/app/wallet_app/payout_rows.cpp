@@ -51,7 +51,8 @@ class CellAccounts {
     if (!replaced) wrong_.insert(cell);
     auto account = replaced ? parse_recipient(text) : std::unexpected(replaced.error());
     const bool has_leading_zero = account && !account->customer && text == cell && account->text() != cell;
-    if ((!account || has_leading_zero) && is_saved_date(cell))
+    const bool may_be_deposit = std::ranges::count(cell, '.') == 1 && !cell.contains(' ');  // such as 1.10
+    if ((!account || has_leading_zero) && !may_be_deposit && is_saved_date(cell))
       return invalid_usage(
           "'{}' is a date, which a spreadsheet has made of an account's ID; write the address with its check "
           "characters",

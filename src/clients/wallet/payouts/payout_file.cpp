@@ -103,12 +103,25 @@ std::string_view without_end_mark(std::string_view text) {
   return text.substr(0, text.size() - 1);
 }
 
+// Also as `history --csv` writes it: "customer 42".
+bool is_customer_number(std::string_view cell) {
+  if (cell.starts_with("customer ")) cell.remove_prefix(cell.find(' ') + 1);
+  return looks_like_value(trimmed(cell, "'#"));
+}
+
 // Paying the bare account would lose the customer's number.
 Result<void> check_no_ignored_deposit(const Cells& cells, const PayoutLayout& layout) {
+  const std::string_view recipient = layout.cell(cells, recipient_column);
+  const auto to = protocol::split_payee(recipient);
   for (std::size_t i = 0; i < cells.size(); ++i) {
+    if (std::ranges::count(layout.about_customers, i) > 0 && is_customer_number(cells[i]) &&
+        !(to && to->payee.customer))
+      return bad_table(
+          "'{}' may be the customer's number at the recipient; pay the deposit address, which includes that number, or "
+          "else remove the column",
+          cells[i]);
     if (!layout.is_ignored(i) || !cells[i].contains('.') || !cells[i].contains('-')) continue;
     const auto written = protocol::split_payee(cells[i]);
-    const std::string_view recipient = layout.cell(cells, recipient_column);
     if (written && written->payee.customer && written->payee.account.text() == recipient.substr(0, recipient.find('-')))
       return bad_table("the deposit address {} is in a column that is ignored; put it into the recipient's column",
                        cells[i]);

@@ -65,6 +65,16 @@ TEST(PayoutFile, never_drops_a_payment_silently) {
   EXPECT_TRUE(read_as_text("PK\3\4").contains("workbook"));
 }
 
+TEST(PayoutFile, never_drops_the_number_of_a_customer) {
+  for (const std::string header : {"customer", "Customer ID"}) {
+    const std::string start = "to," + header + ",amount,ref,staff number\n";
+    for (const char* row : {"1,42,5000,a", "1,42.0,5000,a", "1,'42,5000,a", "1-4kxc,customer 42,5000,a"})
+      EXPECT_TRUE(read_as_text(start + row + ",7").contains("pay the deposit address")) << row;
+    for (const char* row : {"1,Ada,5000,a", "1,,5000,a", "1.42-5zz7,42,5000,a"})
+      EXPECT_TRUE(read_as_text(start + row + ",7").ends_with("|5000||a]")) << row;
+  }
+}
+
 // The amounts of a file, or the first problem.
 std::string amounts_of(const std::string& content, const protocol::Currency& currency = {}) {
   const auto table = read_payout_table(content, currency);

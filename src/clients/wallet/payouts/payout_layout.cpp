@@ -79,6 +79,7 @@ Result<PayoutLayout> layout_of_header(const Cells& cells, char separator, std::s
       layout.unit = unit && !unit->empty() && unit == sign_of(currency) ? currency : unit.value_or("");
     }
     if (!column && !cells[i].empty()) layout.ignored.push_back(cells[i]);
+    if (!column && lower(cells[i]).contains("customer")) layout.about_customers.push_back(i);
     layout.title_names_currency |= !column && heading_names_currency(cells[i], currency);
     if (column && std::exchange(layout.columns.at(*column), i))
       return bad_table("line {}: two columns name the {}; remove or rename one, such as '{}'", line,

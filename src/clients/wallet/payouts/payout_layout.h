@@ -33,7 +33,8 @@ struct PayoutLayout {
   std::array<std::optional<std::size_t>, column_names.size()> columns{0, 1, 2, 3};
   std::string unit{};  // of a header such as "amount (EUR)"
   Cells ignored{};
-  bool title_names_currency = false;  // or an ignored header does
+  std::vector<std::size_t> about_customers{};  // the positions of ignored columns such as "customer" or "Customer ID"
+  bool title_names_currency = false;           // or an ignored header does
 
   // Empty if the table or the row lacks the column.
   [[nodiscard]] std::string_view cell(const Cells& row, Column column) const;
