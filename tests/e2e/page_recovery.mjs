@@ -18,6 +18,13 @@ async function rowsOf(page) {
   return page.locator(".entries a").allInnerTexts();
 }
 
+/** The link of another user's cheque. */
+async function newCheque(amount) {
+  const { account: from, keys, phrase } = await newUser(200_000);
+  const chequebook = await Chequebook.fromPhrase(phrase);
+  return (await new Cheques(client).write({ from, key: keys[0], chequebook, amount, save })).link;
+}
+
 async function move(page) {
   await visit(page, "move");
   await press(page, "Create a new phrase");
@@ -95,6 +102,9 @@ async function aMoveLeavesNothingFalse(newPage) {
     assert.equal(await oldDevice.locator("svg.qr, .url, #key").count(), 0);
   }
   await inspect(oldDevice, "old-phrase");
+  await visit(oldDevice, (await newCheque(60_000)).split("#")[1]);
+  await appears(oldDevice, ".note.warn", "Another key now owns account");
+  assert.equal(await oldDevice.getByRole("button", { name: /^Claim/ }).count(), 0);
 
   const stray = await openFor(oldKey.publicKey, 80_000);
   await visit(page, "wallet");
@@ -114,15 +124,7 @@ async function aMoveLeavesNothingFalse(newPage) {
 }
 
 async function onlyTheClaimantsBrowserCallsItAClaim(newPage) {
-  const [writer, { phrase }] = [await newUser(200_000), await newUser(1000)];
-  const chequebook = await Chequebook.fromPhrase(writer.phrase);
-  const { link } = await new Cheques(client).write({
-    from: writer.account,
-    key: writer.keys[0],
-    chequebook,
-    amount: 60_000,
-    save,
-  });
+  const [link, { phrase }] = [await newCheque(60_000), await newUser(1000)];
   const page = await newPage();
   await restore(page, phrase);
   await visit(page, "cheques");

@@ -9,7 +9,7 @@ import { cluster, halves, hint, narrow, stack, strong } from "../layout.js";
 import { newIntent } from "./journal.js";
 import { attend } from "./notices.js";
 import { orderSummary } from "./order_summary.js";
-import { live, taskHead } from "./parts.js";
+import { live, lostNotice, taskHead } from "./parts.js";
 import { drawSharedAccounts, routeOf } from "./shared_view.js";
 
 /**
@@ -52,7 +52,8 @@ export async function showApproval({ wallet }, params, stay) {
   if (listed) return open(listed).then(() => [box]);
   const accounts = stack();
   const left = stack(live(stay, updateMs, () => drawSharedAccounts(accounts, wallet)).status, accounts, openCard(open));
-  box.append(taskHead("Shared accounts"), halves(left, memberCard(await checkedKey(wallet.publicKey))));
+  const [lost] = lostNotice(await wallet.accounts().catch(() => [])); // the rest of the page reports a failed read
+  box.append(taskHead("Shared accounts"), halves(left, lost ?? memberCard(await checkedKey(wallet.publicKey))));
   return [box];
 }
 

@@ -77,6 +77,7 @@ export async function showClaim(app, params, stay) {
 
 /** @param {import("./wallet.js").Wallet} wallet @param {string} link @param {Cheque} report as the user saw it @param {Element} box */
 async function claimInto(wallet, link, { cheque, amount, fee }, box) {
+  await wallet.checkPhrase();
   const owner = (await wallet.state()).accounts.length === 0 ? wallet.publicKey : await wallet.newPublicKey();
   const intent = newIntent({
     words: `claiming cheque ${cheque} for ${money(amount)}`,
@@ -109,6 +110,8 @@ async function offer({ wallet, network }, link, { state, amount, writer }, isPen
     ]),
   ];
   if (isPending) return [card("", ...head, hint("Your claim is signed, and the validators have yet to confirm it."))];
+  const lost = wallet ? lostNotice(await wallet.accounts()) : [];
+  if (lost.length > 0) return [card("", ...head, ...lost)];
   if (state === "pending") {
     const words = "A holder of the link has begun to claim, cancel or lock this cheque. You have received nothing.";
     return [card("", ...head, note("warn", words), ask([], "Try to claim", claim))];
@@ -120,9 +123,8 @@ async function offer({ wallet, network }, link, { state, amount, writer }, isPen
     text("Open your own wallet, choose “Cheques”, and paste the link there. Do not enter your phrase here."),
     copyButton(siteUrl(`#${link}`), "Copy link"),
   );
-  const lost = wallet ? lostNotice(await wallet.accounts()) : [];
   return [
-    card("", ...head, ...lost, caution, ask([], `Claim ${money(amount)}`, claim)),
+    card("", ...head, caution, ask([], `Claim ${money(amount)}`, claim)),
     ...(wallet ? [] : [elsewhere]),
   ];
 }

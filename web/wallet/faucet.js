@@ -18,6 +18,7 @@ export function faucetButton(faucet, wallet) {
   return ask([], "Get test money", async () => {
     if (!mayReceive(wallet.keyring)) throw new Error("save your recovery phrase before you receive money");
     const account = await wallet.proposals.firstReceiver(await wallet.owned());
+    if (!account) await wallet.checkPhrase();
     const signal = AbortSignal.timeout(timeoutMs);
     const { challenge, bits } = await jsonOf(fetch(urlAt(faucet, "v1/challenge"), { signal }));
     if (!(bits >= 0 && bits <= bitsMax)) throw new Error("the faucet’s proof of work is too hard for a browser");

@@ -6,6 +6,7 @@ import { feeOf, sampleRequest } from "../../sdk/protocol/rules.js";
 import { inBatches } from "./batches.js";
 import { newIntent } from "./journal.js";
 import { attend } from "./notices.js";
+import { lostIn } from "./wallet.js";
 
 /**
  * `fee` is null if the account cannot move now, for the reason in `why`.
@@ -34,8 +35,7 @@ export async function planMove(wallet) {
       return { account, balance, fee: null, why: /** @type {Error} */ (error).message };
     }
   });
-  const lost = accounts.filter((it) => !it.isOwn && it.state?.owner).map((it) => it.account);
-  return { steps: steps.sort((a, b) => Number(b.balance - a.balance)), lost };
+  return { steps: steps.sort((a, b) => Number(b.balance - a.balance)), lost: lostIn(accounts) };
 }
 
 /**

@@ -13,6 +13,7 @@ import { nameOf } from "./contacts.js";
 import { requiresProtection } from "./protection.js";
 import { lock } from "./session.js";
 import { checkNewPassword, passwordLengthMin } from "./vault.js";
+import { lostIn } from "./wallet.js";
 
 /**
  * @typedef {import("./wallet.js").Wallet} Wallet
@@ -61,7 +62,7 @@ export function holdNotice({ account, instance, isSwap }) {
 
 /** Warns a device whose phrase another device may have replaced. @param {Awaited<ReturnType<Wallet["accounts"]>>} accounts */
 export function lostNotice(accounts) {
-  const lost = accounts.filter((it) => !it.isOwn && it.state?.owner).map((it) => it.account);
+  const lost = lostIn(accounts);
   if (lost.length === 0) return [];
   const advice =
     "If you have moved to a new phrase, receive nothing here: forget this wallet, and restore it from the new phrase. " +

@@ -44,6 +44,9 @@ const lockWaitMs = 90_000;
 /** The name of the store, the lock and the channel: each network has its own wallet. @param {Client} client */
 const nameOf = (client) => `zefchain ${client.network.id}`;
 
+/** The listed accounts that another key owns now. @param {Awaited<ReturnType<Wallet["accounts"]>>} accounts */
+export const lostIn = (accounts) => accounts.filter((it) => !it.isOwn && it.state?.owner).map((it) => it.account);
+
 export class Wallet {
   /** How many of the user's actions are in progress in this tab. */
   busy = 0;
@@ -156,6 +159,12 @@ export class Wallet {
   lock() {
     this.keyring.lock();
     this.otherTabs.postMessage("keys");
+  }
+
+  /** Throws if another device may have replaced the phrase, whose keys must then receive nothing. */
+  async checkPhrase() {
+    const [lost] = lostIn(await this.accounts());
+    if (lost) throw new NotPossible(`another key now owns account ${lost}; see the wallet’s overview`);
   }
 
   /** An unassigned public key. Once all are assigned, the last one is shared, which is safe. */
