@@ -1,9 +1,9 @@
 // The web wallet's activity list, and what is left of an old phrase after a move. Called by page.py.
 import assert from "node:assert/strict";
 
-import { Chequebook, Cheques, keysOf, newPhrase, Swaps } from "../../sdk/js/src/index.js";
+import { Chequebook, Cheques, Key, keysOf, newPhrase, Swaps } from "../../sdk/js/src/index.js";
 import { appears, fill, inspect, press, until } from "./browser.mjs";
-import { client, copyPhrase, newUser, openFor, restore, run, visit } from "./page_steps.mjs";
+import { client, copyPhrase, newUser, openFor, restore, run, unlock, visit } from "./page_steps.mjs";
 
 const save = () => {};
 const numberIn = (text) => BigInt(text.replace("−", "-").replace(/[^-0-9]/g, "") || 0);
@@ -106,7 +106,8 @@ async function aMoveLeavesNothingFalse(newPage) {
   await appears(oldDevice, ".note.warn", "Another key now owns account");
   assert.equal(await oldDevice.getByRole("button", { name: /^Claim/ }).count(), 0);
 
-  const stray = await openFor(oldKey.publicKey, 80_000);
+  const [, nextKey] = await keysOf(oldPhrase, 2);
+  const stray = await openFor(nextKey.publicKey, 80_000);
   await visit(page, "wallet");
   await appears(page, ".note.bad", `80,000 went to your old phrase, in account ${stray}`);
   await page.getByRole("link", { name: "Move it here" }).click();
@@ -118,9 +119,32 @@ async function aMoveLeavesNothingFalse(newPage) {
   await press(page, "Move it here");
   await press(page, "Sign and move");
   await appears(page, "main", "The move is complete");
-  assert.deepEqual(await client.accountsOf([oldKey.publicKey]), []);
+  assert.deepEqual(await client.accountsOf([oldKey.publicKey, nextKey.publicKey]), []);
   await visit(restored, "wallet");
   await appears(restored, "table", stray);
+}
+
+async function aMoveSearchesAsFarAsTheCommandLine(newPage) {
+  const [page, { phrase }, password] = [await newPage(), await newUser(50_000), "a long password for the move"];
+  const keyAt = async (number) => (await Key.fromPhrase(phrase, number)).publicKey;
+  const far = [await keyAt(300), await keyAt(1200), await keyAt(2100)];
+  for (const key of far.slice(0, 2)) await openFor(key, 50_000);
+  await restore(page, phrase, { password });
+  await visit(page, "move");
+  await press(page, "Create a new phrase");
+  await copyPhrase(page);
+  await fill(page, "Current password", password);
+  await press(page, "Continue");
+  await appears(page, "button", "Sign and move");
+  await page.reload();
+  await unlock(page, password);
+  await press(page, "Sign and move");
+  await appears(page, "main", "The move is complete");
+  assert.deepEqual(await client.accountsOf(far), []);
+
+  const stray = await openFor(far[2], 70_000);
+  await visit(page, "wallet");
+  await appears(page, ".note.bad", `70,000 went to your old phrase, in account ${stray}`);
 }
 
 async function onlyTheClaimantsBrowserCallsItAClaim(newPage) {
@@ -139,5 +163,6 @@ await run([
   aRestoredWalletNamesChequesAndBothSidesOfAMove,
   aSwapHasItsRow,
   aMoveLeavesNothingFalse,
+  aMoveSearchesAsFarAsTheCommandLine,
   onlyTheClaimantsBrowserCallsItAClaim,
 ]);

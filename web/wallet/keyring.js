@@ -10,26 +10,34 @@
 // for every change, and each change is one transaction.
 
 import { fromHex } from "../../sdk/foundation/bytes.js";
-import { Chequebook, Key, keysOf, readPhrase } from "../../sdk/index.js";
+import { Chequebook, Key, readPhrase } from "../../sdk/index.js";
 import { requiresProtection } from "./protection.js";
 import { decrypt, encrypt } from "./vault.js";
 
 /**
  * @typedef {{ secret: CryptoKey, publicKey: string, chequebook?: Uint8Array, phrase?: string }} StoredKey
  * @typedef {import("./vault.js").Vault & { publicKeys: string[] }} StoredVault
- * @typedef {{ keys: Key[], chequebook?: Chequebook }} Unlocked
+ * @typedef {{ keys: Key[], chequebook?: Chequebook, branch?: (number: number) => Promise<Key> }} Unlocked `branch` makes
+ *   further keys, and is never stored
  * @typedef {Unlocked & { text: string }} Secret a normalised phrase or hexadecimal seed, with its keys
  */
 
 /** Each account and swap takes one key. `zef wallet` derives the same keys from the same phrase. */
 const keysMax = 256;
 
+/** @param {(number: number) => Promise<Key>} branch @param {number} first @param {number} end */
+const keysFrom = (branch, first, end) => Promise.all(Array.from({ length: end - first }, (_, i) => branch(first + i)));
+
+/** @param {Key} key @returns {StoredKey} */
+const storedKey = ({ secret, publicKey }) => ({ secret, publicKey });
+
 /** Validates a recovery phrase, or a single key in hexadecimal. @param {string} input @returns {Promise<Secret>} */
-export async function readSecret(input) {
+export async function readSecret(input, count = keysMax) {
   const seed = input.trim();
   if (/^[0-9a-f]{64}$/i.test(seed)) return { text: seed, keys: [await Key.fromSeed(fromHex(seed))] };
   const text = await readPhrase(input);
-  return { text, keys: await keysOf(text, keysMax), chequebook: await Chequebook.fromPhrase(text) };
+  const branch = await Key.branch(text);
+  return { text, keys: await keysFrom(branch, 0, count), chequebook: await Chequebook.fromPhrase(text), branch };
 }
 
 /**
@@ -41,7 +49,7 @@ export async function storedForm({ text, keys, chequebook }, password, keepsPhra
   if (password !== "")
     return { vault: { ...(await encrypt(text, password)), publicKeys: keys.map((it) => it.publicKey) } };
   if (requiresProtection()) throw new RangeError("this site stores keys only under a password; choose one");
-  const [first, ...rest] = keys.map(({ secret, publicKey }) => ({ secret, publicKey }));
+  const [first, ...rest] = keys.map(storedKey);
   return { keys: [{ ...first, chequebook: chequebook?.node, phrase: keepsPhrase ? text : undefined }, ...rest] };
 }
 
@@ -52,7 +60,7 @@ const unlockedForm = (stored) => ({
 });
 
 /** @param {StoredVault} vault @param {string} password */
-const openVault = async (vault, password) => readSecret(await decrypt(vault, password));
+const openVault = async (vault, password) => readSecret(await decrypt(vault, password), vault.publicKeys.length);
 
 export class Keyring {
   /** @type {string[]} of the current phrase, in the order of derivation */
@@ -110,8 +118,9 @@ export class Keyring {
     this.unsavedPhrase = keys?.[0].phrase ?? "";
     const usable = [keys && unlockedForm(keys), oldKeys && unlockedForm(oldKeys), ...known];
     const [current, old] = [this.publicKeys, this.oldPublicKeys].map(([first]) => {
-      const found = usable.find((it) => it && it.keys[0].publicKey === first);
-      return found && { keys: found.keys, chequebook: found.chequebook }; // without the phrase
+      const all = usable.filter((it) => it && it.keys[0].publicKey === first);
+      const [found, branch] = [all[0], all.find((it) => it?.branch)?.branch];
+      return found && { keys: found.keys, chequebook: found.chequebook, branch }; // without the phrase
     });
     [this.#current, this.#old] = [current, current && old];
   }
@@ -175,6 +184,21 @@ export class Keyring {
     const { keys, vault } = await storedForm(old, stored.vault ? password : "");
     await this.#write({ oldKeys: keys, oldVault: vault }, old);
   }
+  /** Whether the old phrase has fewer keys than this, and this tab can make more. @param {number} count */
+  canExtendOld(count) {
+    return !!this.#old?.branch && this.#old.keys.length < count;
+  }
+  /** @param {number} count */
+  async extendOld(count) {
+    const [old, { oldKeys, oldVault }] = [this.#old, await this.#read()];
+    if (!old?.branch || !(oldKeys ?? oldVault)) return;
+    const more = await keysFrom(old.branch, old.keys.length, count);
+    const keys = [...old.keys, ...more];
+    const changes = oldVault
+      ? { oldVault: { ...oldVault, publicKeys: keys.map((it) => it.publicKey) } }
+      : { oldKeys: keys.map(storedKey).with(0, /** @type {StoredKey[]} */ (oldKeys)[0]) };
+    await this.#write(changes, { ...old, keys });
+  }
   async endMove() {
     await this.#write({ oldKeys: undefined, oldVault: undefined });
   }
@@ -193,7 +217,7 @@ export class Keyring {
     return { keys, vault, oldKeys, oldVault };
   }
 
-  /** @param {Record<string, unknown>} changes @param {Secret} [secret] stays unlocked */
+  /** @param {Record<string, unknown>} changes @param {Unlocked} [secret] stays unlocked */
   async #write(changes, secret) {
     await this.store.set(changes);
     await this.load([secret, this.#current, this.#old]);

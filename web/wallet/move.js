@@ -15,14 +15,37 @@ import { lostIn } from "./wallet.js";
  */
 
 const straysMax = 20;
+const keyGap = 1000; // unused keys that end a search, as in `zef wallet rekey`
+const oldKeysMax = 20_000;
+const keysWatchedAhead = 20; // of an earlier phrase; its others are searched once for each load of the page
+
+/** @type {WeakSet<Wallet>} */
+const haveSearchedFormerKeys = new WeakSet();
+
+/** @param {Wallet} wallet @returns {Promise<Record<string, string[]>>} the public keys of each earlier phrase, by its first */
+const formerPhrases = async (wallet) => (await wallet.store.get("formerPhrases")) ?? {};
+
+/** Lists the accounts of both phrases. `zef wallet` may have used more keys of the old one. @param {Wallet} wallet */
+async function searchAccounts(wallet) {
+  const { keyring } = wallet;
+  const known = (await formerPhrases(wallet))[keyring.oldPublicKeys[0]] ?? [];
+  for (let count = Math.max(keyGap + keysWatchedAhead, known.length); ; ) {
+    if (keyring.canExtendOld(count)) await wallet.changeKeys((it) => it.extendOld(count));
+    await wallet.discover(true);
+    const accounts = await wallet.accounts();
+    const used = 1 + Math.max(-1, ...accounts.map((it) => keyring.oldPublicKeys.indexOf(it.state?.owner ?? "")));
+    const wanted = Math.min(used + keyGap, oldKeysMax);
+    if (wanted <= count || !keyring.canExtendOld(wanted)) return accounts;
+    count = wanted;
+  }
+}
 
 /**
  * The accounts that the old phrase still owns, largest balance first, and the listed accounts that neither phrase owns.
  * @param {Wallet} wallet @returns {Promise<{ steps: Step[], lost: string[] }>}
  */
 export async function planMove(wallet) {
-  await wallet.discover(true);
-  const accounts = await wallet.accounts();
+  const accounts = await searchAccounts(wallet);
   const old = accounts.flatMap(({ state }) =>
     state?.owner && wallet.keyring.oldPublicKeys.includes(state.owner) ? [state] : [],
   );
@@ -58,10 +81,16 @@ export async function runMove(wallet, steps, box) {
   return failures;
 }
 
-/** Deletes the old keys. The wallet keeps watching the one that others may still pay. @param {Wallet} wallet */
+/** @param {Wallet} wallet @param {string[]} keys */
+const watch = (wallet, keys) =>
+  wallet.change((state) => (state.formerKeys = [...new Set([...(state.formerKeys ?? []), ...keys])]));
+
+/** Deletes the old keys. The wallet keeps watching them, because others may still pay them. @param {Wallet} wallet */
 export async function endMove(wallet) {
-  const oldKey = wallet.keyring.oldPublicKeys.slice(0, 1);
-  await wallet.change((state) => (state.formerKeys = [...new Set([...(state.formerKeys ?? []), ...oldKey])]));
+  const old = wallet.keyring.oldPublicKeys;
+  // The longer list stays if this move could not make further keys.
+  if (old.length > 0) await wallet.store.change("formerPhrases", (all) => ({ ...all, [old[0]]: [...new Set([...old, ...(all?.[old[0]] ?? [])])] }));
+  await watch(wallet, old.slice(0, (await wallet.state()).used + keysWatchedAhead));
   await wallet.changeKeys((keyring) => keyring.endMove());
 }
 
@@ -70,11 +99,22 @@ export async function strayAccounts(wallet) {
   const { client, keyring } = wallet;
   const { formerKeys = [] } = await wallet.state();
   if (formerKeys.length === 0 || keyring.isMoving) return [];
-  const states = await inBatches(await client.accountsOf(formerKeys, { limit: straysMax }), (it) => client.account(it));
+  const keys = haveSearchedFormerKeys.has(wallet) ? formerKeys : formerKeys.concat(...Object.values(await formerPhrases(wallet)));
+  const states = await inBatches(await client.accountsOf(keys, { limit: straysMax }), (it) => client.account(it));
   const operation = { ChangeOwner: { new_owner: wallet.publicKey } };
   const feeFor = (/** @type {string} */ account) =>
     feeOf(client.network, sampleRequest(client.network.epoch, account, operation));
-  return states.flatMap((it) => (it && it.balance > feeFor(it.account) ? [it] : []));
+  const strays = states.flatMap((it) => (it && it.balance > feeFor(it.account) ? [it] : []));
+  const unwatched = strays.flatMap(({ owner }) => (owner && !formerKeys.includes(owner) ? [owner] : []));
+  if (unwatched.length > 0) await watch(wallet, unwatched);
+  haveSearchedFormerKeys.add(wallet);
+  return strays;
+}
+
+/** Whether a phrase owns one of these accounts. @param {Wallet} wallet @param {string} firstKey @param {import("./wallet.js").Account[]} strays */
+export async function ownsStray(wallet, firstKey, strays) {
+  const keys = (await formerPhrases(wallet))[firstKey] ?? [firstKey];
+  return strays.some((it) => keys.includes(it.owner ?? ""));
 }
 
 /** @param {Wallet} wallet @param {string} account @param {string} owner @returns {import("./wallet.js").Operation} */

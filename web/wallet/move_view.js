@@ -4,13 +4,13 @@
 import { addressText } from "../addresses.js";
 import { buttonLink, card, empty } from "../components.js";
 import { ask, facts, form, link, listOf, note, sentence, table, text } from "../dom.js";
-import { timeText } from "../format.js";
+import { counted, timeText } from "../format.js";
 import { sum } from "../../sdk/protocol/rules.js";
 import { hint, narrow, stack } from "../layout.js";
 import { money } from "../money.js";
 import { phraseCard } from "./begin_view.js";
 import { readSecret } from "./keyring.js";
-import { endMove, planMove, runMove, strayAccounts } from "./move.js";
+import { endMove, ownsStray, planMove, runMove, strayAccounts } from "./move.js";
 import { newPasswordFields, newPasswordOf, passwordField, phraseField, taskHead } from "./parts.js";
 import { lacksPassword } from "./protection.js";
 
@@ -35,7 +35,7 @@ function strayCard(wallet, strays) {
   const fields = [phraseField("The one that you have moved away from.", "Your old recovery phrase"), ...password];
   const resume = form(fields, "Move it here", async (values) => {
     const old = await readSecret(values.secret);
-    if (!strays.some((it) => it.owner === old.keys[0].publicKey))
+    if (!(await ownsStray(wallet, old.keys[0].publicKey, strays)))
       throw new RangeError("this phrase does not own that account; enter the old one");
     await wallet.changeKeys((keyring) => keyring.resumeMove(old, values.password ?? ""));
     return "";
@@ -95,10 +95,12 @@ async function progress(wallet, box, notices) {
     warn(`Cheque ${listOf(worthless)} stays open: it holds no more than its fee. ${risk}`);
   }
   if (leftCount + swaps.length === 0 && !hasOrders) {
+    const searched = wallet.keyring.oldPublicKeys.length;
     await endMove(wallet);
     const next =
-      "The old phrase owns no account that this wallet could find. Restore your other devices from the new one. " +
-      "Keep the old phrase: if a link to its key is paid later, this wallet tells you, and needs it to move the money. " +
+      `This wallet has searched ${counted(searched, "key")} of the old phrase, and has found no other account. ` +
+      "Restore your other devices from the new phrase. " +
+      "Keep the old one: if one of those keys is paid later, this wallet tells you, and needs it to move the money. " +
       "It can still approve for shared accounts that are not listed in this browser: have its key replaced there.";
     const addresses = (await wallet.accounts()).filter((it) => it.isOwn).map((it) => text(addressText(it.address)));
     const publish =

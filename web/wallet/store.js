@@ -4,6 +4,7 @@
 //   state             accounts, pending orders and swaps (wallet.js)
 //   keys, vault       the keys without a password, or the encrypted phrase with one (keyring.js)
 //   oldKeys, oldVault the same for the previous phrase, during a move to a new one
+//   formerPhrases     the public keys of earlier phrases (move.js)
 //   cheques           the cheques that the wallet wrote (written_cheques.js)
 //   approvals         the last order that the wallet approved for each shared account (approvals.js)
 //   shared, members   shared accounts with their orders, and the names of their members (groups.js)

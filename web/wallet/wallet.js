@@ -21,7 +21,7 @@ import { WrittenCheques } from "./written_cheques.js";
  * `used`: how many keys are assigned. `orders`: signed and not known to be executed, by account. `certified`: the proofs of
  * orders that are final, by account. `claimed`: the cheques that this browser has claimed.
  * `keyLinks`: by public key, when the last payment link that was offered for it expires, in Unix milliseconds.
- * `formerKeys`: the key that each earlier phrase has handed out. `undone` and `terms` are of earlier releases (intents.js).
+ * `formerKeys`: the keys of earlier phrases that every search covers. `undone` and `terms` are of earlier releases (intents.js).
  * @typedef {import("./intents.js").Origin} Origin
  * @typedef {{ accounts: string[], used: number, orders: Record<string, string>, journal?: import("./journal.js").Payment[],
  *             certified?: Record<string, { order: string, proof: any }>, claimed?: string[],
