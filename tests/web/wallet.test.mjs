@@ -16,6 +16,7 @@ import { fromWeb } from "./modules.mjs";
 const { addressIn, checkMemo, isExpired, isKey, keyIn, linkIn, readLink, writeLink } = await fromWeb("wallet/links.js");
 const { idOf, merged, paymentsTo, withOpeningTimes, withSeen } = await fromWeb("wallet/entries.js");
 const { Proposals } = await fromWeb("wallet/proposals.js");
+const { Wallet } = await fromWeb("wallet/wallet.js");
 
 const read = (fragment) => readLink(new URLSearchParams(fragment));
 
@@ -270,4 +271,20 @@ test("only this machine's own addresses may keep an unprotected wallet", () => {
   for (const host of ["127.0.0.1", "127.8.9.10", "[::1]", "localhost", "shop.localhost"]) assert.ok(isLoopback(host));
   for (const host of ["", "10.0.0.1", "127.example.com", "127.0.0.1.example.com", "localhost.example", "mylocalhost"])
     assert.ok(!isLoopback(host), host);
+});
+
+test("accounts that cannot pay a fee are listed only up to a limit", async (t) => {
+  const { network } = await Committee.make();
+  const balances = Object.fromEntries(Array.from({ length: 30 }, (_, i) => [`0/${i}`, i < 29 ? 1n : 100_000n]));
+  const client = {
+    network,
+    accountsOf: async () => Object.keys(balances),
+    account: async (account) => ({ account, balance: balances[account] }),
+  };
+  const state = { accounts: [], used: 1 };
+  const wallet = Object.assign(new Wallet(client, { get: async () => state }), { change: async (it) => it(state) });
+  t.after(() => wallet.otherTabs.close());
+  wallet.keyring.publicKeys = [alice.publicKey];
+  await wallet.discover();
+  assert.deepEqual([state.accounts.length, state.accounts.at(-1)], [21, "0/29"]);
 });

@@ -2,7 +2,6 @@
 // Moves all accounts to a new recovery phrase. The new keys are stored first, and the old ones stay until no account needs
 // them, so a move can be interrupted at any point. Its progress is read from the network.
 
-import { feeOf, sampleRequest } from "../../sdk/protocol/rules.js";
 import { inBatches } from "./batches.js";
 import { newIntent } from "./journal.js";
 import { attend } from "./notices.js";
@@ -101,10 +100,7 @@ export async function strayAccounts(wallet) {
   if (formerKeys.length === 0 || keyring.isMoving) return [];
   const keys = haveSearchedFormerKeys.has(wallet) ? formerKeys : formerKeys.concat(...Object.values(await formerPhrases(wallet)));
   const states = await inBatches(await client.accountsOf(keys, { limit: straysMax }), (it) => client.account(it));
-  const operation = { ChangeOwner: { new_owner: wallet.publicKey } };
-  const feeFor = (/** @type {string} */ account) =>
-    feeOf(client.network, sampleRequest(client.network.epoch, account, operation));
-  const strays = states.flatMap((it) => (it && it.balance > feeFor(it.account) ? [it] : []));
+  const strays = states.flatMap((it) => (it && !wallet.isDust(it) ? [it] : []));
   const unwatched = strays.flatMap(({ owner }) => (owner && !formerKeys.includes(owner) ? [owner] : []));
   if (unwatched.length > 0) await watch(wallet, unwatched);
   haveSearchedFormerKeys.add(wallet);

@@ -4,7 +4,7 @@
 
 import { orderOf } from "../../sdk/protocol/attempts.js";
 import { addressOf, findAccounts, NotPossible } from "../../sdk/index.js";
-import { creditsTo } from "../../sdk/protocol/rules.js";
+import { creditsTo, feeOf, sampleRequest } from "../../sdk/protocol/rules.js";
 import { Approvals } from "./approvals.js";
 import { inBatches } from "./batches.js";
 import { keyOf } from "./entries.js";
@@ -37,7 +37,7 @@ import { WrittenCheques } from "./written_cheques.js";
 
 // Anyone can open accounts for a key, so discovery stops at these sizes of the list. The user can still add more by ID.
 const accountsMax = 1000;
-const accountsWithEmptyMax = 20;
+const accountsWithDustMax = 20;
 const keysAhead = 20; // unassigned keys that another copy of the wallet may have used since the last search
 const lockWaitMs = 90_000;
 
@@ -212,13 +212,20 @@ export class Wallet {
     const keys = [publicKeys, oldPublicKeys].flatMap((it) => (allKeys ? it : it.slice(0, used + keysAhead)));
     const owned = await this.client.accountsOf(keys);
     const unlisted = owned.filter((it) => !accounts.includes(it));
-    const withEmptyMax = this.keyring.isMoving ? accountsMax : accountsWithEmptyMax; // an empty one can be paid later
+    const withDustMax = this.keyring.isMoving ? accountsMax : accountsWithDustMax; // dust can be paid later
     const found = [];
     for (const account of unlisted.slice(0, Math.max(0, accountsMax - accounts.length)))
-      if (accounts.length + found.length < withEmptyMax || (await this.client.account(account))?.balance)
+      if (accounts.length + found.length < withDustMax || !this.isDust(await this.client.account(account)))
         found.push(account);
     if (found.length > 0) await this.#list(found);
     this.#hasSearchedAllKeys ||= allKeys;
+  }
+
+  /** Whether an account cannot pay for a change of its owner, as in `zef wallet`. @param {Account | null} state */
+  isDust(state) {
+    const { network } = this.client;
+    const operation = { ChangeOwner: { new_owner: this.publicKey } };
+    return !state?.balance || state.balance < feeOf(network, sampleRequest(network.epoch, state.account, operation));
   }
 
   /** @param {string} account */
