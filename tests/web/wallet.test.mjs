@@ -281,9 +281,9 @@ test("accounts that cannot pay a fee are listed only up to a limit", async (t) =
     accountsOf: async () => Object.keys(balances),
     account: async (account) => ({ account, balance: balances[account] }),
   };
+  t.mock.getter(globalThis, "BroadcastChannel", () => class {}); // a real one keeps the process alive
   const state = { accounts: [], used: 1 };
   const wallet = Object.assign(new Wallet(client, { get: async () => state }), { change: async (it) => it(state) });
-  t.after(() => wallet.otherTabs.close());
   wallet.keyring.publicKeys = [alice.publicKey];
   await wallet.discover();
   assert.deepEqual([state.accounts.length, state.accounts.at(-1)], [21, "0/29"]);

@@ -123,10 +123,7 @@ async function offer({ wallet, network }, link, { state, amount, writer }, isPen
     text("Open your own wallet, choose “Cheques”, and paste the link there. Do not enter your phrase here."),
     copyButton(siteUrl(`#${link}`), "Copy link"),
   );
-  return [
-    card("", ...head, caution, ask([], `Claim ${money(amount)}`, claim)),
-    ...(wallet ? [] : [elsewhere]),
-  ];
+  return [card("", ...head, caution, ask([], `Claim ${money(amount)}`, claim)), ...(wallet ? [] : [elsewhere])];
 }
 
 /** What the certified first operation of the cheque shows. @param {App} app @param {Cheque} report @param {boolean} isClaimedNow */

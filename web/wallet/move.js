@@ -28,7 +28,8 @@ const formerPhrases = async (wallet) => (await wallet.store.get("formerPhrases")
 async function searchAccounts(wallet) {
   const { keyring } = wallet;
   const known = (await formerPhrases(wallet))[keyring.oldPublicKeys[0]] ?? [];
-  for (let count = Math.max(keyGap + keysWatchedAhead, known.length); ; ) {
+  // The first search has a margin, so that most moves need no second one.
+  for (let count = Math.max(keyGap + keysWatchedAhead, known.length); ;) {
     if (keyring.canExtendOld(count)) await wallet.changeKeys((it) => it.extendOld(count));
     await wallet.discover(true);
     const accounts = await wallet.accounts();
@@ -88,7 +89,11 @@ const watch = (wallet, keys) =>
 export async function endMove(wallet) {
   const old = wallet.keyring.oldPublicKeys;
   // The longer list stays if this move could not make further keys.
-  if (old.length > 0) await wallet.store.change("formerPhrases", (all) => ({ ...all, [old[0]]: [...new Set([...old, ...(all?.[old[0]] ?? [])])] }));
+  if (old.length > 0)
+    await wallet.store.change("formerPhrases", (all) => ({
+      ...all,
+      [old[0]]: [...new Set([...old, ...(all?.[old[0]] ?? [])])],
+    }));
   await watch(wallet, old.slice(0, (await wallet.state()).used + keysWatchedAhead));
   await wallet.changeKeys((keyring) => keyring.endMove());
 }
@@ -98,7 +103,9 @@ export async function strayAccounts(wallet) {
   const { client, keyring } = wallet;
   const { formerKeys = [] } = await wallet.state();
   if (formerKeys.length === 0 || keyring.isMoving) return [];
-  const keys = haveSearchedFormerKeys.has(wallet) ? formerKeys : formerKeys.concat(...Object.values(await formerPhrases(wallet)));
+  const keys = haveSearchedFormerKeys.has(wallet)
+    ? formerKeys
+    : formerKeys.concat(...Object.values(await formerPhrases(wallet)));
   const states = await inBatches(await client.accountsOf(keys, { limit: straysMax }), (it) => client.account(it));
   const strays = states.flatMap((it) => (it && !wallet.isDust(it) ? [it] : []));
   const unwatched = strays.flatMap(({ owner }) => (owner && !formerKeys.includes(owner) ? [owner] : []));
@@ -107,7 +114,10 @@ export async function strayAccounts(wallet) {
   return strays;
 }
 
-/** Whether a phrase owns one of these accounts. @param {Wallet} wallet @param {string} firstKey @param {import("./wallet.js").Account[]} strays */
+/**
+ * Whether the phrase with this first key owns one of these accounts.
+ * @param {Wallet} wallet @param {string} firstKey @param {import("./wallet.js").Account[]} strays
+ */
 export async function ownsStray(wallet, firstKey, strays) {
   const keys = (await formerPhrases(wallet))[firstKey] ?? [firstKey];
   return strays.some((it) => keys.includes(it.owner ?? ""));

@@ -97,9 +97,10 @@ test("a quote does not skip the search, and is not used for another reference", 
   await record("0", { Skip: {} });
   await record("0", tagged);
   assert.deepEqual(outcome(await result(client.pay({ ...early, quote }))), [1n, true]);
+  const sole = await newClient({ soleSigner: true }); // any other reads the recipient beside its attempt
   const reads = async (quoted, reference) => {
-    const quote = await result(client.pay({ ...basic, reference: quoted, dryRun: true }));
-    const run = await world.run(client.pay({ ...early, reference, quote }));
+    const quote = await result(sole.pay({ ...basic, reference: quoted, dryRun: true }));
+    const run = await world.run(sole.pay({ ...early, reference, quote }));
     await world.run(run.result.executed);
     return run.kinds.flat().includes("QueryAccount");
   };

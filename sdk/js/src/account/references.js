@@ -81,8 +81,7 @@ export class References {
     const index = this.#indexes.get(account) ?? { next: 0n, numbers: new Map() };
     this.#indexes.set(account, index);
     // Validators show only what they have executed.
-    if (index.next < next || keys.some((it) => index.numbers.has(it)))
-      await client.deliveries.finish(account);
+    if (index.next < next || keys.some((it) => index.numbers.has(it))) await client.deliveries.finish(account);
     await client.again(async () => {
       if (index.numbers.has(exact)) return;
       for await (const page of wholePagesOf(client, account, index.next, next)) {

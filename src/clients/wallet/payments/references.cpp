@@ -162,7 +162,8 @@ class References::Lookup {
     SequenceNumber& since = owned_since_.try_emplace(made.account, account.value().chain.next).first->second;
     for (; since > made.sequence_number; since = SequenceNumber(since.value() - 1)) {
       ZEF_TRY_ASSIGN(const auto& later, file_.request(made.account, SequenceNumber(since.value() - 1)));
-      if (later && later->state == RequestState::executed && std::holds_alternative<ChangeOwner>(later->request.operation))
+      if (later && later->state == RequestState::executed &&
+          std::holds_alternative<ChangeOwner>(later->request.operation))
         return false;
     }
     return true;
