@@ -87,6 +87,7 @@ TEST_F(RoundTrips, of_payments_that_wait_for_each_other) {
   ASSERT_TRUE(net.run(driver->refresh()));
   EXPECT_EQ(trips(at_once(5, [&](std::size_t) { return driver->transfer(to(b, 500)); })), 2 * 5 + 1);
   net[3].set_fault(Fault::silent);
+  EXPECT_EQ(trips(at_once(5, plain)), 2 * 5 + 1 + 1.5) << "only the first read of the recipient waits 150 ms for it";
   EXPECT_EQ(trips(at_once(5, plain)), 2 * 5 + 1);
 }
 
