@@ -142,6 +142,7 @@ Takeover Worker::make_takeover() {
                          .wait = options_.predecessor_wait},
            .on_taken = on_taken},
           {.single = options_.single,
+           .rotates_watermark = options_.rotates_watermark,
            .store_id = options_.store_id,
            .predecessor = options_.predecessor,
            .check_anchor = options_.check_anchor}};
@@ -209,8 +210,7 @@ void Worker::open_log(ValidatorIndex index) {
     log::warning("worker", "{} was lost or stale, and is being written again", ledger::watermark_key(self_.id));
     if (scrubber_) scrubber_->scrub_soon();
   };
-  // Sealers of release 0.5.0, which may serve format 5, would read only the first object.
-  const auto rotates = [this] { return options_.rotates_watermark && format_.format() == ledger::store_format; };
+  const bool rotates = options_.rotates_watermark && format_.began_upgraded();
   anchoring_ = std::make_unique<Anchoring>(Anchoring::Parts{.executor = world_.executor,
                                                             .store = world_.store,
                                                             .self = self_.id,

@@ -82,7 +82,7 @@ Task<Result<void>> WatermarkWriter::update() {
       ZEF_CO_TRY(co_await read_owners(parts_.store));
     bool written = false;
     if (sent_)
-      ZEF_CO_TRY_SET(written, co_await write_watermark(parts_.store, parts_.self, stored_, *sent_, parts_.rotates()));
+      ZEF_CO_TRY_SET(written, co_await write_watermark(parts_.store, parts_.self, stored_, *sent_, parts_.rotates));
     if (written)
       slots_ = std::exchange(sent_, std::nullopt)->slots;
     else

@@ -20,7 +20,7 @@ class WatermarkWriter {
     store::ObjectStore& store;
     WorkerId self;
     Wal& log;
-    std::function<bool()> rotates;      // whether to start the rotation (A10), which then never ends
+    bool rotates = false;               // A10
     std::function<void()> on_progress;  // releasable() may have grown
     std::function<void(Error)> on_fenced;
     std::function<void()> on_lost;  // the anchor has lost what it confirmed

@@ -245,7 +245,7 @@ Task<Result<void>> GarbageCollector::trim(WorkerId worker, Slot garbage_end, std
   const Slot begin = head.value.trim;
   if (end > begin) {
     head.value.trim = end;
-    head.value.version = head_version;
+    head.value.version = std::max(head.value.version, head_version);
     for (std::size_t group = 0; group < group_count; ++group)
       head.value.trim_revisions[group] = groups_[group].value.revision;
     ZEF_CO_TRY_ASSIGN(const bool raised, co_await replace_head(parts_.store, parts_.rng, std::move(head)));

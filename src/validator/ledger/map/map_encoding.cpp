@@ -139,22 +139,22 @@ Result<void> check_group(std::size_t group, const ShardGroup& decoded, ByteView 
 Bytes encode_head(const WorkerHead& head) {
   Bytes bytes = codec::encode(head);
   const std::size_t nonce_at = bytes.size() - nonce_size;
-  if (head.version == head_version)
+  if (head.version >= head_version)
     for (const std::uint64_t revision : head.trim_revisions) codec::encode_into(bytes, revision);
   return with_checksum_in_nonce(std::move(bytes), nonce_at);
 }
 
 Result<WorkerHead> decode_head(const WorkerId& worker, ByteView bytes) {
   const std::string key = head_key(worker);
-  ZEF_TRY(check_version(key, "worker head", bytes, unanchored_head_version, head_version));
+  ZEF_TRY(check_version(key, "worker head", bytes, unanchored_head_version, rotating_head_version));
   codec::Reader reader(bytes);
   auto head = codec::read<WorkerHead>(reader);
   const std::size_t nonce_end = bytes.size() - reader.rest().size();
-  if (head.version == head_version)
+  if (head.version >= head_version)
     for (std::uint64_t& revision : head.trim_revisions) revision = reader.fixed<std::uint64_t>();
   ZEF_TRY(check_fully_read(key, reader));
   if (head.worker != worker) return corrupt_object(key, "contains the head of a different worker");
-  ZEF_TRY(check_nonce(key, bytes, nonce_end - nonce_size, head.version == head_version));
+  ZEF_TRY(check_nonce(key, bytes, nonce_end - nonce_size, head.version >= head_version));
   return head;
 }
 

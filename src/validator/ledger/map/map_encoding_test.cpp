@@ -28,10 +28,11 @@ TEST(MapEncoding, no_flipped_bit_changes_a_group_or_a_head) {
   ShardGroup group{.entries = std::vector<ShardEntry>(group_size)};
   group.entries[0] = {.owner = worker, .epoch = 1, .lineage = {{worker, 1, 7, std::nullopt, 5, 6}}};
   expect_flips_detected<ShardGroup>(encode_group(group), [](ByteView bytes) { return decode_group(0, bytes); }, 0);
-  for (const bool anchored : {false, true}) {
-    const WorkerHead head{.version = anchored ? head_version : unanchored_head_version, .worker = worker, .trim = 64};
+  for (const std::uint32_t version : {unanchored_head_version, head_version, rotating_head_version}) {
+    const WorkerHead head{.version = version, .worker = worker, .trim = 64};
     expect_flips_detected<WorkerHead>(
-        encode_head(head), [&](ByteView bytes) { return decode_head(worker, bytes); }, anchored ? 0 : 5);
+        encode_head(head), [&](ByteView bytes) { return decode_head(worker, bytes); },
+        version == unanchored_head_version ? 5 : 0);
   }
 }
 

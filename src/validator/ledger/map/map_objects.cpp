@@ -22,7 +22,7 @@ Task<Result<bool>> replace_group(store::ObjectStore& store, Rng& rng, ShardGroup
 
 Task<Result<bool>> replace_head(store::ObjectStore& store, Rng& rng, Versioned<WorkerHead> head) {
   // A3: only the anchored version stores the revisions that justify `trim`.
-  ZEF_CHECK(head.value.version == head_version || head.value.trim_revisions == decltype(WorkerHead::trim_revisions){});
+  ZEF_CHECK(head.value.version >= head_version || head.value.trim_revisions == decltype(WorkerHead::trim_revisions){});
   ZEF_COSTLY_CHECK(decode_head(head.value.worker, encode_head(head.value)).has_value());  // the worker stays sealable
   head.value.nonce = random_id<decltype(head.value.nonce)>(rng);
   return write_object(store, head_key(head.value.worker), store::content(encode_head(head.value)), std::move(head.tag));

@@ -81,6 +81,8 @@ inline constexpr std::uint32_t map_version = 3;
 inline constexpr std::uint32_t outdated_map_version = 2;  // only the upgrade reads it
 inline constexpr std::uint32_t head_version = 2;
 inline constexpr std::uint32_t unanchored_head_version = 1;  // of a worker that ran before the store had an anchor
+// A10: release 0.5.0 takes a rotating watermark for a lost one. It cannot read this version, so it cannot seal the worker.
+inline constexpr std::uint32_t rotating_head_version = 3;
 
 struct ShardGroup {
   std::uint32_t version = map_version;

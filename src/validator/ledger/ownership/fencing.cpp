@@ -135,8 +135,10 @@ Task<Result<LogState>> read_log_state(Sealer sealer, WorkerId victim) {
   auto head = got ? decode_head(victim, got->bytes)
                   : corrupt_object(head_key(victim), "missing, although the shard map refers to this worker");
   if (!head && (!watermark.intact || mutant("damaged_head_stays"))) co_return std::unexpected(std::move(head.error()));
-  co_return LogState{head.value_or(substitute_head(victim)), got ? std::optional(got->tag) : std::nullopt,
-                     std::move(watermark), !head};
+  WorkerHead substitute = substitute_head(victim);
+  if (watermark.rotates) substitute.version = rotating_head_version;
+  co_return LogState{head.value_or(substitute), got ? std::optional(got->tag) : std::nullopt, std::move(watermark),
+                     !head};
 }
 
 // Changes the head's state by compare-and-set. Returns false if another process has changed the head.
@@ -158,7 +160,7 @@ Task<Result<std::optional<Slot>>> close_log(Sealer sealer, LogState& log, Slot k
   if (!mutant("seal_ignores_watermark")) known = std::max(known, anchored.slots);
   ZEF_CO_TRY_ASSIGN(const Slot slot, co_await find_seal(sealer, victim, std::max(log.head.trim, known)));
   ZEF_CHECK(slot >= anchored.slots);  // A2: the SEAL cuts off no anchored slot
-  if (!log.watermark.tags[0] && log.head.version != head_version) co_return slot;
+  if (!log.watermark.tags[0] && log.head.version == unanchored_head_version) co_return slot;
   if (anchored.closed) co_return slot;  // it is final: what a zombie wrote after losing its SEAL is never anchored
   ZEF_CO_TRY_ASSIGN(const bool closed, co_await patiently(sealer.executor, [&] {
                       return write_watermark(sealer.store, victim, log.watermark, {slot, true, anchored.prefix});

@@ -51,9 +51,10 @@ Task<Result<void>> try_put_head(Takeover& takeover, store::Content bytes) {
   co_return fail(ErrorKind::refused, fmt::format("{}: this worker id has already been used", key));
 }
 
-Task<Result<void>> put_head(Takeover& takeover) {
+Task<Result<void>> put_head(Takeover& takeover, bool rotates) {
   const WorkerIdentity& self = takeover.self;
-  const WorkerHead head{.worker = self.id,
+  const WorkerHead head{.version = rotates ? rotating_head_version : head_version,
+                        .worker = self.id,
                         .name = self.name,
                         .client_address = self.client_address,
                         .internal_address = self.internal_address,
@@ -175,7 +176,7 @@ Task<Result<std::vector<OwnedShard>>> begin_worker(Executor& executor, store::Ob
   ZEF_CHECK(self.id != WorkerId{});  // zeros mean that a shard has no owner
   Takeover takeover{{&executor, store, rng, self.id}, self, plan.all_shards, {}, {}, {}, plan.blocked};
   // The head comes first, because every owner in the map must be sealable.
-  ZEF_CO_TRY(co_await put_head(takeover));
+  ZEF_CO_TRY(co_await put_head(takeover, plan.rotates));
   if (!plan.survey) ZEF_CO_TRY_SET(plan.survey, co_await survey_map(executor, store));
   ZEF_CHECK(plan.survey->tags.size() == plan.survey->groups.size());  // each group is replaced in the version read
   if (plan.all_shards || plan.blocked == nullptr)

@@ -20,6 +20,7 @@ struct WorkerIdentity {
 struct TakeoverPlan {
   std::optional<MapSurvey> survey{};  // if empty, begin_worker reads the map
   bool all_shards = false;            // every owner is a predecessor, and every shard is taken, whatever its name
+  bool rotates = false;               // the worker's watermark will (A10)
   // Called with each Active predecessor of the survey, after the worker has written its own head. After an error, the
   // worker seals only itself.
   std::function<Task<Result<void>>(WorkerHead)> may_seal{};

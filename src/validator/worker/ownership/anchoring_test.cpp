@@ -2,6 +2,7 @@
 #include "worker/ownership/anchoring.h"
 
 #include "ledger/anchor/rollback.h"
+#include "ledger/identity/formats.h"
 #include "ledger/map/map_objects.h"
 #include "ledger/objects/objects.h"
 #include "ledger/ownership/fencing.h"
@@ -298,6 +299,31 @@ TEST_F(Anchor, a_vote_is_not_repeated_after_the_store_loses_its_last_write) {
     restore(right);
     EXPECT_TRUE(run(ledger::check_not_rolled_back(executor, joined)));
   }
+}
+
+// Release 0.5.0 reads neither a rotating watermark nor the head that goes with it.
+TEST_F(Anchor, a_watermark_rotates_only_under_a_head_that_the_earlier_release_cannot_seal) {
+  for (const std::string& key : {ledger::format_key(), std::string(ledger::upgraded_key)}) lose(key);
+  ASSERT_TRUE(run(ledger::write_format(joined, ledger::served_format_min)));
+  validator.options().rotates_watermark = true;
+  validator.options().garbage_grace = std::chrono::seconds(4);
+  validator.start_all();
+  ASSERT_TRUE(run(ledger::mark_upgraded(joined)));
+  pass(2);
+  pay_times(1);
+  EXPECT_FALSE(run(ledger::read_watermark(joined, entry().owner))->rotates) << "a backup of format 5 has this worker";
+
+  const ledger::WorkerId worker = validator.start(home).id();
+  pay_times(200);
+  pass(60);
+  EXPECT_TRUE(run(ledger::read_watermark(joined, worker))->rotates);
+  const auto head = [&] { return run(ledger::read_head(joined, worker)).value().value; };
+  ASSERT_GT(head().trim, 0U);
+  EXPECT_EQ(head().version, ledger::rotating_head_version);
+  crash_all();
+  rot(ledger::head_key(worker));
+  ASSERT_TRUE(run(ledger::seal_worker({&executor, joined, rng, {}}, worker)));
+  EXPECT_EQ(head().version, ledger::rotating_head_version);
 }
 
 TEST_F(Anchor, a_rotating_watermark_resumes_above_its_old_versions_after_the_loss_of_its_first_object) {

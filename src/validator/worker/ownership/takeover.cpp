@@ -76,6 +76,7 @@ Task<Result<std::vector<ledger::OwnedShard>>> Takeover::run(ledger::FoundSeat se
       return check_succession(parts_.successor, {parts_.network, index}, parts_.self, std::move(running));
     };
   ZEF_CO_TRY(co_await parts_.format.check(parts_.self.id));
+  plan.rotates = options_.rotates_watermark && parts_.format.began_upgraded();
   if (seat.needs_binding) ZEF_CO_TRY(co_await ledger::bind_store(parts_.store, parts_.key));
   ZEF_CO_TRY_ASSIGN(auto& owned, co_await ledger::begin_worker(parts_.executor, parts_.store, parts_.rng, parts_.self,
                                                                std::move(plan)));

@@ -37,6 +37,7 @@ class Takeover {
   // WorkerOptions describes these.
   struct Options {
     bool single = false;
+    bool rotates_watermark = false;
     std::optional<ledger::StoreId> store_id;
     std::optional<ledger::Footprint> predecessor;
     std::function<Task<Result<void>>()> check_anchor;

@@ -6,7 +6,8 @@ namespace zef::worker {
 
 Task<Result<void>> FormatWatch::check(ledger::WorkerId self) {
   ZEF_CO_TRY_SET(format_, co_await ledger::check_and_mark_format(executor_, store_));
-  if (has_rounds()) co_return Result<void>{};
+  began_upgraded_ = has_rounds();
+  if (began_upgraded_) co_return Result<void>{};
   log::warning(
       "worker",
       "the store has format {}, so current wallets get no votes from this validator: upgrade all its processes, "

@@ -18,7 +18,9 @@ class FormatWatch {
   Task<Result<void>> check(ledger::WorkerId self);
   void start() { scope_.spawn(watch()); }
 
-  [[nodiscard]] std::uint32_t format() const { return format_; }
+  // A10: whether the worker's watermark may rotate. Then no copy of the store from before its upgrade has this worker,
+  // so release 0.5.0 finds such a copy to be stale without reading the watermark.
+  [[nodiscard]] bool began_upgraded() const { return began_upgraded_; }
   // Whether the worker may log the records of rules P.
   [[nodiscard]] bool has_rounds() const { return format_ == ledger::store_format; }
 
@@ -28,6 +30,7 @@ class FormatWatch {
   Executor& executor_;
   store::ObjectStore& store_;
   std::uint32_t format_ = ledger::served_format_min;
+  bool began_upgraded_ = false;
   TaskScope scope_;  // last: its task uses everything above
 };
 
