@@ -225,13 +225,18 @@ Task<Result<std::uint32_t>> find_format(Executor& executor, store::ObjectStore& 
   co_return outdated.value_or(false) ? 0 : *format;
 }
 
-// Sets `is_served` if the worker runs this release.
+// Sets `is_served` if the worker runs this release. If damage prevents the seal, it also keeps the worker's shards from
+// changing their owner.
 Task<Result<void>> seal_if_earlier(Upgrade& run, WorkerId worker, bool& is_served) {
-  ZEF_CO_TRY_ASSIGN(const auto& head, co_await read_head(run.store, worker));
-  if (std::holds_alternative<Sealed>(head.value.state)) co_return Result<void>{};
-  ZEF_CO_TRY_ASSIGN(const bool is_current, co_await reads_this_format(run.store, worker));
-  is_served |= is_current;
-  if (!is_current && !mutant("upgrade_spares_earlier_workers")) ZEF_CO_TRY(co_await seal(run, worker));
+  ZEF_CO_TRY_ASSIGN(const auto& head, co_await allowing_damage(read_head(run.store, worker)));
+  if (head && std::holds_alternative<Sealed>(head->value.state)) co_return Result<void>{};
+  ZEF_CO_TRY_ASSIGN(const auto& is_current, co_await allowing_damage(reads_this_format(run.store, worker)));
+  is_served |= is_current == true;
+  if (is_current == true || mutant("upgrade_spares_earlier_workers")) co_return Result<void>{};
+  ZEF_CO_TRY_ASSIGN(const auto& sealed, co_await allowing_damage(seal(run, worker)));
+  if (sealed && head)
+    log::warning("store", "worker {} ran an earlier release, and is now fenced: if it was running, start this release",
+                 head->value.name);
   co_return Result<void>{};
 }
 

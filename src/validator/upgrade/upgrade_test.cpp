@@ -316,6 +316,17 @@ TEST_F(StoredValidator, format_6_is_served_only_after_earlier_workers_are_fenced
   }
 }
 
+TEST_F(StoredValidator, a_damaged_head_that_no_shard_needs_does_not_stop_the_upgrade_of_format_5) {
+  load(read_stored("0.5.0", "killed"));
+  ASSERT_EQ(run(check_and_mark_format(executor, *store)), 5U);
+  const auto anchored = random_id<WorkerId>(rng), unanchored = random_id<WorkerId>(rng);
+  put(watermark_key(anchored), *encode_watermark({}));
+  for (const WorkerId& worker : {anchored, unanchored}) put(head_key(worker), to_bytes("damaged"));
+  EXPECT_EQ(upgrade(), true);
+  EXPECT_EQ(check(), store_format);
+  EXPECT_TRUE(run(read_watermark(*store, anchored))->value.closed);
+}
+
 // The missing declaration may have been that of a worker of format 1, whose history is in no checkpoint yet.
 TEST_F(StoredValidator, a_running_worker_without_a_declaration_makes_format_5_outdated) {
   Contents stored = read_stored("0.5.0", "killed");
