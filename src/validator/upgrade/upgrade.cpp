@@ -76,10 +76,11 @@ Task<Result<void>> check_map(Upgrade& run) {
   co_return Result<void>{};
 }
 
-Task<Result<void>> upgrade_group(Upgrade& run, std::size_t number) {
-  for (;;) {
+// Returns whether the group had a lower version.
+Task<Result<bool>> raise_group(Upgrade& run, std::size_t number, std::uint32_t version) {
+  for (bool was_lower = false;; was_lower = true) {
     ZEF_CO_TRY_ASSIGN(auto& got, co_await read_any_group(run.store, number));
-    if (std::exchange(got.value.version, map_version) == map_version) co_return Result<void>{};
+    if (std::exchange(got.value.version, version) >= version) co_return was_lower;
     ZEF_CO_TRY(co_await replace_group(run.store, run.rng, got.value, std::move(got.tag)));
   }
 }
@@ -197,8 +198,8 @@ Task<Result<void>> upgrade_as_worker(Upgrade& run) {
 Task<Result<void>> convert_store(Upgrade& run) {
   ZEF_CO_TRY(co_await prepare_format(run.store, run.rng));
   for (const char* key : {newcomer_key, public_urls_key}) ZEF_CO_TRY(co_await ensure_copy(run.store, key));
-  ZEF_CO_TRY(co_await run_until_error(run.executor, group_count, group_count,
-                                      [&](std::size_t group) { return upgrade_group(run, group); }));
+  ZEF_CO_TRY(co_await gather<bool>(run.executor, group_count, group_count,
+                                   [&](std::size_t group) { return raise_group(run, group, map_version); }));
   const auto upgraded = co_await upgrade_as_worker(run);
   const auto sealed = co_await seal_self(run.store, run.rng, run.self);
   ZEF_CO_TRY(upgraded);
@@ -212,7 +213,7 @@ std::unexpected<Error> unfinished(Error error) {
   constexpr std::string_view unchanged = "Nothing was changed";
   if (const auto at = error.message.find(unchanged); at != std::string::npos)
     error.message.replace(at, unchanged.size(), "Nothing was deleted");
-  return with_context("the upgrade is unfinished, and servers refuse the store until you repeat it", std::move(error));
+  return with_context("the upgrade is unfinished until you repeat it", std::move(error));
 }
 
 // The store's format, or 0 if it needs a conversion. A store that is marked as upgraded may have got an outdated object
@@ -240,17 +241,25 @@ Task<Result<void>> seal_if_earlier(Upgrade& run, WorkerId worker, bool& is_serve
   co_return Result<void>{};
 }
 
-// `format` keeps earlier workers from starting, and the seals stop those that run. Only then may a record be written
-// that they cannot replay.
-Task<Result<void>> raise_served_store(Upgrade& run) {
+// `format` keeps earlier workers from starting, the seals stop those that run, and the map's version stops those that
+// have read `format` but have no head yet. Only then may a record be written that they cannot replay. One that is not
+// sealed yet takes the new version for damage, and rewrites the group.
+Task<Result<void>> fence_earlier_workers(Upgrade& run) {
+  constexpr int passes_max = 8;
   ZEF_CO_TRY(co_await write_format(run.store, store_format));
-  ZEF_CO_TRY_ASSIGN(const auto& workers, co_await list_workers(run.store));
   bool is_served = false;
-  ZEF_CO_TRY(co_await run_until_error(run.executor, workers.size(), requests_in_flight,
-                                      [&](std::size_t i) { return seal_if_earlier(run, workers[i], is_served); }));
-  ZEF_CO_TRY(co_await mark_upgraded(run.store));
-  if (is_served) co_await sleep_for(run.executor, 2 * format_poll_period);  // until the workers have noticed
-  co_return Result<void>{};
+  for (int pass = 0; pass < passes_max; ++pass) {
+    ZEF_CO_TRY_ASSIGN(const auto& workers, co_await list_workers(run.store));
+    ZEF_CO_TRY(co_await run_until_error(run.executor, workers.size(), requests_in_flight,
+                                        [&](std::size_t i) { return seal_if_earlier(run, workers[i], is_served); }));
+    const auto fence = [&](std::size_t group) { return allowing_damage(raise_group(run, group, fenced_map_version)); };
+    ZEF_CO_TRY_ASSIGN(const auto& raised, co_await gather<Result<bool>>(run.executor, group_count, group_count, fence));
+    if (std::ranges::any_of(raised, [](const Result<bool>& one) { return one.value_or(false); })) continue;
+    ZEF_CO_TRY(co_await mark_upgraded(run.store));
+    if (is_served) co_await sleep_for(run.executor, 2 * format_poll_period);  // until the workers have noticed
+    co_return Result<void>{};
+  }
+  co_return interrupted_by_worker();
 }
 
 }  // namespace
@@ -262,13 +271,12 @@ Task<Result<bool>> upgrade_store(Executor& executor, store::ObjectStore& store, 
   Upgrade run{executor, store, rng, options, identity};
   if (format == served_format_min) {
     ZEF_CO_TRY(co_await read_owners(store));  // a WAL that is sealed without its anchor may end below its watermark
-    ZEF_CO_TRY(co_await raise_served_store(run));
-    co_return true;
+  } else {
+    ZEF_CO_TRY(co_await check_map(run));
+    ZEF_CO_TRY(co_await mark_upgrade_begun(store));
+    if (auto converted = co_await convert_store(run); !converted) co_return unfinished(std::move(converted.error()));
   }
-  ZEF_CO_TRY(co_await check_map(run));
-  ZEF_CO_TRY(co_await mark_upgrade_begun(store));
-  if (auto converted = co_await convert_store(run); !converted) co_return unfinished(std::move(converted.error()));
-  ZEF_CO_TRY(co_await mark_upgraded(store));
+  if (auto fenced = co_await fence_earlier_workers(run); !fenced) co_return unfinished(std::move(fenced.error()));
   co_return true;
 }
 

@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include <cstdlib>
+#include <ranges>
 
 #include "base/testing/manual_executor.h"
 #include "base/testing/seeded_rng.h"
@@ -313,6 +314,30 @@ TEST_F(StoredValidator, format_6_is_served_only_after_earlier_workers_are_fenced
     EXPECT_EQ(check(), store_format);
     expect_all_fenced();
     if (ended) break;
+  }
+}
+
+// A worker of release 0.5.0 that has read `format` takes its shards at any later time, if it can read the map.
+TEST_F(StoredValidator, an_earlier_worker_that_is_starting_is_fenced_or_cannot_read_the_map) {
+  const Contents stored = read_stored("0.5.0", "killed");
+  const auto is_readable = [this](std::size_t group) {
+    return decode_group(group, get(group_key(group)))->version == map_version;
+  };
+  for (std::size_t writes = 0;; ++writes) {
+    SCOPED_TRACE(writes);
+    load(stored);
+    std::optional<Result<bool>> ended;
+    PausingStore pausing(executor, *store, writes);
+    TaskScope process;
+    process.spawn(await_into(upgrade_store(executor, pausing, rng), ended));
+    executor.run_until_idle();
+    const bool was_complete = ended.has_value();
+    if (std::ranges::any_of(std::views::iota(std::size_t{0}, group_count), is_readable)) start_worker();
+    pausing.resumed.set();
+    executor.run_until_idle();
+    ASSERT_TRUE(ended && *ended);
+    expect_all_fenced();
+    if (was_complete) break;
   }
 }
 

@@ -116,12 +116,12 @@ Result<ShardGroup> decode_group(std::size_t group, ByteView bytes) {
     return fail(ErrorKind::corrupt, key +
                                         ": an earlier release wrote this part of the shard map: stop all processes of "
                                         "the validator, and run 'zef store upgrade'");
-  ZEF_TRY(check_version(key, "shard map", bytes, outdated_map_version, map_version));
+  ZEF_TRY(check_version(key, "shard map", bytes, outdated_map_version, fenced_map_version));
   codec::Reader reader(bytes);
   auto decoded = codec::read<ShardGroup>(reader);
   visit_extension(decoded, [&](std::uint64_t& number) { number = reader.fixed<std::uint64_t>(); });
   ZEF_TRY(check_fully_read(key, reader));
-  if (decoded.version != map_version) return corrupt_object(key, "its version does not match its length");
+  if (decoded.version < map_version) return corrupt_object(key, "its version does not match its length");
   ZEF_TRY(check_group(group, decoded, bytes));
   return decoded;
 }
@@ -133,7 +133,7 @@ Result<void> check_group(std::size_t group, const ShardGroup& decoded, ByteView 
   for (std::size_t i = 0; i < group_size; ++i)
     if (const auto fault = entry_fault(decoded.entries[i]); !fault.empty())
       return corrupt_object(key, fmt::format("entry of shard {}: {}", group * group_size + i, fault));
-  return check_nonce(key, bytes, group_nonce_at, decoded.version == map_version);
+  return check_nonce(key, bytes, group_nonce_at, decoded.version >= map_version);
 }
 
 Bytes encode_head(const WorkerHead& head) {

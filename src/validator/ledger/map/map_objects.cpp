@@ -7,7 +7,7 @@ namespace zef::ledger {
 Task<Result<bool>> replace_group(store::ObjectStore& store, Rng& rng, ShardGroup& next, std::optional<store::Tag> tag) {
   ZEF_CHECK(next.group < group_count);
   ZEF_CHECK(next.entries.size() == group_size);
-  ZEF_CHECK(next.version == map_version);
+  ZEF_CHECK(next.version >= map_version);
   next.nonce = random_id<decltype(next.nonce)>(rng);
   ++next.revision;
   for (ShardEntry& entry : next.entries) {

@@ -79,6 +79,8 @@ struct OwnedShard {
 
 inline constexpr std::uint32_t map_version = 3;
 inline constexpr std::uint32_t outdated_map_version = 2;  // only the upgrade reads it
+// The same fields. The upgrade sets it, so that a worker of release 0.5.0 that is already starting can take no shard.
+inline constexpr std::uint32_t fenced_map_version = 4;
 inline constexpr std::uint32_t head_version = 2;
 inline constexpr std::uint32_t unanchored_head_version = 1;  // of a worker that ran before the store had an anchor
 // A10: release 0.5.0 takes a rotating watermark for a lost one. It cannot read this version, so it cannot seal the worker.
