@@ -121,6 +121,14 @@ bool publish_stale(ShardEntry& entry, const NewCheckpoint& publication) {
   return true;
 }
 
+// Whether the entry is this worker's, but older than the checkpoint on which the publication builds.
+bool has_lost_base(const ShardEntry& entry, const WorkerId& self, const NewCheckpoint& publication) {
+  ZEF_CHECK(publication.kept <= publication.objects.size());
+  if (entry.owner != self || entry.epoch != publication.epoch || publication.kept == 0) return false;
+  return !entry.checkpoint ||
+         std::ranges::count(entry.checkpoint->objects, publication.objects[publication.kept - 1]) == 0;
+}
+
 // Applies the publication to the entry. Returns whether the entry now matches it.
 bool publish_in(ShardEntry& entry, const WorkerId& self, const NewCheckpoint& publication, bool& changed, Rng& rng) {
   const bool stale = entry.owner != self || entry.epoch != publication.epoch;
@@ -156,7 +164,8 @@ bool publish_in(ShardEntry& entry, const WorkerId& self, const NewCheckpoint& pu
 
 Task<Result<std::vector<protocol::ShardId>>> publish_checkpoint(Executor& executor, store::ObjectStore& store, Rng& rng,
                                                                 WorkerId self, std::size_t group,
-                                                                std::vector<NewCheckpoint> publications) {
+                                                                std::vector<NewCheckpoint> publications,
+                                                                std::set<protocol::ShardId>* lost) {
   for (RetryBudget retries(&executor);;) {
     auto got = co_await read_group(store, group);
     if (!got) {
@@ -168,7 +177,11 @@ Task<Result<std::vector<protocol::ShardId>>> publish_checkpoint(Executor& execut
     for (const NewCheckpoint& publication : publications) {
       ZEF_CHECK(group_of(publication.shard) == group);
       ShardEntry& entry = got->value.entries[publication.shard.value() % group_size];
-      if (publish_in(entry, self, publication, changed, rng)) done.push_back(publication.shard);
+      if (has_lost_base(entry, self, publication)) {
+        if (lost != nullptr) lost->insert(publication.shard);
+      } else if (publish_in(entry, self, publication, changed, rng)) {
+        done.push_back(publication.shard);
+      }
     }
     if (!changed) co_return done;
     const auto put = co_await replace_group(store, rng, got->value, std::move(got->tag));

@@ -94,11 +94,14 @@ struct NewCheckpoint {
   LogPosition at;
   // The chain, already stored. Empty: the shard has never changed, so only its lineage is truncated.
   std::vector<CheckpointName> objects;
+  std::size_t kept = 0;  // so many of the first objects are those of the shard's last checkpoint
 };
-// Returns the shards whose entries now match. It skips those that this worker no longer owns at the given epoch.
+// Returns the shards whose entries now match. It skips those that this worker no longer owns at the given epoch. It also
+// skips those whose entries lack a kept object, which the store may have lost too, and adds them to `lost`.
 Task<Result<std::vector<protocol::ShardId>>> publish_checkpoint(Executor& executor, store::ObjectStore& store, Rng& rng,
                                                                 WorkerId self, std::size_t group,
-                                                                std::vector<NewCheckpoint> publications);
+                                                                std::vector<NewCheckpoint> publications,
+                                                                std::set<protocol::ShardId>* lost = nullptr);
 
 // Reads these shards' checkpoints, if any. Delivers each shard's parts in chain order. Errors: corrupt (names the missing or damaged object), and those of `load`. With `blocked`, damage
 // only adds shards there.

@@ -106,6 +106,27 @@ TEST_F(Anchor, a_lost_last_slot_blocks_until_it_is_restored) {
   EXPECT_TRUE(validator.find(other)->faults().empty());
 }
 
+// Whether the worker logs anything between the loss and its stop.
+struct LostWrites : Anchor, ::testing::WithParamInterface<bool> {};
+INSTANTIATE_TEST_SUITE_P(Logs, LostWrites, ::testing::Bool());
+
+TEST_P(LostWrites, are_repaired_from_memory_by_an_orderly_stop) {
+  validator.options().checkpoints.every = std::chrono::seconds(1);
+  validator.start(home);
+  pass(5);
+  const Backup old = back_up();
+  pay_times(1);
+  pass(5);
+  if (!GetParam()) ASSERT_TRUE(votes(5));
+  pass(5);
+  restore(old);
+  if (GetParam()) ASSERT_TRUE(votes(5));
+  stop(home);
+  EXPECT_TRUE(run(ledger::check_not_rolled_back(executor, joined)));
+  validator.start(home);
+  expect_vote_remembered();
+}
+
 TEST_F(Anchor, a_later_segment_proves_a_slot_that_the_watermark_lacks) {
   validator.start_all();
   pay_times(1);

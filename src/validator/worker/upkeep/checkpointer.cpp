@@ -22,6 +22,7 @@ constexpr std::size_t saves_at_a_time = 4;
 // Compressing a section takes milliseconds. Sections grow beyond `sections_max`, as a header lists those of 64 shards.
 constexpr std::size_t section_bytes = 1U << 20;
 constexpr std::size_t sections_max = 256;
+constexpr ledger::RecordNumber save_is_due = std::numeric_limits<ledger::RecordNumber>::max();  // in `saved_up_to_`
 
 std::size_t unpacked_bytes(const ledger::CheckpointPart& part) {
   std::size_t bytes = 0;
@@ -37,6 +38,11 @@ Checkpointer::Checkpointer(Parts parts, Options options)
 void Checkpointer::start() {
   saved_at_.fill(parts_.executor.now());
   if (options_.every > Duration::zero()) scope_.spawn(run());
+}
+
+void Checkpointer::stop() {
+  scope_.clear();
+  saved_up_to_.fill(save_is_due);
 }
 
 bool Checkpointer::owns_any_of(std::size_t group) const {
@@ -276,7 +282,7 @@ struct Checkpointer::Saving {
 
 void Checkpointer::save_whole(protocol::ShardId shard) {
   chains_[shard].broken = true;
-  saved_up_to_[ledger::group_of(shard)] = std::numeric_limits<ledger::RecordNumber>::max();
+  saved_up_to_[ledger::group_of(shard)] = save_is_due;
 }
 
 Task<Result<std::shared_ptr<void>>> Checkpointer::hold_saves(std::size_t group) {
@@ -304,9 +310,19 @@ Task<Result<void>> Checkpointer::save(std::size_t group) {
   while (saving_.test(group) || saving_.count() >= saves_at_a_time) co_await save_ended_.wait();
   const Saving saving(*this, group);
   ZEF_CO_TRY(co_await settle_doubt(group));
+  constexpr int tries_max = 2;
+  for (int i = 0; i < tries_max; ++i) {
+    ZEF_CO_TRY_ASSIGN(const bool saved, co_await try_save(group));
+    if (saved) co_return Result<void>{};
+  }
+  co_return fail(ErrorKind::unavailable, "the store keeps losing checkpoints that it has confirmed");
+}
+
+// False: the store has lost the last checkpoint of some shards, so the next try saves them in full.
+Task<Result<bool>> Checkpointer::try_save(std::size_t group) {
   drop_sparse_objects(group);  // that an earlier owner has left
   const ledger::RecordNumber up_to = parts_.log.appended();
-  if (!owns_any_of(group) || up_to == saved_up_to_[group]) co_return Result<void>{};  // nothing was logged since
+  if (!owns_any_of(group) || up_to == saved_up_to_[group]) co_return true;  // nothing was logged since
   const ledger::Slot slots = parts_.log.slots_confirmed();
   const std::uint64_t logged = parts_.log.metrics().bytes;
   ZEF_CO_TRY_ASSIGN(auto& taken, co_await take_group(group));
@@ -338,7 +354,7 @@ Task<Result<void>> Checkpointer::save(std::size_t group) {
   }
   ZEF_CO_TRY(co_await await_anchor(records));
   auto published = co_await publish(group, std::move(taken), object, books);
-  if (!published) co_return published;
+  if (published != true) co_return published;
   saved_up_to_[group] = up_to;
   saved_slots_[group] = slots;
   saved_bytes_[group] = logged;
@@ -360,7 +376,8 @@ Task<Result<ledger::BookLists>> Checkpointer::write_books(std::size_t group, con
   return parts_.books.write(group, std::move(saved), next_number_);
 }
 
-Task<Result<void>> Checkpointer::publish(std::size_t group, std::vector<Taken> taken,
+// Returns as try_save().
+Task<Result<bool>> Checkpointer::publish(std::size_t group, std::vector<Taken> taken,
                                          std::optional<ledger::CheckpointName> object, const ledger::BookLists& books) {
   std::vector<ledger::NewCheckpoint> publications;
   std::map<protocol::ShardId, Chain> next;
@@ -385,17 +402,20 @@ Task<Result<void>> Checkpointer::publish(std::size_t group, std::vector<Taken> t
       if (object) chain.listing = *object;
       if (chain.listing) objects.push_back(*chain.listing);
     }
-    if (object && !objects.empty() && objects.back() == *object) listed.push_back(&it);
+    const bool names_object = object && !objects.empty() && objects.back() == *object;
+    if (names_object) listed.push_back(&it);
+    const std::size_t kept = objects.size() - (names_object ? 1 : 0);
     ZEF_CHECK(objects.size() <= ledger::checkpoint_objects_max || find(it) == nullptr);  // or the map cannot be decoded
-    publications.push_back({it.shard, it.epoch, *it.at, std::move(objects)});
+    publications.push_back({it.shard, it.epoch, *it.at, std::move(objects), kept});
     next[it.shard] = std::move(chain);
   }
   if (mutant("stale_checkpoint"))  // what was saved before the shard left
     for (const auto& [shard, chain] : chains_)
       if (ledger::group_of(shard) == group && parts_.shards.find(shard) == nullptr)
         publications.push_back({shard, chain.epoch, {}, chain.objects});
+  std::set<protocol::ShardId> lost;
   const auto done = co_await ledger::publish_checkpoint(parts_.executor, parts_.store, parts_.rng, parts_.self, group,
-                                                        std::move(publications));
+                                                        std::move(publications), &lost);
   if (parts_.on_unexpected_map && (done ? done->size() < taken.size() : ledger::is_damage(done.error())))
     parts_.on_unexpected_map(group);
   if (!done && object) {
@@ -413,7 +433,12 @@ Task<Result<void>> Checkpointer::publish(std::size_t group, std::vector<Taken> t
     owned->saved_tables = it->tables;
     Bookkeeper::published(*owned, {it->shard, it->end}, books);
   }
-  co_return Result<void>{};
+  if (lost.empty()) co_return true;
+  log::warning("worker", "the store has lost a checkpoint of {}. Saving {} shards from memory to repair that",
+               ledger::group_key(group), lost.size());
+  for (const protocol::ShardId shard : lost) save_whole(shard);
+  if (parts_.on_lost_writes) parts_.on_lost_writes();
+  co_return false;
 }
 
 }  // namespace zef::worker

@@ -46,6 +46,7 @@ class Checkpointer {
     std::function<bool()> note_confirmed;
     Bookkeeper& books;
     std::function<void(std::size_t group)> on_unexpected_map{};  // the group is damaged, or names another owner
+    std::function<void()> on_lost_writes{};  // the store has lost a checkpoint that it had confirmed
     ledger::WatermarkWriter* watermark = nullptr;
   };
   struct Metrics {
@@ -73,7 +74,8 @@ class Checkpointer {
   }
   // Saves in the background until stop() or destruction. Do not call either from a callback of this class.
   void start();
-  void stop() { scope_.clear(); }
+  // The next save of each group reads the map, even if nothing was logged, because the store may have lost the last one.
+  void stop();
   // Saves this worker's shards in the group, after any save of that group that is in progress.
   Task<Result<void>> save(std::size_t group);
   Task<Result<void>> save_all();  // concurrently
@@ -118,6 +120,7 @@ class Checkpointer {
     std::vector<Saved> shards;
   };
   Task<Result<void>> settle_doubt(std::size_t group);
+  Task<Result<bool>> try_save(std::size_t group);
   // A guard that blocks other saves of the group.
   struct Saving;
   Task<> run();
@@ -136,7 +139,7 @@ class Checkpointer {
   [[nodiscard]] ledger::LogPosition position_of(ledger::RecordNumber end) const;
   Task<Result<std::vector<Taken>>> take_group(std::size_t group);
   Task<Result<void>> await_anchor(ledger::RecordNumber records);
-  Task<Result<void>> publish(std::size_t group, std::vector<Taken> taken, std::optional<ledger::CheckpointName> object,
+  Task<Result<bool>> publish(std::size_t group, std::vector<Taken> taken, std::optional<ledger::CheckpointName> object,
                              const ledger::BookLists& books);
   Task<Result<ledger::BookLists>> write_books(std::size_t group, const std::vector<Taken>& taken);
   void count_stall(MonotonicTime began);
