@@ -257,6 +257,26 @@ class Enrolment(OneWorker):
             started.result()
         self.client.pay(0)
 
+    def test_the_status_of_a_resting_process_compares_the_store_with_its_anchor(self):
+        validator, anchor = self.validator, self.validator.new_bucket()
+        validator.enrol(anchor.url)
+        first = dict(self.bucket.objects)
+        validator.start(["validator"], "--rest-after-s", 1)
+        self.client.pay(0)
+
+        def status():
+            outcome = validator.run("status", "--once", "--json", *validator.anchor)
+            return outcome.status, outcome.json.get("cause"), outcome.json["state"]
+
+        wait_until(lambda: status() == (0, None, "rests"), "the process rests")
+        owners = anchor.objects["anchor/owners"]
+        anchor.write("anchor/owners", None)
+        self.assertEqual(status(), (3, "anchor_unusable", "rests"))
+        anchor.write("anchor/owners", owners)
+        for key in self.bucket.keys("shards/"):
+            self.bucket.write(key, first[key])
+        self.assertEqual(status(), (3, "store_foreign", "rests"))
+
     def test_an_anchor_in_the_stores_bucket_is_refused_under_another_name_of_its_server(self):
         anchor = self.bucket.url.replace("?", "/inside?").replace("127.0.0.1", "localhost")
         refused = self.validator.run("store", "anchor", anchor)

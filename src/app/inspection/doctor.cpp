@@ -278,7 +278,8 @@ void Doctor::check_objects() {
       line += ". The workers are rechecking the damage that they report: run 'zef doctor' again";
     return (void)report_.add(health::passed(Check::store, std::move(line)));
   }
-  const bool asked = request_scrub();
+  const bool is_old_copy = view_ && view_->seen.anchor_fault && view_->seen.anchor_fault->cause == Cause::store_foreign;
+  const bool asked = !is_old_copy && request_scrub();
   for (std::string line : found | std::views::take(findings_max)) {
     // No scrub repairs the store's refusal to return an object.
     const bool repairing = asked && (done || ledger::is_damage(done.error()) || line != done.error().message);
@@ -316,7 +317,8 @@ void Doctor::check_validator() {
   if (!view && view.error().kind == ErrorKind::invalid_input)
     return (void)report_.add(health::failure(Cause::tls_mismatch, view.error().message));
   if (!view) return (void)report_.add(health::diagnose_store_error(view.error(), Cause::store_unreachable));
-  view->seen.rollback_risk.clear();  // check_anchor() says more
+  view->seen.rollback_risk.clear();  // check_anchor() says more about both
+  if (auto& fault = view->seen.anchor_fault; fault && fault->cause == Cause::anchor_unusable) fault.reset();
   for (health::Finding& finding : health::diagnose(view->seen, health::Purpose::doctor))
     report_.add(std::move(finding));
   view_ = std::move(*view);

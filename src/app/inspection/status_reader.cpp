@@ -12,9 +12,10 @@
 #include "daemon/single_note.h"
 #include "daemon/store_location.h"
 #include "health/redactor.h"
-#include "ledger/anchor/anchor.h"
+#include "ledger/anchor/rollback.h"
 #include "ledger/identity/formats.h"
 #include "ledger/identity/store_id.h"
+#include "ledger/objects/parallel.h"
 #include "net/flow.h"
 #include "net/memory_network.h"
 #include "store/errors.h"
@@ -29,6 +30,7 @@ namespace {
 constexpr Duration rate_time = std::chrono::seconds(1);  // between the two reports that rates are made of
 constexpr Duration quick_survey_time_max = std::chrono::seconds(2);
 constexpr Duration quick_test_lasts = std::chrono::seconds(5);
+constexpr Duration map_lasts = std::chrono::minutes(1);  // for a live view, since a read costs 17 GETs
 
 std::unexpected<Error> explained(Error error) {
   error.message = health::diagnose_store_error(error, health::Cause::store_unreachable).message;
@@ -37,6 +39,11 @@ std::unexpected<Error> explained(Error error) {
 
 bool no_worker_responds(const health::Observation& seen) {
   return std::ranges::count(seen.workers, "", &health::WorkerSeen::silence) == 0;
+}
+
+// Whether a worker has shards in memory, from which it can repair the store.
+bool holds_state(const health::Observation& seen) {
+  return seen.unserved() < seen.shards && !(seen.single && seen.single->resting);
 }
 
 enum class Owners { none, single, workers };
@@ -111,9 +118,10 @@ StatusReader::StatusReader(FleetAccess& access, NetworkAccess* network, const In
       map_(access.loop, store_),
       network_(network),
       url_(flags.url),
-      anchor_(flags.anchor),
+      anchor_url_(flags.anchor),
       accepts_rollback_risk_(flags.accept_rollback_risk),
       known_conflicts_(flags.known_conflicts) {
+  if (!anchor_url_.empty()) anchor_ = store::ServerStore::open(access.loop, access.rng, anchor_url_);
   if (access.internal) workers_.emplace(access.loop, *access.internal);
   if (network_ != nullptr) network_->list_proposals();
 }
@@ -128,7 +136,6 @@ Task<Result<void>> StatusReader::read_processes(StatusView& view) {
   ZEF_CO_TRY_ASSIGN(const auto& note, co_await daemon::read_single_note(store_));
   const std::vector<std::string> addresses = single_addresses(known, note);
   if (url_.empty() && access_.loop.now() >= map_due_) {
-    constexpr Duration map_lasts = std::chrono::minutes(1);  // for a live view, since a read costs 17 GETs
     (void)co_await map_.read();  // an unreadable map names no owner; the workers and the doctor report the damage
     map_due_ = access_.loop.now() + map_lasts;
   }
@@ -262,15 +269,37 @@ Task<Result<void>> StatusReader::read_rollback_risk(StatusView& view) {
   if (accepts_rollback_risk_) co_return Result<void>{};
   ZEF_CO_TRY_ASSIGN(const auto& owners, co_await ledger::read_owners_or_marker(access_.store->without_companion()));
   const bool enrolled = owners.value.is_marker();
-  if (!enrolled || !anchor_.empty())
-    view.seen.rollback_risk = daemon::rollback_risk(enrolled ? anchor_ : "", access_.store->url());
-  if (!view.seen.rollback_risk.empty() || !store::is_remote_store(anchor_)) co_return Result<void>{};
-  // The workers report an anchor that cannot be used.
-  const auto anchor = store::ServerStore::open(access_.loop, access_.rng, anchor_).value_or(nullptr);
-  if (!anchor) co_return Result<void>{};
-  const auto apart = co_await daemon::check_buckets_differ(access_.loop, access_.rng, *access_.store, *anchor);
+  if (!enrolled || !anchor_url_.empty())
+    view.seen.rollback_risk = daemon::rollback_risk(enrolled ? anchor_url_ : "", access_.store->url());
+  if (!view.seen.rollback_risk.empty() || !anchor_ || !*anchor_) co_return Result<void>{};
+  const auto apart = co_await daemon::check_buckets_differ(access_.loop, access_.rng, *access_.store, **anchor_);
   if (!apart && apart.error().kind == ErrorKind::refused) view.seen.rollback_risk = apart.error().message;
   co_return Result<void>{};
+}
+
+// What a server checks at its start. A process that is idle or rests would notice it only with its next vote.
+Task<std::optional<health::Finding>> StatusReader::find_anchor_fault() {
+  using enum health::Cause;
+  constexpr Duration time_max = std::chrono::seconds(10);
+  if (!anchor_) co_return health::failure(anchor_unusable, "the anchor: " + anchor_.error().message);
+  if (!*anchor_ || access_.loop.now() < anchor_due_) co_return std::nullopt;
+  ledger::ExternalAnchor joined(store_, (*anchor_)->store());
+  const ledger::AnchorPair pair{access_.loop, store_, (*anchor_)->store(), daemon::canonical_url(access_.store->url())};
+  std::optional<Result<void>> enrolled, current;
+  TaskScope scope;
+  co_await spawn_and_wait(access_.loop, scope, ledger::await_into(ledger::check_enrolment(pair), enrolled), time_max);
+  if (!enrolled) co_return health::failure(anchor_unusable, "the anchor does not respond");
+  if (!*enrolled)
+    co_return health::failure(anchor_unusable, with_context("the anchor", enrolled->error()).error().message);
+  co_await spawn_and_wait(access_.loop, scope,
+                          ledger::await_into(ledger::check_not_rolled_back(access_.loop, joined), current), time_max);
+  if (!current)
+    co_return health::failure(store_unreachable, "the store and its anchor respond too slowly to compare them");
+  if (!*current)
+    co_return health::diagnose_store_error(
+        current->error(), current->error().kind == ErrorKind::refused ? store_foreign : store_unreachable);
+  anchor_due_ = access_.loop.now() + map_lasts;
+  co_return std::nullopt;
 }
 
 Task<> StatusReader::read_bucket_rules(StatusView& view) {
@@ -279,10 +308,8 @@ Task<> StatusReader::read_bucket_rules(StatusView& view) {
     view.seen.destructive_rules = *destructive_rules_;
     co_return;
   }
-  std::unique_ptr<store::ServerStore> anchor;
-  if (store::is_remote_store(anchor_))  // the workers report an anchor that cannot be used
-    anchor = store::ServerStore::open(access_.loop, access_.rng, anchor_).value_or(nullptr);
-  for (const auto& [name, bucket] : {std::pair("the store", access_.store.get()), {"the anchor", anchor.get()}}) {
+  store::ServerStore* anchor = anchor_ && store::is_remote_store(anchor_url_) ? anchor_->get() : nullptr;
+  for (const auto& [name, bucket] : {std::pair("the store", access_.store.get()), {"the anchor", anchor}}) {
     if (bucket == nullptr) continue;
     const store::BucketHazards hazards = co_await daemon::hazards_within(access_.loop, *bucket, time_max);
     for (const auto& [harm, what] : hazards) {
@@ -305,6 +332,7 @@ Task<Result<StatusView>> StatusReader::read(Depth depth) {
   if (network_ != nullptr) ZEF_CO_TRY(co_await network_->follow(store_));
   ZEF_CO_TRY(co_await read_processes(view));
   Concurrent workers(access_.loop, read_workers(depth, view)), lease(access_.loop, read_lease(depth, view));
+  Concurrent anchor_fault(access_.loop, find_anchor_fault());
   co_await read_peers(depth, view);
   const Result<void> lease_read = co_await lease.result();
   ZEF_CO_TRY(co_await workers.result());
@@ -317,6 +345,10 @@ Task<Result<StatusView>> StatusReader::read(Depth depth) {
     co_return invalid_usage(
         "the workers of this validator cannot be reached without their certificates: specify --tls");
   ZEF_CO_TRY(co_await read_lost_votes(view));
+  if (view.seen.rollback_risk.empty()) view.seen.anchor_fault = co_await anchor_fault.result();
+  if (auto& fault = view.seen.anchor_fault;
+      fault && fault->cause == health::Cause::store_foreign && holds_state(view.seen))
+    fault->cause = health::Cause::store_damaged;
   if (view.seen.single) ZEF_CO_TRY_SET(view.seen.own_conflicts, co_await daemon::read_noted_conflicts(store_));
   ZEF_CO_TRY_ASSIGN(const auto& healer, co_await migration::read_healer_status(store_));
   show_healer(healer ? &*healer : nullptr, access_.loop.wall_now(), view);

@@ -53,6 +53,7 @@ class StatusReader {
   Task<Result<void>> find_woken_process(StatusView& view);
   Task<Result<void>> read_lost_votes(StatusView& view);
   Task<Result<void>> read_rollback_risk(StatusView& view);
+  Task<std::optional<health::Finding>> find_anchor_fault();
   Task<> read_bucket_rules(StatusView& view);
 
   FleetAccess& access_;
@@ -61,7 +62,9 @@ class StatusReader {
   MonotonicTime map_due_{};
   NetworkAccess* network_;
   std::string url_;  // of a single process; empty: the one that it registered, if any
-  std::string anchor_;
+  std::string anchor_url_;
+  Result<std::unique_ptr<store::ServerStore>> anchor_ = nullptr;  // null without a URL
+  MonotonicTime anchor_due_{};
   bool accepts_rollback_risk_;
   std::uint64_t known_conflicts_;
   std::string store_mark_;

@@ -334,6 +334,7 @@ Findings diagnose(const Observation& seen, Purpose purpose) {
   diagnose_equivocation(seen, found);
   if (!seen.leak.empty()) found.push_back(failure(Cause::store_open, seen.leak));
   if (!seen.rollback_risk.empty()) found.push_back(failure(Cause::rollback_unprotected, seen.rollback_risk));
+  if (seen.anchor_fault) found.push_back(*seen.anchor_fault);
   for (const std::string& rule : seen.destructive_rules) found.push_back(failure(Cause::bucket_rule, rule));
   if (!seen.unread_rules.empty() && root_failure(found) == nullptr)
     found.push_back(failure(Cause::bucket_rule, seen.unread_rules));

@@ -96,6 +96,7 @@ struct Observation {
   std::string retired{};                         // set if the committee has replaced or removed the store's key
   std::string leak{};                            // set if the store is publicly readable
   std::string rollback_risk{};                   // set unless an external anchor or the operator has dealt with it
+  std::optional<Finding> anchor_fault{};         // set if the external anchor would keep a server from starting
   std::vector<std::string> destructive_rules{};  // of the buckets of the store and the anchor
   std::string unread_rules{};                    // set if one of them has failed to report its rules
   std::uint64_t own_conflicts = 0;               // cases of equivocation, as known without a query of the validator
