@@ -204,18 +204,16 @@ class Running(Bundling):
         self.assertEqual((outcome.status, outcome.json["cause"]), (3, "tls_mismatch"), outcome)
         self.assertIn("--tls", outcome.err)
 
-    def test_only_once_fails_without_a_quorum(self):
-        """Scripts poll `status --json` while the network starts."""
+    def test_the_status_fails_without_a_quorum(self):
         validator, elsewhere = self.validator, self.folder / "elsewhere.json"
         elsewhere.write_text(
             validator.network.read_text().replace(validator.servers["balancer"].line["client"], "127.0.0.1:1")
         )
         flags = ("status", "--json", *validator.inside, "--network", elsewhere)
-        polled = wait_until(lambda: (outcome := run(*flags)).status == 0 and outcome, "polling succeeds")
-        self.assertEqual((polled.json["ok"], polled.json["healthy"]), (True, False))
-        once = run(*flags, "--once")
-        self.assertEqual(once.status, 3, once)
-        self.assertIn("no_quorum", [finding["cause"] for finding in once.json["findings"]])
+        wait_until(lambda: validator.status().status == 0, "the validator serves")
+        for outcome in (run(*flags), run(*flags, "--once")):
+            self.assertEqual((outcome.status, outcome.json["ok"], outcome.json["healthy"]), (3, False, False), outcome)
+            self.assertIn("no_quorum", [finding["cause"] for finding in outcome.json["findings"]])
 
 
 class RuledBucket(Bucket):

@@ -71,7 +71,8 @@ class Operators(unittest.TestCase):
         cls.ready = server.ready()
 
     def status(self):
-        return done("status", "--dir", self.net, "--json").json
+        """Waits while a shard moves."""
+        return wait_until(lambda: (it := run("status", "--dir", self.net, "--json")).status == 0 and it, "it is healthy").json
 
     def workers(self):
         return {worker["name"]: worker for worker in self.status()["workers"]}

@@ -30,19 +30,6 @@ Task<Result<ExitCode>> show_again_and_again(net::Loop& loop, StatusReader& reade
   }
 }
 
-// Scripts poll without --once while processes start and shards move, so what is normal then does not fail.
-const health::Finding* failure_while_polling(const health::Findings& findings, const health::Observation& seen) {
-  if (seen.unserved() == seen.shards) return health::root_failure(findings);
-  const auto lasts = [](const health::Finding& finding) {
-    using enum health::Cause;
-    if (finding.severity != health::Severity::failure) return false;
-    return finding.cause != shards_unserved && finding.cause != no_controller && finding.cause != no_quorum &&
-           finding.cause != own_address_silent;
-  };
-  const auto found = std::ranges::find_if(findings, lasts);
-  return found == findings.end() ? nullptr : &*found;
-}
-
 Result<ExitCode> show_status(const StatusFlags& given) {
   StatusFlags flags = given;
   ZEF_TRY(complete_flags(flags));
@@ -56,8 +43,7 @@ Result<ExitCode> show_status(const StatusFlags& given) {
   ZEF_TRY_ASSIGN(const auto& view, run_flow(access->loop, reader.read(depth)));
   if (!flags.html.empty()) ZEF_TRY(files::write_file(flags.html, as_bytes(page_of(view, 0))));
   const health::Findings findings = health::diagnose(view.seen, health::Purpose::status);
-  const health::Finding* failure =
-      flags.once ? health::root_failure(findings) : failure_while_polling(findings, view.seen);
+  const health::Finding* failure = health::root_failure(findings);
   print_status(view, flags.json, failure);
   return failure == nullptr ? ExitCode::ok : ExitCode::unavailable;
 }
