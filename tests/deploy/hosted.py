@@ -272,7 +272,7 @@ class Deployment:
 
     def initialise(self, store, *flags):
         """Returns the store's id."""
-        done("store", "init", "--genesis", self.genesis, "--validator", 0, "--store", store, *flags)
+        done("store", "init", "--key-is-unused", "--genesis", self.genesis, "--validator", 0, "--store", store, *flags)
         return done("store", "id", "--store", store).out.strip()
 
     def launch(self, command, variables):

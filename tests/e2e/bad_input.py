@@ -153,9 +153,9 @@ class Commands(Cases):
             closed.bind(("127.0.0.1", 0))  # and does not listen
             port = closed.getsockname()[1]
             environment = {**os.environ, "AWS_ACCESS_KEY_ID": "a", "AWS_SECRET_ACCESS_KEY": "b"}
-            self.refuses(unavailable, ["the store cannot be used", "--store"], "store", "init", "--genesis", genesis,
+            self.refuses(unavailable, ["the store cannot be used", "--store"], "store", "init", "--key-is-unused", "--genesis", genesis,
                          "--validator", 0, "--store", f"s3://bucket?endpoint=http://127.0.0.1:{port}", env=environment)
-        done("store", "init", "--genesis", genesis, "--validator", 0, "--workers", 1, "--store", store)
+        done("store", "init", "--key-is-unused", "--genesis", genesis, "--validator", 0, "--workers", 1, "--store", store)
         done("keys", "certificates", tls, "--workers", 1)
         for once in ("--once", "--json"):
             self.refuses(unavailable, ["1024 of 1024 shards are unavailable"], "status", once, "--store", store, "--tls",
@@ -273,7 +273,7 @@ class Stores(Cases):
         done("genesis", "create", "--out", self.path("other.json"), "--validators", 4, "--keys-dir", other,
              "--accounts", 1, "--wallet", self.path("other.sqlite"), "--passphrase-file", f"{self.net}/passphrase")
         store = self.path("other_store")
-        done("store", "init", "--genesis", self.path("other.json"), "--validator", 0, "--workers", 1, "--store",
+        done("store", "init", "--key-is-unused", "--genesis", self.path("other.json"), "--validator", 0, "--workers", 1, "--store",
              f"file://{store}")
         self.refuses(refused, ["this store belongs to", "use another store"],
                      *self.worker(store, store_id=pin(f"file://{store}")[1]))

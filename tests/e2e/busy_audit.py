@@ -33,7 +33,19 @@ class Validator:
         self.worker_flags += ["--publish-every-ms", period * 1000]
         network = ["--network", test.dir / "network.json"] if newcomer else []
         done("keys", "certificates", tls[1], "--workers", 3)
-        done("store", "init", *test.genesis, *self.store, "--validator", index, "--workers", 3, *newcomer, *network)
+        done(
+            "store",
+            "init",
+            "--key-is-unused",
+            *test.genesis,
+            *self.store,
+            "--validator",
+            index,
+            "--workers",
+            3,
+            *newcomer,
+            *network,
+        )
         done("store", "publish", *self.store, f"file://{self.public}")
         self.store += pin(self.store[1])
         self.workers = [self.start_worker(f"w{i}") for i in range(3)]

@@ -121,7 +121,7 @@ class Earned(unittest.TestCase):
         reward = done("genesis", "check", path("genesis.json"), "--json").json["validators"][0]["reward_account"]
         done("keys", "certificates", path("tls"), "--workers", 1)
         store = ("--store", "file://" + path("store"))
-        done("store", "init", "--genesis", path("genesis.json"), "--validator", 0, "--workers", 1, *store)
+        done("store", "init", "--key-is-unused", "--genesis", path("genesis.json"), "--validator", 0, "--workers", 1, *store)
         worker = Server("worker", "--name", "w0", "--genesis", path("genesis.json"), "--key", path("validator.key"),
                         "--tls", path("tls"), "--fee-period-ms", 50, *secret, *store, *pin(store[1]),
                         err=path("worker.err"))
@@ -190,7 +190,7 @@ class Publishing(unittest.TestCase):
         done("genesis", "create", "--out", genesis, "--accounts", 2, "--wallet", directory / "payers.sqlite",
              "--validator", f"alpha:{key}", *secret)
         done("keys", "certificates", tls, "--workers", 1)
-        done("store", "init", "--genesis", genesis, "--validator", 0, "--workers", 1, *store, env=ENVIRONMENT)
+        done("store", "init", "--key-is-unused", "--genesis", genesis, "--validator", 0, "--workers", 1, *store, env=ENVIRONMENT)
         done("store", "publish", public.url, *store, env=ENVIRONMENT)
         pinned = pin(private.url, env=ENVIRONMENT)
         private.puts = public.puts = 0

@@ -232,7 +232,17 @@ class Buckets(Fixture):
         for bucket in buckets.values():
             self.addCleanup(bucket.close)
         flags = ("--store", buckets["the store"].url, "--anchor", buckets["the anchor"].url)
-        done("store", "init", "--genesis", self.validator.genesis, "--validator", 0, *flags, env=ENVIRONMENT)
+        done(
+            "store",
+            "init",
+            "--key-is-unused",
+            "--genesis",
+            self.validator.genesis,
+            "--validator",
+            0,
+            *flags,
+            env=ENVIRONMENT,
+        )
         for name, bucket in buckets.items():
             done("doctor", *flags, env=ENVIRONMENT)
             bucket.lifecycle = "<Transition><Days>30</Days><StorageClass>GLACIER</StorageClass></Transition>"
@@ -251,7 +261,7 @@ class Buckets(Fixture):
             flags = [word for flag, bucket in buckets.items() for word in (flag, bucket.url)]
             for command in (
                 ("validator", "init", self.folder / "new", "--name", "new", "--address", "127.0.0.1:1"),
-                ("store", "init", "--genesis", self.validator.genesis, "--validator", 0),
+                ("store", "init", "--key-is-unused", "--genesis", self.validator.genesis, "--validator", 0),
             ):
                 outcome = run(*command, *flags, env=ENVIRONMENT)
                 self.assertEqual(outcome.status, 4, outcome)

@@ -57,7 +57,7 @@ class Validator(unittest.TestCase):
         member = ("--validator", f"alpha:{public_key}:{public_key}", "--fee-base", 100)
         done("genesis", "create", "--out", self.genesis[1], *member, *accounts)
         done("keys", "certificates", self.path("tls"), "--workers", 1)
-        done("store", "init", *self.genesis, "--validator", 0, "--workers", 1, *self.store)
+        done("store", "init", "--key-is-unused", *self.genesis, "--validator", 0, "--workers", 1, *self.store)
         self.store += pin(self.store[1])
 
     def start(self, role, *arguments):

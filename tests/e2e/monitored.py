@@ -110,7 +110,19 @@ class Validator:
         )
         self.key_file = next((self.folder / "keys").iterdir())
         done("keys", "certificates", self.tls, "--workers", 1)
-        done("store", "init", "--genesis", self.genesis, "--validator", 0, "--workers", 1, "--store", self.store)
+        done(
+            "store",
+            "init",
+            "--key-is-unused",
+            "--genesis",
+            self.genesis,
+            "--validator",
+            0,
+            "--workers",
+            1,
+            "--store",
+            self.store,
+        )
         self.key = ("--key", self.key_file, *secret, *pin(self.store))
         self.network_id = done("genesis", "check", self.genesis, "--json").json["network"]
         self.publish_address("127.0.0.1:1")

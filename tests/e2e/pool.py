@@ -76,7 +76,7 @@ class Pool(unittest.TestCase):
         accounts = ("--accounts", ACCOUNTS, *self.wallet)
         done("genesis", "create", "--out", self.path("genesis.json"), "--validator", f"alpha:{key}", *accounts)
         done("keys", "certificates", self.path("tls"))
-        done("store", "init", *self.genesis, "--validator", 0, *self.store)
+        done("store", "init", "--key-is-unused", *self.genesis, "--validator", 0, *self.store)
         self.pinned = (*self.inside, *pin(self.store[1]))
         self.signer = self.start("signer", "--pool", *self.genesis, "--key", key, *self.secret, *self.pinned)
         self.start("controller", "--pool", *self.inside)

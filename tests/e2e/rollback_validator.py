@@ -42,7 +42,7 @@ class Validator(contextlib.ExitStack):
         self.network = done("genesis", "check", self.genesis[1], "--json").json["network"]
         self.client = Equivocator(owner, self.network)
         done("keys", "certificates", self.tls[1], "--workers", workers)
-        self.done("store", "init", *self.genesis, "--validator", 0, "--workers", workers)
+        self.done("store", "init", "--key-is-unused", *self.genesis, "--validator", 0, "--workers", workers)
         self.pin = ("--store-id", self.done("store", "id").out.strip())
 
     def path(self, name):

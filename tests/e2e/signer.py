@@ -31,7 +31,7 @@ class Signer(unittest.TestCase):
 
     def test_says_why_it_cannot_begin_and_begins_when_it_can(self):
         self.refused(self.path("tls"), "no store id is pinned")
-        done("store", "init", "--genesis", self.path("genesis.json"), "--validator", 0, "--workers", 1, *self.store)
+        done("store", "init", "--key-is-unused", "--genesis", self.path("genesis.json"), "--validator", 0, "--workers", 1, *self.store)
         self.arguments += pin(self.store[1])
         without = shutil.copytree(self.path("tls"), self.path("without"))
         os.remove(os.path.join(without, "signer.pem"))

@@ -55,7 +55,7 @@ class ByHand(unittest.TestCase):
 
     def new_store(self):
         """Initialises the store, and returns its id."""
-        outcome = self.init()
+        outcome = self.init("--key-is-unused")
         self.assertEqual(outcome.status, 0, outcome)
         store_id = done("store", "id", *self.store).out.strip()
         self.assertIn(f"its id is {store_id}", outcome.out)
@@ -120,6 +120,8 @@ class ByHand(unittest.TestCase):
         shutil.rmtree(self.path("store"))
         self.assert_refused(self.init("--store-id", pinned), "this store has no id")
         self.assert_refused(run(*self.servers["worker"], "--store-id", pinned), "this store has no id")
+        self.assert_refused(self.init(), "--key-is-unused")
+        self.assertFalse(os.path.exists(self.path("store")))
         other = self.new_store()
         for command in self.servers.values():
             self.assert_refused(
@@ -171,7 +173,7 @@ class ByHand(unittest.TestCase):
         self.new_store()
         self.assertFalse(os.path.exists(self.path("store/shards/03")))
         os.remove(self.path("store/network"))
-        self.assert_refused(self.init(), "this store was partly emptied")
+        self.assert_refused(self.init("--key-is-unused"), "this store was partly emptied")
 
     def test_a_damaged_id_or_network_is_named_and_can_be_written_again(self):
         pinned = ("--store-id", self.new_store())
@@ -222,6 +224,7 @@ class Local(unittest.TestCase):
         done(
             "store",
             "init",
+            "--key-is-unused",
             "--genesis",
             os.path.join(network.dir, "genesis.json"),
             "--validator",

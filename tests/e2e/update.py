@@ -39,7 +39,8 @@ class Validator:
                      "--accounts", "2", "--wallet", file("wallet.sqlite"), *secret)
         network = done("genesis", "check", file("genesis.json"), "--json").json["network"]
         self.earlier("keys", "certificates", file("tls"), "--workers", "2")
-        self.earlier("store", "init", "--genesis", file("genesis.json"), "--validator", "0", "--workers", "2",
+        confirmed = ["--key-is-unused"] if earlier == zef else []
+        self.earlier("store", "init", *confirmed, "--genesis", file("genesis.json"), "--validator", "0", "--workers", "2",
                      "--store", store)
         self.access = ["--store", store, "--tls", file("tls")]
         worker = ["--genesis", file("genesis.json"), "--key", file("keys/" + os.listdir(file("keys"))[0]), *secret,

@@ -179,7 +179,17 @@ class Rendered(Scenario):
     """The output of `helm template`, applied with the guide's command."""
 
     def initialise(self):
-        init = ("store", "init", "--genesis", self.path("genesis.json"), "--validator", 0, "--workers", 1)
+        init = (
+            "store",
+            "init",
+            "--key-is-unused",
+            "--genesis",
+            self.path("genesis.json"),
+            "--validator",
+            0,
+            "--workers",
+            1,
+        )
         done(*init, "--store", self.store, "--anchor", self.anchor)
         store_id = done("store", "id", "--store", self.store).out.strip()
         store = {"url": self.store, "anchor": self.anchor, "id": store_id, "credentialsSecret": "zef-store-credentials"}

@@ -74,7 +74,7 @@ class PublicBuckets(unittest.TestCase):
     def test_4_who_may_read_is_checked_before_a_store_is_used(self):
         private = [below(os.environ[name].split()[0], self.part) for name in ("ZEF_RGW_STORES", "ZEF_AZURE_STORES")]
         for closed, opened in zip(private, self.buckets):
-            init = ("store", "init", "--genesis", self.genesis, "--validator", 0, "--store")
+            init = ("store", "init", "--key-is-unused", "--genesis", self.genesis, "--validator", 0, "--store")
             refused = run(*init, below(opened, "new"))
             self.assertEqual(refused.status, 4, refused)
             self.assertIn("this store, with all the validator's data, is publicly readable", refused.err)

@@ -23,7 +23,7 @@ class Initialisation(unittest.TestCase):
         return "--store", os.environ[f"ZEF_{server}_STORE"].replace("?", "/initialised?")
 
     def init(self, server):
-        return run("store", "init", "--genesis", self.genesis, "--validator", 0, *self.store(server))
+        return run("store", "init", "--key-is-unused", "--genesis", self.genesis, "--validator", 0, *self.store(server))
 
     def test_seaweedfs_is_accepted(self):
         outcome = self.init("SEAWEEDFS")

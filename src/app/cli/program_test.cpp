@@ -326,7 +326,7 @@ TEST_F(Commands, a_store_is_prepared_once_and_refused_to_another_validator) {
   ASSERT_EQ(create_genesis().status, 0);
   const std::string url = "file://" + (directory / "store");
   const auto init = [&](const std::string& validator) {
-    return run({"store", "init", "--genesis", genesis, "--validator", validator, "--workers", "2", "--store", url});
+    return run({"store", "init", "--genesis", genesis, "--validator", validator, "--key-is-unused", "--store", url});
   };
   EXPECT_EQ(init("0").status, 0);
   EXPECT_EQ(init("0").status, 0) << "repeating it changes nothing";

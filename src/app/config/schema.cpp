@@ -19,8 +19,8 @@ namespace {
 // A confirmation must be given anew each time. The others select what one run does, or a local network.
 bool is_command_line_only(std::string_view key) {
   return key.starts_with("force") || key.starts_with("confirm") || key.starts_with("unsafe") ||
-         is_one_of(key, {"yes", "leave-behind", "raise-format", "config", "dir", "validator", "json", "once", "follow",
-                         "bundle", "html", "passphrase-fd", "drill-clock"});
+         is_one_of(key, {"yes", "leave-behind", "raise-format", "key-is-unused", "config", "dir", "validator", "json",
+                         "once", "follow", "bundle", "html", "passphrase-fd", "drill-clock"});
 }
 
 // These mean something else to each role, or cannot have one value in two processes.

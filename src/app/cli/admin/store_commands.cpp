@@ -127,6 +127,7 @@ struct InitFlags {
   std::uint64_t validator = 0;
   std::uint64_t workers = 2;
   bool newcomer = false;
+  bool key_is_unused = false;
   std::filesystem::path network;
   std::string anchor;
   bool accept_rollback_risk = false;
@@ -145,6 +146,11 @@ Result<void> run_init(const InitFlags& flags) {
     return invalid_usage(
         "--newcomer needs --network: a validator that does not know the current committee would trust a retired one");
   ZEF_TRY_ASSIGN(const auto& urls, flags.published.urls());
+  // A pinned store is only checked, and a newcomer's store refuses every key that may have voted.
+  if (!flags.key_is_unused && flags.unattended.until.empty() && flags.guard.id.empty() && !flags.newcomer)
+    return fail(ErrorKind::refused,
+                "a key that has voted with another store would vote twice with a new one. If this validator's key has "
+                "never voted, add --key-is-unused. Otherwise see docs/incidents/lost-store.md");
   // No server runs on a store without an anchor, so the enrolment may follow.
   if (!flags.anchor.empty())
     ZEF_TRY(check_rollback_protection(flags.anchor, flags.store.url, flags.accept_rollback_risk));
@@ -285,6 +291,9 @@ void add_store_commands(Program& program) {
   app.add_option("--validator", flags.validator, "Index of the validator in the committee, counting from 0")
       ->required();
   add_ranged(app, "--workers", flags.workers, 1, 1024, "Initial number of workers, which are named w0, w1, ...");
+  app.add_flag("--key-is-unused", flags.key_is_unused,
+               "Confirm that the validator's key has never voted, so that it may get an empty store. Required without "
+               "--newcomer, --until or --store-id");
   app.add_flag("--newcomer", flags.newcomer,
                "Initialise the store of a validator that joins in a later epoch. Needs --network "
                "(docs/operate/reconfiguration.md)");
@@ -293,8 +302,8 @@ void add_store_commands(Program& program) {
                  "that the validator rejects a forged epoch history");
   app.add_option(
       "--until", flags.unattended.until,
-      "For jobs that may be run again: the last day (YYYY-MM-DD, UTC, at most 7 days ahead) on which a store "
-      "without a pinned id may be initialised");
+      "Instead of --key-is-unused, for jobs that may be run again: the last day (YYYY-MM-DD, UTC, at most 7 days "
+      "ahead) on which a store without a pinned id may be initialised");
   app.add_option("--config-map", flags.unattended.config_map,
                  "In a Kubernetes pod: name of the ConfigMap that records the store's id. If the ConfigMap exists, the "
                  "store is only checked against that id");
