@@ -141,6 +141,7 @@ TextTable table_of(const client::CommitteeStatus& network) {
                grouped(one.totals->executed), grouped(one.behind),
                !one.votes()                ? "does not vote"
                : one.totals->conflicts > 0 ? "has evidence of equivocation"
+               : one.outdated              ? "votes only for older wallets"
                                            : "responds"});
   }
   return table;

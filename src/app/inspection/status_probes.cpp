@@ -131,6 +131,7 @@ Task<> NetworkAccess::probe(Duration time_max, client::SurveyEconomy economy, St
   view.epoch = *surveyed_;
   view.network_id = protocol::PinnedId::of_newest(network_).text();
   view.seen.quorum = view.network->quorum;
+  view.seen.quorum_is_outdated = view.network->outdated;
   view.seen.peers.clear();
   view.seen.awaits_seat = store_seat_ && !own_seat() && view.seen.retired.empty();
   for (const client::ValidatorStatus& one : view.network->validators)
@@ -140,6 +141,7 @@ Task<> NetworkAccess::probe(Duration time_max, client::SurveyEconomy economy, St
                                .error = one.responds() ? one.unfit : one.trouble,
                                .behind = one.behind,
                                .conflicts = one.totals ? one.totals->conflicts : 0,
+                               .outdated = one.outdated,
                                .resting = economy.resting == view.seen.peers.size(),
                                .vacant = one.vacant,
                                .awaited = view.seen.awaits_seat && store_seat_ == view.seen.peers.size()});
@@ -152,7 +154,8 @@ Task<> NetworkAccess::probe(Duration time_max, client::SurveyEconomy economy, St
   const protocol::Committee& committee = network_.newest().committee;
   unsigned __int128 seen_voting = 0;
   for (std::size_t i = 0; i < std::min<std::size_t>(view.seen.peers.size(), committee.size()); ++i)
-    if (view.network->validators[i].votes() && !view.seen.peers[i].resting)
+    if (view.network->validators[i].votes() && !view.seen.peers[i].resting &&
+        (view.network->outdated || !view.seen.peers[i].outdated))
       seen_voting += committee.validators()[i].weight;
   view.seen.quorum_needs_rester = economy.resting && view.seen.quorum && seen_voting < committee.quorum();
 }

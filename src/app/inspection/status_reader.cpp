@@ -196,7 +196,7 @@ Task<> StatusReader::read_peers(Depth depth, StatusView& view) {
   economy.awaits_starts = depth != Depth::quick && !url_is_silent;  // which has had its time
   economy.own = network_->own_seat();
   // If its address is closed, a query reveals the cause.
-  if (depth != Depth::doctor && view.seen.single && view.seen.single->resting) {
+  if (depth != Depth::doctor && view.seen.upgraded && view.seen.single && view.seen.single->resting) {
     const bool open = co_await network_->reaches_own_address(time_max, store_mark_);
     if (open) economy.resting = network_->own_seat();
     economy.awaits_starts &= open;
@@ -328,6 +328,7 @@ Task<Result<StatusView>> StatusReader::read(Depth depth) {
   if (depth != Depth::doctor) co_await read_bucket_rules(view);  // the doctor reports all rules itself
   view.seen.known_conflicts = known_conflicts_;
   ZEF_CO_TRY_SET(view.store_format, co_await ledger::check_format(access_.loop, store_));
+  view.seen.upgraded = view.store_format == ledger::store_format;
   ZEF_CO_TRY(co_await read_rollback_risk(view));
   if (network_ != nullptr) ZEF_CO_TRY(co_await network_->follow(store_));
   ZEF_CO_TRY(co_await read_processes(view));

@@ -11,8 +11,15 @@ namespace zef::protocol {
 
 inline constexpr Epoch probe_epoch{std::numeric_limits<std::uint64_t>::max()};
 
-// The epoch never ends, so this is refused: as Unavailable by a validator that has lost votes. Any other refusal comes
-// from one that works.
+// The epoch never begins, so this is refused: as Unavailable by a validator that has lost votes, and as Malformed or
+// NotSupportedYet by one that takes no attempts. Any other refusal comes from one that works.
+[[nodiscard]] inline SubmitAttempt attempt_probe() {
+  SubmitAttempt query{};
+  query.order.order.request = {probe_epoch, Uid::genesis(0), SequenceNumber(0), {}, Skip{}};
+  return query;
+}
+
+// Reveals the lost votes of a validator that takes no attempts.
 [[nodiscard]] inline AskStanding vote_probe() { return {Uid::genesis(0), probe_epoch, {}}; }
 
 // The response is signed. The nonce is the time, so that a recorded response does not count.
@@ -23,6 +30,8 @@ inline constexpr Epoch probe_epoch{std::numeric_limits<std::uint64_t>::max()};
 }
 
 [[nodiscard]] inline bool is_probe(const Query& query) {
+  if (const auto* attempt = std::get_if<SubmitAttempt>(&query))
+    return attempt->order.order.request.epoch == probe_epoch;
   if (const auto* standing = std::get_if<AskStanding>(&query)) return standing->epoch == probe_epoch;
   if (const auto* read = std::get_if<QueryAccount>(&query))
     return read->account == Uid::genesis(0) &&

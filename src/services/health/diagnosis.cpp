@@ -177,7 +177,9 @@ void diagnose_single(const Observation& seen, Findings& found) {
         passed(Check::workers, single.resting ? "the single process is at rest" : "the single process serves"));
 }
 
-bool was_seen_voting(const PeerSeen& peer) { return peer.error.empty() && !peer.resting && !peer.vacant; }
+bool was_seen_voting(const PeerSeen& peer) {
+  return peer.error.empty() && !peer.outdated && !peer.resting && !peer.vacant;
+}
 
 Finding lack_of_seat(const std::vector<PeerSeen>& peers) {
   const auto seat = std::ranges::find(peers, true, &PeerSeen::awaited);
@@ -187,6 +189,13 @@ Finding lack_of_seat(const std::vector<PeerSeen>& peers) {
                    ? fmt::format(": another key votes for {} at {}", seat->name, seat->address)
                    : fmt::format(": clients get no vote from {} at {}: {}", seat->name, seat->address, seat->error);
   return failure(Cause::no_seat, message);
+}
+
+Finding lack_of_upgrade(const PeerSeen& peer, bool upgraded) {
+  const std::string what = fmt::format("{} at {} gives current wallets no vote", peer.name, peer.address);
+  if (peer.own && upgraded)
+    return failure(Cause::own_address_silent, what + ": one of its balancers or workers has not been upgraded");
+  return warning(peer.own ? Cause::upgrade_due : Cause::peer_down, what + ": it has not been upgraded");
 }
 
 void diagnose_peers(const Observation& seen, Purpose purpose, Findings& found) {
@@ -205,11 +214,14 @@ void diagnose_peers(const Observation& seen, Purpose purpose, Findings& found) {
       found.push_back(
           failure(Cause::own_address_silent,
                   fmt::format("clients get no vote from this validator at {}: {}", peer.address, peer.error)));
+    if (peer.outdated && peer.error.empty()) found.push_back(lack_of_upgrade(peer, seen.upgraded));
     if (peer.own && peer.behind > behind_max && !seen.lag)
       found.push_back(
           warning(Cause::validator_lags, fmt::format("this validator is {} requests behind the others", peer.behind)));
   }
-  if (seen.quorum_needs_rester)
+  if (seen.quorum && seen.quorum_is_outdated)
+    found.push_back(warning(Cause::no_quorum, "current wallets cannot pay until more validators have been upgraded"));
+  else if (seen.quorum_needs_rester)
     found.push_back(skipped(Check::peers, "a quorum needs this validator, which rests and was not asked for a vote"));
   else if (seen.quorum)
     found.push_back(passed(Check::peers, fmt::format("{} of {} validators vote, which is a quorum",

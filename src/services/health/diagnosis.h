@@ -63,9 +63,10 @@ struct PeerSeen {
   std::string error{};  // why it cannot help to confirm a payment; empty: it can
   std::uint64_t behind = 0;
   std::uint64_t conflicts = 0;
-  bool resting = false;  // it is ready and its address is open, but it was not asked for a vote
-  bool vacant = false;   // it has left the committee, and was not asked
-  bool awaited = false;  // this validator's key is to replace the seat's key, as in a recovery; excludes `own`
+  bool outdated = false;  // it gives only wallets of earlier releases its vote
+  bool resting = false;   // it is ready and its address is open, but it was not asked for a vote
+  bool vacant = false;    // it has left the committee, and was not asked
+  bool awaited = false;   // this validator's key is to replace the seat's key, as in a recovery; excludes `own`
 };
 
 // What the healer reports while its validator is not level (H6).
@@ -92,6 +93,7 @@ struct Observation {
   std::size_t orphans = 0;  // shards without a running owner
   bool started = true;      // some shard has had an owner
   bool pool = false;
+  bool upgraded = false;                         // the store is known to have the current format
   bool lost_votes = false;                       // by the record in the store
   std::string retired{};                         // set if the committee has replaced or removed the store's key
   std::string leak{};                            // set if the store is publicly readable
@@ -112,6 +114,7 @@ struct Observation {
   bool needs_healer = false;  // it has an open consent or an unfinished sweep
   bool is_outgoing = false;   // the key has lost its seat, which is vacant or has a member that votes (H13)
   bool quorum = false;
+  bool quorum_is_outdated = false;   // too few members have been upgraded for current wallets
   bool quorum_needs_rester = false;  // there is a quorum only if a peer that was not asked votes
 
   // Shards for which no payment can get this validator's vote.

@@ -163,6 +163,15 @@ TEST_F(Diagnosis, fails_without_a_quorum_or_its_own_address_but_not_for_one_peer
   EXPECT_THAT(status(), ElementsAre("failure own_address_silent", "failure no_quorum", "warning peer_down"));
 }
 
+TEST_F(Diagnosis, fails_if_it_gives_current_wallets_no_vote_although_its_store_is_upgraded) {
+  seen.peers[0].outdated = true;
+  EXPECT_THAT(status(), ElementsAre("warning upgrade_due"));
+  seen.peers[1].outdated = seen.quorum_is_outdated = true;
+  EXPECT_THAT(status(), ElementsAre("warning upgrade_due", "warning no_quorum", "warning peer_down"));
+  seen.upgraded = true;
+  EXPECT_THAT(doctor(), ElementsAre("failure own_address_silent", "warning no_quorum", "warning peer_down"));
+}
+
 TEST_F(Diagnosis, takes_rest_for_health_and_silence_for_an_outage) {
   make_single({.resting = true});
   EXPECT_THAT(doctor(), IsEmpty());

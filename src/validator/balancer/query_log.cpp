@@ -1,24 +1,12 @@
 #include "balancer/query_log.h"
 
-#include <limits>
-
 #include "balancer/route.h"
 #include "protocol/log_facts.h"
+#include "protocol/probes.h"
 
 namespace zef::balancer {
 
 using namespace protocol;
-
-namespace {
-
-// Every controller of the network sends one every 10 s, to learn whether this validator votes (client/quorum/survey.cpp).
-bool is_vote_probe(ByteView query) {
-  const auto decoded = codec::decode<Query>(query);
-  const auto* ask = decoded ? std::get_if<AskStanding>(&*decoded) : nullptr;
-  return ask != nullptr && ask->epoch.value() == std::numeric_limits<std::uint64_t>::max();
-}
-
-}  // namespace
 
 void QueryLog::answered(ByteView query, ByteView answer, Duration time, const std::string& worker) {
   const bool refused = is_refusal(answer);
@@ -28,7 +16,9 @@ void QueryLog::answered(ByteView query, ByteView answer, Duration time, const st
   if (!log::enabled(log::Level::warning)) return;
   const auto decoded = codec::decode<Answer>(answer);
   const auto* refusal = decoded ? std::get_if<Refused>(&*decoded) : nullptr;
-  if (refusal && !debug && std::holds_alternative<WrongEpoch>(refusal->why) && is_vote_probe(query)) return;
+  // Every controller of the network sends a probe every 10 s.
+  if (refusal && !debug && std::holds_alternative<WrongEpoch>(refusal->why))
+    if (const auto asked = codec::decode<Query>(query); asked && is_probe(*asked)) return;
   const std::string kind = refusal ? fmt::format("query refused: {}", name_of(refusal->why)) : "slow answer";
   // An unserved shard is the validator's fault, not the client's.
   const bool nobody = refusal && std::holds_alternative<Unavailable>(refusal->why);

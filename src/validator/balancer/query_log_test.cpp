@@ -4,6 +4,7 @@
 
 #include "base/testing/manual_executor.h"
 #include "protocol/log_facts.h"
+#include "protocol/probes.h"
 #include "protocol/testing/fixture.h"
 
 namespace zef::balancer {
@@ -58,6 +59,8 @@ TEST_F(QueryLogTest, the_expected_refusal_of_a_vote_probe_gets_no_line) {
   const Bytes wrong_epoch = codec::encode(Answer(Refused{WrongEpoch{first_epoch}}));
   EXPECT_NE(logged(wrong_epoch, 1ms), "");
   query = codec::encode(Query(AskStanding{net.uid(0), Epoch(UINT64_MAX), {}}));
+  EXPECT_EQ(logged(wrong_epoch, 1ms), "");
+  query = codec::encode(Query(attempt_probe()));
   EXPECT_EQ(logged(wrong_epoch, 1ms), "");
 }
 

@@ -189,7 +189,7 @@ Task<void> QuorumDriver::Impl::ask_again_for_vote(std::shared_ptr<Submission> su
         break;
       } else {
         if (std::holds_alternative<Malformed>(refusal) && std::holds_alternative<RoundVote>(submission->wanted))
-          refusal = NotSupportedYet{"attempts, until this validator's operator upgrades it"};
+          refusal = NotSupportedYet{"attempts"};
         if (submission->can_attempt &&
             (is_permanent(refusal) || std::holds_alternative<PreviousRequestPending>(refusal)))
           submission->rivals.push_back({});  // an attempt will learn the rival

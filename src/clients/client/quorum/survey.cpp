@@ -41,9 +41,15 @@ Task<> Survey::ask_totals(std::size_t index, Duration time_max, ValidatorStatus&
 }
 
 Task<> Survey::probe_vote(std::size_t index, Duration time_max, ValidatorStatus& status) {
-  const auto answer = co_await validators_[index]->ask(vote_probe(), time_max);
-  const auto* refused = answer ? std::get_if<Refused>(&*answer) : nullptr;
-  if (const auto* unavailable = refused != nullptr ? std::get_if<Unavailable>(&refused->why) : nullptr)
+  auto answer = co_await validators_[index]->ask(attempt_probe(), time_max);
+  const auto refusal = [&answer]() -> const Refusal* {
+    const auto* refused = answer ? std::get_if<Refused>(&*answer) : nullptr;
+    return refused != nullptr ? &refused->why : nullptr;
+  };
+  status.outdated = refusal() != nullptr && holds_any<Malformed, NotSupportedYet>(*refusal());
+  memories_[index].outdated = status.outdated;
+  if (status.outdated) answer = co_await validators_[index]->ask(vote_probe(), time_max);
+  if (const auto* unavailable = std::get_if<Unavailable>(refusal()))
     status.unfit = unavailable->why;
   else if (!answer && status.unfit.empty())
     status.unfit = "no response to a request for a vote: " + answer.error().message;
@@ -76,6 +82,7 @@ Task<> Survey::ask(std::size_t index, Duration time_max, SurveyEconomy economy, 
   };
   status.spared = economy.resting == index || (economy.only_failed && memory.voted_at) ||
                   (net::is_http(validators_[index]->address()) && lasts(memory.voted_at, economy.hosted_lasts));
+  status.outdated = memory.outdated && economy.resting != index;
   if (status.spared) co_return;
   const std::size_t probes = lasts(memory.signed_at, economy.signature_lasts) ? 2 : 3;
   co_await in_parallel(executor_, probes, probes, [&](std::size_t i) {
@@ -88,10 +95,19 @@ Task<> Survey::ask(std::size_t index, Duration time_max, SurveyEconomy economy, 
     memory.signed_at = memory.voted_at = std::nullopt;
 }
 
+bool Survey::is_outdated(const std::vector<ValidatorStatus>& statuses) const {
+  Weight others = 0;
+  for (std::size_t i = 0; i < statuses.size(); ++i)
+    if (!statuses[i].outdated) others += validators_[i]->weight();
+  return others < network_.committee.quorum();
+}
+
 bool Survey::is_quorum(const std::vector<ValidatorStatus>& statuses, bool counts_spared) const {
+  const bool counts_outdated = is_outdated(statuses);
   Weight voting = 0;
   for (std::size_t i = 0; i < statuses.size(); ++i)
-    if (statuses[i].votes() && (counts_spared || !statuses[i].spared)) voting += validators_[i]->weight();
+    if (statuses[i].votes() && (counts_spared || !statuses[i].spared) && (counts_outdated || !statuses[i].outdated))
+      voting += validators_[i]->weight();
   return voting >= network_.committee.quorum();
 }
 
@@ -132,6 +148,7 @@ Task<CommitteeStatus> Survey::probe(Duration time_max, SurveyEconomy economy) {
     status.behind = executed - std::min(executed, memories_[i].executed.value_or(executed));
   }
   all.quorum = is_quorum(all.validators, /*counts_spared=*/true);
+  all.outdated = is_outdated(all.validators);
   co_return all;
 }
 

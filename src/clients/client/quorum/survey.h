@@ -21,6 +21,7 @@ struct ValidatorStatus {
   Duration latency{};            // of its response
   std::uint64_t behind = 0;      // requests that others have executed and it has not
   std::string unfit{};           // why it does not vote with its seat's key, although it responds
+  bool outdated = false;         // it takes no attempts, so only wallets of earlier releases get its vote
   bool spared = false;           // it was not queried, and counts as voting (SurveyEconomy)
   bool vacant = false;           // it has left the committee, and was not queried
 
@@ -31,6 +32,8 @@ struct ValidatorStatus {
 struct CommitteeStatus {
   std::vector<ValidatorStatus> validators;  // in the order of the committee
   bool quorum = false;                      // enough of them vote for payments to be confirmed
+  // Too many are outdated for current wallets ever to have paid. Only then do the outdated ones count for `quorum`.
+  bool outdated = false;
 };
 
 // Limits the cost of repeated surveys to the validators. A failed result is never reused.
@@ -63,8 +66,10 @@ class Survey {
     std::optional<MonotonicTime> voted_at;  // when it last passed all probes
     std::optional<std::uint64_t> executed;  // at its last response
     bool failed = false;                    // in the last probe, so the next one does not wait for a cold start
+    bool outdated = false;                  // at its last probe
   };
   Task<> ask(std::size_t index, Duration time_max, SurveyEconomy economy, ValidatorStatus& status);
+  [[nodiscard]] bool is_outdated(const std::vector<ValidatorStatus>& statuses) const;
   [[nodiscard]] bool is_quorum(const std::vector<ValidatorStatus>& statuses, bool counts_spared) const;
   Task<> ask_hosted_again(Duration time_max, SurveyEconomy economy, std::vector<ValidatorStatus>& statuses);
   Task<> ask_totals(std::size_t index, Duration time_max, ValidatorStatus& status);

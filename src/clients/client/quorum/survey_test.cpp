@@ -81,7 +81,7 @@ class Crippled {
 TEST_F(SurveyTest, does_not_count_a_validator_that_responds_but_cannot_sign_or_vote) {
   net.set_away(1, true);
   const Crippled<QueryAccount> without_key(net);
-  const Crippled<AskStanding> without_votes(net);
+  const Crippled<SubmitAttempt> without_votes(net);
   for (const auto& addresses : {without_key.addresses(), without_votes.addresses()}) {
     Survey other(net.executor, *net.transport, net.network.network(), addresses);
     for (int i = 0; i < 2; ++i) {  // a failure is never taken for a signature that lasts
@@ -92,6 +92,27 @@ TEST_F(SurveyTest, does_not_count_a_validator_that_responds_but_cannot_sign_or_v
       EXPECT_FALSE(seen.quorum);
     }
   }
+}
+
+TEST_F(SurveyTest, counts_a_validator_that_takes_no_attempts_only_while_current_wallets_could_never_pay) {
+  net[0].refuse<SubmitAttempt>(NotSupportedYet{});
+  CommitteeStatus seen = probe();
+  EXPECT_TRUE(seen.validators[0].outdated && seen.quorum && !seen.outdated);
+  net.set_away(1, true);
+  EXPECT_FALSE(probe().quorum);
+  EXPECT_FALSE(net.run(survey.probe(std::chrono::seconds(1), {.only_failed = true})).quorum);
+  net[2].refuse<SubmitAttempt>(Malformed{});
+  seen = probe();
+  EXPECT_TRUE(seen.quorum && seen.outdated);
+}
+
+TEST_F(SurveyTest, finds_the_lost_votes_of_a_validator_that_takes_no_attempts) {
+  net[0].intercept([](const Query& query) -> std::optional<Answer> {
+    if (std::holds_alternative<SubmitAttempt>(query)) return Refused{NotSupportedYet{}};
+    if (std::holds_alternative<AskStanding>(query)) return Refused{Unavailable{"lost votes"}};
+    return std::nullopt;
+  });
+  EXPECT_EQ(probe().validators[0].unfit, "lost votes");
 }
 
 TEST_F(SurveyTest, counts_only_a_signature_of_the_seated_key) {

@@ -173,8 +173,7 @@ Tick::Prepared Tick::prepare_query(FromClient& message) {
   stale_route_ |= owned == nullptr;
   if (!owned) return refuse(Moved{prepared.shard});
   ++owned->work;  // reads and refusals cost time too
-  if (!parts_.format.has_rounds() && needs_rounds(query))
-    return refuse(NotSupportedYet{"attempts, until this validator's operator runs 'zef store upgrade'"});
+  if (!parts_.format.has_rounds() && needs_rounds(query)) return refuse(NotSupportedYet{"attempts"});
   if (asks_for_vote(query) && parts_.lost_votes.any())  // unconfirmed: a successor may have voted, and can answer
     return refuse(
         Unavailable{parts_.lost_votes.confirmed()
