@@ -79,8 +79,12 @@ class Fees(Founded):
             self.servers[name].stop()
         self.assertIn("gamma does not report it", approve(proposal, "gamma").err)
         self.assertIn("gamma", status("gamma")["proposals"][0]["approved"], "status reads the store")
-        for name in ("beta", "gamma"):
-            self.start(name)
+        self.start("beta")
+        Path("unreadable.json").write_text("")
+        without_healer = self.start("gamma", "--network", "unreadable.json")
+        self.assertEqual(status("gamma").get("cause"), "no_healer")
+        without_healer.stop()
+        self.start("gamma")
         await_epoch(1, *NAMES)
 
     def test_mistakes_are_refused_before_anything_is_signed(self):

@@ -297,7 +297,7 @@ class Single(Fixture):
         wait_until(lambda: validator.page("validator", "/readyz") == (200, "rests\n"), "it rests")
         status = done("status", "--once", "--json", *flags, "--network", validator.network).json
         causes = [finding["cause"] for finding in status["findings"]]
-        self.assertEqual((status["mode"], status["state"], causes), ("single", "rests", []))
+        self.assertEqual((status["mode"], status["state"], causes), ("single", "rests", ["no_healer"]))
         addresses = [process["metrics"] for process in status["processes"]]
         self.assertEqual(addresses, [validator.servers["validator"].line["metrics"]])
         self.assertRegex(validator.page("validator", "/metrics")[1], r"zef_validator_awake\S* 0")

@@ -87,7 +87,7 @@ class ServerPages {
   // Faults that only the survey of the committee finds. An empty function ends this.
   void watch_committee(std::function<std::vector<ledger::peer::WorkerFault>()> known) { committee_ = std::move(known); }
   // Added to every response of /readyz.
-  void identify(std::string header, std::string value) { identity_ = {{std::move(header), std::move(value)}}; }
+  void identify(std::string header, std::string value) { identity_.emplace_back(std::move(header), std::move(value)); }
   // At rest a process is ready, and is tested only if a fault is known.
   void resting(bool resting) { resting_ = resting; }
   void rollback_unprotected(bool unprotected) { rollback_unprotected_ = unprotected; }

@@ -266,6 +266,7 @@ Task<health::SingleSeen> ask_single_process(Executor& executor, std::string url,
   if (!ready && (page->status != 503 || (mark.empty() && marking == Mark::required)))
     co_return unanswered(fmt::format("the response (status {}) is not that of a 'zef validator'", page->status));
   seen.resting = ready && body == "rests\n";
+  seen.heals = page->header(no_healer_header).empty();
   seen.worker.faults = faults_in(*page, ready ? "" : body);
   if (!ready && seen.worker.serves()) seen.worker.faults.push_back({"", "it is not ready, and gives no reason"});
   if (const auto ms = parse_integer<std::uint64_t>(page->header(daemon::clock_header)))

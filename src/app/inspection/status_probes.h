@@ -84,6 +84,9 @@ class WorkerProbe {
   std::map<ledger::WorkerId, std::unique_ptr<net::RpcClient>> links_;
 };
 
+// In the response of /readyz of a `zef validator` that runs no healer.
+inline constexpr const char* no_healer_header = "Zef-No-Healer";
+
 enum class Port { metrics, external };  // the second is reached as by clients, through the environment's proxy
 // Whether a response must name its store. That of a `zef validator` does, except while it starts.
 enum class Mark { optional, required };

@@ -120,6 +120,10 @@ void diagnose_workers(const Observation& seen, Purpose purpose, Findings& found)
     found.push_back(passed(Check::workers, fmt::format("every shard has a running worker ({} in all)", responding)));
 }
 
+bool lags_by_more_than(const Observation& seen, std::uint64_t requests) {
+  return std::ranges::any_of(seen.peers, [requests](const PeerSeen& it) { return it.own && it.behind > requests; });
+}
+
 void diagnose_lease(const Observation& seen, Purpose purpose, Findings& found) {
   const LeaseSeen& lease = seen.lease;
   if (lease.flapping)
@@ -130,9 +134,7 @@ void diagnose_lease(const Observation& seen, Purpose purpose, Findings& found) {
   if (!seen.started) return found.push_back(skipped(Check::lease, "the validator has not started yet"));
   const std::string effect = seen.pool ? "a pool cannot replace a crashed worker without one"
                                        : "failover, autoscaling and healing have stopped";
-  const bool is_needed = seen.pool || seen.needs_healer || std::ranges::any_of(seen.peers, [](const PeerSeen& it) {
-                           return it.own && it.behind > behind_max;
-                         });
+  const bool is_needed = seen.pool || seen.needs_healer || lags_by_more_than(seen, behind_max);
   if (lease.holder.empty())
     return found.push_back(failure_if(is_needed, Cause::no_controller, "no controller holds the lease: " + effect));
   // A leader that was killed leaves its name in the lease.
@@ -231,6 +233,15 @@ void diagnose_peers(const Observation& seen, Purpose purpose, Findings& found) {
     found.push_back(failure_if(
         expected, Cause::no_quorum,
         fmt::format("no quorum of validators responds: payments cannot become final without {}", listed(down))));
+}
+
+// A missing controller may be restarting, but this lasts, so any lag is a failure. An older store has no healer anyway.
+void diagnose_healer(const Observation& seen, Findings& found) {
+  const bool lacks_one = seen.single ? !seen.single->heals : !seen.lease.holder.empty() && !seen.lease.heals;
+  if (!lacks_one || !seen.upgraded || std::ranges::count(found, Cause::no_controller, &Finding::cause) > 0) return;
+  found.push_back(failure_if(seen.needs_healer || lags_by_more_than(seen, 0), Cause::no_healer,
+                             fmt::format("{} runs no healer, so this validator does not catch up, adopt or sweep",
+                                         seen.single ? "the single process" : seen.lease.holder)));
 }
 
 void diagnose_sweep(const Observation& seen, Findings& found) {
@@ -341,6 +352,7 @@ Findings diagnose(const Observation& seen, Purpose purpose) {
     found.push_back(skipped(Check::peers, "needs --genesis and --network"));
   else
     diagnose_peers(seen, purpose, found);
+  diagnose_healer(seen, found);
   diagnose_sweep(seen, found);
   if (seen.lag) found.push_back(diagnose_lag(*seen.lag));
   diagnose_equivocation(seen, found);

@@ -44,6 +44,7 @@ struct LeaseSeen {
   std::string holder{};    // empty: released, or never held
   unsigned takeovers = 0;  // after expiry, in the last five minutes
   bool flapping = false;
+  bool heals = true;               // the holder runs a healer
   std::optional<bool> responds{};  // whether the holder renewed the lease on request; empty if it was not asked
 };
 
@@ -51,6 +52,7 @@ struct LeaseSeen {
 struct SingleSeen {
   WorkerSeen worker{.name = "the validator"};
   bool resting = false;
+  bool heals = true;  // it runs a healer
 
   [[nodiscard]] bool responds() const { return worker.silence.empty(); }
 };

@@ -249,6 +249,19 @@ TEST_F(Diagnosis, fails_without_a_controller_once_its_healer_is_needed) {
   EXPECT_THAT(status(), ElementsAre("failure no_controller", "warning validator_lags"));
 }
 
+TEST_F(Diagnosis, fails_on_a_process_without_a_healer_once_one_is_needed) {
+  seen.lease.heals = false;
+  EXPECT_THAT(status(), IsEmpty()) << "a store of format 5 has none";
+  seen.upgraded = true;
+  EXPECT_THAT(doctor(), ElementsAre("warning no_healer"));
+  seen.peers[0].behind = 1;
+  EXPECT_THAT(status(), ElementsAre("failure no_healer"));
+  seen.peers[0].behind = 0;
+  seen.needs_healer = true;
+  make_single({.heals = false});
+  EXPECT_THAT(status(), ElementsAre("failure no_healer"));
+}
+
 TEST_F(Diagnosis, fails_on_its_own_evidence_of_equivocation_until_the_count_is_acknowledged) {
   seen.peers[1].conflicts = 2;
   EXPECT_THAT(status(), ElementsAre("warning equivocation"));

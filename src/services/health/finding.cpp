@@ -107,6 +107,9 @@ CauseInfo info_of(Cause cause) {
           "Find out why controllers pause, restart or wait for the store (docs/incidents/alerts.md#lease-flapping)"};
     case Cause::no_controller:
       return {"no_controller", lease, "Start 'zef controller' (docs/incidents/alerts.md#no-controller)"};
+    case Cause::no_healer:
+      return {"no_healer", lease,
+              "Restart it with this release, --genesis and --network (docs/incidents/alerts.md#validator-lags)"};
     case Cause::clock_skew:
       return {"clock_skew", clock, "Synchronise the clocks of both machines, for example with NTP"};
     case Cause::no_seat:

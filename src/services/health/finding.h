@@ -63,6 +63,7 @@ enum class Cause {
   worker_silent,
   lease_flapping,
   no_controller,
+  no_healer,
   clock_skew,
   no_seat,
   own_address_silent,

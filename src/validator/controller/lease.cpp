@@ -78,6 +78,12 @@ Task<bool> Lease::write(std::optional<store::Tag> over, LeaseObject object) {
   co_return true;
 }
 
+LeaseObject Lease::mine_after(const LeaseObject& previous) const {
+  LeaseObject mine{.holder = me_, .name = options_.name, .counter = previous.counter + 1};
+  if (options_.heals) mine.version = healing_lease_version;
+  return mine;
+}
+
 // Handles a lease that this process holds.
 Task<bool> Lease::keep(store::Tag over, const LeaseObject& found, MonotonicTime read) {
   if (found.nonce != written_ && found.nonce != tried_) watched_ = read;
@@ -85,8 +91,7 @@ Task<bool> Lease::keep(store::Tag over, const LeaseObject& found, MonotonicTime 
     confirmed_ = read;
     co_return true;
   }
-  LeaseObject next{.holder = me_, .name = options_.name, .counter = found.counter + 1};
-  co_return co_await write(std::move(over), std::move(next));
+  co_return co_await write(std::move(over), mine_after(found));
 }
 
 bool Lease::holder_must_write() const { return knocked_ && executor_.now() - *knocked_ < options_.watched_for * 3 / 4; }
@@ -103,8 +108,7 @@ Task<void> Lease::watch(store::Tag over, LeaseObject found, MonotonicTime read) 
   const Duration timeout = options_.expires + 3 * renewal_time();
   const bool expired = holder_must_write() && read - std::max(*changed_, watching_since_) >= timeout;
   if (expired || found.holder == decltype(found.holder){}) {
-    LeaseObject mine{.holder = me_, .name = options_.name, .counter = found.counter + 1};
-    co_await write(std::move(over), std::move(mine));
+    co_await write(std::move(over), mine_after(found));
   } else if (!is_knock(found) && (!knocked_ || read - *knocked_ >= options_.watched_for / 2)) {
     const MonotonicTime begun = executor_.now();
     const auto written = co_await put(std::move(over), knock_on(std::move(found), rng_));
@@ -117,10 +121,7 @@ Task<bool> Lease::poll() {
   auto got = co_await store_.get(lease_key);
   if (!got) co_return true;
   note_request_time(get_time_, executor_.now() - read, options_.expires / 2);
-  if (!*got) {
-    LeaseObject mine{.holder = me_, .name = options_.name, .counter = seen_.counter + 1};
-    co_return co_await write(std::nullopt, std::move(mine));
-  }
+  if (!*got) co_return co_await write(std::nullopt, mine_after(seen_));
   // An undecodable lease is free.
   const LeaseObject found = codec::decode<LeaseObject>((*got)->bytes).value_or(LeaseObject{});
   observe(found);

@@ -29,6 +29,9 @@
 
 namespace zef::controller {
 
+// A lease has version 2 if its holder runs a healer, and otherwise 1. Only monitoring reads it.
+inline constexpr std::uint32_t healing_lease_version = 2;
+
 struct LeaseObject {
   std::uint32_t version = 1;
   FixedBytes<struct HolderIdTag, 16> holder{};   // random per process; zeros: released
@@ -47,7 +50,8 @@ inline constexpr const char* lease_key = "controller/lease";
 [[nodiscard]] bool is_knock(const LeaseObject& lease);
 
 struct LeaseOptions {
-  std::string name;  // "w0 at 10.0.0.7"
+  std::string name;    // "w0 at 10.0.0.7"
+  bool heals = false;  // the process runs a healer while it leads
   Duration expires = std::chrono::seconds(5);
   Duration margin = std::chrono::seconds(1);        // the holder steps down this much earlier
   Duration watched_for = std::chrono::minutes(10);  // after a knock; a standby knocks twice in this time
@@ -78,6 +82,7 @@ class Lease {
   Task<bool> keep(store::Tag over, const LeaseObject& found, MonotonicTime read);
   Task<bool> write(std::optional<store::Tag> over, LeaseObject object);
 
+  [[nodiscard]] LeaseObject mine_after(const LeaseObject& previous) const;
   Task<void> watch(store::Tag over, LeaseObject found, MonotonicTime read);
   Task<Result<bool>> put(std::optional<store::Tag> over, LeaseObject object);
   void observe(const LeaseObject& object);

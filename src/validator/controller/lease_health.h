@@ -24,6 +24,7 @@ inline constexpr unsigned lease_flapping_from = 3;  // takeovers in the window
 struct LeaseHealth {
   std::string holder;      // empty: released, or never held. A holder that was killed stays here
   unsigned takeovers = 0;  // of an expired lease, in the window
+  bool heals = false;      // the holder runs a healer
   [[nodiscard]] bool flapping() const { return takeovers >= lease_flapping_from; }
 };
 

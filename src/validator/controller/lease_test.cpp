@@ -55,6 +55,18 @@ TEST_F(LeaseTest, a_lease_that_stands_still_is_taken_after_its_holder_has_stoppe
   EXPECT_TRUE(second.held());
 }
 
+TEST_F(LeaseTest, says_whether_its_holder_runs_a_healer) {
+  const auto heals = [this] { return executor.run_until(read_lease_health(executor, *store)).value().heals; };
+  Lease healing{executor, rng, *store, {.name = "healing", .heals = true}};
+  tick(healing);
+  tick(first);  // knocks
+  EXPECT_TRUE(heals());
+  executor.run_until(healing.give_up());
+  tick(first);
+  ASSERT_TRUE(first.held());
+  EXPECT_FALSE(heals());
+}
+
 TEST_F(LeaseTest, one_who_has_just_come_watches_for_as_long_as_anybody) {
   tick(first);
   executor.advance(seconds(100));  // nobody knows for how long it stood still

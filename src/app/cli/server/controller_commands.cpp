@@ -63,6 +63,7 @@ Result<controller::ControllerOptions> options_of(const ControllerFlags& flags) {
   char host[256] = "";
   (void)::gethostname(host, sizeof host - 1);
   options.lease.name = fmt::format("{} {} at {}", flags.name, ::getpid(), host);
+  options.lease.heals = !flags.network.empty();
   options.failure_detector.busy_max = std::max(options.failure_detector.busy_max, options.failure_detector.stall);
   return options;
 }

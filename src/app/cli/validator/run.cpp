@@ -128,6 +128,7 @@ std::unique_ptr<inspection::NetworkAccess> open_network(net::Loop& loop, const p
 Task<Result<void>> serve_single(ServerProcess& process, SingleValidator& validator, const HttpFlags::Listener& http,
                                 inspection::NetworkAccess* network, inspection::StatusView& view,
                                 const SingleFlags& flags, protocol::PublicKey key) {
+  if (network == nullptr) process.pages->identify(inspection::no_healer_header, "1");
   ZEF_CO_TRY_ASSIGN(const auto& real, validator.listen());
   ZEF_CO_TRY(co_await validator.start());
   process.stop.serving();
