@@ -130,6 +130,9 @@ void show_healer(const migration::HealerStatus* status, WallTime now, StatusView
   view.healer = status != nullptr ? std::optional(*status) : std::nullopt;
   view.seen.lag.reset();
   view.seen.sweep.reset();
+  // The others may have decided the epoch since.
+  const bool vote_fails = status != nullptr && status->vote_fails && (!view.network || !view.proposals.empty());
+  view.seen.failed_vote = vote_fails ? status->adoption_awaits : "";
   if (const auto* sweep = status != nullptr ? &status->sweep : nullptr; sweep != nullptr && sweep->swept < sweep->epoch)
     view.seen.sweep = {.idle_for = now - from_unix_ms(sweep->advanced_ms),
                        .obstacle = sweep->obstacles.empty() ? "" : sweep->obstacles.front()};

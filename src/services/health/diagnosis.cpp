@@ -353,6 +353,8 @@ Findings diagnose(const Observation& seen, Purpose purpose) {
   else
     diagnose_peers(seen, purpose, found);
   diagnose_healer(seen, found);
+  if (!seen.failed_vote.empty())
+    found.push_back(failure(Cause::vote_fails, "the next epoch waits for " + seen.failed_vote));
   diagnose_sweep(seen, found);
   if (seen.lag) found.push_back(diagnose_lag(*seen.lag));
   diagnose_equivocation(seen, found);

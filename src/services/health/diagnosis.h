@@ -110,6 +110,7 @@ struct Observation {
   std::vector<PeerSeen> peers{};       // empty: the committee is unknown
   std::optional<LagSeen> lag{};
   std::optional<SweepSeen> sweep{};
+  std::string failed_vote{};  // what the open consent waits for, if that is the validator's own vote
   std::vector<std::string>
       missed_members{};       // silent members of the previous committee, without which accounts cannot pay
   bool awaits_seat = false;   // the key has not had a seat yet

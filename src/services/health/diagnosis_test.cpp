@@ -226,6 +226,11 @@ TEST_F(Diagnosis, fails_if_the_sweep_stalls_or_lacks_the_previous_committee) {
   EXPECT_THAT(doctor(), ElementsAre("failure sweep_stalled"));
 }
 
+TEST_F(Diagnosis, fails_while_its_vote_on_an_epoch_is_refused) {
+  seen.failed_vote = "this validator's vote";
+  EXPECT_THAT(status(), ElementsAre("failure vote_fails"));
+}
+
 TEST_F(Diagnosis, fails_until_its_key_has_a_seat) {
   seen.awaits_seat = true;
   seen.peers[0] = {.name = "a", .awaited = true};

@@ -124,6 +124,10 @@ CauseInfo info_of(Cause cause) {
               "Check this machine's network, then contact the other operators (docs/incidents/alerts.md#no-quorum)"};
     case Cause::peer_down:
       return {"peer_down", peers, "Contact that validator's operator (docs/incidents/alerts.md#validator-silent)"};
+    case Cause::vote_fails:
+      return {
+          "vote_fails", peers,
+          "Remove the cause, or run 'zef epoch withdraw' (docs/operate/reconfiguration.md#what-an-adoption-waits-for)"};
     case Cause::sweep_stalled:
       return {"sweep_stalled", peers,
               "Start the outgoing validators, and keep them running (docs/incidents/alerts.md#sweep-stalled)"};

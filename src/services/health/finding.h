@@ -69,6 +69,7 @@ enum class Cause {
   own_address_silent,
   no_quorum,
   peer_down,
+  vote_fails,
   sweep_stalled,
   validator_lags,
   publication_failed,

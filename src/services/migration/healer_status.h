@@ -58,9 +58,10 @@ struct HealerStatus {
   LagStatus lag;
   SweepStatus sweep{};
   std::string adoption_awaits{};  // what the open consent waits for (E13); empty without one
+  bool vote_fails = false;        // it waits for the validator's own vote, which was refused
   friend bool operator==(const HealerStatus&, const HealerStatus&) = default;
-  static constexpr auto fields =
-      codec::fields<&HealerStatus::lag, &HealerStatus::sweep, &HealerStatus::adoption_awaits>;
+  static constexpr auto fields = codec::fields<&HealerStatus::lag, &HealerStatus::sweep, &HealerStatus::adoption_awaits,
+                                               &HealerStatus::vote_fails>;
 };
 
 struct SavedCursors {

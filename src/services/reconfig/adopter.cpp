@@ -19,6 +19,7 @@ using Step = migration::Healer::Step;
 Step Adopter::close() {
   followed_.reset();
   awaited_.clear();
+  vote_fails_ = false;
   return Step::done;
 }
 
@@ -47,6 +48,7 @@ Task<Step> Adopter::step(migration::Reach reach) {
 
 // Returns what the consent waits for; nothing once the epoch is decided.
 Task<std::string> Adopter::advance(protocol::ValidatorReport own) {
+  vote_fails_ = false;
   client::QuorumDriver& quorum = parts_.quorum;
   const protocol::Approve what = own.consent->what;
   client::Reports reports = co_await client::ask_reports(quorum, /*fresh=*/false);
@@ -74,8 +76,10 @@ Task<std::string> Adopter::advance(protocol::ValidatorReport own) {
     auto approval = votes().approval(newest);
     if (!approval) co_return "more approvals, from " + missing_from(votes().approved, newest.committee);
     if (std::string obstacle = co_await obstacle_to(own); !obstacle.empty()) co_return obstacle;
-    if (const auto adopted = co_await parts_.adopt(std::move(*approval)); !adopted)
+    if (const auto adopted = co_await parts_.adopt(std::move(*approval)); !adopted) {
+      vote_fails_ = adopted.error().kind == ErrorKind::refused;
       co_return "this validator's vote, which fails: " + adopted.error().message;
+    }
     log::info("healer", "adopted proposal {} for epoch {}", id_of(what).hex(), what.next.number.value());
     auto mine = co_await client::ask_report(parts_.own, newest, /*fresh=*/true);
     reports = co_await client::ask_reports(quorum.in(newest.epoch), /*fresh=*/true);

@@ -31,6 +31,8 @@ class Adopter {
   [[nodiscard]] bool is_following() const { return followed_.has_value(); }  // an open consent
   // What the open consent waits for, as a phrase that may quote a proposal. Empty without one.
   [[nodiscard]] const std::string& awaited() const { return awaited_; }
+  // Whether it waits for the validator's own vote, which was refused.
+  [[nodiscard]] bool vote_fails() const { return vote_fails_; }
 
  private:
   Task<std::string> advance(protocol::ValidatorReport own);
@@ -44,6 +46,7 @@ class Adopter {
   std::optional<protocol::Approve> followed_;
   std::uint64_t prompted_ms_ = 0;
   std::string awaited_;
+  bool vote_fails_ = false;
   std::optional<std::pair<MonotonicTime, std::uint64_t>> counted_;  // the own executed requests
 };
 

@@ -119,6 +119,18 @@ TEST_F(Adopters, a_quorum_of_consents_decides_and_announces_the_epoch) {
   for (const Member& member : members) EXPECT_FALSE(member.adopter->is_following());
 }
 
+TEST_F(Adopters, reports_a_refusal_of_its_own_vote_until_the_vote_succeeds) {
+  const Approve what = fees_in(5, 7);
+  consent({0, 1, 2}, what);
+  ASSERT_TRUE(net.run(members[0].store->del(ledger::consent_key)));
+  step({0});
+  EXPECT_TRUE(members[0].adopter->vote_fails());
+  consent({0}, what);
+  step({0});
+  EXPECT_TRUE(has_adopted(0));
+  EXPECT_FALSE(members[0].adopter->vote_fails());
+}
+
 TEST_F(Adopters, without_a_consent_no_other_member_is_queried) {
   consent({1, 2, 3}, fees_in(5, 7));
   step({0});

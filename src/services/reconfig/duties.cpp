@@ -33,6 +33,7 @@ class AdoptionDuty {
   Task<Healer::Step> run(Reach reach) {
     if (co_await may_sleep()) co_return Healer::Step::done;
     const Healer::Step step = co_await adopter_.step(reach);
+    healer_.status().vote_fails = adopter_.vote_fails();
     if (std::exchange(healer_.status().adoption_awaits, adopter_.awaited()) != adopter_.awaited())
       healer_.status_changed();
     is_informed_ = step == Healer::Step::done || adopter_.is_following();

@@ -25,7 +25,9 @@ struct SigningPace {
 struct VotePermission {
   crypto::PublicKey approver;
   crypto::Signature signature;
-  static constexpr auto fields = codec::fields<&VotePermission::approver, &VotePermission::signature>;
+  crypto::Signature without_vote;  // permits nothing, but lets a worker ask whether the signer accepts the approver
+  static constexpr auto fields =
+      codec::fields<&VotePermission::approver, &VotePermission::signature, &VotePermission::without_vote>;
 };
 
 class ExternalKey : public crypto::Signer {
@@ -42,6 +44,10 @@ class ExternalKey : public crypto::Signer {
   virtual void request_node(ByteView prefix, const crypto::Hash& left, const crypto::Hash& right, Signed then) const;
   // The permission for the vote with this leaf, if the key acts for an approver.
   [[nodiscard]] virtual std::optional<VotePermission> permit(const crypto::Hash& /*leaf*/) const { return {}; }
+  // Succeeds if the key needs no permission for a vote, or still accepts the approver of this one.
+  [[nodiscard]] virtual Task<Result<void>> check_permission(std::optional<VotePermission> /*permission*/) const {
+    co_return Result<void>{};
+  }
   // Signs a vote on an epoch. Only a signer needs the permission.
   virtual void request_vote(ByteView prefix, const crypto::Hash& leaf, const VotePermission& permission,
                             Signed then) const;

@@ -95,10 +95,8 @@ Task<Result<void>> adopt_consented(EpochVoter voter, protocol::Approval approval
   if (to_unix_ms(now) >= stored->consent.expires_ms && !mutant("consent_never_expires"))
     co_return fail(ErrorKind::refused, "the consent has expired");
   // Before the ballot takes a lock for a vote that nobody would sign.
-  if (const ExternalKey* external = as_external(voter.key);
-      external != nullptr && external->needs_nodes() && !stored->permission)
-    co_return fail(ErrorKind::refused,
-                   "the consent lacks the permission that the signer needs: approve again, with --approver-key");
+  if (const ExternalKey* external = as_external(voter.key))
+    ZEF_CO_TRY(co_await external->check_permission(stored->permission));
   ZEF_CO_TRY_ASSIGN(auto& vote, co_await adopt_permitted(voter, std::move(approval), stored->permission));
   stored->consent.adopted = std::move(vote.second);
   co_return co_await write_consent(voter.store, std::move(*stored));

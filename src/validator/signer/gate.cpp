@@ -104,8 +104,8 @@ Task<Result<SignerResponse>> Gate::handle(const SignBallot& request, const std::
   const crypto::PublicKey& key = parts_.key.public_key();
   if (std::ranges::find(options_.approvers, request.approver) == options_.approvers.end())
     co_return co_await refuse(
-        name, {ErrorKind::refused, fmt::format("the key {0} may not request votes on epochs: if it should, restart the "
-                                               "signer with --approver {0}",
+        name, {ErrorKind::refused, fmt::format("the key {} is not among the signer's --approver keys: approve again, "
+                                               "with one of those as --approver-key",
                                                request.approver.hex())});
   if (!crypto::verify(request.approver, permission_message(parts_.network, key, request.leaf), request.permission))
     co_return co_await refuse(

@@ -258,6 +258,25 @@ TEST_F(GateTest, a_consent_lets_a_worker_adopt_that_proposal_and_round_only) {
   EXPECT_THAT(forged.error().message, HasSubstr("the approver's signature is not valid"));
 }
 
+TEST_F(GateTest, a_consent_of_a_replaced_approver_takes_no_lock_and_can_be_withdrawn) {
+  restart(permit_approver);
+  const auto operator_signer = connect("controller");
+  ASSERT_TRUE(net::run_flow(loop, operator_signer->act_for(net.id(), approver)));
+  Approval approval{{Round(5), net.next_epoch({1}).what.next}, {}};
+  for (std::uint16_t i = 1; i < 4; ++i)
+    approval.votes.emplace_back(ValidatorIndex(i), net.sign(approval.what, net.validator_key(i)));
+  const Consent terms{approval.what, UINT64_MAX, false, {}, {}};
+  ASSERT_TRUE(net::run_flow(loop, ledger::give_consent({*store, *operator_signer, net.network()}, terms, {})));
+
+  approver = crypto::SigningKey::generate();
+  restart(permit_approver);
+  const auto worker = connect("w0", begin("w0").id);
+  const auto adopted = net::run_flow(loop, ledger::adopt_consented({*store, *worker, net.network()}, approval, {}));
+  ASSERT_FALSE(adopted);
+  EXPECT_THAT(adopted.error().message, HasSubstr("approve again"));
+  EXPECT_EQ(net::run_flow(loop, ledger::withdraw_consent(*store, first_epoch)).value_or(std::nullopt), approval.what);
+}
+
 TEST_F(GateTest, gives_a_worker_no_vote_on_an_epoch) {
   restart(permit_approver);
   const auto worker = begin("w0");

@@ -54,8 +54,16 @@ void RemoteSigner::request_node(ByteView /*prefix*/, const crypto::Hash& left, c
 
 std::optional<ledger::VotePermission> RemoteSigner::permit(const crypto::Hash& leaf) const {
   if (approver_ == nullptr) return std::nullopt;
-  const SignBallot request = ballot_request(leaf);
-  return ledger::VotePermission{request.approver, request.permission};
+  return ledger::VotePermission{approver_->public_key(), ballot_request(leaf).permission,
+                                ballot_request(std::nullopt).permission};
+}
+
+Task<Result<void>> RemoteSigner::check_permission(std::optional<ledger::VotePermission> permission) const {
+  if (!permission)
+    co_return fail(ErrorKind::refused,
+                   "the consent lacks the permission that the signer needs: approve again, with --approver-key");
+  ZEF_CO_TRY(co_await ask(SignBallot{std::nullopt, permission->approver, permission->without_vote}, options_.timeout));
+  co_return Result<void>{};
 }
 
 void RemoteSigner::request_vote(ByteView /*prefix*/, const crypto::Hash& leaf, const ledger::VotePermission& permission,

@@ -47,6 +47,7 @@ class RemoteSigner final : public AsyncSigner<ledger::ExternalKey> {
   void request_node(ByteView prefix, const crypto::Hash& left, const crypto::Hash& right,
                     crypto::Signer::Signed then) const override;
   [[nodiscard]] std::optional<ledger::VotePermission> permit(const crypto::Hash& leaf) const override;
+  [[nodiscard]] Task<Result<void>> check_permission(std::optional<ledger::VotePermission> permission) const override;
   void request_vote(ByteView prefix, const crypto::Hash& leaf, const ledger::VotePermission& permission,
                     crypto::Signer::Signed then) const override;
   void request_probe(const protocol::NetworkId& network, const crypto::Hash& nonce,

@@ -44,6 +44,9 @@ class HealthWatch final : public ledger::ExternalKey {
   void request(ByteView message, Signed then) const override;
   [[nodiscard]] bool needs_nodes() const override { return external_ != nullptr && external_->needs_nodes(); }
   void request_node(ByteView prefix, const crypto::Hash& left, const crypto::Hash& right, Signed then) const override;
+  [[nodiscard]] Task<Result<void>> check_permission(std::optional<ledger::VotePermission> permission) const override {
+    return external_ != nullptr ? external_->check_permission(permission) : ExternalKey::check_permission(permission);
+  }
   void request_vote(ByteView prefix, const crypto::Hash& leaf, const ledger::VotePermission& permission,
                     Signed then) const override;
   [[nodiscard]] Task<Result<void>> check() const override { return ledger::check_key(parts_.key); }
