@@ -10,6 +10,7 @@
 #include "net/http_address.h"
 #include "protocol/epochs.h"
 #include "protocol/probes.h"
+#include "protocol/refusal_prefixes.h"
 
 namespace zef::client {
 namespace {
@@ -46,9 +47,14 @@ Task<> Survey::probe_vote(std::size_t index, Duration time_max, ValidatorStatus&
     const auto* refused = answer ? std::get_if<Refused>(&*answer) : nullptr;
     return refused != nullptr ? &refused->why : nullptr;
   };
-  status.outdated = refusal() != nullptr && holds_any<Malformed, NotSupportedYet>(*refusal());
-  memories_[index].outdated = status.outdated;
-  if (status.outdated) answer = co_await validators_[index]->ask(vote_probe(), time_max);
+  // A gateway of an earlier release rejects an attempt with a bare HTTP error, as a wrong URL does.
+  const auto lacks_gateway = [&refusal] {
+    const auto* unavailable = std::get_if<Unavailable>(refusal());
+    return unavailable != nullptr && unavailable->why.starts_with(no_gateway_prefix);
+  };
+  const bool rejected = lacks_gateway() || (refusal() != nullptr && holds_any<Malformed, NotSupportedYet>(*refusal()));
+  if (rejected) answer = co_await validators_[index]->ask(vote_probe(), time_max);
+  status.outdated = memories_[index].outdated = rejected && !lacks_gateway();
   if (const auto* unavailable = std::get_if<Unavailable>(refusal()))
     status.unfit = unavailable->why;
   else if (!answer && status.unfit.empty())

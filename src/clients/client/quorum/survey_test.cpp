@@ -104,6 +104,9 @@ TEST_F(SurveyTest, counts_a_validator_that_takes_no_attempts_only_while_current_
   net[2].refuse<SubmitAttempt>(Malformed{});
   seen = probe();
   EXPECT_TRUE(seen.quorum && seen.outdated);
+  net[2].refuse<SubmitAttempt>(Unavailable{"no gateway: HTTP status 400"});
+  seen = probe();
+  EXPECT_TRUE(seen.quorum && seen.outdated);
 }
 
 TEST_F(SurveyTest, finds_the_lost_votes_of_a_validator_that_takes_no_attempts) {
