@@ -83,7 +83,10 @@ Exit rotate_member(SigningAccount& signing, const wallet::AccountView& view) {
   const auto before = signing.session->wallet->accounts().unfinished(signing.uid);
   if (before && *before && (*before)->rotated) return give_to_group(signing, *(*before)->rotated);
   std::vector<protocol::PublicKey> keys(view.group->keys.begin(), view.group->keys.end());
-  for (const std::uint8_t member : view.members) ZEF_TRY_SET(keys[member], signing.session->wallet->keys().make_key());
+  for (const std::uint8_t member : view.members) {
+    ZEF_TRY_ASSIGN(const auto& key, signing.session->wallet->keys().new_key());
+    keys[member] = key.public_key();
+  }
   warn_of_unsaved_keys(*signing.session->wallet);
   ZEF_TRY_ASSIGN(const auto& group, group_from(std::move(keys), view.group->threshold));
   return give_to_group(signing, group);
@@ -177,7 +180,7 @@ Exit skip_number(const OperationFlags& flags) {
   wallet::SharedAccounts shared(*signing.session->wallet);
   ZEF_TRY_ASSIGN(const auto& step, signing.session->query("querying the account", shared.plan_skip(signing.uid)));
   if (const auto view = signing.session->wallet->accounts().view(signing.uid);
-      view && view->pending && !view->locked_into)
+      !signing.by_order && view && view->pending && !view->locked_into)
     signing.note = "The unfinished operation is cancelled.\n";
   return signing.run("skipping", {step}, shared.run(signing.uid, step));
 }
