@@ -106,7 +106,7 @@ std::string_view without_end_mark(std::string_view text) {
 // Also as `history --csv` writes it: "customer 42".
 bool is_customer_number(std::string_view cell) {
   if (cell.starts_with("customer ")) cell.remove_prefix(cell.find(' ') + 1);
-  return looks_like_value(trimmed(cell, "'#"));
+  return looks_like_value(trimmed(cell, "'#")) && !looks_like_date(cell);
 }
 
 // Paying the bare account would lose the customer's number.
