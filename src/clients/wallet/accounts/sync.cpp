@@ -144,6 +144,7 @@ Outcome<void> Accounts::take_accounts(const Request& executed, const Commit* com
     if (known) continue;
     ZEF_TRY_ASSIGN(const auto& mine, or_storage(keys_.acts_for(chain.owner)));
     if (!mine) continue;
+    ZEF_TRY(or_storage(file_.put_setting(setting::unconfirmed(chain.account), "")));
     ZEF_TRY(or_storage(file_.put_account(chain, "")));
     report.found.push_back(chain.account);
   }

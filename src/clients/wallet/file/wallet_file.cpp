@@ -23,6 +23,9 @@ Result<void> update_chain(Database& database, const ChainState& chain) {
       "(EXISTS (SELECT 1 FROM keys WHERE public_key = a.owner) OR EXISTS (SELECT 1 FROM owning_groups WHERE owner = "
       "a.owner))",
       setting::former_owner(chain.account), chain.account.text(), chain.owner.view()));
+  if (chain.synced)
+    ZEF_TRY(database.run("DELETE FROM settings WHERE name = ? AND EXISTS (SELECT 1 FROM keys WHERE public_key = ?)",
+                         setting::unconfirmed(chain.account), chain.owner.view()));
   return database.run(
       "UPDATE accounts SET owner = ?, next = ?, head = ?, balance = ?, closed = ?, synced = ? WHERE uid = ?",
       chain.owner.view(), chain.next.value(), chain.head.view(), codec::to_decimal(chain.balance), chain.closed,

@@ -137,6 +137,8 @@ inline std::string other_signer(const Uid& account) { return "other_signer " + a
 inline std::string entered(const Uid& account) { return "entered " + account.text(); }
 // The last key or group of this wallet that the account has left, in upper-case hexadecimal.
 inline std::string former_owner(const Uid& account) { return "former_owner " + account.text(); }
+// Marks an account that a history has shown to be the wallet's, until a sync finds that it still is.
+inline std::string unconfirmed(const Uid& account) { return "unconfirmed " + account.text(); }
 // The last sequence number whose certificate was reported before its execution.
 inline std::string reported(const Uid& account) { return "reported " + account.text(); }
 // The sequence number below which `transfer_tags` has every tag.

@@ -52,7 +52,7 @@ Result<std::vector<Uid>> WalletFile::taken_from_phrase() {
       database_->all("SELECT uid FROM accounts JOIN settings ON name = 'former_owner ' || uid "
                      "WHERE value IN (SELECT hex(public_key) FROM phrase_keys) "
                      "AND owner NOT IN (SELECT public_key FROM keys UNION ALL SELECT owner FROM owning_groups) "
-                     "AND 'watched ' || uid NOT IN (SELECT name FROM settings)",
+                     "AND NOT EXISTS (SELECT 1 FROM settings WHERE name IN ('watched ' || uid, 'unconfirmed ' || uid))",
                      read_uid));
   std::vector<Uid> taken;
   for (const Uid& account : left) {

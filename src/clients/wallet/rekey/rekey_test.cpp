@@ -186,6 +186,18 @@ TEST_F(Rekeying, stops_another_device_from_receiving_for_the_old_phrase) {
   EXPECT_TRUE(net.run(alice->accounts().confirm_phrase())) << "its own gift is no loss";
 }
 
+TEST_F(Rekeying, is_not_inferred_from_an_account_that_left_before_the_device_knew_it) {
+  Person desktop(alice, directory / "desktop");
+  const Uid given = net.run(alice->accounts().open_account(a, Amount(50'000), {}))->uid;
+  const Uid kept = net.run(alice->accounts().open_account(a, Amount(50'000), {}))->uid;
+  ASSERT_TRUE(net.run(alice->accounts().give(given, *bob->keys().make_key())));
+  for (const Uid& account : {a, given, kept}) ASSERT_TRUE(net.run(desktop->accounts().sync(account)));
+  EXPECT_TRUE(desktop->keys().make_key());
+  ASSERT_TRUE(net.run(alice->accounts().give(kept, *bob->keys().make_key())) &&
+              net.run(desktop->accounts().sync(kept)));
+  EXPECT_FALSE(desktop->keys().make_key());
+}
+
 TEST_F(Rekeying, reports_an_account_again_that_was_regained_and_lost_again) {
   for (int round = 0; round < 2; ++round) {
     const PublicKey returned = *alice->keys().make_key();
