@@ -161,7 +161,8 @@ TEST_F(Handlers, a_token_cannot_use_the_key_of_another) {
   services_.start({"shop", "till"});
   EXPECT_EQ(pay("1", 10).status(), 200U);
   token_ = "till";
-  for (const int amount : {10, 20}) EXPECT_EQ(pay("1", amount).status(), 422U);
+  EXPECT_EQ(pay("1", 10).status(), 503U) << "a 4xx would say that this payment was not made";
+  EXPECT_EQ(pay("1", 20).status(), 422U);
   EXPECT_EQ(operations_of_the_shop(), 1U);
 }
 

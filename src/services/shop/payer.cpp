@@ -194,13 +194,14 @@ Task<Payer::Paid> Payer::pay_once(PaymentOrder order, Token token) {
     return fulfils(session_.network.id, request, order, token.name);
   };
   ZEF_CO_TRY_ASSIGN(const auto& earlier, co_await keys_.look_up(order.key, token, std::vector{order.from}, matches));
-  // Two programs may choose one key for equal payments, and both must not believe that they have paid.
-  if (earlier.is_of_other_token)
-    co_return problem(
-        422, "Invalid",
-        fmt::format("a token of another name has made payment {} with this Idempotency-Key; use a new key "
-                    "only if yours is another payment",
-                    earlier.payment->id().text()));
+  // An equal request may be another program's payment, or a retry with a new token. So it is neither made nor refused.
+  if (earlier.is_of_other_token) {
+    const std::string why = fmt::format(
+        "a token of another name has made payment {} with this Idempotency-Key; use a new key only if yours is another "
+        "payment",
+        earlier.payment->id().text());
+    co_return matches(earlier.payment->request) ? problem(503, "AmbiguousKey", why) : problem(422, "Invalid", why);
+  }
   if (earlier.payment) co_return co_await repeat(order.key, earlier, matches, order.early);
   for (const protocol::Payment& payment : order.payments)
     if (const auto memo = memo_text(payment); memo.starts_with(refund_memo_prefix))
