@@ -220,8 +220,10 @@ class Exchange:
                 sums["closing"] = int(line["balance"])
         return sums
 
-    def reconcile(self) -> Json:
-        """Copies the whole statement, and compares the books with the balance that a quorum of validators reports."""
+    def reconcile(self, reserve: int = 0) -> Json:
+        """Copies the whole statement, and compares the books with the balance that a quorum of validators reports.
+
+        `reserve` is what the exchange keeps in other accounts."""
         held = {it["account"]: it["balance"] for it in self.call("accounts")["accounts"]}.get(self.account)
         if held is None:
             raise ValueError(f"the server reports no balance of account {self.account}")
@@ -231,7 +233,8 @@ class Exchange:
         balances = collections.Counter({"": opening})
         for customer, amount, fee in self.books.execute("SELECT customer, amount, fee FROM entries"):
             balances[customer] += int(amount) - int(fee)
-        if overdrawn := {customer or "the exchange": balance for customer, balance in balances.items() if balance < 0}:
+        covered = {**balances, "": balances[""] + reserve}
+        if overdrawn := {customer or "the exchange": balance for customer, balance in covered.items() if balance < 0}:
             raise ValueError(f"these have spent other customers' money: {overdrawn}")
         sums = {"customers": balances.total() - balances[""], "own": balances[""]}
         if sum(sums.values()) != int(held):
@@ -255,6 +258,7 @@ def main() -> int:
         subparser = commands.add_parser(command)
         for name, kind in kinds.items():
             subparser.add_argument(name, type=kind)
+    commands.choices["reconcile"].add_argument("--reserve", type=int, default=0, help="units in other accounts")
     given = vars(parser.parse_args())
     settings = [os.environ.get(f"EXCHANGE_{name}", "") for name in ("API", "TOKEN", "ACCOUNT")]
     if not all(settings):

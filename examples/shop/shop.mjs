@@ -108,12 +108,18 @@ async function refund(reference, { to, amount }, callersKey) {
   return api(`/v1/invoices/${encodeURIComponent(reference)}/refunds`, { to, amount }, { "Idempotency-Key": key });
 }
 
+/** @type {Set<string>} the orders that a restored wallet cannot bill until a refunded payment is assigned again */
+const heldBack = new Set();
+
 /** Whether an order whose invoice a restore has lost is paid. One that cannot be billed must not stop the others. @param {string} reference */
 async function isSettled(reference) {
   try {
-    return (await invoiceFor(reference)).settled;
+    const { settled } = await invoiceFor(reference);
+    heldBack.delete(reference);
+    return settled;
   } catch (/** @type {any} */ error) {
     if (![404, 409, 422].includes(error.status)) throw error;
+    if (error.status === 409) heldBack.add(reference);
     console.error(`${reference} is not shipped; check its payment by hand: ${error.message}`);
     return false;
   }
@@ -128,6 +134,8 @@ async function shipPaidOrders() {
         if (type === "invoice.settled") shipped.insertOnce(data.invoice.reference, id);
         for (const { memo, invoice } of data.payments)
           if (!invoice && orders.rows.has(memo) && (await isSettled(memo))) shipped.insertOnce(memo, id);
+        if (type === "payment.assigned")
+          for (const held of [...heldBack]) if (await isSettled(held)) shipped.insertOnce(held, id);
         after = id;
       }
       if (events.length === 0) await sleep(500);
@@ -245,7 +253,9 @@ async function route(request) {
     return data({ error: "Start the shop with STAFF_TOKEN, and send 'Authorization: Bearer <that token>'." }, 401);
   if (method === "PUT" && reference) {
     const { amount, expires_in } = /** @type {any} */ (await json(request));
-    return data(await invoiceFor(reference, { amount, expires_in }));
+    const deadline = expires_in === undefined ? undefined : Math.ceil(Date.now() / 1000) + Number(expires_in);
+    const expires_at = orders.rows.get(reference)?.expires_at ?? deadline;
+    return data(await invoiceFor(reference, { amount, expires_at }));
   }
   if (method === "DELETE" && reference)
     return data(
