@@ -179,18 +179,15 @@ Task<codec::Json> flood_http(DrillStage& stage) {
   co_return codec::Json{{"http_p99_ms", latencies}, {"gateway_mib_max", memory >> 20}, {"servers_restarted", restarts}};
 }
 
+enum class Load { running, stopped };
+
 // Floods with one kind of query at a time.
-Task<codec::Json> flood_large_responses(DrillStage& stage) {
+Task<codec::Json> flood_large_responses(DrillStage& stage, std::vector<NamedQuery> queries, Load load) {
   codec::Json kinds = codec::Json::object();
-  const auto queries = co_await prepare_large_responses(stage);
-  if (!queries) {
-    stage.report.add_failure("cannot store the large values: " + queries.error().message);
-    co_return kinds;
-  }
   const ValidatorView validator = stage.network->validators().front();
   const net::Address address = stage.network->addresses().front();
   net::RpcClient probe(stage.loop, *stage.tcp, address);
-  for (const auto& [name, query] : *queries) {
+  for (const auto& [name, query] : queries) {
     const std::size_t bytes = (co_await probe.call(codec::encode(query), 30s)).value_or(Bytes()).size();
     (void)stage.load->take_latencies();
     auto floods = flood_every_way(query, address, net::parse_address(validator.gateway.value().address).value());
@@ -200,7 +197,8 @@ Task<codec::Json> flood_large_responses(DrillStage& stage) {
     // A payment that the flood has delayed counts for that flood.
     (void)co_await stage.wait_until([&] { return stage.load->waiting() == 0; }, 1s);
     const Latencies payments = stage.load->take_latencies();
-    const Duration p99 = payments.count() > 0 ? payments.quantile(0.99) : Duration::max();
+    const Duration if_none = load == Load::running ? Duration::max() : Duration::zero();
+    const Duration p99 = payments.count() > 0 ? payments.quantile(0.99) : if_none;
     const Duration http_p99 = http.latencies.quantile(0.99);
     const std::uint64_t mib = std::max(http.memory_max, http.server_memory_max) >> 20;
     stage.report.must(std::max(p99, http_p99) < std::chrono::milliseconds(stage.flags.bearable_ms),
@@ -259,11 +257,17 @@ Task<> flood(DrillStage& stage) {
     co_await sleep_for(stage.loop, recovered_after);
     (void)stage.load->take_latencies();
   }
-  const codec::Json large = co_await flood_large_responses(stage);
+  const auto prepared = co_await prepare_large_responses(stage);
+  if (!prepared) co_return stage.report.add_failure("cannot store the large values: " + prepared.error().message);
+  codec::Json large = co_await flood_large_responses(stage, prepared->in_first_epoch, Load::running);
   codec::Json over_http = co_await flood_http(stage);
   p99_of("HTTP floods");
   co_await sleep_for(stage.loop, recovered_after);
   p99_of("nothing any more");
+  co_await stage.load->pace().stop();
+  if (const auto shown = co_await submit_each(stage, prepared->epochs); !shown)
+    co_return stage.report.add_failure("cannot store the epochs: " + shown.error().message);
+  large.update(co_await flood_large_responses(stage, prepared->after_epochs, Load::stopped));
   constexpr std::uint64_t bounded = 512U << 20;
   stage.report.must(memory < bounded, "the balancer used more than 512 MiB");
   std::uint64_t restarts = 0;

@@ -28,32 +28,27 @@ class LargeValues {
         network_(stage.network->genesis()),
         cosigners_(std::move(cosigners)),
         key_(std::move(stage.network->account_keys().back())),
-        chain_(
-            client::genesis_chain(stage.network->genesis(), network_, stage.network->account_keys().size() - 1, true)),
-        validator_(stage.loop, *stage.tcp, stage.network->addresses().front()) {}
+        chain_(client::genesis_chain(stage.network->genesis(), network_, stage.network->account_keys().size() - 1,
+                                     true)) {}
 
-  Task<Result<std::vector<NamedQuery>>> store() {
+  Task<Result<LargeResponses>> store() {
     const Proof oldest = certify(Skip{}, 1);
-    ZEF_CO_TRY(co_await submit(SubmitProof{oldest}));
+    std::vector<Query> values{SubmitProof{oldest}};
     for (const std::size_t count : {proof_requests_max - 1, proof_requests_max, proof_requests_max})
-      ZEF_CO_TRY(co_await submit(SubmitProof{certify(largest_transfer(), count)}));
+      values.emplace_back(SubmitProof{certify(largest_transfer(), count)});
     const StartInstance start = largest_instance();
-    ZEF_CO_TRY(co_await submit(SubmitProof{certify(start, 1)}));
-    for (std::size_t bytes = 0; bytes < 1U << 20;) {
-      const Query shown = next_epochs();
-      bytes += codec::encode(shown).size();
-      ZEF_CO_TRY(co_await submit(shown));
-    }
-    ZEF_CO_TRY(co_await submit(order(largest_transfer())));
-    co_return queries(oldest, start.new_id);
+    values.emplace_back(SubmitProof{certify(start, 1)});
+    values.emplace_back(order(largest_transfer()));
+    ZEF_CO_TRY(co_await submit_each(stage_, std::move(values)));
+    std::vector<Query> epochs;
+    for (std::size_t bytes = 0; bytes < 1U << 20;) bytes += codec::encode(epochs.emplace_back(next_epochs())).size();
+    co_return LargeResponses{in_first_epoch(oldest, start.new_id), std::move(epochs),
+                             after_epochs(oldest.certificate, start.new_id)};
   }
 
  private:
-  [[nodiscard]] std::vector<NamedQuery> queries(const Proof& oldest, const Uid& instance) const {
+  [[nodiscard]] std::vector<NamedQuery> in_first_epoch(const Proof& oldest, const Uid& instance) const {
     const Uid& account = chain_.account;
-    const Certificate& any = oldest.certificate;  // the instance's epoch has ended, so it returns its state unchecked
-    const BatchSignature& signature = any.votes.front().second;
-    const Proposal proposal{.instance = instance};
     QueryOwned owned;
     owned.owners.resize(owners_per_query_max, {key_.public_key(), {}});
     const auto batch_of = [&](const BatchedQuery& query) {
@@ -65,7 +60,7 @@ class LargeValues {
             {"QueryReceived", QueryReceived{account, 0, 256}},
             {"AskTestimony", AskTestimony{account, SequenceNumber(1)}},
             {"SubmitProof", SubmitProof{oldest}},
-            {"SubmitTestified", SubmitTestified{oldest, {first_epoch, any.votes}}},
+            {"SubmitTestified", SubmitTestified{oldest, {first_epoch, oldest.certificate.votes}}},
             {"SubmitOrder, repeated", order(largest_transfer())},
             {"SubmitOrder, rival", order(Skip{})},
             {"QueryAccount", QueryAccount{account, {}}},
@@ -74,7 +69,19 @@ class LargeValues {
             {"QueryOwned", owned},
             {"QueryInstance", QueryInstance{instance}},
             {"QueryTimeout", QueryTimeout{instance}},
-            {"SubmitProposal", SubmitProposal{.proposal = proposal, .signature = signature, .locks = {any}}},
+            {"QueryBound", QueryBound{shard_of(account), first_epoch, {}}},
+            {"QueryHistories", QueryHistories{shard_of(account), {{account, SequenceNumber(1)}}}},
+            {"QueryBatch of states", batch_of(QueryAccount{account, {}})},
+            {"QueryBatch of testimonies", batch_of(AskTestimony{account, SequenceNumber(1)})},
+            {"AskPending", ask_pending(network_.id, {account, chain_.next}, key_)}};
+  }
+
+  // The instance's epoch has ended, so it returns its state without checking the certificate.
+  [[nodiscard]] std::vector<NamedQuery> after_epochs(const Certificate& any, const Uid& instance) const {
+    const Uid& account = chain_.account;
+    const BatchSignature& signature = any.votes.front().second;
+    const Proposal proposal{.instance = instance};
+    return {{"SubmitProposal", SubmitProposal{.proposal = proposal, .signature = signature, .locks = {any}}},
             {"SubmitInstanceCertificate", SubmitInstanceCertificate{.instance = instance, .certificate = any}},
             {"AskTimeout", AskTimeout{.instance = instance, .signature = signature, .lock = any}},
             {"ShowLocks", ShowLocks{.instance = instance, .locks = {any}}},
@@ -82,23 +89,12 @@ class LargeValues {
             {"AskEpochs", AskEpochs{Epoch(1)}},
             {"ShowEpochs", ShowEpochs{{network_.epochs->decisions().front()}}},
             {"QueryBehind", QueryBehind{shard_of(account), Epoch(1), {}}},
-            {"QueryBound", QueryBound{shard_of(account), first_epoch, {}}},
             {"QueryListing", QueryListing{shard_of(account), list_behind, Epoch(1), {}}},
-            {"QueryHistories", QueryHistories{shard_of(account), {{account, SequenceNumber(1)}}}},
-            {"QueryBatch of states", batch_of(QueryAccount{account, {}})},
-            {"QueryBatch of testimonies", batch_of(AskTestimony{account, SequenceNumber(1)})},
-            {"AskPending", ask_pending(network_.id, {account, chain_.next}, key_)},
             {"ShowStandings",
              ShowStandings{account, {SignedStanding{.standing = {.account = account}, .signature = signature}}}},
-            {"AskStanding", AskStanding{account, first_epoch, {}}}};  // last: the account leaves its epoch
+            {"AskStanding", AskStanding{account, first_epoch, {}}}};
   }
 
-  Task<Result<void>> submit(Query query) {
-    ZEF_CO_TRY_ASSIGN(const auto& bytes, co_await validator_.call(codec::encode(query), std::chrono::seconds(60)));
-    const Answer answer = codec::decode<Answer>(bytes).value_or(Refused{});
-    if (const auto* refused = std::get_if<Refused>(&answer)) co_return fail(ErrorKind::refused, describe(refused->why));
-    co_return Result<void>{};
-  }
   [[nodiscard]] BallotVotes cosign(const Hash& leaf) const {
     BallotVotes votes;
     for (const crypto::SigningKey& key : cosigners_)
@@ -148,12 +144,21 @@ class LargeValues {
   std::vector<crypto::SigningKey> cosigners_;
   crypto::SigningKey key_;
   client::ChainState chain_;
-  net::RpcClient validator_;
 };
 
 }  // namespace
 
-Task<Result<std::vector<NamedQuery>>> prepare_large_responses(DrillStage& stage) {
+Task<Result<void>> submit_each(DrillStage& stage, std::vector<Query> queries) {
+  net::RpcClient validator(stage.loop, *stage.tcp, stage.network->addresses().front());
+  for (const Query& query : queries) {
+    ZEF_CO_TRY_ASSIGN(const auto& bytes, co_await validator.call(codec::encode(query), std::chrono::seconds(60)));
+    const Answer answer = codec::decode<Answer>(bytes).value_or(Refused{});
+    if (const auto* refused = std::get_if<Refused>(&answer)) co_return fail(ErrorKind::refused, describe(refused->why));
+  }
+  co_return Result<void>{};
+}
+
+Task<Result<LargeResponses>> prepare_large_responses(DrillStage& stage) {
   ZEF_CO_TRY_ASSIGN(auto& cosigners, stage.cosigner_keys());
   LargeValues values(stage, std::move(cosigners));
   co_return co_await values.store();

@@ -12,7 +12,16 @@ struct NamedQuery {
   protocol::Query query;
 };
 
-// Uses the last account, which the load must leave out. Returns a query of every kind, to be sent in this order.
-[[nodiscard]] Task<Result<std::vector<NamedQuery>>> prepare_large_responses(drills::DrillStage& stage);
+// A query of every kind, to be sent in this order.
+struct LargeResponses {
+  std::vector<NamedQuery> in_first_epoch;
+  std::vector<protocol::Query> epochs;  // they end the first epoch, which the load cannot leave
+  std::vector<NamedQuery> after_epochs;
+};
+
+// Uses the last account, which the load must leave out.
+[[nodiscard]] Task<Result<LargeResponses>> prepare_large_responses(drills::DrillStage& stage);
+// Fails if the validator refuses one of the queries.
+[[nodiscard]] Task<Result<void>> submit_each(drills::DrillStage& stage, std::vector<protocol::Query> queries);
 
 }  // namespace zef::measurements
