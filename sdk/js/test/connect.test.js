@@ -9,7 +9,8 @@ import { AllowedHosts, gatewayUrl, isPrivateHost } from "../src/connection/allow
 import { CommitteeDirectory } from "../src/connection/contacts.js";
 import { pinnedIdOf } from "../src/connection/directory.js";
 import { Client, decode, encode, InvalidNetwork, Network, types, Unavailable } from "../src/index.js";
-import { Committee, keys, seeded } from "./committee.js";
+import { sleep } from "../src/quorum/gateways.js";
+import { Committee, keys, refuse, seeded } from "./committee.js";
 
 /** One gateway for each validator of a Committee. `directories[i]` replaces what the i-th server lists. */
 async function serve(t) {
@@ -96,6 +97,27 @@ test("an epoch that retired keys have forged does not reach the ID", async (t) =
   assert.equal((await world.connect(pinnedIdOf(truth))).network.epoch, 1n);
   await committee.adopt([await seeded(6), ...keys.slice(1)]);
   await assert.rejects(world.connect(pinnedIdOf(truth)), isInvalid("outdated or forged"));
+});
+
+test("a member with retired keys chooses no epoch, by its directory or by responding first", async (t) => {
+  const world = await serve(t);
+  const { committee } = world;
+  await committee.adopt([await seeded(6), ...keys.slice(1)]);
+  const forged = committee.decisions;
+  await committee.adopt(keys);
+  world.directories = [[], [], [], forged].map((adoptions) => ({ ...world.honest(), adoptions }));
+  const naming = (decisions) => (query) => (query.AskEpochs?.from === 1n ? { KnownEpochs: { decisions } } : null);
+  const after = (ms) => (query) => (query.AskEpochs ? sleep(ms) : null);
+  const refusing = () => refuse({ NotFound: {} });
+
+  committee.faults = [null, refusing, refusing, naming(forged)];
+  await assert.rejects(world.connect(), Unavailable, "a lasting tie");
+  for (const second of [after(20), naming([])]) {
+    committee.faults = [after(20), second, after(100), naming(forged)];
+    const { network } = await world.connect();
+    assert.deepEqual(network.validators.map((it) => it.public_key), keys.map((it) => it.publicKey));
+    assert.equal(network.epoch, 1n);
+  }
 });
 
 test("a client follows a replaced validator, and keeps the outgoing one for migrations", async (t) => {

@@ -229,7 +229,8 @@ class QuorumDriver {
 
   // ---- Epochs. Rules E1 to E12 are in docs/reference/epoch-rules.md.
 
-  // Asks the validators for newer epochs, and waits up to `straggler_time` for their responses.
+  // Asks the validators for newer epochs, and waits up to `straggler_time` for their responses. With on_no_quorum(), it
+  // waits until a quorum has responded or failed.
   [[nodiscard]] Task<void> learn_epochs();
   // Does the same with this timeout, and returns whether a quorum of the newest committee responded. A timeout of
   // `query_time_max` or more is extended to cover a cold start.

@@ -28,9 +28,10 @@ export class Contacts {
 
   /**
    * Verifies a directory, and learns its epochs and contacts.
-   * @param {Uint8Array} bytes @returns {Promise<string>} "", or the end of a sentence that starts with "the directory"
+   * @param {Uint8Array} bytes @param {boolean} takesEpochs otherwise a directory with unknown epochs is ignored
+   * @returns {Promise<string>} "", or the end of a sentence that starts with "the directory"
    */
-  async learn(bytes) {
+  async learn(bytes, takesEpochs) {
     const { network } = this;
     // One adoption at a time, so that a long lie costs no more than the truth before it.
     const reader = new Reader(bytes);
@@ -39,7 +40,9 @@ export class Contacts {
     try {
       const id = Hash.read(reader);
       if (id !== network.id) return `belongs to network ${id}`;
-      for (let count = reader.uleb(), epoch = 1; epoch <= count; ++epoch) {
+      const count = reader.uleb();
+      if (count > network.epoch && !takesEpochs) return "";
+      for (let epoch = 1; epoch <= count; ++epoch) {
         const adoption = Adoption.read(reader);
         await network.learn(adoption);
         const known = network.decisions[epoch - 1];

@@ -1,5 +1,6 @@
 // Finds the committee's gateways from one URL and the network's ID, and follows them (docs/reference/epoch-rules.md, H14).
-// It merges the directories of that URL and of all members. They are verified, so a lying one can only leave something out.
+// It merges the directories of that URL and of all members. They are verified, and teach epochs only to a client that cannot
+// ask a quorum.
 
 import { encode } from "../foundation/bcs.js";
 import { toHex } from "../foundation/bytes.js";
@@ -60,6 +61,7 @@ export class Directory {
   /** @type {Set<() => void>} called after each download */
   #waiters = new Set();
   #refreshes = { epoch: -1n, next: 0, gapMs: refreshGapMinMs };
+  #searches = 0;
   #isClosed = false;
 
   /**
@@ -136,7 +138,7 @@ export class Directory {
 
   /** Merges the directory of the user's gateway, and throws if that lies. Then gives the members' a second. */
   async readFirst() {
-    await this.#read(this.#url);
+    await this.#read(this.#url, true);
     await this.#readAll(1000, () => false, new Set([""]));
   }
 
@@ -152,9 +154,11 @@ export class Directory {
   }
 
   /** For a client without a quorum. Resolves once `version` has changed, or all sources have responded. */
-  search() {
+  async search() {
     const { version } = this;
-    return this.#readAll(this.#timeout, () => this.version !== version);
+    ++this.#searches;
+    await this.#readAll(this.#timeout, () => this.version !== version);
+    --this.#searches;
   }
 
   /**
@@ -213,9 +217,11 @@ export class Directory {
     for (const check of this.#waiters) check();
   }
 
-  /** @param {string} url */
-  async #read(url) {
-    const lie = await this.#contacts.learn(await download(url, "v1/directory", this.#timeout, this.#cancels));
+  /** @param {string} url @param {boolean} [isFirst] */
+  async #read(url, isFirst = false) {
+    const bytes = await download(url, "v1/directory", this.#timeout, this.#cancels);
+    // H14: whoever responds first must not choose the epoch for a client that can ask the validators.
+    const lie = await this.#contacts.learn(bytes, isFirst || this.#searches > 0 || !this.hasQuorum);
     await this.#hosts.resolve([...this.#contacts.listed].map((key) => this.#contacts.gatewayOf(key)));
     this.#table = null;
     if (lie)

@@ -93,15 +93,19 @@ export class Network {
     return this.newest.faulty;
   }
 
-  /** Goes on to the next epoch if a quorum of the newest committee has decided on it. @param {any} decision */
-  async learn(decision) {
-    const { what, votes } = decision;
-    const { next } = what;
-    const follows = () => next.number === this.epoch + 1n && next.previous === this.last;
+  /** Whether a quorum of the newest committee has decided on this next epoch. @param {any} decision */
+  async isNext({ what, votes }) {
     if (votes.some((/** @type {any} */ vote) => vote[1].size !== 1)) return false; // E2: each is a batch of one
-    if (!follows() || !(await this.#byQuorum("Adopt", encode(Adopt, what), votes, this.epoch))) return false;
+    if (what.next.number !== this.epoch + 1n || what.next.previous !== this.last) return false;
+    return this.#byQuorum("Adopt", encode(Adopt, what), votes, this.epoch);
+  }
+
+  /** Goes on to that epoch. @param {any} decision */
+  async learn(decision) {
+    const { next } = decision.what;
+    if (!(await this.isNext(decision))) return false;
     const last = toHex(await sha256(encode(NewEpoch, next)));
-    if (!follows()) return false; // learnt meanwhile
+    if (next.previous !== this.last) return false; // learnt meanwhile
     this.last = last;
     this.decisions.push(decision);
     this.committees.push(committeeOf(next.seats.map((/** @type {any} */ it) => it.validator), next.fees));

@@ -1,5 +1,8 @@
-// Epochs (docs/reference/epoch-rules.md): a network changes its committee and its fees while payments continue. Newer
-// committees are learnt from any validator, as a quorum of the previous committee has signed each.
+// Epochs (docs/reference/epoch-rules.md): a network changes its committee and its fees while payments continue. A quorum
+// of the previous committee has signed each. Retired keys can sign a rival, so the validators' lists are compared (H14).
+
+import { hexOf } from "../foundation/bcs.js";
+import { NewEpoch } from "../protocol/types.js";
 
 const searchesMax = 8; // a faulty member can publish new URLs endlessly
 const newMembersMs = 1000; // the wait for their gateways
@@ -11,10 +14,12 @@ const newMembersMs = 1000; // the wait for their gateways
  */
 export async function learnEpochs(gateways) {
   const { network, directory } = gateways;
-  if (!directory) return askForEpochs(gateways);
+  if (!directory) return (await askForEpochs(gateways)) === "confirmed";
   for (let searches = 0; ; ++searches) {
     const [{ epoch }, { version }] = [network, directory];
-    if (await askForEpochs(gateways)) {
+    const outcome = await askForEpochs(gateways);
+    if (outcome === "undecided") return false;
+    if (outcome === "confirmed") {
       if (!directory.isComplete) await directory.refresh(network.epoch > epoch ? newMembersMs : 0);
       return true;
     }
@@ -23,18 +28,40 @@ export async function learnEpochs(gateways) {
   }
 }
 
-/** @param {import("./gateways.js").Gateways} gateways */
+/**
+ * The decisions at this position that more than f of the weight names, or on which all lists agree.
+ * @param {import("./gateways.js").Gateways} asked @param {(any[] | null)[]} lists by validator @param {number} at
+ */
+function chosen(asked, lists, at) {
+  const names = lists.map((it) => (it?.[at] ? hexOf(NewEpoch, it[at].what.next) : ""));
+  const isChosen = (/** @type {string} */ name) =>
+    asked.weigh(names, (it) => it === name) > asked.committee.faulty ||
+    lists.every((it, validator) => !it?.length || names[validator] === name);
+  return names.flatMap((name, validator) => (name && isChosen(name) ? [lists[validator]?.[at]] : []));
+}
+
+/**
+ * "undecided": valid rivals were named for the next epoch, and none has enough weight.
+ * @param {import("./gateways.js").Gateways} gateways @returns {Promise<"confirmed" | "undecided" | "no quorum">}
+ */
 async function askForEpochs(gateways) {
   const { network } = gateways;
-  const enough = (/** @type {any[]} */ answers) => gateways.weigh(answers, (it) => it !== null) >= network.quorum;
   for (;;) {
     const known = network.epoch;
+    const asked = gateways.in(known);
     const ask = async (/** @type {number} */ validator) => {
       const answer = await gateways.ask(validator, { AskEpochs: { from: known + 1n } });
-      for (const decision of answer.KnownEpochs?.decisions ?? []) if (!(await network.learn(decision))) break;
-      return answer.Refused ? null : answer; // a refusal reveals nothing about epochs
+      if (answer.Refused) return null; // a refusal reveals nothing about epochs
+      const decisions = /** @type {any[]} */ (answer.KnownEpochs?.decisions ?? []);
+      return decisions.length > 0 && (await network.isNext(decisions[0])) ? decisions : [];
     };
-    const answers = await gateways.survey(ask, { enough, grace: 0 });
-    if (network.epoch === known) return enough(answers);
+    const isUndecided = (/** @type {(any[] | null)[]} */ lists) =>
+      lists.some((it) => it?.length) && chosen(asked, lists, 0).length === 0;
+    const enough = (/** @type {(any[] | null)[]} */ lists) =>
+      asked.weigh(lists, (it) => it !== null) >= asked.committee.quorum && !isUndecided(lists);
+    const lists = await gateways.survey(ask, { enough, grace: gateways.timeout });
+    for (let at = 0; network.epoch >= known + BigInt(at); ++at)
+      for (const decision of chosen(asked, lists, at)) await network.learn(decision);
+    if (network.epoch === known) return enough(lists) ? "confirmed" : isUndecided(lists) ? "undecided" : "no quorum";
   }
 }

@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "client/quorum/old_bound.h"
+#include "client/quorum/survey.h"
 #include "client/testing/local_network.h"
 #include "migration/lag.h"
 #include "migration/sweeper.h"
@@ -92,6 +93,59 @@ TEST_F(ClientEpochs, a_copys_position_is_not_adopted_until_a_quorum_has_confirme
   for (const std::size_t i : {0, 1}) net[i].intercept(nullptr);
   pay(*alice);
   EXPECT_EQ(alice->chain().next, SequenceNumber(3));
+}
+
+// Validator 3 is faulty, has the retired keys, and responds first.
+struct RivalEpochs : ::testing::Test {
+  RivalEpochs() {
+    const Adoption forged = net.network.next_epoch({0, 1, 2});
+    real.decisions.push_back(net.change({}, FeeSchedule{.base = 2}));
+    net[3].intercept([forged](const Query& query) -> std::optional<Answer> {
+      const auto* asked = std::get_if<AskEpochs>(&query);
+      if (asked == nullptr || asked->from != Epoch(1)) return std::nullopt;
+      return KnownEpochs{{forged}};
+    });
+  }
+  void tell(std::size_t validator, Duration delay) {
+    ASSERT_TRUE(std::holds_alternative<KnownEpochs>(*net[validator].answer(Query(real))));
+    net[validator].set_delays([delay] { return delay; });
+  }
+  [[nodiscard]] bool knows_real(const Network& network) const {
+    return std::ranges::equal(network.epochs->decisions(), real.decisions);
+  }
+
+  LocalNetwork net;
+  std::unique_ptr<QuorumDriver> driver = net.driver();
+  ShowEpochs real;
+};
+
+TEST_F(RivalEpochs, the_first_response_does_not_choose) {
+  for (const std::size_t i : {0, 1, 2}) tell(i, std::chrono::seconds(1));
+  net.run(driver->learn_epochs());
+  EXPECT_EQ(driver->network().epoch, first_epoch) << "the others are only slow";
+  EXPECT_TRUE(net.run(driver->confirm_committee()));
+  EXPECT_TRUE(knows_real(driver->network()));
+}
+
+TEST_F(RivalEpochs, a_tie_within_a_quorum_waits_for_the_last_member) {
+  tell(0, std::chrono::milliseconds(10));
+  tell(2, std::chrono::seconds(1));
+  EXPECT_TRUE(net.run(driver->confirm_committee()));
+  EXPECT_TRUE(knows_real(driver->network()));
+}
+
+TEST_F(RivalEpochs, a_lasting_tie_teaches_and_confirms_nothing) {
+  tell(0, std::chrono::milliseconds(10));
+  EXPECT_FALSE(net.run(driver->confirm_committee()));
+  EXPECT_EQ(driver->network().epoch, first_epoch);
+}
+
+TEST_F(RivalEpochs, a_survey_takes_the_real_one) {
+  for (const std::size_t i : {0, 1, 2}) tell(i, std::chrono::milliseconds(10));
+  const Network known(net.network.genesis());
+  Survey survey(net.executor, *net.transport, known, net.addresses());
+  net.run(survey.learn_epochs(net.run(survey.probe(std::chrono::seconds(1))), std::chrono::seconds(1)));
+  EXPECT_TRUE(knows_real(known));
 }
 
 // The false standing is among the first three. With an open vote, the other standings do not refute it.

@@ -57,7 +57,10 @@ bool DirectoryFollower::locates_quorum() const {
 // An adopted address overrides a contact's, so contacts locate only the keys that no later epoch has kept.
 void DirectoryFollower::apply() {
   if (quorum_ == nullptr || applied_ == std::pair(network_.newest().epoch, contacts_)) return;
-  if (applied_.first != network_.newest().epoch) ++moves_;
+  if (applied_.first != network_.newest().epoch) {
+    ++moves_;
+    is_searching_ = false;  // the new committee is asked first
+  }
   applied_ = {network_.newest().epoch, contacts_};
   quorum_->follow_epochs();
   QuorumDriver& founders = quorum_->in(first_epoch);
@@ -91,9 +94,13 @@ void DirectoryFollower::follow(QuorumDriver& quorum, std::function<void()> on_ch
 
 // ---- downloads
 
-Task<Result<void>> DirectoryFollower::read(std::string gateway) {
+Task<Result<void>> DirectoryFollower::read(std::string gateway, bool is_first) {
   ZEF_CO_TRY_ASSIGN(const auto& bytes, co_await download(executor_, gateway, "/v1/directory", hosts_));
   const auto directory = codec::decode<CommitteeDirectory>(bytes);
+  // H14: whoever responds first must not choose the epoch for a client that can ask the validators.
+  if (directory && directory->adoptions.size() > network_.newest().epoch.value() && !is_first && !is_searching_ &&
+      locates_quorum())
+    co_return fail(ErrorKind::cancelled, fmt::format("the directory of {} is ahead of the validators", gateway));
   std::expected<void, std::string> learnt = std::unexpected("is malformed");
   if (directory) learnt = learn_directory(network_, contacts_, *directory);
   apply();
@@ -105,7 +112,7 @@ Task<Result<void>> DirectoryFollower::read(std::string gateway) {
 
 Task<Result<void>> DirectoryFollower::read_first() {
   next_download_[std::nullopt] = executor_.now() + download_gap;
-  return read(url_);
+  return read(url_, /*is_first=*/true);
 }
 
 void DirectoryFollower::start_downloads() {
@@ -125,11 +132,12 @@ void DirectoryFollower::start_downloads() {
 
 Task<> DirectoryFollower::read_source(Source source, std::string gateway) {
   const std::pair before(network_.newest().epoch, contacts_.size());
-  const auto merged = co_await read(std::move(gateway));
+  const auto merged = co_await read(std::move(gateway), /*is_first=*/false);
   if (!merged) log::debug("client", "ignoring a directory: {}", merged.error().message);
-  next_download_[source] = executor_.now() + download_gap;
+  const bool is_postponed = !merged && merged.error().kind == ErrorKind::cancelled;
+  next_download_[source] = executor_.now() + (is_postponed ? Duration() : download_gap);
   if (before != std::pair(network_.newest().epoch, contacts_.size())) start_downloads();  // of new members
-  --downloads_;
+  if (--downloads_ == 0) is_searching_ = false;
   download_ended_.set();
   download_ended_.reset();
 }
@@ -146,6 +154,7 @@ Task<bool> DirectoryFollower::search(Duration limit) {
   const MonotonicTime deadline = executor_.now() + limit;
   const std::uint64_t reported = moves_reported_;
   start_downloads();
+  is_searching_ = downloads_ > 0;
   while (moves_ == reported && downloads_ > 0 && executor_.now() < deadline)
     (void)co_await download_ended_.wait_for(deadline - executor_.now());
   moves_reported_ = moves_;

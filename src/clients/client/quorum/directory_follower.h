@@ -1,6 +1,6 @@
 // Keeps a QuorumDriver in touch with the committee (docs/reference/epoch-rules.md, H14). It merges the directories of the
-// user's gateway and of all members' gateways after a new epoch, and when no quorum responds. Directories are verified, so
-// a lying one can only leave something out, which another supplies.
+// user's gateway and of all members' gateways after a new epoch, and when no quorum responds. Directories are verified, and
+// teach epochs only to a client that cannot ask a quorum.
 //
 // Thread rule: the executor's thread. The network outlives it, and the driver is not used after it.
 #pragma once
@@ -45,7 +45,8 @@ class DirectoryFollower {
   [[nodiscard]] std::optional<net::Address> address_in_contact(const PublicKey& key) const;
   void start_downloads();
   Task<> read_source(Source source, std::string gateway);
-  Task<Result<void>> read(std::string gateway);
+  // cancelled: the directory has unknown epochs, and must wait until the validators name them or fail to respond.
+  Task<Result<void>> read(std::string gateway, bool is_first);
   void apply();
   Task<bool> search(Duration limit);
 
@@ -61,6 +62,7 @@ class DirectoryFollower {
   std::uint64_t moves_reported_ = 0;
   std::map<Source, MonotonicTime> next_download_;
   std::size_t downloads_ = 0;
+  bool is_searching_ = false;        // no quorum has responded, so the downloads in flight may teach epochs
   Event download_ended_{executor_};  // set and reset at once
   TaskScope scope_;                  // last: its tasks use everything above
 };

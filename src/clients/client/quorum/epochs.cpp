@@ -8,6 +8,7 @@
 
 #include "base/log.h"
 #include "client/connection/endpoints.h"
+#include "client/quorum/epoch_tally.h"
 #include "client/quorum/standings.h"
 #include "protocol/probes.h"
 
@@ -61,18 +62,29 @@ Task<bool> migrate_one(QuorumDriver::Impl& driver, ValidatorConnection& validato
   co_return co_await driver.move_account(validator, std::move(account), deadline) == CatchUpResult::done;
 }
 
-Task<bool> ask_epochs(QuorumDriver::Impl& driver, ValidatorConnection& validator, Retries retries) {
-  const Epoch from(driver.network.newest().epoch.value() + 1);
-  const auto answer = co_await validator.ask(AskEpochs{from}, driver.read_time_max(validator), std::move(retries));
-  if (!answer) co_return false;
-  if (const auto* known = std::get_if<KnownEpochs>(&*answer)) {
-    for (const Adoption& decision : known->decisions)
-      if (!learn(driver.network, decision)) break;  // it lies
-    if (!known->decisions.empty())                  // else it may know even less
-      validator.set_knows(Epoch(from.value() - 1 + known->decisions.size()));
+struct EpochsQuery : Broadcast {
+  explicit EpochsQuery(const QuorumDriver::Impl& driver)
+      : Broadcast(driver.executor), tally(driver.network), awaited(driver.validators.size()) {}
+  EpochTally tally;
+  std::size_t awaited;  // validators that have neither responded nor failed
+};
+
+Task<bool> ask_epochs(QuorumDriver::Impl& driver, EpochsQuery& query, ValidatorConnection& validator, Retries retries) {
+  const Epoch from = query.tally.from();
+  auto answer = co_await validator.ask(AskEpochs{from}, driver.read_time_max(validator), std::move(retries));
+  const bool counts = answer && !std::holds_alternative<Refused>(*answer);  // a refusal reveals nothing about epochs
+  // A validator that names none may know even less.
+  if (auto* known = answer ? std::get_if<KnownEpochs>(&*answer) : nullptr;
+      known != nullptr && !known->decisions.empty()) {
+    validator.set_knows(Epoch(from.value() - 1 + known->decisions.size()));
+    query.tally.add(validator.weight(), std::move(known->decisions));
+  }
+  const Weight responded = query.weight() + (counts ? validator.weight() : 0);
+  if (--query.awaited == 0 || responded >= driver.network.committee.quorum()) {
+    query.tally.choose(/*is_complete=*/true);
     driver.follow();  // even if the caller has stopped waiting
   }
-  co_return !std::holds_alternative<Refused>(*answer);  // a refusal reveals nothing about epochs
+  co_return counts;
 }
 
 Task<bool> signs_freshly(QuorumDriver::Impl& driver, ValidatorConnection& validator, Retries retries) {
@@ -139,15 +151,24 @@ Task<bool> QuorumDriver::Impl::learn_epochs(Duration timeout) {
   for (unsigned searches = 0;;) {
     Impl& last = newest();
     // A caller that waits for a whole query also waits for its retries, and for a cold start.
-    if (timeout >= options.query_time_max) timeout = std::max(timeout, last.quorum_read_time_max());
-    const auto query = std::make_shared<Broadcast>(executor);
+    const bool is_whole = timeout >= options.query_time_max;
+    if (is_whole) timeout = std::max(timeout, last.quorum_read_time_max());
+    const auto query = std::make_shared<EpochsQuery>(last);
     last.broadcast(*query, Whom::all,
-                   [&](auto& validator) { return ask_epochs(last, validator, query->retries(timeout)); });
-    co_await query->wait_for_weight(last.network.committee.quorum(), executor.now() + timeout);
+                   [&](auto& validator) { return ask_epochs(last, *query, validator, query->retries(timeout)); });
+    const auto is_decided = [&] {
+      return query->weight() >= last.network.committee.quorum() && !query->tally.is_undecided();
+    };
+    co_await query->wait(executor.now() + timeout, is_decided);
     query->abandon();
+    query->tally.choose(is_whole);
+    // A search takes any directory's epochs, so it must not overtake validators that are merely slow.
+    if (!is_whole && first->on_no_quorum && network.newest().epoch < query->tally.from())
+      co_await query->wait(executor.now() + last.quorum_read_time_max(), is_decided);
     first->follow();
     if (&newest() == &last) {
-      if (query->weight() < last.network.committee.quorum()) {
+      if (query->tally.is_undecided()) co_return false;
+      if (!is_decided()) {
         if (first->on_no_quorum && ++searches <= searches_max && co_await first->on_no_quorum(timeout)) continue;
         if (!may_repeat || executor.now() >= first->first_contact_deadline) co_return false;
         co_await sleep_for(executor, first_contact_delay);

@@ -8,7 +8,6 @@
 #include "client/quorum/quorum_impl.h"
 #include "client/quorum/verdict.h"
 #include "net/http_address.h"
-#include "protocol/epochs.h"
 #include "protocol/probes.h"
 #include "protocol/refusal_prefixes.h"
 
@@ -158,19 +157,20 @@ Task<CommitteeStatus> Survey::probe(Duration time_max, SurveyEconomy economy) {
   co_return all;
 }
 
-Task<> Survey::ask_epochs(std::size_t index, Duration time_max) {
-  const auto answer = co_await validators_[index]->ask(AskEpochs{Epoch(network_.epoch.value() + 1)}, time_max);
-  if (const auto* known = answer ? std::get_if<KnownEpochs>(&*answer) : nullptr)
-    for (const Adoption& decision : known->decisions)
-      if (!protocol::learn(network_, decision)) break;
+Task<> Survey::ask_epochs(ValidatorConnection& validator, Duration time_max, EpochTally& tally) {
+  auto answer = co_await validator.ask(AskEpochs{tally.from()}, time_max);
+  if (auto* known = answer ? std::get_if<KnownEpochs>(&*answer) : nullptr)
+    tally.add(validator.weight(), std::move(known->decisions));
 }
 
 Task<> Survey::learn_epochs(CommitteeStatus seen, Duration time_max) {
   std::vector<std::size_t> responding;
   for (std::size_t i = 0; i < seen.validators.size(); ++i)
     if (seen.validators[i].totals) responding.push_back(i);
+  EpochTally tally(network_);
   co_await in_parallel(executor_, responding.size(), validators_.size(),
-                       [&](std::size_t i) { return ask_epochs(responding[i], time_max); });
+                       [&](std::size_t i) { return ask_epochs(*validators_[responding[i]], time_max, tally); });
+  tally.choose(/*is_complete=*/true);
 }
 
 Task<> Survey::read_report(std::size_t index, const ValidatorStatus& status, Duration time_max) {

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "client/quorum/epoch_tally.h"
 #include "client/quorum/reports.h"
 
 namespace zef::client {
@@ -73,7 +74,7 @@ class Survey {
   [[nodiscard]] bool is_quorum(const std::vector<ValidatorStatus>& statuses, bool counts_spared) const;
   Task<> ask_hosted_again(Duration time_max, SurveyEconomy economy, std::vector<ValidatorStatus>& statuses);
   Task<> ask_totals(std::size_t index, Duration time_max, ValidatorStatus& status);
-  Task<> ask_epochs(std::size_t index, Duration time_max);
+  static Task<> ask_epochs(ValidatorConnection& validator, Duration time_max, EpochTally& tally);
   Task<> read_report(std::size_t index, const ValidatorStatus& status, Duration time_max);
   Task<> probe_vote(std::size_t index, Duration time_max, ValidatorStatus& status);
   Task<> probe_key(std::size_t index, Duration time_max, ValidatorStatus& status);
