@@ -205,8 +205,10 @@ Result<Auditor> Auditor::open(Executor& executor, const Genesis& genesis, const 
 
 bool Auditor::has_lasting_fault() const { return state_->has_lasting_fault(); }
 
-Task<Result<AuditResult>> Auditor::advance() {
+Task<Result<AuditResult>> Auditor::advance(Epoch confirmed) {
   State& state = *state_;
+  ZEF_CHECK(confirmed <= state.work.network.newest().epoch);
+  state.work.confirmed_epoch = confirmed;
   if (state.work.epochs_conflict) co_return state.report();
   co_await state.readers->read_news();
   ZEF_CO_TRY(co_await state.review());

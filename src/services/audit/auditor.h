@@ -71,7 +71,8 @@ class Auditor {
   ~Auditor();
 
   // One pass. The report has what is wrong with a source; an error is one of the local disk, and is final.
-  Task<Result<AuditResult>> advance();
+  // `confirmed` is the newest epoch that the caller has from the validators. A source that contradicts it is damaged.
+  Task<Result<AuditResult>> advance(protocol::Epoch confirmed = protocol::first_epoch);
   // Whether a signed fault or a conflict was found. Later passes examine damage again.
   [[nodiscard]] bool has_lasting_fault() const;
 

@@ -122,9 +122,17 @@ Task<Result<NewestHead>> Source::find_newest(const Network& network) {
 }
 
 // Each decision is valid after those before it, so one that the audit cannot learn contradicts another.
-void Source::share_epochs() {
-  for (const Adoption& decision : epochs())
-    if (!work_.epochs_conflict && !learn(work_.network, decision)) work_.epochs_conflict = true;
+std::optional<Error> Source::share_epochs() {
+  for (const Adoption& decision : epochs()) {
+    if (work_.epochs_conflict || learn(work_.network, decision)) continue;
+    const Epoch epoch = decision.what.next.number;
+    work_.epochs_conflict = epoch > work_.confirmed_epoch;
+    if (work_.epochs_conflict) break;
+    own_network_ = without_epochs(work_.network);  // so that the next pass reads the file again
+    return certified_->about(ledger::epoch_key(epoch), {ErrorKind::corrupt, "contradicts the validators' own epoch"})
+        .error();
+  }
+  return std::nullopt;
 }
 
 // Until here a report describes the previous pass.
@@ -139,7 +147,8 @@ Task<> Source::locate() {
   has_shared_epochs_ |= has_signed_faults();
   if (has_signed_faults()) co_return;
   auto found = co_await find_newest(own_network_);
-  share_epochs();
+  // locate_with_all_epochs() then finds the heads without the forgery.
+  if (const auto forged = share_epochs()) found = NewestHead{.stray = forged, .stray_epoch = forged};
   has_shared_epochs_ |= found.has_value();
   accept(std::move(found));
 }

@@ -78,7 +78,8 @@ class Source {
   void blame_fork(const HeadId& other);
   Task<Result<NewestHead>> find_newest(const protocol::Network& network);
   void accept(Result<NewestHead> found);
-  void share_epochs();
+  // Returns the error of a file that contradicts a confirmed epoch.
+  [[nodiscard]] std::optional<Error> share_epochs();
   [[nodiscard]] SourceState* find_moved_state() const;
   Result<void> identify();
   Task<Result<void>> follow_chain();

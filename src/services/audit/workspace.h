@@ -203,7 +203,8 @@ struct Workspace : AuditEnvironment {
   std::list<std::function<void()>> unsaved_inventories;
   // The ids of pairs of head chains that contradict each other, the lower id first.
   std::set<std::pair<std::uint64_t, std::uint64_t>> forks;
-  // Whether the sources have published conflicting epochs. Then no certificate can be judged, and nothing more is read.
+  protocol::Epoch confirmed_epoch = protocol::first_epoch;  // the newest that does not rest on a source's word
+  // Whether the sources conflict in a later epoch. Then no certificate can be judged, and nothing more is read.
   bool epochs_conflict = false;
   bool has_all_epochs = false;  // whether the epochs of every named source were compared
   BlockVerifier verifier{network};

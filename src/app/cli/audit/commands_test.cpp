@@ -227,8 +227,26 @@ TEST_F(AuditCommand, neither_saves_nor_resumes_an_epoch_that_contradicts_the_kno
   EXPECT_TRUE(err_.contains("delete the file")) << err_;
   for (int pass = 0; pass < 2; ++pass) {
     EXPECT_EQ(run({public_, "--genesis", genesis_, "--resume", late, "--json"}), 1) << err_;
-    EXPECT_EQ(json()["conflicts"][0]["rule"], "epoch") << out_;
+    EXPECT_EQ(json()["validators"][0]["faults"][0]["file"], "certified/epochs/0000000000000001") << out_;
   }
+}
+
+TEST_F(AuditCommand, charges_a_forged_epoch_to_its_url_and_audits_the_other_sources) {
+  const std::filesystem::path forged = directory_ / "forged", file = "certified/epochs/0000000000000001";
+  put_files(validator_, forged);
+  write_bytes(forged / file, codec::encode(net_.next_epoch({1, 2, 3})));
+  const protocol::Network known(net_.genesis());
+  ASSERT_TRUE(protocol::learn(known, net_.next_epoch()));
+  write_bytes(public_ / file, codec::encode(known.epochs->decisions().front()));
+  EXPECT_EQ(run({forged, public_, "--genesis", genesis_, "--json"}), 1) << err_;
+  EXPECT_EQ(json()["conflicts"][0]["rule"], "epoch") << "only sources name that epoch";
+
+  ASSERT_TRUE(client::write_epochs_file(directory_ / "network.json.epochs", known));
+  EXPECT_EQ(run({forged, public_, "--genesis", genesis_, "--json"}), 1) << err_;
+  EXPECT_TRUE(json()["conflicts"].empty()) << out_;
+  EXPECT_EQ(json()["validators"][0]["faults"][0]["charged_to"], "url") << out_;
+  EXPECT_EQ(json()["validators"][1]["verdict"], "clean") << out_;
+  EXPECT_EQ(json()["ledger_requests"], validator_.core().totals().executed);
 }
 
 TEST_F(AuditCommand, tells_what_it_cannot_audit) {

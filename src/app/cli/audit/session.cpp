@@ -91,7 +91,7 @@ Result<void> AuditSession::open(audit::Auditor::Options options) {
 
 Result<AuditReport> AuditSession::advance() {
   ZEF_TRY(run(ask_for_epochs()));
-  ZEF_TRY_ASSIGN(auto& found, run(auditor().advance()));
+  ZEF_TRY_ASSIGN(auto& found, run(auditor().advance(Session::network.newest().epoch)));
   return AuditReport{std::move(found), audited_.id.hex(), genesis().network_name,
                      std::chrono::duration<double>(loop().now() - began_).count(), quorum != nullptr};
 }
