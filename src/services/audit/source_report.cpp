@@ -94,8 +94,7 @@ std::vector<std::string> Source::gaps(const Statistics& newest) const {
   if (exceeds_share_)
     all.emplace_back(
         "the source has too many credits or accounts without a published cause, so the rest is not read yet");
-  if (work_.only && newest.unproven_fees > 0 && !is_young)
-    all.emplace_back("only an audit of all accounts proves fee income");
+  if (work_.only && newest.unproven_fees > 0) all.emplace_back("only an audit of all accounts proves fee income");
   for (const SourceState& other : work_.sources)
     if (work_.witnesses.are_trusted(other.equivocation))
       all.push_back(other.url + " has shown a conflicting certificate, so the ledger is in doubt");

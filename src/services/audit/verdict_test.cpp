@@ -59,6 +59,14 @@ TEST_F(VerdictTest, a_claim_is_unproven_for_59_rounds_and_then_overdue_however_i
   }
 }
 
+TEST_F(VerdictTest, an_account_with_fee_income_is_unproven_although_an_earlier_head_has_none) {
+  bucket_.publish();
+  bucket_.rows[1].fees = 5;
+  bucket_.rows[1].balance += 5;
+  bucket_.publish();
+  EXPECT_EQ(audit_account(1), "only an audit of all accounts proves fee income");
+}
+
 TEST_F(VerdictTest, a_hidden_credit_is_found_across_passes) {
   bucket_.publish();
   bucket_.execute(net_.uid(0), alice_.proof(pay(net_.uid(2), 5)));
