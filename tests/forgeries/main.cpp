@@ -64,7 +64,7 @@ void run_lone_forgers(Run& run) {
   }
   fmt::print("{} forgeries: {} lies detected, {} that only lag; {} audits of real heads\n", tally.forgeries, tally.lies,
              tally.lagging, tally.honest_audits);
-  print_counts("lies by age at the first audit with status 1", tally.lies_by_age);
+  print_counts("lies by age at the last audit", tally.lies_by_age);
   print_counts("lies by rule", tally.lies_by_rule);
   if (flags.count < seeds_per_real_run || tally.lies >= flags.count / 3) return;
   ++run.failures;

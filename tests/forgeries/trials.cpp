@@ -13,8 +13,8 @@ std::set<std::uint64_t> audit_ages(sim::SimRng& random, bool is_lie, bool may_co
   std::set<std::uint64_t> ages;
   if (!is_lie || !may_come_late || random.pick(16) != 0) ages.insert(0);
   if (random.pick(3) == 0)
-    ages.insert(random.pick(8) == 0 ? random.pick(overdue_age) : proven_age_max + random.pick(2));
-  if (is_lie || random.pick(16) == 0) ages.insert(overdue_age);
+    ages.insert(random.pick(8) == 0 ? random.pick(replay_age_max) : proven_age_max + random.pick(2));
+  if (is_lie || random.pick(16) == 0) ages.insert(replay_age_max);
   return ages;
 }
 
@@ -121,10 +121,10 @@ void Trials::run_forgery(std::uint64_t seed) {
     publish(forgery.publication);
   }
   if (user.lie().empty()) return;  // true from the start, or answered in time
-  require(fault.has_value(), "the lie never reached status 1");
+  require(!user.was_clean(), "the lie still has status 0");
   ++tally_.lies;
   ++tally_.lies_by_age[oracle_.age(forged)];
-  ++tally_.lies_by_rule[*fault];
+  ++tally_.lies_by_rule[fault.value_or("unproven")];
 }
 
 }  // namespace zef::forgeries

@@ -78,8 +78,8 @@ std::optional<std::string> User::audit_mirror() {
   const std::string& source = options_.sources.front();
   const std::string mirror = options_.directory / "mirror";
   if (commands_.run({"audit", "mirror", source, mirror, "--genesis", options_.genesis}).status == clean) {
-    auto fault = judge(run({"audit", "--json"}, mirror), options_.sees_every_head);
-    if (fault || fault_due(true).empty()) return fault;
+    auto fault = judge(run({"audit", "--json"}, mirror));
+    if (fault || fault_due().empty()) return fault;
   } else {
     require(forged_.has_value(), "an honest source cannot be mirrored");
   }
@@ -91,11 +91,8 @@ Cut User::expected_ledger() const {
 }
 
 // Why the status must be 1 by now.
-std::string User::fault_due(bool has_old_files) const {
-  if (!forged_) return {};
-  if (has_old_files && oracle_.age(*forged_) >= overdue_age)
-    if (std::string found = oracle_.lie(*forged_, scope_); !found.empty()) return found;
-  if (scope_) return {};
+std::string User::fault_due() const {
+  if (!forged_ || scope_) return {};
   const std::uint64_t newest = oracle_.newest();
   for (std::uint64_t head = *forged_; head <= newest; ++head) {
     if (oracle_.regression(head).empty()) continue;
@@ -152,8 +149,9 @@ void User::check_sources(const Output& output, const Cut& ledger) const {
   require_number(reports[0], "behind", behind);
 }
 
-std::optional<std::string> User::judge(const Output& output, bool has_old_files) const {
+std::optional<std::string> User::judge(const Output& output) {
   const int status = output.status;
+  was_clean_ = status == clean;
   const std::string got = fmt::format("status {}", status);
   if (oracle_.is_foreign(oracle_.newest())) {
     require(status == faulty || status == bad_input || status == wrong_network || status == incomplete,
@@ -162,7 +160,7 @@ std::optional<std::string> User::judge(const Output& output, bool has_old_files)
   }
   require(status == clean || status == faulty || status == incomplete, got + " is no verdict");
   require(status != faulty || forged_, "an honest validator is accused");
-  const std::string due = status == faulty ? "" : fault_due(has_old_files);
+  const std::string due = status == faulty ? "" : fault_due();
   require(due.empty(), got + " despite: " + due);
   const Cut ledger = expected_ledger();
   require(status == clean || !must_be_clean(ledger), got + " although a recent head is proven");

@@ -7,7 +7,7 @@
 namespace zef::forgeries {
 
 inline constexpr std::uint64_t proven_age_max = 4;
-inline constexpr std::uint64_t overdue_age = 60;
+inline constexpr std::uint64_t replay_age_max = 60;
 
 enum class Mode : std::uint8_t { fresh, resumed, account, exported, mirrored };
 
@@ -31,15 +31,16 @@ class User {
 
   // Returns the rule of the first fault, if the status is 1. Throws if the oracle disagrees.
   std::optional<std::string> audit();
+  [[nodiscard]] bool was_clean() const { return was_clean_; }  // the last audit
 
  private:
   Output run(std::vector<std::string> words, const std::string& source);
   std::optional<std::string> audit_mirror();
   std::optional<std::string> audit_export();
-  std::optional<std::string> judge(const Output& output, bool has_old_files = true) const;
+  std::optional<std::string> judge(const Output& output);
   [[nodiscard]] bool has_peers() const { return options_.sources.size() > 1; }
   [[nodiscard]] Cut expected_ledger() const;
-  [[nodiscard]] std::string fault_due(bool has_old_files) const;
+  [[nodiscard]] std::string fault_due() const;
   [[nodiscard]] bool must_be_clean(const Cut& ledger) const;
   void check_proven(const codec::Json& report, int status, const Cut& ledger) const;
   void check_sources(const Output& output, const Cut& ledger) const;
@@ -51,6 +52,7 @@ class User {
   Scope scope_;
   std::uint64_t resumptions_ = 0;
   std::optional<std::uint64_t> forged_;
+  bool was_clean_ = false;
 };
 
 }  // namespace zef::forgeries

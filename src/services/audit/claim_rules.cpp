@@ -4,7 +4,6 @@
 
 #include <algorithm>
 
-#include "audit/verdict.h"
 #include "codec/json.h"
 
 namespace zef::audit {
@@ -31,13 +30,6 @@ Ruling guilty(const AccountClaim& claim, std::string_view rule, std::string_view
   return {.fault = Inconsistency{rule, fmt::format("{}, {}", text_of(claim), why)}};
 }
 
-Ruling unanswered(const AccountClaim& claim, const Knowledge& known) {
-  if (!known.overdue) return {.waits = true};
-  const std::string why =
-      fmt::format("and this has had no answer for {} publication rounds, since head {}", overdue_age, claim.since);
-  return {.waits = true, .fault = guilty(claim, "overdue", why).fault};
-}
-
 Ruling compare_with_cause(const AccountClaim& claim, const Fact& cause) {
   const auto* open = std::get_if<OpenAccount>(&cause.operation);
   if (claim.kind == AccountClaim::Kind::received) {
@@ -62,7 +54,7 @@ Ruling rule_on_fees(const AccountClaim& claim, const Knowledge& known) {
   if (!known.fees) return {.waits = true};
   const Balance excess = claim.amount - *known.fees;
   if (excess <= 0) return {};
-  if (excess <= known.supply && !known.seen) return unanswered(claim, known);
+  if (excess <= known.supply && !known.seen) return {.waits = true};
   return guilty(claim, excess > known.supply ? "supply" : "state",
                 fmt::format("{} more than all requests have paid", codec::to_decimal(excess)));
 }
@@ -75,7 +67,7 @@ Ruling rule_on(const AccountClaim& claim, const Knowledge& known) {
     // What one account pays into one shard arrives in order.
     if (claim.overtaken && known.seen)
       return guilty(claim, "hidden", "but one by a later request has reached this shard");
-    return unanswered(claim, known);
+    return {.waits = true};
   }
   if (known.cause)
     if (Ruling ruling = compare_with_cause(claim, *known.cause); ruling.fault) return ruling;
@@ -87,7 +79,7 @@ Ruling rule_on(const AccountClaim& claim, const Knowledge& known) {
   if (known.seen)
     return guilty(claim, rule,
                   fmt::format("which is missing although its shard was captured after head {}", claim.since));
-  return unanswered(claim, known);
+  return {.waits = true};
 }
 
 bool is_corroborated(const AccountClaim& claim, const Knowledge& known) {

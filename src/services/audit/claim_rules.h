@@ -17,10 +17,10 @@ struct Knowledge {
   std::optional<protocol::Balance> fees;
   protocol::Balance ledger_fees = 0;  // the same for the requests of all sources
   protocol::Balance supply = 0;
-  bool seen = false;     // the source declares that the answering shards were captured after the claim was public
-  bool overdue = false;  // the claim's head has reached `overdue_age`
+  bool seen = false;  // the source declares that the answering shards were captured after the claim was public
 };
 
+// A claim with a fault does not wait.
 struct Ruling {
   bool waits = false;
   std::optional<Inconsistency> fault;

@@ -96,19 +96,11 @@ Task<Result<void>> replay_heads(Reading& reading, HeadChain& chain, std::uint64_
   co_return Result<void>();
 }
 
-std::uint64_t overdue_head(Workspace& work, const ReplayState& replay) {
-  Age age;
-  auto record = record_before(work, replay, replay.last.number + 1);
-  for (; record && age.rounds() < overdue_age; record = record_before(work, replay, record->number))
-    age.add(record->changed);
-  return record ? record->number : 0;
-}
-
 std::optional<ProvenHead> find_proven_head(Workspace& work, ReplayState& replay, std::uint64_t unproven) {
   Age age;
   std::uint64_t later_records = 0;
   std::optional<std::uint64_t> next_read_at;
-  for (auto record = record_before(work, replay, replay.last.number + 1); record && age.rounds() <= 2 * overdue_age;
+  for (auto record = record_before(work, replay, replay.last.number + 1); record && age.rounds() <= 2 * replay_age_max;
        record = record_before(work, replay, record->number)) {
     const Statistics statistics = statistics_of(work, *record);
     const bool is_complete =

@@ -13,15 +13,12 @@ namespace zef::audit {
 // that head unproven.
 [[nodiscard]] Task<Result<void>> replay_heads(Reading& reading, HeadChain& chain, std::uint64_t from);
 
-// The newest head of `overdue_age`; 0: none.
-[[nodiscard]] std::uint64_t overdue_head(Workspace& work, const ReplayState& replay);
-
 struct ProvenHead {
   HeadRecord record;
   std::uint64_t age = 0;                      // at most: a head that could not be read counts as a round
   std::optional<std::uint64_t> next_read_at;  // HeadRecord::read_at of the head after it
 };
-// Updates replay.proven. Looks no further back than twice `overdue_age`. `unproven`: the first head with a claim or request that waits.
+// Updates replay.proven. Looks no further back than twice `replay_age_max`. `unproven`: the first head with a claim or request that waits.
 [[nodiscard]] std::optional<ProvenHead> find_proven_head(Workspace& work, ReplayState& replay, std::uint64_t unproven);
 
 // The counts that describe one head, apart from its claims.

@@ -262,7 +262,7 @@ Task<> Source::read() {
 
 Task<> Source::read_further_back() {
   if (!may_read_further_back()) co_return;
-  const Result<std::uint64_t> start = co_await start_within(overdue_age);
+  const Result<std::uint64_t> start = co_await start_within(replay_age_max);
   if (!start) note(std::unexpected(start.error()));
   state_->fresh = !start;
   if (start && *start < state_->replay.first) {
@@ -303,10 +303,8 @@ Task<std::optional<Source::Sighting>> Source::find_request(RequestFinder& finder
 
 void Source::begin_review() {
   waiting_ = {};
-  overdue_claims_ = {};
   corroborated_ = true;
   unproven_ = UINT64_MAX;
-  overdue_ = overdue_head(work_, state_->replay);
 }
 
 bool Source::judge(const AccountClaim& claim, Knowledge known) {
@@ -319,14 +317,12 @@ bool Source::judge(const AccountClaim& claim, Knowledge known) {
     if (claim.kind == AccountClaim::Kind::fees)
       for (const Outline::Group& group : replay.outline.groups) seen = std::min(seen, std::ranges::min(group.seen));
     known.seen = seen >= claim.since;
-    known.overdue = claim.since <= overdue_;
   }
   auto [waits, fault] = rule_on(claim, known);
   if (fault) {
     const std::optional<Hash>& catalog = group_of(shard_of(claim.account)).catalog;
-    (waits ? overdue_claims_ : state_->faults)
-        .add({"certified/" + (catalog ? books::catalog_key(*catalog) : books::head_key(claim.since)),
-              claim.account.text(), std::string(fault->rule), std::move(fault->what)});
+    state_->faults.add({"certified/" + (catalog ? books::catalog_key(*catalog) : books::head_key(claim.since)),
+                        claim.account.text(), std::string(fault->rule), std::move(fault->what)});
   }
   if (!waits) return false;
   corroborated_ &= is_corroborated(claim, known);

@@ -29,7 +29,7 @@ class Source {
   // Whether the claim still waits for its answer.
   [[nodiscard]] bool judge(const AccountClaim& claim, Knowledge known);
   void end_review(const WaitingRequests& waiting);
-  // A fresh audit without a young proven head starts again at `overdue_age`.
+  // A fresh audit without a young proven head starts again at `replay_age_max`.
   Task<> read_further_back();
   [[nodiscard]] bool may_read_further_back() const { return is_readable() && state_->fresh; }
   // Whether any head was read since the last call, so that a review is due.
@@ -47,9 +47,7 @@ class Source {
   [[nodiscard]] SourceState* state() const { return state_; }  // nullptr: no known key has signed here
   // Those that this source publishes.
   [[nodiscard]] const std::vector<protocol::Adoption>& epochs() const { return own_network_.epochs->decisions(); }
-  [[nodiscard]] bool has_signed_faults() const {
-    return overdue_claims_.count > 0 || (state_ != nullptr && state_->faults.count > 0);
-  }
+  [[nodiscard]] bool has_signed_faults() const { return state_ != nullptr && state_->faults.count > 0; }
   // Whether no epoch that another source may yet publish can explain them.
   [[nodiscard]] bool has_lasting_fault() const;
   [[nodiscard]] bool has_shared_epochs() const { return has_shared_epochs_; }
@@ -111,11 +109,9 @@ class Source {
 
   // Of the last review:
   Statistics waiting_;        // the counts of claims and accounts
-  Faults overdue_claims_;     // a later run may find their answers
   bool corroborated_ = true;  // every waiting claim
   std::uint64_t withdrawn_ = 0;
   std::uint64_t unproven_ = 0;  // the first head with any of those
-  std::uint64_t overdue_ = 0;   // the last head whose claims are
   std::optional<ProvenHead> proven_;
 };
 

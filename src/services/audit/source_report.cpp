@@ -60,8 +60,7 @@ Faults Source::key_faults() const {
 }
 
 bool Source::has_lasting_fault() const {
-  const auto is_final = [this](const AuditFault& it) { return is_proven(it); };
-  return overdue_claims_.count > 0 || std::ranges::any_of(key_faults().listed, is_final);
+  return std::ranges::any_of(key_faults().listed, [this](const AuditFault& it) { return is_proven(it); });
 }
 
 // A validator that lost its store under load can never answer its last claims.
@@ -108,7 +107,7 @@ SourceReport Source::report() const {
   for (const auto count : {&Statistics::under_way, &Statistics::late, &Statistics::open, &Statistics::overdrawn,
                            &Statistics::unproven_fees, &Statistics::unconfirmed})
     statistics.*count = waiting_.*count;
-  for (const Faults& faults : {key_faults(), damage_, overdue_claims_}) {
+  for (const Faults& faults : {key_faults(), damage_}) {
     statistics.faults += faults.count;
     report.faults.insert(report.faults.end(), faults.listed.begin(), faults.listed.end());
   }

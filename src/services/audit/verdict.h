@@ -14,7 +14,7 @@ namespace zef::audit {
 
 // In rounds (rounds.h).
 inline constexpr std::uint64_t clean_age_max = 4;         // of a proven head that gives a clean verdict
-inline constexpr std::uint64_t overdue_age = 60;          // at which an unanswered claim is a fault
+inline constexpr std::uint64_t replay_age_max = 60;       // of the oldest head that a fresh audit reads
 inline constexpr std::uint64_t await_seconds_max = 3600;  // for a claim's answer, while the verdict stays clean
 
 [[nodiscard]] inline std::uint64_t unix_seconds(const Clock& clock) {

@@ -42,19 +42,17 @@ TEST_F(VerdictTest, invented_money_is_never_proven) {
   }
 }
 
-TEST_F(VerdictTest, a_claim_is_unproven_for_59_rounds_and_then_overdue_however_it_is_repacked) {
+TEST_F(VerdictTest, a_claim_without_an_answer_stays_unproven_however_it_is_repacked) {
   bucket_.publish();
   bucket_.receive(net_.uid(1), net_.uid(3), 0, 5);
-  for (std::uint64_t age = 0; age <= overdue_age; ++age) {
+  for (std::uint64_t age = 0; age <= replay_age_max; ++age) {
     transfer(bucket_, alice_, 1, 1);
     bucket_.publish();
-    if (age > clean_age_max && age < overdue_age - 1) continue;
-    const char* expected = age < clean_age_max ? "clean"
-                           : age < overdue_age ? "credits or accounts whose"
-                                               : "overdue: ";
+    if (age > clean_age_max && age < replay_age_max - 1) continue;
+    const char* expected = age < clean_age_max ? "clean" : "credits or accounts whose";
     for (const std::string& found : {audit(), audit_account(1), resume(bucket_)})
       EXPECT_THAT(found, StartsWith(expected)) << age;
-    EXPECT_EQ(statistics().proven_head, age < overdue_age ? 1U : 0U);
+    EXPECT_EQ(statistics().proven_head, 1U);
     EXPECT_EQ(statistics().requests, age < clean_age_max ? 0 : age + 1) << "a clean report describes the proven head";
   }
 }
@@ -78,10 +76,13 @@ TEST_F(VerdictTest, a_hidden_credit_is_found_across_passes) {
   for (const std::string& found : {audit(), resume(bucket_)}) EXPECT_THAT(found, StartsWith("hidden: "));
 }
 
-TEST_F(VerdictTest, a_late_answer_clears_an_overdue_claim) {
+TEST_F(VerdictTest, a_worker_that_publishes_late_gives_its_validator_no_fault) {
   bucket_.receive(net_.uid(2), net_.uid(0), 0, 5);
-  for (std::uint64_t i = 0; i <= overdue_age; ++i) bucket_.publish();
-  for (int i = 0; i < 2; ++i) EXPECT_THAT(resume(bucket_), StartsWith("overdue: "));
+  for (std::uint64_t i = 0; i <= replay_age_max; ++i) bucket_.publish();
+  for (int i = 0; i < 2; ++i) {
+    EXPECT_THAT(resume(bucket_), StartsWith("credits or accounts whose"));
+    EXPECT_EQ(report_.verdict(), AuditVerdict::incomplete);
+  }
   bucket_.execute(net_.uid(0), alice_.proof(pay(net_.uid(2), 5)));
   bucket_.publish();
   EXPECT_EQ(resume(bucket_), "clean");
@@ -239,7 +240,7 @@ TEST_F(VerdictTest, missing_shards_rows_and_credits_are_gaps) {
   EXPECT_EQ(audit(), "genesis accounts that are missing from the tables: 1");
 }
 
-TEST_F(VerdictTest, spending_of_a_missed_payment_waits_for_any_source_and_is_never_overdue) {
+TEST_F(VerdictTest, spending_of_a_missed_payment_waits_for_any_source_and_is_no_fault) {
   Bucket other(net_, 1);
   protocol::testing::Chain bob(net_, 1), carol(net_, 2);
   transfer(other, bob, 500'000, 0);
@@ -247,7 +248,7 @@ TEST_F(VerdictTest, spending_of_a_missed_payment_waits_for_any_source_and_is_nev
   transfer(bucket_, alice_, 7);
   transfer(bucket_, alice_, 1'400'000);
   transfer(bucket_, carol, 2'000'000, 3);
-  for (std::uint64_t i = 0; i <= overdue_age; ++i) bucket_.publish();
+  for (std::uint64_t i = 0; i <= replay_age_max; ++i) bucket_.publish();
   EXPECT_THAT(resume(bucket_), HasSubstr("spent more than"));
   EXPECT_EQ(std::pair(statistics().overdrawn, statistics().behind), std::pair(2UL, 0UL));
   EXPECT_EQ(audit({bucket_, other}, {.state_file = directory_ / "state"}), "clean");
