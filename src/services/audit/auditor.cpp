@@ -222,7 +222,7 @@ Task<Result<AuditResult>> Auditor::advance(Epoch confirmed) {
 
 Task<Result<ProvenAccount>> Auditor::prove_account(AuditResult& report) {
   ZEF_CO_TRY(co_await state_->single.find_opening());
-  report = state_->report();
+  report.validators_asked = std::exchange(report, state_->report()).validators_asked;
   ZEF_CO_TRY_ASSIGN(auto& proof, state_->single.prove(report));
   report.quorum_since_epoch = proof.quorum_since_epoch;
   if (report.verdict() != AuditVerdict::faulty) report.gaps = std::move(proof.gaps);

@@ -24,7 +24,8 @@ constexpr const char* export_tables =
     "CREATE TABLE account (uid TEXT PRIMARY KEY, owner TEXT, requests INTEGER, credits INTEGER, balance, "
     "closed INTEGER, fees, address TEXT, opening, received, sent, fees_paid, burned, balance_coins TEXT) WITHOUT ROWID;"
     "CREATE TABLE audit (head INTEGER, verdict TEXT, network TEXT, network_name TEXT, epoch INTEGER, supply, "
-    "quorum INTEGER, unconfirmed_requests INTEGER, currency TEXT, decimals INTEGER, quorum_since_epoch INTEGER);"
+    "quorum INTEGER, unconfirmed_requests INTEGER, currency TEXT, decimals INTEGER, quorum_since_epoch INTEGER, "
+    "validators_asked INTEGER);"
     "CREATE TABLE source (url TEXT, validator TEXT, key TEXT, verdict TEXT, proven_head INTEGER, newest_head INTEGER);"
     "CREATE TABLE request (account TEXT, number INTEGER, hash TEXT, operation TEXT, epoch INTEGER, fee, weight, "
     "authentic INTEGER, PRIMARY KEY (account, number)) WITHOUT ROWID;"
@@ -196,7 +197,7 @@ Result<void> AuditExport::finish(const AuditResult& report) {
   ZEF_TRY(tables_->audit.add(report.sources.front().statistics.head, name_of(report.verdict()), network_.id.hex(),
                              text_cell(genesis_.network_name), network_.newest().epoch.value(),
                              Balance{supply_of(genesis_)}, report.quorum, report.unconfirmed_requests, currency_.code,
-                             std::uint64_t{currency_.decimals}, report.quorum_since_epoch));
+                             std::uint64_t{currency_.decimals}, report.quorum_since_epoch, report.validators_asked));
   for (const SourceReport& source : report.sources)
     ZEF_TRY(tables_->source.add(text_cell(source.url), text_cell(source.name), source.key ? source.key->hex() : "",
                                 name_of(source.verdict()), source.statistics.proven_head,

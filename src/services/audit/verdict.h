@@ -148,6 +148,7 @@ struct AuditResult {
   bool quorum = false;                     // the clean sources are a quorum of the newest known committee
   // With a quorum: operations acknowledged before this epoch may be missing, unless its sweep had finished.
   std::uint64_t quorum_since_epoch = 0;
+  bool validators_asked = false;  // for the current committee; the caller sets it
 
   [[nodiscard]] AuditVerdict verdict() const;  // the worst
   [[nodiscard]] std::uint64_t sum(std::uint64_t Statistics::* counter) const;

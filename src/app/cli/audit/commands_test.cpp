@@ -84,7 +84,8 @@ TEST_F(AuditCommand, has_its_own_status_for_what_is_unproven_and_reports_who_vot
   for (const std::size_t worker : {0, 1}) validator_.publish(worker, false);
   put_files();
   EXPECT_EQ(run({public_, "--genesis", genesis_}), 0) << err_;
-  EXPECT_NE(out_.find(", 1 round old\n"), std::string::npos) << out_;
+  EXPECT_NE(out_.find(", 1 round before its newest\n"), std::string::npos) << out_;
+  EXPECT_TRUE(out_.contains("The network may be further ahead.") && out_.contains("\nOffline: ")) << out_;
   for (std::uint64_t round = 0; round < audit::clean_age_max; ++round)
     for (const std::size_t worker : {0, 1}) validator_.publish(worker, false);
   put_files();
@@ -185,6 +186,7 @@ TEST_F(AuditCommand, exports_the_past_as_a_database) {
   EXPECT_EQ(count("SELECT COUNT(*) FROM request"), static_cast<std::int64_t>(totals.executed));
   EXPECT_EQ(count("SELECT SUM(amount) FROM credit"), static_cast<std::int64_t>(totals.received));
   EXPECT_EQ(count("SELECT SUM(balance) FROM account"), static_cast<std::int64_t>(totals.balances));
+  EXPECT_EQ(count("SELECT validators_asked FROM audit"), 0);
   EXPECT_EQ(run({"export", file, public_, "--genesis", genesis_}), 4) << "it is there already";
   const std::string partial = directory_ / "partial.sqlite", nothing = directory_ / "nothing";
   EXPECT_EQ(run({"export", partial, nothing, "--genesis", genesis_}), 2);

@@ -22,7 +22,8 @@ inline void describe_audit(metrics::Exposition& page, const audit::AuditResult& 
     const auto gauge = [&](std::string_view name, std::string_view help, metrics::Sample value) {
       page.gauge(name, help, value, {{"source", source.url}, {"peer", source.name}});
     };
-    gauge("zef_audit_clean", "1 if the source's verdict is clean; otherwise 0",
+    gauge("zef_audit_clean",
+          "1 if the source's published history is proven, even if its publication has stopped; otherwise 0",
           source.verdict() == audit::AuditVerdict::clean);
     gauge("zef_audit_readable", "1 if the last pass could read the source; otherwise 0", !source.error);
     gauge("zef_audit_newest_head", "Number of the source's newest public head", statistics.newest_head);
@@ -30,7 +31,8 @@ inline void describe_audit(metrics::Exposition& page, const audit::AuditResult& 
           statistics.proven_head);
     gauge("zef_audit_behind_requests", "Requests of the ledger that the source has not published", statistics.behind);
     if (!source.proven_read_at) continue;
-    gauge("zef_audit_proven_age_rounds", "Publication rounds since the source's proven public head", statistics.age);
+    gauge("zef_audit_proven_age_rounds", "Publication rounds from the source's proven public head to its newest",
+          statistics.age);
     gauge("zef_audit_proven_age_seconds",
           "Seconds since the auditor first read the source's proven public head; grows at rest too",
           now - std::min(now, *source.proven_read_at));

@@ -45,11 +45,13 @@ std::string omissions_of(const AuditReport& report) {
       report.quorum_since_epoch);
 }
 
-std::string conclusion_of(const AuditReport& report) {
+std::string verdict_sentences(const AuditReport& report) {
   const std::uint64_t faults = report.faults();
   switch (report.verdict()) {
     case audit::AuditVerdict::clean:
-      return std::string("No faults: every request, credit and state follows from the genesis.") +
+      return std::string(
+                 "No faults: every published request, credit and state follows from the genesis. The network may be "
+                 "further ahead.") +
              (report.sum(&audit::Statistics::age) == 0 ? ""
                                                        : " Public heads after the proven ones await their answers.") +
              omissions_of(report);
@@ -66,6 +68,11 @@ std::string conclusion_of(const AuditReport& report) {
   return fmt::format("{}{} between sources: the published data is inconsistent.",
                      faults > conflicts ? counted(faults - conflicts, "fault") + " and " : "",
                      counted(conflicts, "conflict"));
+}
+
+std::string conclusion_of(const AuditReport& report) {
+  return verdict_sentences(report) +
+         (report.validators_asked ? "" : "\nOffline: the validators were not asked for the current committee.");
 }
 
 // Anyone can serve a copy of a validator's files, so a name alone stands only for a source that is beyond such doubt.
@@ -115,8 +122,8 @@ std::optional<std::uint64_t> age_seconds(const AuditReport& report, const Source
 std::vector<std::string> verdict_lines(const AuditReport& report, const SourceReport& source) {
   std::vector<std::string> lines;
   if (const audit::Statistics& statistics = source.statistics; statistics.proven_head > 0) {
-    lines.push_back(fmt::format("proven through head {}, {} round{} old", statistics.proven_head, statistics.age,
-                                statistics.age == 1 ? "" : "s"));
+    lines.push_back(fmt::format("proven through head {}, {} round{} before its newest", statistics.proven_head,
+                                statistics.age, statistics.age == 1 ? "" : "s"));
     if (const auto seconds = age_seconds(report, source))
       lines.back() += fmt::format(", first read {} s ago", *seconds);
   }

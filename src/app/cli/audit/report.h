@@ -13,7 +13,6 @@ struct AuditReport : audit::AuditResult {
   std::string network;       // its id, hexadecimal
   std::string network_name;  // for people
   double seconds = 0;
-  bool validators_asked = false;     // for the current committee
   std::optional<std::uint64_t> now;  // in Unix seconds, if ages are also shown in seconds
 
   [[nodiscard]] std::uint64_t faults() const { return sum(&audit::Statistics::faults) + conflicts.size(); }

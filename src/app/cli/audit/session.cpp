@@ -92,8 +92,9 @@ Result<void> AuditSession::open(audit::Auditor::Options options) {
 Result<AuditReport> AuditSession::advance() {
   ZEF_TRY(run(ask_for_epochs()));
   ZEF_TRY_ASSIGN(auto& found, run(auditor().advance(Session::network.newest().epoch)));
+  found.validators_asked = quorum != nullptr;
   return AuditReport{std::move(found), audited_.id.hex(), genesis().network_name,
-                     std::chrono::duration<double>(loop().now() - began_).count(), quorum != nullptr};
+                     std::chrono::duration<double>(loop().now() - began_).count()};
 }
 
 bool AuditSession::pause(Duration time) { return !net::run_flow(loop(), stop_.asked().wait_for(time)); }
