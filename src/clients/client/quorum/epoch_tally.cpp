@@ -4,8 +4,6 @@
 
 namespace zef::client {
 
-using namespace protocol;
-
 void EpochTally::add(Weight weight, std::vector<Adoption> decisions) {
   if (decisions.empty()) return;
   const Adoption& first = decisions.front();

@@ -2,6 +2,7 @@
 // any past epoch, so valid signatures alone do not decide. Thread rule: that of the network's epochs.
 #pragma once
 
+#include "client/quorum/verdict.h"
 #include "protocol/epochs.h"
 
 namespace zef::client {
@@ -9,12 +10,12 @@ namespace zef::client {
 class EpochTally {
  public:
   // `asked` has the committee that responds, and outlives this.
-  explicit EpochTally(const protocol::Network& asked) : asked_(asked), known_(asked.newest()) {}
+  explicit EpochTally(const Network& asked) : asked_(asked), known_(asked.newest()) {}
 
   // The first epoch to ask for.
-  [[nodiscard]] protocol::Epoch from() const { return protocol::Epoch(known_.epoch.value() + 1); }
+  [[nodiscard]] Epoch from() const { return Epoch(known_.epoch.value() + 1); }
   // Adds one validator's response, unless it starts with an invalid decision.
-  void add(protocol::Weight weight, std::vector<protocol::Adoption> decisions);
+  void add(Weight weight, std::vector<Adoption> decisions);
   // Teaches the network the epochs that more than f of the weight names. If a quorum has responded, or no further response
   // is expected, it also teaches those on which all lists agree.
   void choose(bool is_complete);
@@ -23,11 +24,11 @@ class EpochTally {
 
  private:
   struct List {
-    protocol::Weight weight;
-    std::vector<protocol::Adoption> decisions;  // never empty
+    Weight weight;
+    std::vector<Adoption> decisions;  // never empty
   };
-  const protocol::Network& asked_;
-  const protocol::Network& known_;  // the newest epoch before the query
+  const Network& asked_;
+  const Network& known_;  // the newest epoch before the query
   std::vector<List> lists_;
 };
 
