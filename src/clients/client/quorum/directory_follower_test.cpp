@@ -9,6 +9,11 @@
 namespace zef::client {
 namespace {
 
+Task<bool> download_all(DirectoryFollower& follower) {
+  co_await follower.read_all(std::chrono::seconds(30));
+  co_return true;
+}
+
 TEST(DirectoryFollower, a_directory_teaches_no_epoch_to_a_client_that_can_ask_a_quorum) {
   protocol::testing::TestNetwork truth;
   const CommitteeDirectory ahead{truth.id(), {truth.next_epoch({0, 1, 2})}, {}};
@@ -22,7 +27,7 @@ TEST(DirectoryFollower, a_directory_teaches_no_epoch_to_a_client_that_can_ask_a_
   const auto epoch_after_downloads = [&] {
     const Network known(truth.genesis());
     const auto follower = DirectoryFollower::open(loop, known, saved).value();
-    net::run_flow(loop, follower->read_all(std::chrono::seconds(30)));
+    EXPECT_TRUE(net::run_flow(loop, download_all(*follower)));
     return known.newest().epoch;
   };
   EXPECT_EQ(epoch_after_downloads(), Epoch(1));
