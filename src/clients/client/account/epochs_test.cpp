@@ -136,6 +136,7 @@ TEST_F(RivalEpochs, a_tie_within_a_quorum_waits_for_the_last_member) {
 
 TEST_F(RivalEpochs, a_lasting_tie_teaches_and_confirms_nothing) {
   tell(0, std::chrono::milliseconds(10));
+  for (const std::size_t i : {1, 2}) net.set_away(i, true);
   EXPECT_FALSE(net.run(driver->confirm_committee()));
   EXPECT_EQ(driver->network().epoch, first_epoch);
 }
