@@ -43,6 +43,7 @@ struct Upgrade {
       .id = random_id<WorkerId>(rng), .name = worker_name, .client_address = {}, .internal_address = {}};
   std::uint32_t next_number = 0;  // of its books and checkpoints
   std::vector<Evidence> evidence{};
+  bool has_raised = false;  // a shard group's version, or has tried to
 };
 
 std::unexpected<Error> interrupted_by_worker() {
@@ -76,11 +77,11 @@ Task<Result<void>> check_map(Upgrade& run) {
   co_return Result<void>{};
 }
 
-// Returns whether the group had a lower version.
-Task<Result<bool>> raise_group(Upgrade& run, std::size_t number, std::uint32_t version) {
-  for (bool was_lower = false;; was_lower = true) {
+Task<Result<void>> raise_group(Upgrade& run, std::size_t number, std::uint32_t version) {
+  for (;;) {
     ZEF_CO_TRY_ASSIGN(auto& got, co_await read_any_group(run.store, number));
-    if (std::exchange(got.value.version, version) >= version) co_return was_lower;
+    if (std::exchange(got.value.version, version) >= version) co_return Result<void>{};
+    run.has_raised = true;
     ZEF_CO_TRY(co_await replace_group(run.store, run.rng, got.value, std::move(got.tag)));
   }
 }
@@ -198,8 +199,8 @@ Task<Result<void>> upgrade_as_worker(Upgrade& run) {
 Task<Result<void>> convert_store(Upgrade& run) {
   ZEF_CO_TRY(co_await prepare_format(run.store, run.rng));
   for (const char* key : {newcomer_key, public_urls_key}) ZEF_CO_TRY(co_await ensure_copy(run.store, key));
-  ZEF_CO_TRY(co_await gather<bool>(run.executor, group_count, group_count,
-                                   [&](std::size_t group) { return raise_group(run, group, map_version); }));
+  ZEF_CO_TRY(co_await run_until_error(run.executor, group_count, group_count,
+                                      [&](std::size_t group) { return raise_group(run, group, map_version); }));
   const auto upgraded = co_await upgrade_as_worker(run);
   const auto sealed = co_await seal_self(run.store, run.rng, run.self);
   ZEF_CO_TRY(upgraded);
@@ -249,12 +250,16 @@ Task<Result<void>> fence_earlier_workers(Upgrade& run) {
   ZEF_CO_TRY(co_await write_format(run.store, store_format));
   bool is_served = false;
   for (int pass = 0; pass < passes_max; ++pass) {
-    ZEF_CO_TRY_ASSIGN(const auto& workers, co_await list_workers(run.store));
-    ZEF_CO_TRY(co_await run_until_error(run.executor, workers.size(), requests_in_flight,
-                                        [&](std::size_t i) { return seal_if_earlier(run, workers[i], is_served); }));
-    const auto fence = [&](std::size_t group) { return allowing_damage(raise_group(run, group, fenced_map_version)); };
-    ZEF_CO_TRY_ASSIGN(const auto& raised, co_await gather<Result<bool>>(run.executor, group_count, group_count, fence));
-    if (std::ranges::any_of(raised, [](const Result<bool>& one) { return one.value_or(false); })) continue;
+    ZEF_CO_TRY_ASSIGN(const auto& workers, co_await patiently(&run.executor, [&] { return list_workers(run.store); }));
+    ZEF_CO_TRY(co_await run_until_error(run.executor, workers.size(), requests_in_flight, [&](std::size_t i) {
+      return patiently(&run.executor, [&, i] { return seal_if_earlier(run, workers[i], is_served); });
+    }));
+    run.has_raised = false;
+    ZEF_CO_TRY(co_await gather<Result<void>>(run.executor, group_count, group_count, [&](std::size_t group) {
+      return allowing_damage(
+          patiently(&run.executor, [&, group] { return raise_group(run, group, fenced_map_version); }));
+    }));
+    if (run.has_raised) continue;
     ZEF_CO_TRY(co_await mark_upgraded(run.store));
     if (is_served) co_await sleep_for(run.executor, 2 * format_poll_period);  // until the workers have noticed
     co_return Result<void>{};
