@@ -115,7 +115,10 @@ test("a member with retired keys chooses no epoch, by its directory or by respon
   for (const second of [after(20), naming([])]) {
     committee.faults = [after(20), second, after(100), naming(forged)];
     const { network } = await world.connect();
-    assert.deepEqual(network.validators.map((it) => it.public_key), keys.map((it) => it.publicKey));
+    assert.deepEqual(
+      network.validators.map((it) => it.public_key),
+      keys.map((it) => it.publicKey),
+    );
     assert.equal(network.epoch, 1n);
   }
 });
