@@ -203,7 +203,7 @@ TEST_F(Handlers, a_key_does_not_pay_again_if_another_token_uses_it_for_another_a
   token_ = "other";
   EXPECT_EQ(
       ask_shop(post("/v1/payments", R"({"from": "1", "to": "3", "amount": 7})"), {{"idempotency-key", "k"}}).status(),
-      200U);
+      422U);
   token_ = "shop";
   EXPECT_EQ(ask_shop(get("/v1/payments/k")).json()["from"], "0");
   EXPECT_EQ(pay("k").json()["sequence_number"], "0");

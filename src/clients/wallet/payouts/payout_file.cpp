@@ -106,7 +106,10 @@ std::string_view without_end_mark(std::string_view text) {
 // Also as `history --csv` writes it: "customer 42".
 bool is_customer_number(std::string_view cell) {
   if (cell.starts_with("customer ")) cell.remove_prefix(cell.find(' ') + 1);
-  return looks_like_value(trimmed(cell, "'#")) && !looks_like_date(cell);
+  cell = trimmed(cell, "'#");
+  const auto separators = std::ranges::count_if(cell, [](char c) { return c < '0' || c > '9'; });
+  const bool is_whole_date = separators > 1 && looks_like_date(cell);
+  return looks_like_value(cell) && !is_whole_date;
 }
 
 // Paying the bare account would lose the customer's number.

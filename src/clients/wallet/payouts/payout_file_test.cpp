@@ -70,7 +70,7 @@ TEST(PayoutFile, never_drops_the_number_of_a_customer) {
     const std::string start = "to," + header + ",amount,ref,staff number\n";
     for (const char* row : {"1,42,5000,a", "1,42.0,5000,a", "1,'42,5000,a", "1-4kxc,customer 42,5000,a"})
       EXPECT_TRUE(read_as_text(start + row + ",7").contains("pay the deposit address")) << row;
-    for (const char* row : {"1,Ada,5000,a", "1,,5000,a", "1.42-5zz7,42,5000,a"})
+    for (const char* row : {"1,Ada,5000,a", "1,,5000,a", "1,2027-01-09,5000,a", "1.42-5zz7,42,5000,a"})
       EXPECT_TRUE(read_as_text(start + row + ",7").ends_with("|5000||a]")) << row;
   }
 }
