@@ -214,6 +214,7 @@ class Exchange(StatementCase):
             self.assertEqual(self.ask("GET", f"/v1/payments/withdrawal-{customer}-0")[0], 200)
         self.assertEqual(self.attempt("reconcile"), [])
         self.assertIn("spent other customers' money: {'the exchange': -", self.complaint)
+        self.assertLess(self.exchange("reconcile", "--reserve", 10**15)["own"], 0)
 
 
 if __name__ == "__main__":
