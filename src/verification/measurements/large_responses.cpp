@@ -76,7 +76,7 @@ class LargeValues {
             {"AskPending", ask_pending(network_.id, {account, chain_.next}, key_)}};
   }
 
-  // The instance's epoch has ended, so it returns its state without checking the certificate.
+  // The instance's queries carry no valid signature, as those of a stranger would not.
   [[nodiscard]] std::vector<NamedQuery> after_epochs(const Certificate& any, const Uid& instance) const {
     const Uid& account = chain_.account;
     const BatchSignature& signature = any.votes.front().second;
