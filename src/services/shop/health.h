@@ -20,7 +20,7 @@ struct Health {
   std::vector<Gauge> gauges;
 };
 
-// Anybody may read this, so it must not quote the file.
+// Any client may read this, so it must not quote the file.
 inline constexpr const char* unusable_tokens = "the tokens file cannot be used: check the service log";
 
 struct ShopStatus {

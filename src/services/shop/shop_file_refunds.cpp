@@ -147,7 +147,7 @@ Result<protocol::Balance> ShopFile::uncounted_since(const IncomingPayment& payme
 
 Result<void> ShopFile::mark_unrelated(std::string_view memo) { return set(fmt::format("unrelated {}", memo), "1"); }
 
-// Later refunds, to anybody, that neither an invoice nor an unmatched payment with their reference accounts for.
+// Later refunds, to any account, that neither an invoice nor an unmatched payment with their reference accounts for.
 Result<std::vector<std::string>> ShopFile::unexplained_refunds(const IncomingPayment& payment) {
   ZEF_TRY_ASSIGN(const auto& memos,
                  database_->all("SELECT DISTINCT memo FROM refunds WHERE account = ? AND sequence_number >= ?"

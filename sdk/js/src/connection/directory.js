@@ -220,7 +220,7 @@ export class Directory {
   /** @param {string} url @param {boolean} [isFirst] */
   async #read(url, isFirst = false) {
     const bytes = await download(url, "v1/directory", this.#timeout, this.#cancels);
-    // H14: whoever responds first must not choose the epoch for a client that can ask the validators.
+    // H14: the fastest gateway must not choose the epoch for a client that can ask the validators.
     const lie = await this.#contacts.learn(bytes, isFirst || this.#searches > 0 || !this.hasQuorum);
     await this.#hosts.resolve([...this.#contacts.listed].map((key) => this.#contacts.gatewayOf(key)));
     this.#table = null;

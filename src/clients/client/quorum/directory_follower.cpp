@@ -97,7 +97,7 @@ void DirectoryFollower::follow(QuorumDriver& quorum, std::function<void()> on_ch
 Task<Result<void>> DirectoryFollower::read(std::string gateway, bool is_first) {
   ZEF_CO_TRY_ASSIGN(const auto& bytes, co_await download(executor_, gateway, "/v1/directory", hosts_));
   const auto directory = codec::decode<CommitteeDirectory>(bytes);
-  // H14: whoever responds first must not choose the epoch for a client that can ask the validators.
+  // H14: the fastest gateway must not choose the epoch for a client that can ask the validators.
   if (directory && directory->adoptions.size() > network_.newest().epoch.value() && !is_first && !is_searching_ &&
       locates_quorum())
     co_return fail(ErrorKind::cancelled, fmt::format("the directory of {} is ahead of the validators", gateway));
