@@ -19,7 +19,7 @@ import cfnlint.decode
 import googleapiclient
 import jsonschema
 import yaml
-from docs_shell import free_port
+from ports import free_port
 from support import Server, WAIVER, done, patience, remove, temporary_folder, wait_until, zef
 
 source = pathlib.Path(os.environ["ZEF_SOURCE"])
@@ -399,7 +399,7 @@ class OnFargate(Fargate, Deployment, Files):
 
 class HealthCheck(Files):
     def test_a_live_process_must_have_been_ready_once(self):
-        address = f"127.0.0.1:{free_port([])}"
+        address = f"127.0.0.1:{free_port()}"
         waiting = Server("balancer", "--store", f"file://{self.folder}/none", "--wait-for-store", "--metrics", address)
         self.addCleanup(waiting.kill)
 

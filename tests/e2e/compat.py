@@ -14,8 +14,8 @@ import unittest
 import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 
-from docs_shell import free_port
 from epochs import Newcomer
+from ports import free_port
 from stored_histories import assert_recorded_histories, history_of, recorded_histories
 from stored_objects import COOL_AT_ONCE, INTACT, assert_intact, format_of, working_rows
 from support import Server, alive, done, patience, pin, remove, run, temporary_folder, wait_until
@@ -40,11 +40,10 @@ class Stored(unittest.TestCase):
             self.move_to_free_ports()
 
     def move_to_free_ports(self):
-        path, ports = pathlib.Path(self.file("network.json")), []
+        path = pathlib.Path(self.file("network.json"))
         network = json.loads(path.read_text())
         for validator in network["validators"]:
-            ports.append(free_port(ports))
-            validator["address"] = f"127.0.0.1:{ports[-1]}"
+            validator["address"] = f"127.0.0.1:{free_port()}"
         path.write_text(json.dumps(network))
 
     def file(self, name):

@@ -8,7 +8,7 @@ import unittest
 import urllib.request
 from pathlib import Path
 
-from docs_shell import free_port
+from ports import free_port
 from support import done, run, wait_until
 from validator_setup import Case, contents, variables
 
@@ -42,7 +42,7 @@ class Operators(Case):
         )
 
     def new_address(self):
-        self.ports.append(free_port(self.ports))
+        self.ports.append(free_port())
         return f"127.0.0.1:{self.ports[-1]}"
 
 

@@ -2,13 +2,12 @@
 
 import contextlib
 import os
-import random
 import re
 import signal
-import socket
 import subprocess
 import tempfile
 
+from ports import free_port
 from support import alive, folder_on_another_device, patience, remove, temporary_folder, wait_until, without_waiver, zef
 
 LOOPBACK = re.compile(r"\b(?:127\.0\.0\.1|0\.0\.0\.0|localhost):([1-9]\d*)")
@@ -63,16 +62,6 @@ def contents(file):
     return os.pread(file.fileno(), os.fstat(file.fileno()).st_size, 0).decode(errors="replace")
 
 
-def free_port(taken):
-    """A port below the range of outgoing connections, so that none of those takes it before the server does."""
-    while True:
-        port = random.randrange(10_000, 32_000)
-        with socket.socket() as probe, contextlib.suppress(OSError):
-            probe.bind(("127.0.0.1", port))
-            if port not in taken:
-                return port
-
-
 class Shell:
     def __init__(self):
         self.root = os.path.realpath(temporary_folder())
@@ -111,7 +100,7 @@ class Shell:
     def with_real_ports(self, text):
         def real(address):
             if address.group(1) not in self.ports:
-                self.ports[address.group(1)] = free_port(self.ports.values())
+                self.ports[address.group(1)] = free_port()
             return f"127.0.0.1:{self.ports[address.group(1)]}"
 
         return LOOPBACK.sub(real, text)

@@ -13,7 +13,7 @@ import unittest
 import urllib.error
 import urllib.request
 
-from docs_shell import free_port
+from ports import free_port
 from support import Server, done, pin, remove, run, temporary_folder, wait_until
 
 
@@ -127,7 +127,7 @@ class Hsm(Validator):
         self.pay()
 
     def start_single(self, *key):
-        port = free_port([])
+        port = free_port()
         self.publish(f"127.0.0.1:{port}")
         self.start("validator", "--listen", f"127.0.0.1:{port}", *self.files, *key)
 

@@ -2,12 +2,12 @@
 import json
 import os
 import pathlib
-import socket
 import subprocess
 import urllib.error
 import urllib.parse
 import urllib.request
 
+from ports import free_port
 from support import Server, done, pin, run
 
 source = pathlib.Path(__file__).resolve().parents[2]
@@ -21,12 +21,6 @@ def get(url):
             return answer.status, answer.read().decode()
     except urllib.error.HTTPError as refusal:
         return refusal.code, refusal.read().decode()
-
-
-def free_port():
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return probe.getsockname()[1]
 
 
 def write_private(path, text):

@@ -15,7 +15,8 @@ import threading
 import time
 import unittest
 
-from monitored import Prometheus, free_port, get, shipped, source
+from monitored import Prometheus, get, shipped, source
+from ports import free_port
 from support import Network, Server, done, own_mounts, patience, remove, run, temporary_folder, wait_until, zef
 from support import end_pack_files
 

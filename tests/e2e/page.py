@@ -10,7 +10,7 @@ import shutil
 import subprocess
 import unittest
 
-from monitored import free_port
+from ports import free_port
 from support import Server
 from web import SOURCE, WebTest
 

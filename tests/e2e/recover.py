@@ -13,7 +13,7 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from docs_shell import free_port
+from ports import free_port
 from support import alive, done, remove, wait_until, zef
 from support import run as run_zef
 from validator_setup import Case, contents, variables
@@ -227,7 +227,7 @@ class Changes(Committee):
     def test_a_validator_with_a_signer_recovers_while_the_signer_is_stopped(self):
         self.found_committee()
         self.servers["alpha"].stop()
-        done("validator", "init", "alpha", "--signer", f"127.0.0.1:{free_port(self.ports)}")
+        done("validator", "init", "alpha", "--signer", f"127.0.0.1:{free_port()}")
         remove("alpha/store")
         run = self.recover("--store", self.url("new")).reach(WAITING)
         adopt("alpha/recovery-1/proposal.json")
@@ -239,7 +239,7 @@ class Changes(Committee):
     def test_the_new_key_of_a_separate_signer_stays_out_of_the_workers_directory(self):
         self.found_committee()
         self.servers["alpha"].stop()
-        done("validator", "init", "alpha", "--signer", f"127.0.0.1:{free_port(self.ports)}")
+        done("validator", "init", "alpha", "--signer", f"127.0.0.1:{free_port()}")
         os.mkdir("signer")
         shutil.move("alpha/validator.key", "signer")
         shutil.move("alpha.passphrase", "signer/passphrase")
@@ -268,7 +268,7 @@ class Changes(Committee):
         self.found_committee()
         self.servers["alpha"].stop()
         shutil.move("alpha/validator.key", "mislaid.key")
-        address = f"127.0.0.1:{free_port(self.ports)}"
+        address = f"127.0.0.1:{free_port()}"
         flags = ("--store", self.url("new"), "--address", address)
         for reward in ((), ("--reward", 100)):
             self.refused(4, "fees would be lost", "validator", "recover", "alpha", *flags, *reward)
@@ -291,7 +291,7 @@ class Changes(Committee):
         config = Path("alpha/zef.toml")
         config.write_text(config.read_text().replace(f'listen = "{address}"', "", 1))  # only [balancer] has it
         self.recover("--store", self.url("second")).reach(WAITING).kill()
-        elsewhere = f"127.0.0.1:{free_port(self.ports)}"
+        elsewhere = f"127.0.0.1:{free_port()}"
         run = self.recover("--store", self.url("second"), ZEF_VALIDATOR_LISTEN=elsewhere).reach("freed its ports")
         self.serve("gateway", "--config", config, "--listen", elsewhere)
         for role in (("worker", "--name", "w0"), ("worker", "--name", "w1"), ("balancer",), ("controller",)):

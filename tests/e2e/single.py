@@ -5,13 +5,13 @@ import os
 import re
 import shutil
 import signal
-import socket
 import subprocess
 import time
 import unittest
 import urllib.error
 import urllib.request
 
+from ports import free_port
 from support import Network, Server, WAIVER, measure, patience, pin, remove, run, temporary_folder, wait_until
 
 
@@ -87,9 +87,7 @@ class Single(unittest.TestCase):
         self.assertEqual([it["account"] for it in json.loads(body)["pages"][0]["accounts"]], ["2"])
 
     def test_wakes_for_queries_only_and_rests_with_the_environment_alone(self):
-        with socket.socket() as free:
-            free.bind(("127.0.0.1", 0))
-            port = free.getsockname()[1]
+        port = free_port()
         settings = {
             **self.settings,
             "listen": self.address,

@@ -10,7 +10,7 @@ import unittest
 import urllib.request
 from pathlib import Path
 
-from docs_shell import free_port
+from ports import free_port
 from support import Server, done, folder_on_another_device, patience, remove, run, temporary_folder, without_waiver, zef
 
 
@@ -23,7 +23,7 @@ class Case(unittest.TestCase):
         self.ports = []
 
     def init(self, name, *flags, **options):
-        self.ports.append(free_port(self.ports))
+        self.ports.append(free_port())
         address = f"127.0.0.1:{self.ports[-1]}"
         return done("validator", "init", name, "--name", name, "--address", address, "--workers", 2, *flags, **options)
 
@@ -211,7 +211,7 @@ class Setup(Case):
             subprocess.run(command.split(), env=env, check=True, capture_output=True)
         Path("pin").write_text("1234\r\n", encoding="utf-16")
         os.chmod("pin", 0o600)
-        self.ports.append(free_port(self.ports))
+        self.ports.append(free_port())
         key = "pkcs11:token=t;object=k?module-path=/usr/lib/softhsm/libsofthsm2.so"
         flags = ("--key", key, "--passphrase-file", "pin", "--signer", f"127.0.0.1:{self.ports[-1]}")
         lost = run("validator", "init", "alpha", "--name", "alpha", "--address", "127.0.0.1:1", *flags, env=env)
@@ -299,7 +299,7 @@ class Configuration(Case):
     def test_flags_beat_variables_and_variables_are_enough(self):
         self.found()
         for _ in range(2):
-            self.ports.append(free_port(self.ports))
+            self.ports.append(free_port())
         ports = self.ports[1:]
         env = variables(ZEF_CONFIG="alpha/zef.toml", ZEF_BALANCER_LISTEN=f"127.0.0.1:{ports[0]}")
         self.assertEqual(self.serve("balancer", env=env).line["client"], f"127.0.0.1:{ports[0]}")

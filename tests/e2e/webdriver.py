@@ -13,7 +13,7 @@ import time
 import urllib.error
 import urllib.request
 
-from monitored import free_port
+from ports import free_port
 from support import wait_until
 
 ELEMENT = "element-6066-11e4-a52e-4f735466cecf"

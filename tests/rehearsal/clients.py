@@ -12,6 +12,7 @@ import time
 from machine import Service
 from monitored import write_private
 from population import uid_of
+from ports import free_port
 from shop import call
 from verdict import BALANCE, SHOP
 
@@ -29,7 +30,7 @@ class Clients:
         self.stopping = threading.Event()
         self.threads = []
         self.cursor = 0
-        self.address = f"127.0.0.1:{machine.free_port()}"
+        self.address = f"127.0.0.1:{free_port()}"
         serve = self.wallet("shop", "serve", "--listen", self.address, "--tokens", "tokens.json")
         self.shop = Service(machine, "shop", [self.program, *serve])
         given = {"seed": settings.seed, "accounts": settings.accounts, "shop": str(SHOP)}

@@ -15,6 +15,7 @@ import history
 import population
 from machine import Machine, Service, wait_for
 from organisation import in_parallel
+from ports import free_port
 from remote_organisation import RemoteOrganisation
 from support import zef
 
@@ -87,7 +88,7 @@ class Joins:
         if settings.earlier:
             self.newcomers.append(RemoteOrganisation(machine, settings, "earlier", shape, settings.earlier))
         self.publisher, self.payments = self.members[-1], []
-        inner, outer = self.publisher.public.server_address[1], machine.free_port()
+        inner, outer = self.publisher.public.server_address[1], free_port()
         self.public_url = self.publisher.public.web_url.replace(f":{inner}/", f":{outer}/")
         ports = [(it.frames["outer"], it.frames["inner"]) for it in self.members + self.newcomers] + [(outer, inner)]
         links = [{"outer": it[0], "inner": it[1]} for it in ports]

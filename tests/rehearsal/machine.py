@@ -1,8 +1,6 @@
 """Runs the commands and servers of a rehearsal or of a row of the operator matrix, and keeps their output in logs/."""
 import json
-import random
 import signal
-import socket
 import subprocess
 import threading
 import time
@@ -11,7 +9,6 @@ from memory_bucket import ENVIRONMENT
 from support import Outcome, zef
 
 FENCED = 6
-PORTS = random.sample(range(10000, 32000), 22000)  # shared, so that two machines of one process never get the same
 
 
 def wait_for(holds, what, seconds=300):
@@ -34,23 +31,8 @@ class Machine:
         inherited = {name: value for name, value in ENVIRONMENT.items() if not name.startswith("ZEF_")}
         self.environment = inherited | {"HISTORY": str(history.path), "TMPDIR": str(directory)}
         self.children = set()
-        self.port_holders = []
         self.lock = threading.Lock()
         self.closed = False
-
-    def free_port(self):
-        """Below the ephemeral range, so that no connection takes it while its server restarts. It stays bound, so that
-        no concurrent test finds it free; a server can bind it too, because both sockets have SO_REUSEADDR."""
-        while True:
-            holder = socket.socket()
-            try:
-                holder.bind(("127.0.0.1", PORTS.pop()))
-            except OSError:
-                holder.close()
-                continue
-            holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-            self.port_holders.append(holder)
-            return holder.getsockname()[1]
 
     def spawn(self, command, variables=None, stdin=subprocess.DEVNULL, stderr=subprocess.PIPE):
         with self.lock:
@@ -95,8 +77,6 @@ class Machine:
         for process in self.children:
             process.kill()
             process.wait()
-        for holder in self.port_holders:
-            holder.close()
 
 
 class Service:

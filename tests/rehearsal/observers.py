@@ -4,6 +4,7 @@ import time
 
 from machine import Service, wait_for
 from monitored import Prometheus, shipped, write_targets
+from ports import free_port
 from support import zef
 
 AUDITOR = "auditor"
@@ -13,7 +14,7 @@ UNPROVEN_SECONDS = 1800  # after which ZefAuditUnproven fires
 class Observers:
     def __init__(self, machine):
         self.machine, self.history = machine, machine.history
-        self.metrics = f"127.0.0.1:{machine.free_port()}"
+        self.metrics = f"127.0.0.1:{free_port()}"
         self.auditor = Service(machine, "auditor", [], on_line=self.record_audit)
         self.verdict = None  # of the running auditor
         self.sources = []
@@ -53,7 +54,7 @@ class Observers:
         directory.mkdir(parents=True)
         write_targets(directory, [{"targets": targets, "labels": labels}])
         rules = (shipped / "rules.yml").read_text()
-        self.prometheuses[owner] = Prometheus(directory, rules, "metrics.json", "10s", self.machine.free_port())
+        self.prometheuses[owner] = Prometheus(directory, rules, "metrics.json", "10s", free_port())
         self.machine.children.add(self.prometheuses[owner].process)
         self.machine.thread(self.record_alerts, owner)
 

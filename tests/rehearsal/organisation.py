@@ -3,6 +3,7 @@ import concurrent.futures
 import time
 
 from machine import Service, wait_for
+from ports import free_port
 from support import zef
 
 
@@ -18,12 +19,12 @@ class Organisation:
 
     def __init__(self, machine, name, commands, program):
         self.machine, self.name, self.program = machine, name, program
-        self.address = f"127.0.0.1:{machine.free_port()}"
+        self.address = f"127.0.0.1:{free_port()}"
         self.config = machine.dir / name / "zef.toml"
         self.variables = {"ZEF_CONFIG": str(self.config)}
         self.services, self.metrics = [], []
         for index, words in enumerate(commands):
-            self.metrics.append(f"127.0.0.1:{machine.free_port()}")
+            self.metrics.append(f"127.0.0.1:{free_port()}")
             command = [program, *words, "--metrics", self.metrics[-1]]
             self.services.append(Service(machine, f"{name}-{words[0]}-{index}", command, self.variables))
         self.voting_flags = ()
@@ -51,7 +52,7 @@ class Organisation:
         """`seat` is the name in the committee, if it differs from the directory's."""
         flags += ("--name", seat or self.name, "--address", self.address, "--store", self.store.url)
         if self.having("signer"):
-            flags += ("--signer", f"127.0.0.1:{self.machine.free_port()}")
+            flags += ("--signer", f"127.0.0.1:{free_port()}")
         self.machine.done("validator", "init", self.name, *flags, program=self.program)
         if (inside := self.config.with_name("passphrase")).exists():  # as release 0.5.0 creates it
             (self.machine.dir / f"{self.name}.passphrase").hardlink_to(inside)

@@ -1,6 +1,7 @@
 """An organisation of the rehearsal: its buckets behave like a cloud's, and clients reach it through links.mjs."""
 from cloud_bucket import CloudBucket
 from organisation import Organisation
+from ports import free_port
 
 FRONT = [("balancer",), ("controller",), ("gateway",)]
 SHAPES = {
@@ -19,7 +20,7 @@ class RemoteOrganisation(Organisation):
         commands = SHAPES.get(shape) or [*(("worker", "--name", f"w{it}") for it in range(shape)), *FRONT[:2]]
         super().__init__(machine, name, commands, program)
         self.frames, self.http = (
-            {"validator": name, "protocol": it, "outer": machine.free_port(), "inner": machine.free_port()}
+            {"validator": name, "protocol": it, "outer": free_port(), "inner": free_port()}
             for it in ("frames", "http")
         )
         self.address = f"127.0.0.1:{self.frames['outer']}"

@@ -17,6 +17,7 @@ from history import History
 from machine import Machine, wait_for
 from monitored import Prometheus, get, shipped, write_targets
 from organisation import in_parallel
+from ports import free_port
 
 from .member import Member
 from .probe import Probe
@@ -90,7 +91,7 @@ class Stage:
         self.seats = list(self.members)
         rules = (shipped / "rules.yml").read_text()
         self.watch(self.subject.metrics)
-        self.prometheus = Prometheus(self.machine.dir, rules, "metrics.json", "1s", self.machine.free_port())
+        self.prometheus = Prometheus(self.machine.dir, rules, "metrics.json", "1s", free_port())
         self.machine.children.add(self.prometheus.process)
 
         in_parallel(lambda it: it.init(SEAT if it is first else None), self.members)
