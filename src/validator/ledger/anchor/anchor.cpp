@@ -40,19 +40,20 @@ Task<Result<bool>> write_owners(store::ObjectStore& store, Rng& rng, Anchored<Ow
   return write_object(store, owners_key, encode_checksummed(owners.value), std::move(owners.tag));
 }
 
-Task<Result<ComparedWal>> compare_wal(store::ObjectStore& store, WorkerId worker, Executor* executor) {
-  ZEF_CO_TRY_ASSIGN(const auto& anchored, co_await read_watermark(store, worker, executor));
-  const Watermark& watermark = anchored.value;
-  if (!watermark.prefix || mutant("wal_prefix_ignored")) co_return ComparedWal{watermark};
+Task<Result<void>> compare_wal(store::ObjectStore& store, WorkerId worker, Watermark watermark) {
+  if (!watermark.prefix || mutant("wal_prefix_ignored")) co_return Result<void>{};
   const Slot slot = watermark.prefix->slots - 1;
   ZEF_CO_TRY_ASSIGN(const auto& got, co_await allowing_damage(get_object(store, slot_key(worker, slot))));
-  if (!got || !*got || (*got)->bytes.size() < slot_header_size) co_return ComparedWal{watermark, true};
-  if (segment_hash((*got)->bytes) == watermark.prefix->hash) co_return ComparedWal{watermark};
+  if (!got || !*got || (*got)->bytes.size() < slot_header_size) co_return Result<void>{};
+  if (segment_hash((*got)->bytes) == watermark.prefix->hash) co_return Result<void>{};
   // A slow sealer may put its SEAL into a slot that has been trimmed since it started.
   const auto decoded = decode_slot_of(worker, slot, (*got)->bytes);
-  if (!decoded || (std::holds_alternative<Seal>(*decoded) && !mutant("late_seal_alarms")))
-    co_return ComparedWal{watermark, true};
-  co_return stale_object(slot_key(worker, slot), "differs from the slot that its worker has anchored");
+  if (!decoded || (std::holds_alternative<Seal>(*decoded) && !mutant("late_seal_alarms"))) co_return Result<void>{};
+  co_return foreign_slot(worker, slot);
+}
+
+Result<void> foreign_slot(const WorkerId& worker, Slot slot) {
+  return stale_object(slot_key(worker, slot), "differs from the slot that its worker has anchored");
 }
 
 // A later epoch alone proves nothing, nor does the same owner: a map that was rolled back can grow again.

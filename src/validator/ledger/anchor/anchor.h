@@ -58,13 +58,11 @@ Task<Result<Anchored<Owners>>> read_owners_or_marker(store::ObjectStore& store);
 // Compare-and-set under a new nonce. False: the object has changed.
 Task<Result<bool>> write_owners(store::ObjectStore& store, Rng& rng, Anchored<Owners> owners);
 
-struct ComparedWal {
-  Watermark watermark;
-  bool slot_is_missing = false;  // the slot that the watermark has hashed is missing or damaged
-};
-// Compares the last slot that the worker has anchored with the stored one. Errors: corrupt (the store holds a different
-// segment there), and those of the store.
-Task<Result<ComparedWal>> compare_wal(store::ObjectStore& store, WorkerId worker, Executor* executor = nullptr);
+// Compares the last slot that the worker has anchored with the stored one, unless that is missing or damaged.
+// Errors: corrupt (the store holds a different segment there), and those of the store.
+Task<Result<void>> compare_wal(store::ObjectStore& store, WorkerId worker, Watermark watermark);
+// The error of a slot that differs from the anchored one.
+[[nodiscard]] Result<void> foreign_slot(const WorkerId& worker, Slot slot);
 
 // Checks that the entry descends from the anchored owner, as it could otherwise lack that owner's votes (A2). `owners`
 // must not be a marker. Errors: corrupt.

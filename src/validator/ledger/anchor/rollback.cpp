@@ -17,8 +17,9 @@ using LostSlots = std::map<WorkerId, Slot>;
 // The number of slots that the WAL must have. Errors: corrupt (its slots differ from the anchored ones).
 Task<Result<Slot>> count_slots(Executor& executor, store::ObjectStore& store, const WorkerHead& head) {
   if (const auto* sealed = std::get_if<Sealed>(&head.state)) co_return sealed->at;
-  ZEF_CO_TRY_ASSIGN(const auto& compared, co_await compare_wal(store, head.worker, &executor));
-  co_return compared.watermark.slots;
+  ZEF_CO_TRY_ASSIGN(const auto& anchored, co_await read_watermark(store, head.worker, &executor));
+  ZEF_CO_TRY(co_await compare_wal(store, head.worker, anchored.value));
+  co_return anchored.value.slots;
 }
 
 Task<Result<bool>> is_missing(store::ObjectStore& store, WorkerId worker, Slot slot) {
@@ -143,17 +144,35 @@ WalComparison::WalComparison(Executor& executor, store::ObjectStore& store, std:
     : executor_(executor),
       store_(store),
       wals_(wals_of(shards)),
-      first_(executor, gather_results<Result<ComparedWal>>(executor, wals_.size(), requests_in_flight,
-                                                           std::bind_front(&WalComparison::compare, this))) {}
+      watermarks_(executor, gather_results<Result<Watermark>>(executor, wals_.size(), requests_in_flight,
+                                                              std::bind_front(&WalComparison::begin, this))) {}
 
-Task<Result<ComparedWal>> WalComparison::compare(std::size_t wal) {
-  return patiently(&executor_, [this, wal] { return compare_wal(store_, wals_[wal].worker, &executor_); });
+Task<Result<void>> WalComparison::compare(std::size_t wal, Watermark watermark) {
+  return patiently(&executor_, [this, wal, watermark] { return compare_wal(store_, wals_[wal].worker, watermark); });
+}
+
+Task<Result<Watermark>> WalComparison::begin(std::size_t wal) {
+  const auto read = [this, wal] { return read_watermark(store_, wals_[wal].worker, &executor_); };
+  ZEF_CO_TRY_ASSIGN(const auto& anchored, co_await patiently(&executor_, read));
+  if (!compares_late(wal)) ZEF_CO_TRY(co_await compare(wal, anchored.value));
+  co_return anchored.value;
+}
+
+bool WalComparison::compares_late(std::size_t wal) const {
+  return wals_[wal].is_replayed && !mutant("wal_compared_before_replay");
+}
+
+Task<Result<void>> WalComparison::end(std::size_t wal, Result<Watermark> watermark) {
+  ZEF_CO_TRY(watermark);
+  if (compares_late(wal)) ZEF_CO_TRY(co_await compare(wal, *watermark));
+  co_return Result<void>{};
 }
 
 Task<Result<void>> WalComparison::finish(BlockedShards& blocked) {
-  std::vector<Result<ComparedWal>> compared = co_await first_.result();
+  const std::vector<Result<Watermark>> watermarks = co_await watermarks_.result();
+  const auto end_one = [&](std::size_t wal) { return end(wal, watermarks[wal]); };
+  const auto compared = co_await gather_results<Result<void>>(executor_, wals_.size(), requests_in_flight, end_one);
   for (std::size_t i = 0; i < wals_.size(); ++i) {
-    if (compared[i] && compared[i]->slot_is_missing && wals_[i].is_replayed) compared[i] = co_await compare(i);
     if (compared[i]) continue;
     for (const protocol::ShardId shard : wals_[i].shards) ZEF_CO_TRY(block(&blocked, shard, compared[i].error()));
   }

@@ -22,8 +22,8 @@ class WalComparison {
  public:
   // Starts reading. The executor and the store outlive it.
   WalComparison(Executor& executor, store::ObjectStore& store, std::span<const OwnedShard> shards);
-  // Blocks the shards of each WAL that differs. Call it after the replay, because until then a reverted worker can
-  // still fill a missing slot. Errors: those of the store.
+  // Blocks the shards of each WAL that differs. Call it after the replay: until then, a revert can still replace
+  // the slots that the replay reads. Errors: those of the store.
   Task<Result<void>> finish(BlockedShards& blocked);
 
  private:
@@ -33,12 +33,15 @@ class WalComparison {
     bool is_replayed = false;
   };
   static std::vector<Wal> wals_of(std::span<const OwnedShard> shards);
-  Task<Result<ComparedWal>> compare(std::size_t wal);
+  [[nodiscard]] bool compares_late(std::size_t wal) const;
+  Task<Result<void>> compare(std::size_t wal, Watermark watermark);
+  Task<Result<Watermark>> begin(std::size_t wal);
+  Task<Result<void>> end(std::size_t wal, Result<Watermark> watermark);
 
   Executor& executor_;
   store::ObjectStore& store_;
   std::vector<Wal> wals_;
-  Concurrent<std::vector<Result<ComparedWal>>> first_;  // last: its task uses everything above
+  Concurrent<std::vector<Result<Watermark>>> watermarks_;  // last: its task uses everything above
 };
 
 }  // namespace zef::ledger

@@ -1,9 +1,9 @@
-// Stored objects that are truncated, or name the largest slot number, cause errors and never abort the process.
+// Stored objects that are truncated, rewritten or name the largest slot number cause errors and never abort the process.
 #include <gtest/gtest.h>
 
 #include "base/testing/manual_executor.h"
 #include "base/testing/seeded_rng.h"
-#include "ledger/anchor/anchor.h"
+#include "ledger/anchor/rollback.h"
 #include "ledger/identity/store_identity.h"
 #include "ledger/map/map_objects.h"
 #include "ledger/ownership/fencing.h"
@@ -26,6 +26,19 @@ class DamagedWalTest : public ::testing::Test {
   void put(const std::string& key, Bytes bytes) {
     (void)state->del(key);
     ASSERT_TRUE(state->put_if_absent(key, store::content(std::move(bytes))).has_value());
+  }
+  // Replaces the victim's first slots.
+  WalPrefix write_wal(std::string_view record, Slot slots) {
+    crypto::Hash previous;
+    for (Slot slot = 0; slot < slots; ++slot) {
+      Bytes segment = encode_segment(Segment{{victim, slot, slot, 1, previous}, {{first_shard, 1, to_bytes(record)}}});
+      previous = segment_hash(segment);
+      put(slot_key(victim, slot), std::move(segment));
+    }
+    return {slots, previous};
+  }
+  void anchor(const WalPrefix& prefix) {
+    put(watermark_key(victim), *encode_watermark({.slots = prefix.slots, .prefix = prefix}));
   }
   void expect_not_sealed() {
     const auto sealed = run(seal_worker({&executor, *store, rng, successor}, victim));
@@ -52,13 +65,42 @@ class DamagedWalTest : public ::testing::Test {
 
 TEST_F(DamagedWalTest, an_anchored_slot_that_is_shorter_than_a_header_counts_as_missing) {
   const Bytes segment = encode_segment(Segment{{victim, 0, 0, 1, {}}, {{first_shard, 1, to_bytes("vote")}}});
-  put(watermark_key(victim), *encode_watermark({.slots = 1, .prefix = WalPrefix{1, segment_hash(segment)}}));
+  const Watermark of_another{.slots = 1, .prefix = WalPrefix{1, {}}};
   put(slot_key(victim, 0), segment);
-  EXPECT_FALSE(run(compare_wal(*store, victim)).value().slot_is_missing);
+  EXPECT_FALSE(run(compare_wal(*store, victim, of_another)));
   for (std::size_t size = 0; size < slot_header_size; ++size) {
     put(slot_key(victim, 0), to_bytes(ByteView(segment).first(size)));
-    EXPECT_TRUE(run(compare_wal(*store, victim)).value().slot_is_missing) << size;
+    EXPECT_TRUE(run(compare_wal(*store, victim, of_another))) << size;
   }
+}
+
+TEST_F(DamagedWalTest, a_revert_during_a_replay_blocks_the_shard) {
+  anchor(write_wal("vote", 2));
+  const std::vector<OwnedShard> shards{{first_shard, entry_from(0)}};
+  for (const char* record : {"vote", "rival"}) {
+    write_wal("vote", 2);
+    WalComparison comparison(executor, *store, shards);
+    executor.advance(std::chrono::seconds(1));
+    write_wal(record, 2);
+    BlockedShards blocked;
+    ASSERT_TRUE(run(comparison.finish(blocked)));
+    EXPECT_EQ(blocked.contains(first_shard), record == std::string_view("rival"));
+  }
+}
+
+TEST_F(DamagedWalTest, a_revert_during_a_move_ends_the_move) {
+  const auto follows = [&](Slot end) {
+    LogFollower follower(executor, *store, victim, 0, {{first_shard, {1, {}}}}, ignore_record);
+    return run(follower.read_to(end)).has_value();
+  };
+  anchor(write_wal("vote", 3));
+  EXPECT_TRUE(follows(2));
+  EXPECT_TRUE(follows(3));
+  write_wal("rival", 3);
+  EXPECT_FALSE(follows(2));
+  EXPECT_FALSE(follows(3));
+  ASSERT_TRUE(state->del(slot_key(victim, 2)));
+  EXPECT_FALSE(follows(2)) << "the worker was fenced before it reached the anchored slot again";
 }
 
 TEST_F(DamagedWalTest, a_head_that_is_trimmed_to_the_largest_slot_is_not_sealed) {

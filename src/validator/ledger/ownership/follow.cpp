@@ -4,7 +4,9 @@
 
 #include <utility>
 
+#include "base/concurrent.h"
 #include "base/mutant.h"
+#include "ledger/anchor/anchor.h"
 #include "ledger/objects/objects.h"
 #include "ledger/objects/read_ahead.h"
 #include "ledger/wal/segment.h"
@@ -56,6 +58,18 @@ Task<Result<void>> LogFollower::read(std::optional<Slot> end) {
     ++next_;
   }
   co_return Result<void>{};
+}
+
+Task<Result<void>> LogFollower::read_to(Slot end) {
+  const auto read_anchor = [this] { return read_watermark(store_, worker_, &executor_); };
+  Concurrent<Result<StoredWatermark>> watermark(executor_, patiently(&executor_, read_anchor));
+  ZEF_CO_TRY(co_await read(end));
+  ZEF_CO_TRY_ASSIGN(const auto& anchored, co_await watermark.result());
+  const std::optional<WalPrefix> prefix = anchored.value.prefix;
+  // A watermark inside the store may lag, and would be reverted too.
+  if (!prefix || prefix->slots < next_ || mutant("followed_wal_not_compared")) co_return Result<void>{};
+  ZEF_CO_TRY(co_await read(prefix->slots));
+  co_return previous_ == prefix->hash ? Result<void>{} : foreign_slot(worker_, prefix->slots - 1);
 }
 
 Result<void> LogFollower::take(Slot slot, ByteView bytes) {

@@ -27,8 +27,9 @@ class LogFollower {
 
   // Reads up to the first slot that is not there yet.
   Task<Result<void>> catch_up() { return read(std::nullopt); }
-  // Reads all slots below `end`, which are known to be in the store.
-  Task<Result<void>> read_to(Slot end) { return read(end); }
+  // Reads all slots below `end`, which are known to be in the store. It continues to the last slot that the worker has
+  // anchored, and compares its hash (A2): a worker that was reverted with its memory may have written other slots.
+  Task<Result<void>> read_to(Slot end);
   [[nodiscard]] Slot next() const { return next_; }
   [[nodiscard]] std::uint64_t epoch_of(protocol::ShardId shard) const { return shards_.at(shard).epoch; }
 

@@ -75,8 +75,9 @@ Task<HandedOverAnswer> Moves::receive(HandedOver handed) {
   if (found == sessions_.end()) co_return HandedOverAnswer{};
   const auto session = found->second;
   sessions_.erase(found);
-  const ledger::Slot end = mutant("take_unread") ? 0 : handed.end;
-  if (auto read = co_await session->follower->read_to(end); !read) {
+  Result<void> read;
+  if (!mutant("take_unread")) read = co_await session->follower->read_to(handed.end);
+  if (!read) {
     log::warning("worker", "a move from worker {} was aborted: {}", handed.giver.hex(), read.error().message);
     co_return HandedOverAnswer{};
   }

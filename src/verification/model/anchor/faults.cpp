@@ -39,20 +39,18 @@ void Steps::revert() const {
   step(next, "FAULT: the backup is restored");
 }
 
-// No other process continues a takeover across the revert: rescuers go back too, and a replay or move is dropped.
+// Rescuers run on the reverted machine or elsewhere. Other workers continue their replays and moves.
 void Steps::revert_process() const {
   State next = after_fault();
   const Backup& backup = now_.backup;
   next.store = backup.store;
   next.upkeep = backup.upkeep;
-  next.rescuers = backup.rescuers;
-  for (Worker& worker : next.workers)
-    if (worker.phase >= Worker::load && worker.phase <= Worker::take)
-      worker = {.process = worker.process, .epoch = worker.epoch};
   next.workers[backup.worker] = backup.memory;
   next.workers[backup.worker].process.reverted = true;
   next.backup = {};
   step(next, "FAULT: the store and {}'s memory are reverted", letter(backup.worker));
+  next.rescuers = backup.rescuers;
+  step(next, "FAULT: the store, the rescuers and {}'s memory are reverted", letter(backup.worker));
 }
 
 // The definition of an outdated copy, for the property. The start-up check reads less.

@@ -51,6 +51,7 @@ enum class Rule : std::uint8_t {
   foreign_watermark_accepted,  // a worker accepts a watermark beyond its own last write
   watermark_without_hash,      // a watermark holds only the number of slots
   replay_ignores_hash,         // replay does not compare the stored slot with the watermark
+  receiver_ignores_hash,       // nor does the receiver of a move
   close_drops_hash,            // a closed watermark has no hash
   checkpoint_not_anchored,     // a checkpoint is published before its slots are anchored
   hand_over_not_anchored,      // a receiver learns of a hand-over before the giver has anchored it

@@ -1,4 +1,6 @@
 // How a worker comes to serve the shard: replay (A3), planned and cancelled moves, and the claim in the anchor (A4).
+#include <utility>
+
 #include "model/anchor/steps.h"
 
 namespace zef::model::anchor {
@@ -15,6 +17,7 @@ void fail_adoption(Worker& worker) { drop_shard(worker, worker.receiving ? Worke
 void seek_range(Worker& worker, int index) {
   const Group& entry = worker.entry;
   worker.slot = 0;
+  worker.previous = Slot::free;
   worker.vouched = false;
   worker.phase = Worker::read_head;
   for (worker.range = static_cast<Small>(index); worker.range + 1 < entry.size; ++worker.range)
@@ -112,15 +115,24 @@ void Steps::replay_slot(Small self) const {
   const bool closed = worker.range + 1 < worker.entry.size;
   const Small slot = worker.slot++;
   const Slot version = now_.store.slots[range.worker][slot];
-  const bool exists = is_segment(version);
+  // The version of an earlier slot in the WAL that has this `later` version, by the chain of hashes.
+  const auto version_before = [&](Slot later, int earlier) {
+    return later == Slot::rewritten ? now_.workers[range.worker].process.version_of(earlier) : Slot::segment;
+  };
+  const Slot previous = std::exchange(worker.previous, version);
+  const bool exists = is_segment(version) && (previous == Slot::free || previous == version_before(version, slot - 1));
   const Segment segment = exists ? now_.history.segments[wal_of(range.worker, version)][slot] : Segment{};
   const bool handed_over = segment.epoch == range.epoch && segment.vote == 0;
-  // The giver announces its hand-over once that is anchored. Only a reverted process needs this rule.
-  if (handed_over && !closed && bounds_.fault == InjectedFault::process && anchored_slots(range.worker) <= slot &&
+  // The giver announces its hand-over once that is anchored, and the message may outlive a revert. Only a reverted
+  // process needs this rule.
+  const Watermark& watermark = now_.anchor.watermarks[range.worker];
+  if (handed_over && !closed && bounds_.fault == InjectedFault::process && watermark.hashed <= slot &&
       !broken(Rule::hand_over_not_anchored))
     return;
   if (segment.epoch == range.epoch) worker.votes |= segment.vote;
-  if (!exists && !(closed && broken(Rule::replay_skips_holes))) {
+  const bool is_foreign = handed_over && !closed && watermark.hashed > slot &&
+                          version != version_before(watermark.hash, slot) && !broken(Rule::receiver_ignores_hash);
+  if (is_foreign || (!exists && !(closed && broken(Rule::replay_skips_holes)))) {
     fail_adoption(worker);
   } else if (handed_over && closed) {
     seek_range(worker, worker.range + 1);

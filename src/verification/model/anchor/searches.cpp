@@ -53,6 +53,7 @@ constexpr NamedRule named_rules[] = {
     {Rule::foreign_watermark_accepted, "foreign_watermark_accepted", "process,rescuers=0,slots=2"},
     {Rule::watermark_without_hash, "watermark_without_hash", "process,rescuers=0,slots=2"},
     {Rule::replay_ignores_hash, "replay_ignores_hash", "process,slots=2"},
+    {Rule::receiver_ignores_hash, "receiver_ignores_hash", "process,rescuers=0,changes=2,slots=4,moves"},
     {Rule::close_drops_hash, "close_drops_hash", "process,slots=2"},
     {Rule::checkpoint_not_anchored, "checkpoint_not_anchored", "process,slots=2,checkpoints=1,collector"},
     {Rule::hand_over_not_anchored, "hand_over_not_anchored", "process,rescuers=0,slots=2,moves"},

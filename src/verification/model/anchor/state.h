@@ -152,10 +152,11 @@ struct Worker {
   Votes votes = 0;
   Group entry;  // as adopted
   bool receiving = false;
-  Small range = 0;       // being replayed
-  Small slot = 0;        // being replayed, or the end of the hand-over
-  Small from = 0;        // of a receiver's range
-  bool vouched = false;  // the head names the SEAL that ends the range
+  Small range = 0;             // being replayed
+  Small slot = 0;              // being replayed, or the end of the hand-over
+  Small from = 0;              // of a receiver's range
+  Slot previous = Slot::free;  // the version of the slot before `slot`, if it was replayed
+  bool vouched = false;        // the head names the SEAL that ends the range
   [[nodiscard]] bool runs() const { return phase != absent && phase != stopped; }
 };
 
