@@ -225,8 +225,11 @@ Task<Result<void>> StatusReader::read_workers(Depth depth, StatusView& view) {
 Task<Result<void>> StatusReader::read_lease(Depth depth, StatusView& view) {
   if (view.seen.single) co_return Result<void>{};
   ZEF_CO_TRY_ASSIGN(const auto& lease, co_await controller::read_lease_health(access_.loop, store_));
-  view.seen.lease = {
-      .holder = lease.holder, .takeovers = lease.takeovers, .flapping = lease.flapping(), .heals = lease.heals};
+  view.seen.lease = {.holder = lease.holder,
+                     .takeovers = lease.takeovers,
+                     .flapping = lease.flapping(),
+                     .heals = lease.heals,
+                     .outdated = lease.outdated};
   if (depth != Depth::doctor || lease.holder.empty() || lease.flapping()) co_return Result<void>{};
   // A store that takes no writes would hold the request for as long as its outage lasts.
   if (const auto responds =

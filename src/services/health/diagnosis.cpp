@@ -137,6 +137,11 @@ void diagnose_lease(const Observation& seen, Purpose purpose, Findings& found) {
   const bool is_needed = seen.pool || seen.needs_healer || lags_by_more_than(seen, behind_max);
   if (lease.holder.empty())
     return found.push_back(failure_if(is_needed, Cause::no_controller, "no controller holds the lease: " + effect));
+  if (lease.outdated && seen.upgraded)  // it also keeps every standby from leading
+    return found.push_back(failure(
+        Cause::no_controller,
+        fmt::format("the controller in the lease ({}) is of an earlier release, and cannot read the shard map: {}",
+                    lease.holder, effect)));
   // A leader that was killed leaves its name in the lease.
   std::optional<Duration> silent;
   for (const WorkerSeen& worker : seen.workers)

@@ -45,6 +45,7 @@ struct LeaseSeen {
   unsigned takeovers = 0;  // after expiry, in the last five minutes
   bool flapping = false;
   bool heals = true;               // the holder runs a healer
+  bool outdated = false;           // the holder cannot read the current store format
   std::optional<bool> responds{};  // whether the holder renewed the lease on request; empty if it was not asked
 };
 

@@ -267,6 +267,13 @@ TEST_F(Diagnosis, fails_on_a_process_without_a_healer_once_one_is_needed) {
   EXPECT_THAT(status(), ElementsAre("failure no_healer"));
 }
 
+TEST_F(Diagnosis, fails_on_a_controller_that_the_upgrade_has_left_behind) {
+  seen.lease.outdated = true;
+  EXPECT_THAT(status(), IsEmpty());
+  seen.upgraded = true;
+  EXPECT_THAT(status(), ElementsAre("failure no_controller"));
+}
+
 TEST_F(Diagnosis, fails_on_its_own_evidence_of_equivocation_until_the_count_is_acknowledged) {
   seen.peers[1].conflicts = 2;
   EXPECT_THAT(status(), ElementsAre("warning equivocation"));

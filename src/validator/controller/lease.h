@@ -29,11 +29,13 @@
 
 namespace zef::controller {
 
-// A lease has version 2 if its holder runs a healer, and otherwise 1. Only monitoring reads it.
-inline constexpr std::uint32_t healing_lease_version = 2;
+// The version of a lease describes its holder. Only monitoring reads it.
+inline constexpr std::uint32_t outdated_lease_version = 1;  // it cannot read store format 6
+inline constexpr std::uint32_t plain_lease_version = 2;
+inline constexpr std::uint32_t healing_lease_version = 3;  // it runs a healer
 
 struct LeaseObject {
-  std::uint32_t version = 1;
+  std::uint32_t version = plain_lease_version;
   FixedBytes<struct HolderIdTag, 16> holder{};   // random per process; zeros: released
   std::string name{};                            // the holder's display name
   std::uint64_t counter = 0;                     // increments with every write except a knock

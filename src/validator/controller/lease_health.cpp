@@ -44,7 +44,7 @@ Task<Result<LeaseHealth>> read_lease_health(Executor& executor, store::ObjectSto
   if (!lease) co_return ledger::corrupt_object(lease_key, "cannot be decoded");
   ZEF_CO_TRY_ASSIGN(const auto& got, co_await ledger::get_object(store, takeovers_key));
   co_return LeaseHealth{lease->name, recent_takeovers(takeovers_in(got), executor.wall_now()),
-                        lease->version >= healing_lease_version};
+                        lease->version >= healing_lease_version, lease->version == outdated_lease_version};
 }
 
 Task<Result<bool>> lease_holder_responds(Executor& executor, Rng& rng, store::ObjectStore& store, Duration limit) {

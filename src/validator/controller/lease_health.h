@@ -25,6 +25,7 @@ struct LeaseHealth {
   std::string holder;      // empty: released, or never held. A holder that was killed stays here
   unsigned takeovers = 0;  // of an expired lease, in the window
   bool heals = false;      // the holder runs a healer
+  bool outdated = false;   // the holder cannot read store format 6
   [[nodiscard]] bool flapping() const { return takeovers >= lease_flapping_from; }
 };
 

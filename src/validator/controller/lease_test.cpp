@@ -67,6 +67,15 @@ TEST_F(LeaseTest, says_whether_its_holder_runs_a_healer) {
   EXPECT_FALSE(heals());
 }
 
+TEST_F(LeaseTest, says_whether_its_holder_is_of_an_earlier_release) {
+  const auto outdated = [this] { return executor.run_until(read_lease_health(executor, *store)).value().outdated; };
+  ASSERT_TRUE(bucket->put_if_absent(lease_key, store::content(codec::encode(LeaseObject{.version = 1}))));
+  EXPECT_TRUE(outdated());
+  tick(first);
+  ASSERT_TRUE(first.held());
+  EXPECT_FALSE(outdated());
+}
+
 TEST_F(LeaseTest, one_who_has_just_come_watches_for_as_long_as_anybody) {
   tick(first);
   executor.advance(seconds(100));  // nobody knows for how long it stood still
