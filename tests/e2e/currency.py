@@ -175,7 +175,7 @@ class WithCurrency(unittest.TestCase):
         row = "15,1,Grüße,Müller-2027-05"
         self.do("transfer", 14, *self.table(row))
         for changed in (row.encode().decode("cp1252"), row.encode("ascii", "replace").decode()):
-            self.refused("a reference of ASCII letters", "transfer", 14, *self.table(changed))
+            self.refused("starts with 'ref-'", "transfer", 14, *self.table(changed))
         self.assertEqual(self.do("transfer", 14, *self.table(row.replace("05", "06")))["payouts"][0]["status"], "paid")
         self.assert_received(15, 2_000_000)
 

@@ -115,13 +115,22 @@ TEST_F(Batches, suspect_a_rewritten_reference_only_for_the_same_customer) {
 
 TEST_F(Batches, suspect_a_reference_that_has_only_been_exported_differently) {
   PayoutRun dry(alice.wallet(), alice.quorum(), a, {.dry_run = true});
-  std::uint64_t amount = 1000;
-  const auto row = [&](const char* reference) { return std::vector<Payout>{{to(b, amount).front(), reference}}; };
-  for (const auto& [paid, exported, next] :
-       std::vector<std::array<const char*, 3>>{{"lohn-05-Müller", "lohn-05-Muller", "lohn-06-Muller"},
-                                               {"INV–2027–7", "INV-2027-7", "REF-2027-7"},
-                                               {"3f2504e0-4f89", "3F2504E0-4F89", "3F2504E0-4A89"},
-                                               {"000123", "'000123", "'000124"}}) {
+  std::uint64_t amount = 1000, memos = 0;
+  const auto row = [&](const char* reference) {  // each with a memo of its own
+    return std::vector<Payout>{{payment_to({b, {}}, Amount(amount), "m" + std::to_string(++memos)).value(), reference}};
+  };
+  for (const auto& [paid, exported, next] : std::vector<std::array<const char*, 3>>{
+           {"lohn-05-Müller", "lohn-05-Muller", "lohn-06-Muller"},
+           {"INV–2027–7", "INV-2027-7", "REF-2027-7"},
+           {"3f2504e0-4f89", "3F2504E0-4F89", "3F2504E0-4A89"},
+           {"müller-6", "MÜLLER-6", "müller-7"},
+           {"2027-05", "май.27", "2027-06"},
+           {"05-01", "5月1日", "ref-06-01"},
+           {"2028-05", "maj-28", "ref-2028-06"},
+           {"1234567890123456789", "1234567890123456800", "ref-1234567890123456800"},
+           {"000224", "224", "225"},
+           {"321", "ref-321", "ref-322"},
+           {"000123", "'000123", "000124"}}) {
     ASSERT_TRUE(net.run(pay_all(alice, row(paid))));
     EXPECT_EQ(net.run(dry.plan(row(exported)))->problems.size(), 1U) << exported;
     EXPECT_EQ(net.run(dry.plan(row(next)))->problems.size(), 0U) << next;

@@ -2,21 +2,24 @@
 
 #include <fmt/core.h>
 
+#include "base/text.h"
 #include "client/tags.h"
 #include "wallet/payouts/spreadsheet_values.h"
 
 namespace zef::wallet {
 namespace {
 
-bool may_be_rewritten(std::string_view cell) { return looks_like_value(cell) || depends_on_encoding(cell); }
-
-// The forms of references that are no values. Their digits take the place of the value.
-constexpr std::string_view ascii_form = "ASCII text", encoded_form = "other text";
+// The forms of references that are no values. Their digits take the place of the value. A spreadsheet can write a value
+// as other text, such as "maj-28", but in no language as text that starts with "ref".
+constexpr std::string_view prefixed_form = "prefixed text", ascii_form = "ASCII text", encoded_form = "other text";
 
 CellValue cell_of(const std::string& reference) {
   if (looks_like_value(reference)) return value_of(reference).value_or(CellValue());
-  return {std::string(depends_on_encoding(reference) ? encoded_form : ascii_form), digits_of(reference)};
+  const std::string_view plain = lower(reference).starts_with("ref") ? prefixed_form : ascii_form;
+  return {std::string(depends_on_encoding(reference) ? encoded_form : plain), digits_of(reference)};
 }
+
+bool is_ascii_text(std::string_view form) { return form == prefixed_form || form == ascii_form; }
 
 }  // namespace
 
@@ -24,15 +27,18 @@ RewrittenReferences::RewrittenReferences(const NetworkId& network, const Uid& fr
                                          std::span<const std::size_t> unpaid,
                                          const std::vector<std::pair<SequenceNumber, std::string>>& known)
     : file_(file) {
-  std::set<std::string> known_digits;  // which spare most files the history
-  for (const auto& [number, reference] : known) known_digits.insert(digits_of(reference));
+  std::set<std::string> known_digits;  // these two spare most files the history
+  bool knows_value = false;
+  for (const auto& [number, reference] : known) {
+    known_digits.insert(digits_of(reference));
+    knows_value = knows_value || looks_like_value(reference);
+  }
   for (const std::size_t position : unpaid) {
     const Payment& payment = file[position].payment;
     const CellValue cell = cell_of(file[position].reference);
-    if (cell.form == ascii_form && !known_digits.contains(cell.value)) continue;
-    Terms terms(std::get<Account>(payment.recipient).uid, customer_of(payment), payment.amount, std::nullopt);
-    if (cell.form != ascii_form && !may_be_rewritten(as_text(memo_of(payment))))
-      std::get<3>(terms) = to_bytes(memo_of(payment));
+    if (is_ascii_text(cell.form) && !known_digits.contains(cell.value) && (cell.form == prefixed_form || !knows_value))
+      continue;
+    const Terms terms(std::get<Account>(payment.recipient).uid, customer_of(payment), payment.amount);
     candidates_[terms][cell.form].emplace(cell.value, position);
   }
   if (candidates_.empty()) return;
@@ -57,30 +63,34 @@ void RewrittenReferences::compare(const Request& request, const Payment& payment
   if (earlier == nullptr &&
       std::ranges::equal(std::span(tag.memo).first(unreferenced_prefix.size()), unreferenced_prefix))
     return;
-  for (const auto& memo : {std::optional(to_bytes(memo_of(payment))), std::optional<Bytes>()})
-    if (const auto found = candidates_.find({to->uid, customer_of(payment), payment.amount, memo});
-        found != candidates_.end())
-      report(found->second, request, earlier);
+  const auto found = candidates_.find({to->uid, customer_of(payment), payment.amount});
+  if (found != candidates_.end()) report(found->second, request, earlier);
 }
 
+// Reports every row, except those whose reference is known to differ from the earlier one.
 void RewrittenReferences::report(Rows& rows, const Request& request, const std::string* earlier) {
+  const bool was_text = earlier != nullptr && !looks_like_value(*earlier);
   const auto cell = earlier != nullptr ? value_of(*earlier) : std::nullopt;
   for (auto form = rows.begin(); form != rows.end();) {
     auto& values = form->second;
-    const bool is_text = form->first == ascii_form || form->first == encoded_form;
+    const bool compares_texts = was_text && (is_ascii_text(form->first) || form->first == encoded_form);
     auto [row, last] = std::pair(values.begin(), values.end());
-    if (earlier != nullptr && is_text) std::tie(row, last) = values.equal_range(digits_of(*earlier));
-    if (cell && cell->form == form->first) std::tie(row, last) = values.equal_range(cell->value);
-    if (earlier == nullptr && form->first == ascii_form) row = last;  // or no payment could recur
+    if (earlier == nullptr && is_ascii_text(form->first))
+      row = last;  // or no payment could recur
+    else if (earlier != nullptr && (compares_texts || form->first == prefixed_form))
+      std::tie(row, last) = values.equal_range(digits_of(*earlier));
+    else if (cell && cell->form == form->first)
+      std::tie(row, last) = values.equal_range(cell->value);
     while (row != last) {
       const std::string& reference = file_[row->second].reference;
-      if (earlier != nullptr && is_text && !may_have_same_letters(*earlier, reference)) {
+      if (compares_texts && !may_have_same_letters(*earlier, reference)) {
         ++row;
         continue;
       }
       problems_[row->second] = fmt::format(
           "operation {} made the same payment {}, and an export may have changed that reference to '{}'. If the row is "
-          "paid, delete it; if it is a new payment, give it a reference of ASCII letters and another number",
+          "paid, delete it; if it is a new payment, give it a reference in ASCII that starts with 'ref-' and has "
+          "another number",
           request.sequence_number.value(),
           earlier != nullptr ? fmt::format("under the reference '{}'", *earlier) : "under another reference",
           reference);

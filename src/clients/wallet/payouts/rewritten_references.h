@@ -26,8 +26,8 @@ class RewrittenReferences {
   // Rows by the form and the value of their references (spreadsheet_values.h). A row leaves once it is reported, so many
   // equal rows and payments do not take quadratic time.
   using Rows = std::map<std::string, std::multimap<std::string, std::size_t>>;
-  // The recipient, the amount and the memo, unless an export may have changed that too.
-  using Terms = std::tuple<Uid, std::optional<Customer>, Amount, std::optional<Bytes>>;
+  // Without the memo, which the export or the user may have changed too.
+  using Terms = std::tuple<Uid, std::optional<Customer>, Amount>;
 
   void compare(const Request& request, const Payment& payment, const Payment& tag);
   void report(Rows& rows, const Request& request, const std::string* earlier);

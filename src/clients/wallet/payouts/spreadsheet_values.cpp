@@ -121,9 +121,7 @@ bool looks_like_error(std::string_view text) {
 std::optional<CellValue> value_of(std::string_view text) {
   if (std::ranges::all_of(text, is_decimal_digit)) {
     text.remove_prefix(std::min(text.find_first_not_of('0'), text.size()));
-    // Further digits come back as zeros.
-    if (text.size() > exact_digits_max && text.find_first_not_of('0', exact_digits_max) == std::string_view::npos)
-      return std::nullopt;
+    if (text.size() > exact_digits_max) return std::nullopt;
     return CellValue{"integer", std::string(text)};
   }
   if (!looks_like_value(text)) return std::nullopt;

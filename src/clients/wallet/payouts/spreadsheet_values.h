@@ -26,7 +26,7 @@ struct CellValue {
   std::string form;
   std::string value;
 };
-// Empty if the text is no value, or may be the rounded form of any longer number.
+// Empty if the text is no value, or has more digits than an export keeps.
 [[nodiscard]] std::optional<CellValue> value_of(std::string_view text);
 
 }  // namespace zef::wallet

@@ -49,8 +49,7 @@ TEST(SpreadsheetValues, tells_the_next_month_from_a_rewritten_reference) {
                                         {"Müller-2027-05", "Müller-2027-06"},
                                         {"may-müller", "june-müller"},
                                         {"ref-05-bob", "ref-06-bob"},
-                                        {"ref-05-bob", "ref-05-bob-bonus"},
-                                        {"123", "ref-123"}})
+                                        {"ref-05-bob", "ref-05-bob-bonus"}})
     EXPECT_TRUE(are_distinct_values(one, other)) << one;
   for (const auto& [one, other] : Pairs{{"000123", "123"},
                                         {"2027.10", "2027.1"},
@@ -67,6 +66,7 @@ TEST(SpreadsheetValues, tells_the_next_month_from_a_rewritten_reference) {
                                         {"ref-05-Иван", "ref-05-????"},
                                         {"ref-05-Łukasz", "ref-05-?ukasz"},
                                         {"ref-05-jos\u00e9", "ref-05-jose\u0301"},
+                                        {"1234567890123456789", "1234567890123456800"},
                                         {"1234567890123456789", "1234567890123460000"}})
     EXPECT_FALSE(are_distinct_values(one, other)) << one;
 }
