@@ -205,6 +205,13 @@ Finding lack_of_upgrade(const PeerSeen& peer, bool upgraded) {
   return warning(peer.own ? Cause::upgrade_due : Cause::peer_down, what + ": it has not been upgraded");
 }
 
+// Wallets of an earlier release also get the votes of outdated validators.
+std::string describe_lost_quorum(const Observation& seen, const std::vector<std::string>& down) {
+  if (!seen.quorum_is_outdated && std::ranges::any_of(seen.peers, &PeerSeen::outdated))
+    return "no quorum of upgraded validators responds: current wallets cannot pay without " + listed(down);
+  return "no quorum of validators responds: payments cannot become final without " + listed(down);
+}
+
 void diagnose_peers(const Observation& seen, Purpose purpose, Findings& found) {
   // Before its first start, a validator is not expected to respond, and its network may not have started either.
   const bool expected = seen.started || purpose == Purpose::status;
@@ -235,9 +242,7 @@ void diagnose_peers(const Observation& seen, Purpose purpose, Findings& found) {
                                                      std::ranges::count_if(seen.peers, was_seen_voting),
                                                      std::ranges::count(seen.peers, false, &PeerSeen::vacant))));
   else
-    found.push_back(failure_if(
-        expected, Cause::no_quorum,
-        fmt::format("no quorum of validators responds: payments cannot become final without {}", listed(down))));
+    found.push_back(failure_if(expected, Cause::no_quorum, describe_lost_quorum(seen, down)));
 }
 
 // A missing controller may be restarting, but this lasts, so any lag is a failure. An older store has no healer anyway.

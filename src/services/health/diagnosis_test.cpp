@@ -172,6 +172,19 @@ TEST_F(Diagnosis, fails_if_it_gives_current_wallets_no_vote_although_its_store_i
   EXPECT_THAT(doctor(), ElementsAre("failure own_address_silent", "warning no_quorum", "warning peer_down"));
 }
 
+TEST_F(Diagnosis, says_which_wallets_lack_a_quorum) {
+  const auto says = [this](const char* text) {
+    return std::ranges::any_of(diagnose(seen, Purpose::status),
+                               [text](const Finding& it) { return it.message.contains(text); });
+  };
+  seen.quorum = false;
+  seen.peers[1].error = "refused";
+  EXPECT_TRUE(says("payments cannot become final"));
+  seen.peers[0].outdated = true;
+  EXPECT_TRUE(says("current wallets cannot pay without"));
+  EXPECT_FALSE(says("payments cannot become final"));
+}
+
 TEST_F(Diagnosis, takes_rest_for_health_and_silence_for_an_outage) {
   make_single({.resting = true});
   EXPECT_THAT(doctor(), IsEmpty());

@@ -53,8 +53,11 @@ Task<> Survey::probe_vote(std::size_t index, Duration time_max, ValidatorStatus&
   };
   const bool rejected = lacks_gateway() || (refusal() != nullptr && holds_any<Malformed, NotSupportedYet>(*refusal()));
   if (rejected) answer = co_await validators_[index]->ask(vote_probe(), time_max);
-  status.outdated = memories_[index].outdated = rejected && !lacks_gateway();
-  if (const auto* unavailable = std::get_if<Unavailable>(refusal()))
+  const auto* unavailable = std::get_if<Unavailable>(refusal());
+  // A validator that is down, perhaps for its upgrade, counts as what it was last.
+  if (answer && (unavailable == nullptr || rejected)) memories_[index].outdated = rejected && !lacks_gateway();
+  status.outdated = memories_[index].outdated;
+  if (unavailable != nullptr)
     status.unfit = unavailable->why;
   else if (!answer && status.unfit.empty())
     status.unfit = "no response to a request for a vote: " + answer.error().message;

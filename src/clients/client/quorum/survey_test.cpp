@@ -109,6 +109,16 @@ TEST_F(SurveyTest, counts_a_validator_that_takes_no_attempts_only_while_current_
   EXPECT_TRUE(seen.quorum && seen.outdated);
 }
 
+TEST_F(SurveyTest, keeps_the_quorum_while_an_outdated_validator_stops_for_its_upgrade) {
+  for (const std::size_t old : {2, 3}) net[old].refuse<SubmitAttempt>(NotSupportedYet{});
+  EXPECT_TRUE(probe().quorum);
+  net.set_away(2, true);
+  for (int i = 0; i < 2; ++i) EXPECT_TRUE(probe().quorum);
+  net.set_away(2, false);
+  net[2].intercept(nullptr);
+  EXPECT_FALSE(probe().outdated);
+}
+
 TEST_F(SurveyTest, finds_the_lost_votes_of_a_validator_that_takes_no_attempts) {
   net[0].intercept([](const Query& query) -> std::optional<Answer> {
     if (std::holds_alternative<SubmitAttempt>(query)) return Refused{NotSupportedYet{}};
