@@ -1,4 +1,4 @@
-// Why the upgrade loses nothing. It deletes no object, and it changes no state and no WAL position: a shard's new chain
+// Why the upgrade loses nothing. It deletes no data, and it changes no state and no WAL position: a shard's new chain
 // has the bytes of the old one, with books in place of the index. It acts as a worker that has taken over all shards,
 // so the rules of takeover protect it from earlier workers, from later ones, and from their garbage collection. One
 // compare-and-set of a shard group replaces its chains, after their books were read back and compared with their states.
@@ -7,15 +7,19 @@
 // A store of format 5 needs no conversion, and keeps serving: the upgrade only fences the workers of earlier releases.
 #include "upgrade/upgrade.h"
 
+#include <set>
+
 #include "base/log.h"
 #include "base/mutant.h"
 #include "books/book.h"
+#include "crypto/sha256.h"
 #include "ledger/anchor/anchor.h"
 #include "ledger/identity/formats.h"
 #include "ledger/identity/seat.h"
 #include "ledger/identity/store_identity.h"
 #include "ledger/map/map_objects.h"
 #include "ledger/map/roster.h"
+#include "ledger/objects/checksummed.h"
 #include "ledger/objects/copies.h"
 #include "ledger/objects/objects.h"
 #include "ledger/ownership/fencing.h"
@@ -32,6 +36,8 @@ using protocol::ShardId;
 constexpr std::size_t groups_at_a_time = 4;  // each keeps its checkpoints in memory
 // That of a single worker, so that the next worker of this name takes over whatever is assigned to no other.
 constexpr const char* worker_name = "w0";
+constexpr const char* fenced_key = "fenced";
+constexpr std::size_t keys_per_page = 1000;  // of the workers' listing: what an interrupted pass may have to repeat
 
 struct Upgrade {
   Executor& executor;
@@ -43,7 +49,9 @@ struct Upgrade {
       .id = random_id<WorkerId>(rng), .name = worker_name, .client_address = {}, .internal_address = {}};
   std::uint32_t next_number = 0;  // of its books and checkpoints
   std::vector<Evidence> evidence{};
-  bool has_raised = false;  // a shard group's version, or has tried to
+  std::set<WorkerId> seen_sealed{};
+  bool needs_pass = false;  // a shard group was readable by earlier workers since the last pass began
+  bool is_served = false;   // a worker runs this release
 };
 
 std::unexpected<Error> interrupted_by_worker() {
@@ -81,7 +89,7 @@ Task<Result<void>> raise_group(Upgrade& run, std::size_t number, std::uint32_t v
   for (;;) {
     ZEF_CO_TRY_ASSIGN(auto& got, co_await read_any_group(run.store, number));
     if (std::exchange(got.value.version, version) >= version) co_return Result<void>{};
-    run.has_raised = true;
+    run.needs_pass = true;
     ZEF_CO_TRY(co_await replace_group(run.store, run.rng, got.value, std::move(got.tag)));
   }
 }
@@ -227,13 +235,15 @@ Task<Result<std::uint32_t>> find_format(Executor& executor, store::ObjectStore& 
   co_return outdated.value_or(false) ? 0 : *format;
 }
 
-// Sets `is_served` if the worker runs this release. If damage prevents the seal, it also keeps the worker's shards from
-// changing their owner.
-Task<Result<void>> seal_if_earlier(Upgrade& run, WorkerId worker, bool& is_served) {
+// If damage prevents the seal, it also keeps the worker's shards from changing their owner.
+Task<Result<void>> seal_if_earlier(Upgrade& run, WorkerId worker) {
   ZEF_CO_TRY_ASSIGN(const auto& head, co_await allowing_damage(read_head(run.store, worker)));
-  if (head && std::holds_alternative<Sealed>(head->value.state)) co_return Result<void>{};
+  if (head && std::holds_alternative<Sealed>(head->value.state)) {
+    run.seen_sealed.insert(worker);
+    co_return Result<void>{};
+  }
   ZEF_CO_TRY_ASSIGN(const auto& is_current, co_await allowing_damage(reads_this_format(run.store, worker)));
-  is_served |= is_current == true;
+  run.is_served |= is_current == true;
   if (is_current == true || mutant("upgrade_spares_earlier_workers")) co_return Result<void>{};
   ZEF_CO_TRY_ASSIGN(const auto& sealed, co_await allowing_damage(seal(run, worker)));
   if (sealed && head)
@@ -242,26 +252,74 @@ Task<Result<void>> seal_if_earlier(Upgrade& run, WorkerId worker, bool& is_serve
   co_return Result<void>{};
 }
 
+// The object `fenced`: a pass that began after reading this map has handled all workers up to this key. That stays true,
+// so a stale version only causes more work, as does one that fails its checksum.
+struct Pass {
+  crypto::Hash map;
+  std::string after;
+  static constexpr auto fields = codec::fields<&Pass::map, &Pass::after>;
+};
+
+// Continues the stored pass only if the map is unchanged: otherwise a worker may have started behind its position.
+Task<Result<Pass>> begin_pass(Upgrade& run) {
+  const auto read = [&](std::size_t group) { return allowing_damage(read_any_group(run.store, group)); };
+  ZEF_CO_TRY_ASSIGN(const auto& groups,
+                    co_await gather<Result<Versioned<ShardGroup>>>(run.executor, group_count, group_count, read));
+  run.needs_pass = false;
+  Bytes map;
+  for (const auto& group : groups) {
+    if (!group) continue;
+    run.needs_pass |= group->value.version < fenced_map_version;
+    codec::encode_into(map, group->value);
+  }
+  const Pass fresh{crypto::sha256(map), ""};
+  ZEF_CO_TRY_ASSIGN(const auto& got, co_await allowing_damage(get_object(run.store, fenced_key)));
+  if (!got) (void)co_await run.store.del(fenced_key);  // unreadable, so it has no tag to replace
+  const auto stored = got && *got ? decode_checksummed<Pass>((*got)->bytes) : std::nullopt;
+  co_return stored && stored->map == fresh.map ? *stored : fresh;
+}
+
+// Takes one page of the listing, and returns whether more may follow. Heads are never deleted, so a pass can take longer
+// than a hosted platform lets a process start. It therefore saves its position after each page.
+Task<Result<bool>> advance_pass(Upgrade& run, Pass& pass) {
+  constexpr std::string_view prefix = "workers/";
+  const auto list = [&] { return list_objects(run.store, std::string(prefix), pass.after, keys_per_page); };
+  ZEF_CO_TRY_ASSIGN(const auto& keys, co_await patiently(&run.executor, list));
+  std::vector<WorkerId> workers;
+  for (const std::string& key : keys) {
+    const std::string directory = key.substr(0, key.find('/', prefix.size()));
+    pass.after = directory + "0";  // '0' follows '/': this skips all other keys of this worker
+    const auto worker = WorkerId::parse_hex(directory.substr(prefix.size()));
+    if (worker && !run.seen_sealed.contains(*worker) && (workers.empty() || workers.back() != *worker))
+      workers.push_back(*worker);
+  }
+  ZEF_CO_TRY(co_await run_until_error(run.executor, workers.size(), requests_in_flight, [&](std::size_t i) {
+    return patiently(&run.executor, [&, i] { return seal_if_earlier(run, workers[i]); });
+  }));
+  const auto save = [&] {
+    return put_unless(run.store, fenced_key, encode_checksummed(pass), [](ByteView) { return false; });
+  };
+  if (keys.size() == keys_per_page) ZEF_CO_TRY(co_await patiently(&run.executor, save));
+  co_return !keys.empty();
+}
+
 // `format` keeps earlier workers from starting, the seals stop those that run, and the map's version stops those that
 // have read `format` but have no head yet. Only then may a record be written that they cannot replay. One that is not
 // sealed yet takes the new version for damage, and rewrites the group.
 Task<Result<void>> fence_earlier_workers(Upgrade& run) {
   constexpr int passes_max = 8;
   ZEF_CO_TRY(co_await write_format(run.store, store_format));
-  bool is_served = false;
-  for (int pass = 0; pass < passes_max; ++pass) {
-    ZEF_CO_TRY_ASSIGN(const auto& workers, co_await patiently(&run.executor, [&] { return list_workers(run.store); }));
-    ZEF_CO_TRY(co_await run_until_error(run.executor, workers.size(), requests_in_flight, [&](std::size_t i) {
-      return patiently(&run.executor, [&, i] { return seal_if_earlier(run, workers[i], is_served); });
-    }));
-    run.has_raised = false;
+  for (int passes = 0; passes < passes_max; ++passes) {
+    ZEF_CO_TRY_ASSIGN(auto& pass, co_await patiently(&run.executor, [&] { return begin_pass(run); }));
+    if (!pass.after.empty()) log::info("store", "the interrupted upgrade continues at {}", pass.after);
+    for (bool has_more = true; has_more;) ZEF_CO_TRY_SET(has_more, co_await advance_pass(run, pass));
     ZEF_CO_TRY(co_await gather<Result<void>>(run.executor, group_count, group_count, [&](std::size_t group) {
       return allowing_damage(
           patiently(&run.executor, [&, group] { return raise_group(run, group, fenced_map_version); }));
     }));
-    if (run.has_raised) continue;
+    if (run.needs_pass) continue;
     ZEF_CO_TRY(co_await mark_upgraded(run.store));
-    if (is_served) co_await sleep_for(run.executor, 2 * format_poll_period);  // until the workers have noticed
+    if (run.is_served) co_await sleep_for(run.executor, 2 * format_poll_period);  // until the workers have noticed
     co_return Result<void>{};
   }
   co_return interrupted_by_worker();

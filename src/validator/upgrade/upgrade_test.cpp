@@ -72,6 +72,20 @@ struct PausingStore final : store::ForwardingStore {
   Event resumed;
 };
 
+// Stops responding once it has answered a number of reads of workers' objects.
+struct ExpiringStore final : store::ForwardingStore {
+  ExpiringStore(Executor& executor, store::ObjectStore& inner, std::size_t reads)
+      : ForwardingStore(inner), reads_left(reads), never(executor) {}
+  Task<store::StoreResult<std::optional<store::Object>>> get(std::string key,
+                                                             std::optional<store::Range> range) override {
+    if (reads_left == 0) co_await never.wait();
+    if (key.starts_with("workers/")) --reads_left;
+    co_return co_await ForwardingStore::get(std::move(key), range);
+  }
+  std::size_t reads_left;
+  Event never;
+};
+
 struct StoredValidator : ::testing::Test {
   zef::testing::ManualExecutor executor;
   zef::testing::SeededRng rng{1};
@@ -338,6 +352,58 @@ TEST_F(StoredValidator, an_earlier_worker_that_is_starting_is_fenced_or_cannot_r
     ASSERT_TRUE(ended && *ended);
     expect_all_fenced();
     if (was_complete) break;
+  }
+}
+
+struct ManyPastWorkers : StoredValidator {
+  ManyPastWorkers() {
+    load(read_stored("0.5.0", "killed"));
+    for (int i = 0; i < 3500; ++i) add_worker(random_id<WorkerId>(rng), Sealed{0});
+  }
+  void add_worker(WorkerId worker, decltype(WorkerHead::state) state) {
+    put(head_key(worker), encode_head({.version = head_version, .worker = worker, .state = state}));
+  }
+  // Its id precedes all others.
+  void add_running_worker(std::uint8_t number) {
+    WorkerId worker;
+    worker.bytes.back() = number;
+    add_worker(worker, Active{});
+  }
+  // Returns whether a process that is killed after reading a third of the heads completes the upgrade.
+  bool start_briefly() {
+    std::optional<Result<bool>> ended;
+    ExpiringStore expiring(executor, *store, 1200);
+    TaskScope process;
+    process.spawn(await_into(upgrade_store(executor, expiring, rng), ended));
+    executor.run_until_idle();
+    return ended && *ended;
+  }
+  [[nodiscard]] bool is_map_raised() const { return decode_group(0, get(group_key(0)))->version == fenced_map_version; }
+};
+
+TEST_F(ManyPastWorkers, short_lived_processes_complete_the_upgrade_and_fence_a_worker_that_starts_between_them) {
+  ASSERT_FALSE(start_briefly());
+  add_running_worker(1);
+  for (int starts = 0; !start_briefly(); ++starts) ASSERT_LT(starts, 8);
+  EXPECT_EQ(check(), store_format);
+  expect_all_fenced();
+}
+
+TEST_F(ManyPastWorkers, a_stale_or_damaged_position_spares_no_worker) {
+  ASSERT_FALSE(start_briefly());
+  const Bytes stale = get("fenced");
+  add_running_worker(1);
+  for (int starts = 0; !is_map_raised(); ++starts) ASSERT_TRUE(!start_briefly() && starts < 8);
+  ASSERT_FALSE(start_briefly());
+  Bytes damaged = get("fenced");
+  add_running_worker(2);  // only a pass from the beginning finds it
+  damaged.at(damaged.size() - 6) ^= 1U;
+  const Contents interrupted = contents();
+  for (const Bytes& position : {stale, damaged}) {
+    load(interrupted);
+    put("fenced", position);
+    EXPECT_EQ(upgrade(), true);
+    expect_all_fenced();
   }
 }
 
