@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 
 #include "shop/shop_file.h"
 #include "shop/shop_rows.h"
@@ -82,6 +83,7 @@ Result<void> ShopFile::add_transfer(const client::Arrival& arrival, const Excess
   ZEF_TRY(add_credits(arrival, now));  // first, because receive() reads the payer's time there
   Json entries = Json::array();
   std::map<std::string, Invoice> named;  // each is tallied once, because that reads all its payments
+  std::set<std::string> refunded;        // those that have a refund from before this transfer
   std::vector<Invoice> settled;
   for (const protocol::Payment& payment : arrival.payments) {
     IncomingPayment incoming = shared;
@@ -98,9 +100,16 @@ Result<void> ShopFile::add_transfer(const client::Arrival& arrival, const Excess
     if (!named.contains(incoming.memo)) {
       auto found = invoice(incoming.memo);
       if (!found && found.error().kind != ErrorKind::not_found) return std::unexpected(found.error());
-      if (found && found->account == arrival.account) named.emplace(incoming.memo, std::move(*found));
+      if (found && found->account == arrival.account) {
+        ZEF_TRY_ASSIGN(const auto& refunds, refunds_of(*found));
+        if (!refunds.empty() && refunds.back().sequence_number < std::max(shared.refunds_from, found->refunds_from))
+          refunded.insert(incoming.memo);
+        named.emplace(incoming.memo, std::move(*found));
+      }
     }
     Invoice* paid = named.contains(incoming.memo) ? &named.at(incoming.memo) : nullptr;
+    incoming.unwanted =
+        paid != nullptr && (paid->status == InvoiceStatus::cancelled || refunded.contains(incoming.memo));
     ZEF_TRY(add_payment(incoming, paid, excess_min));
     if (paid == nullptr || incoming.invoice.empty()) continue;
     ZEF_TRY_ASSIGN(const bool settled_now, receive(*paid, incoming, now));
@@ -120,12 +129,10 @@ Result<void> ShopFile::add_transfer(const client::Arrival& arrival, const Excess
 Result<void> ShopFile::add_payment(IncomingPayment& payment, const Invoice* found, const ExcessMinimum& excess_min) {
   ZEF_TRY_ASSIGN(const auto& returns, refunds_with(payment.account, return_memo(payment.id)));
   ZEF_TRY_SET(payment.excess_sent, excess_sent_for(payment));
+  if (!returns.empty()) payment.unwanted = false;
   if (found != nullptr && returns.empty()) {
     payment.invoice = found->reference;
     payment.refunds_from = std::max(payment.refunds_from, found->refunds_from);
-    ZEF_TRY_ASSIGN(const auto& refunds, refunds_of(*found));
-    payment.unwanted = found->status == InvoiceStatus::cancelled ||
-                       (!refunds.empty() && refunds.back().sequence_number < payment.refunds_from);
     ZEF_TRY_ASSIGN(const std::uint64_t may_be_old, number_setting(just_upgraded));
     if (excess_min && may_be_old == 0) payment.excess_min = excess_min(payment);
   }

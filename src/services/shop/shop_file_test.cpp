@@ -17,6 +17,13 @@ using protocol::Uid;
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 
+std::uint64_t bytes_read() {
+  std::string name;
+  std::uint64_t bytes = 0;
+  std::ifstream("/proc/self/io") >> name >> bytes;
+  return bytes;
+}
+
 TEST_F(ShopFileTest, a_retry_beyond_the_longest_delay_is_due) {
   const std::chrono::hours day(24);
   add({payment(till_, 1, 0, 100)});
@@ -45,12 +52,6 @@ TEST_F(ShopFileTest, a_payment_is_one_event_however_often_it_is_told) {
 }
 
 TEST_F(ShopFileTest, counts_follow_each_change_without_reading_the_rows) {
-  const auto bytes_read = [] {
-    std::string name;
-    std::uint64_t bytes = 0;
-    std::ifstream("/proc/self/io") >> name >> bytes;
-    return bytes;
-  };
   const auto counts = [&] {
     const ShopCounts it = file_->counts().value();
     return std::vector{it.open_invoices, it.unmatched_payments, it.pending_webhooks, it.retrying_webhooks};
@@ -116,6 +117,32 @@ TEST_F(ShopFileTest, one_of_many_payments_in_a_transfer_settles_an_invoice) {
   for (std::size_t i = 0; i < 4; ++i) EXPECT_EQ(entries[i]["invoice"]["settled_now"], i == 2) << i;
   EXPECT_EQ(newest_event()["data"]["invoice"]["paid"], "120");
   EXPECT_EQ(shown("r")["overpaid"], "60");
+}
+
+TEST_F(ShopFileTest, a_refunded_invoice_is_not_read_again_for_each_payment_of_a_transfer) {
+  add_invoice("r");
+  add({payment(till_, 1, 0, 100, "r")});
+  ASSERT_TRUE(file_->add_refunds(till_, {{0, 0, refund_memo("r"), "1", Amount(30)}}, 1));
+  file_.reset();
+  // They exceed SQLite's cache.
+  ASSERT_TRUE(sqlite::Database::open(directory_ / "w.shop").value()->run(R"(
+    WITH RECURSIVE numbers(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM numbers WHERE n < 100)
+    INSERT INTO payments(id, account, sender, sequence_number, amount, memo, received_at, invoice)
+    SELECT n, '3', '9', n, '5', hex(zeroblob(25000)), 0, 'r' FROM numbers)"));
+  open();
+  const auto cost_of = [&](std::uint8_t count) {
+    client::Arrival many = payment(till_, 1, count, 1, "r");
+    for (std::uint8_t index = 1; index < count; ++index) {
+      many.payments.push_back(many.payments.front());
+      many.ids.push_back({many.credit.sender, many.credit.sequence_number, index});
+    }
+    const std::uint64_t before = bytes_read();
+    add({many});
+    return bytes_read() - before;
+  };
+  const std::uint64_t single = cost_of(1);
+  EXPECT_GT(single, 10'000'000U);
+  EXPECT_LT(cost_of(40), 2 * single);
 }
 
 TEST_F(ShopFileTest, late_payments_count_but_settle_only_when_accepted) {
