@@ -208,6 +208,22 @@ TEST_F(ReturnedExcess, lets_the_refund_of_another_invoice_pass) {
   EXPECT_EQ(totals("s"), "settled 25000 20000 0");
 }
 
+TEST_F(ReturnedExcess, lets_the_refund_of_another_invoice_pass_while_its_own_refund_waits) {
+  customer_pays(4, 5000, "r");
+  bill("s");
+  const protocol::Payment one{protocol::Account{protocol::Uid::genesis(0)}, protocol::Amount(5000), {'s'}};
+  ASSERT_TRUE(services_.net.run(services_.net.account(*customers_, 5)->transfer(std::vector(8, one))));
+  ASSERT_TRUE(eventually([&] { return owes("s"); }));
+  auto request = post("/v1/invoices/s/refunds", "");
+  request.headers = {{"authorization", "Bearer " + testing::Services::secret_of(token_)}, {"idempotency-key", "own"}};
+  const auto waiting = rest::testing::dispatch(services_.shop->router(), std::move(request));
+  EXPECT_EQ(refund("k").status(), 200U);
+  EXPECT_TRUE(owes("s"));
+  ASSERT_TRUE(eventually([&] { return static_cast<bool>(waiting->page); }));
+  EXPECT_EQ(waiting->status(), 200U);
+  EXPECT_EQ(totals("s"), "settled 40000 40000 0");
+}
+
 TEST_F(ReturnedExcess, is_a_payment_after_a_refund_has_cancelled_the_invoice) {
   customer_pays(4, 2000, "r");
   EXPECT_EQ(refund("k", R"({"amount": 500})").status(), 200U);

@@ -73,7 +73,7 @@ Task<Payer::Paid> Payer::repeat_refund(RefundOrder order, Token token, Problem o
 }
 
 Task<Payer::Paid> Payer::refund_once(RefundOrder order, Uid account, Token token) {
-  const auto lock = co_await refunds_.lock(account);
+  std::optional<client::PrioritySemaphore::Pass> lock(co_await refunds_.lock(account));
   const PaymentMatcher matches = [&](const protocol::Request& request) {
     return request.account == account && is_refund_for(order, request, true);
   };
@@ -85,7 +85,14 @@ Task<Payer::Paid> Payer::refund_once(RefundOrder order, Uid account, Token token
   if (view.pending && is_refund_for(order, *view.pending, false))
     co_return problem(503, "UnderWay", "another refund of this invoice or payment is in progress: retry shortly", 2);
   // A refund pays back excess first, so it would take the place of what another payer is owed.
-  if (!order.is_return) ZEF_CO_TRY(co_await returns_.send_all(order.subject, /*has_lock=*/true));
+  if (!order.is_return) {
+    ZEF_CO_TRY_ASSIGN(const auto& owed, or_problem(file_.next_excess(order.subject)));
+    if (owed) {
+      lock.reset();  // the account's other refunds must not wait for all those transfers
+      ZEF_CO_TRY(co_await returns_.send_all(order.subject, /*has_lock=*/false));
+      co_return co_await refund_once(std::move(order), account, std::move(token));
+    }
+  }
   ZEF_CO_TRY_ASSIGN(const auto& plan, plan_refund(order));
   order.amount = plan.payment.payments.front().amount;
   // pay() checks the recipient only after recheck_refund() has cancelled the invoice.
