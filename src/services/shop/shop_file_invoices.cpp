@@ -108,8 +108,9 @@ Result<void> ShopFile::add_transfer(const client::Arrival& arrival, const Excess
       }
     }
     Invoice* paid = named.contains(incoming.memo) ? &named.at(incoming.memo) : nullptr;
-    incoming.unwanted =
-        paid != nullptr && (paid->status == InvoiceStatus::cancelled || refunded.contains(incoming.memo));
+    // A payment that can settle its invoice must count towards the price.
+    incoming.unwanted = paid != nullptr && paid->status != InvoiceStatus::open &&
+                        (paid->status == InvoiceStatus::cancelled || refunded.contains(incoming.memo));
     ZEF_TRY(add_payment(incoming, paid, excess_min));
     if (paid == nullptr || incoming.invoice.empty()) continue;
     ZEF_TRY_ASSIGN(const bool settled_now, receive(*paid, incoming, now));

@@ -318,11 +318,14 @@ TEST_F(ShopFileTest, a_file_of_format_1_is_migrated) {
 }
 
 TEST_F(ShopFileTest, a_file_of_format_2_keeps_its_surplus_and_loses_no_refund) {
-  for (const char* reference : {"twice", "again", "open"}) add_invoice(reference);
+  for (const char* reference : {"twice", "again", "open", "meanwhile"}) add_invoice(reference);
   add({payment(till_, 1, 0, 100, "twice"), payment(till_, 1, 1, 100, "twice"), payment(till_, 1, 2, 40, "again"),
-       payment(till_, 1, 3, 40, "open")});
-  ASSERT_TRUE(file_->add_refunds(
-      till_, {{0, 0, refund_memo("again"), "1", Amount(40)}, {1, 0, refund_memo("open"), "1", Amount(40)}}, 2));
+       payment(till_, 1, 3, 40, "open"), payment(till_, 2, 0, 40, "meanwhile")});
+  ASSERT_TRUE(file_->add_refunds(till_,
+                                 {{0, 0, refund_memo("again"), "1", Amount(40)},
+                                  {1, 0, refund_memo("open"), "1", Amount(40)},
+                                  {2, 0, refund_memo("meanwhile"), "2", Amount(40)}},
+                                 3));
   ASSERT_TRUE(file_->raise_refund_watermarks(file_->refund_positions().value()));
   add({payment(till_, 1, 4, 100, "again")});  // format 2 made refunded money due again
   make_format_3();
@@ -337,8 +340,11 @@ TEST_F(ShopFileTest, a_file_of_format_2_keeps_its_surplus_and_loses_no_refund) {
     return file_->add({payment(till_, 1, number, 100, "twice")}, "s", now_, {}, {},
                       [](const IncomingPayment&) { return Amount(5); });
   };
-  ASSERT_TRUE(pay_again(5));  // as after the restore of an old backup
+  ASSERT_TRUE(pay_again(5));                      // as after the restore of an old backup
+  add({payment(till_, 2, 1, 100, "meanwhile")});  // while the shop was stopped for its upgrade
   finish_read();
+  EXPECT_EQ(shown("meanwhile")["status"], "settled");
+  EXPECT_EQ(shown("meanwhile")["overpaid"], "0");
   EXPECT_EQ(shown("twice")["overpaid"], "200") << "its back end may have returned it by other means";
   EXPECT_TRUE(file_->invoices_owing_excess().value().empty());
   ASSERT_TRUE(pay_again(6));

@@ -24,7 +24,7 @@ struct IncomingPayment {
   bool returned = false;           // or being returned
   std::uint64_t refunds_from = 0;  // the account's operations below this number preceded the payment
   protocol::Amount excess_sent;    // what the ledger's transfers with its excess_memo() took, fees included
-  bool unwanted = false;           // its invoice was cancelled or refunded when it arrived
+  bool unwanted = false;           // when it arrived, its invoice was cancelled, or closed and refunded
   // The smallest excess that the shop can send back to the sender. Empty if it sends none.
   std::optional<protocol::Amount> excess_min;
 
