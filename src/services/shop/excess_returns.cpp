@@ -62,17 +62,16 @@ Task<> ExcessReturns::send_owed() {
 }
 
 Task<> ExcessReturns::send_for(std::string reference) {
-  if (const auto sent = co_await send_all(reference, /*has_lock=*/false); !sent)
+  if (const auto sent = co_await send_all(reference); !sent)
     digest_.warning("excess will go back later", {{"invoice", reference}, {"why", sent.error().detail}});
 }
 
-Task<std::expected<void, Problem>> ExcessReturns::send_all(std::string reference, bool has_lock) {
+Task<std::expected<void, Problem>> ExcessReturns::send_all(std::string reference) {
   ZEF_CO_TRY_ASSIGN(const auto& invoice, or_problem(file_.invoice(reference)));
   std::map<std::string, Problem> changed_owners;  // by payer, because finding that out can take seconds
   // The first look spares the network. Each later one follows the index, and each send() removes one transfer or fails.
   for (bool first = true;; first = false) {
-    std::optional<client::PrioritySemaphore::Pass> lock;
-    if (!has_lock) lock.emplace(co_await refunds_.lock(invoice.account));
+    const auto lock = co_await refunds_.lock(invoice.account);
     ZEF_CO_TRY_ASSIGN(const auto& owed, or_problem(file_.next_excess(reference)));
     if (!owed) co_return std::expected<void, Problem>();
     if (!first || !can_sign_for(session_, invoice.account)) {

@@ -26,9 +26,9 @@ class ExcessReturns {
 
   // Sends all excess that is owed, in the background. The next call retries what fails.
   void wake();
-  // Succeeds once the invoice owes no excess. Unless the caller holds RefundIndex::lock() of its account, each transfer
-  // takes that lock anew, so that no refund waits for all of them. Any failure has a status of at least 500.
-  [[nodiscard]] Task<std::expected<void, Problem>> send_all(std::string reference, bool has_lock);
+  // Succeeds once the invoice owes no excess. Each transfer takes RefundIndex::lock() of its account anew, so that no
+  // other refund waits for all of them. Any failure has a status of at least 500.
+  [[nodiscard]] Task<std::expected<void, Problem>> send_all(std::string reference);
 
  private:
   Task<> send_owed();

@@ -89,7 +89,7 @@ Task<Payer::Paid> Payer::refund_once(RefundOrder order, Uid account, Token token
     ZEF_CO_TRY_ASSIGN(const auto& owed, or_problem(file_.next_excess(order.subject)));
     if (owed) {
       lock.reset();  // the account's other refunds must not wait for all those transfers
-      ZEF_CO_TRY(co_await returns_.send_all(order.subject, /*has_lock=*/false));
+      ZEF_CO_TRY(co_await returns_.send_all(order.subject));
       co_return co_await refund_once(std::move(order), account, std::move(token));
     }
   }
