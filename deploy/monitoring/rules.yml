@@ -175,14 +175,18 @@ groups:
           summary: 'Worker {{ $labels.name }} of {{ $labels.validator }} cannot publish for auditors'
           runbook: docs/incidents/alerts.md#publication-fails
       - alert: ZefAuditUnproven
-        expr: min by (source) (zef_audit_clean) < 1
+        # The range bridges a restart, which would otherwise start the 30 minutes again.
+        expr: min by (source) (max by (instance, source) (last_over_time(zef_audit_clean[15m]))) < 1
         for: 30m
         labels: {severity: ticket}
         annotations:
           summary: 'The auditor cannot prove a recent public head of {{ $labels.source }}'
           runbook: docs/incidents/alerts.md#audit-unproven
       - alert: ZefAuditStopped
-        expr: time() - max by (instance) (last_over_time(zef_audit_last_pass_timestamp_seconds[7d]) > 0) > 1800
+        # Every start exports 0 until its first pass ends. Only an auditor that is new to Prometheus gets time for that.
+        expr: >-
+          time() - max by (instance) (max_over_time(zef_audit_last_pass_timestamp_seconds[7d])) > 1800
+          and on (instance) last_over_time(zef_audit_last_pass_timestamp_seconds[7d] offset 30m)
         labels: {severity: page}
         annotations:
           summary: 'The auditor at {{ $labels.instance }} has stopped, as it does when it finds a fault'
