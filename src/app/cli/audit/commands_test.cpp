@@ -157,6 +157,8 @@ TEST_F(AuditCommand, proves_an_account) {
   EXPECT_EQ(json()["certified_next"], state.next.value());
   EXPECT_EQ(json()["certified_hash"], state.head.hex());
   EXPECT_EQ(json()["balance"], codec::to_decimal(state.balance));
+  ASSERT_EQ(run({"account", "5", public_, "--genesis", genesis_}), 0) << err_;
+  EXPECT_TRUE(out_.starts_with("No faults in this account's ")) << out_;
   EXPECT_EQ(run({"account", "0", public_, "--genesis", genesis_}), 8) << "only a whole audit proves earned fees";
   EXPECT_EQ(run({"account", "77", public_, "--genesis", genesis_}), 2) << "nobody has heard of it";
   EXPECT_EQ(run({"account", "x", public_, "--genesis", genesis_}), 2);

@@ -45,13 +45,15 @@ std::string omissions_of(const AuditReport& report) {
       report.quorum_since_epoch);
 }
 
-std::string verdict_sentences(const AuditReport& report) {
+constexpr std::string_view all_is_clean =
+    "No faults: every published request, credit and state follows from the genesis.";
+constexpr std::string_view account_is_clean = "No faults in this account's published requests, credits and state.";
+
+std::string verdict_sentences(const AuditReport& report, std::string_view if_clean) {
   const std::uint64_t faults = report.faults();
   switch (report.verdict()) {
     case audit::AuditVerdict::clean:
-      return std::string(
-                 "No faults: every published request, credit and state follows from the genesis. The network may be "
-                 "further ahead.") +
+      return std::string(if_clean) + " The network may be further ahead." +
              (report.sum(&audit::Statistics::age) == 0 ? ""
                                                        : " Public heads after the proven ones await their answers.") +
              omissions_of(report);
@@ -70,8 +72,8 @@ std::string verdict_sentences(const AuditReport& report) {
                      counted(conflicts, "conflict"));
 }
 
-std::string conclusion_of(const AuditReport& report) {
-  return verdict_sentences(report) +
+std::string conclusion_of(const AuditReport& report, std::string_view if_clean = all_is_clean) {
+  return verdict_sentences(report, if_clean) +
          (report.validators_asked ? "" : "\nOffline: the validators were not asked for the current committee.");
 }
 
@@ -265,7 +267,7 @@ codec::Json to_json(const AuditReport& report, const audit::ProvenAccount& proof
 std::string to_text(const AuditReport& report, const audit::ProvenAccount& proof) {
   const books::AccountRow& state = proof.state;
   const auto currency = protocol::Currency::of_network(report.network_name);
-  std::string text = fmt::format("{}\naccount {}{}\n", conclusion_of(report), state.account.text(),
+  std::string text = fmt::format("{}\naccount {}{}\n", conclusion_of(report, account_is_clean), state.account.text(),
                                  state.closed  ? ", closed"
                                  : state.owner ? ""
                                                : ", not opened yet");
