@@ -56,6 +56,11 @@ bool Mirror::is_whole(const File& file, const Bytes& bytes) {
   return crypto::sha256(bytes) == file.hash;
 }
 
+bool Mirror::is_forged(const Adoption& decision) const {
+  const std::uint64_t index = decision.what.next.number.value() - 1;
+  return index < parts_.known.size() && parts_.known[index].what.next != decision.what.next;
+}
+
 Task<Result<void>> Mirror::put(store::ObjectStore& to, std::string key, store::Content bytes) {
   for (int i = 0; i < copy_tries_max; ++i) {
     ZEF_CO_TRY_ASSIGN(const auto& created, checked(co_await to.put_if_absent(key, bytes)));
@@ -206,13 +211,13 @@ Task<Result<std::optional<PublicHead>>> Mirror::compare_heads(const NewestHead& 
   co_return newest.head;
 }
 
-// Empty if the decision is missing or no quorum has signed it, so it proves nothing and may be replaced.
+// Empty if the decision is missing, forged or not signed by a quorum, so it may be replaced.
 Task<Result<std::optional<Adoption>>> Mirror::own_epoch(Epoch number) {
   const auto bytes = co_await own_.get(ledger::epoch_key(number), {0, epoch_bytes_max});
   if (!bytes && !is_damage(bytes.error())) co_return std::unexpected(bytes.error());
   if (!bytes) co_return std::nullopt;
   auto decision = codec::decode<Adoption>(ByteView(*bytes));
-  if (!decision || decision->what.next.number != number ||
+  if (!decision || decision->what.next.number != number || is_forged(*decision) ||
       !check_signed(parts_.network.in(Epoch(number.value() - 1)), *decision))
     co_return std::nullopt;
   co_return std::optional<Adoption>(std::move(*decision));
@@ -246,6 +251,7 @@ Task<Result<void>> Mirror::note_denied_epoch(const NewestHead& newest) {
 // An object that is replaced may be a decision of another chain of epochs, so it is kept.
 Task<Result<void>> Mirror::copy_epochs() {
   for (const Adoption& decision : parts_.network.epochs->decisions()) {
+    if (is_forged(decision)) break;  // it is the mirror's own, and the source has no replacement
     ZEF_CO_TRY_ASSIGN(const auto& own, co_await own_epoch(decision.what.next.number));
     if (own) {
       ++metrics_.kept;
@@ -291,6 +297,10 @@ Task<Result<void>> Mirror::fill_in(PublicHead newest) {
 
 Task<Result<Mirror::Metrics>> Mirror::run() {
   ZEF_CO_TRY_ASSIGN(const NewestHead& newest, co_await require_newest_head(certified_, parts_.network));
+  for (const Adoption& decision : parts_.network.epochs->decisions())
+    if (is_forged(decision))
+      co_return certified_.about(ledger::epoch_key(decision.what.next.number),
+                                 {ErrorKind::corrupt, "contradicts the validators' own epoch: use another source"});
   metrics_.head = newest.head->id.number;
   ZEF_CO_TRY_ASSIGN(const auto& fork, co_await find_fork(newest));
   if (const std::optional<Bytes>& evidence = fork) {

@@ -6,10 +6,14 @@
 // the source's object beside it and changes nothing else. A mirror whose heads extend the source's gets the files
 // that it lacks, which restores a bucket that was emptied while its validator continued.
 //
+// The exception is an epoch that contradicts a known one, which retired keys have forged. A source with such an epoch is
+// refused. In the mirror it is damage, and is kept as evidence beside its replacement.
+//
 // Thread rule: one executor.
 #pragma once
 
 #include <set>
+#include <span>
 
 #include "audit/heads.h"
 #include "protocol/epochs.h"
@@ -25,6 +29,7 @@ class Mirror {
     store::ObjectStore& from_states;
     store::ObjectStore& to_certified;
     store::ObjectStore& to_states;
+    std::span<const protocol::Adoption> known = {};  // from epoch 1 on; they come from neither side
   };
   explicit Mirror(Parts parts) : parts_(parts) {}
 
@@ -56,6 +61,7 @@ class Mirror {
     std::uint64_t bytes_max;
   };
   [[nodiscard]] static bool is_whole(const File& file, const Bytes& bytes);
+  [[nodiscard]] bool is_forged(const protocol::Adoption& decision) const;
   Task<Result<void>> copy(File file);
   Task<Result<void>> put(store::ObjectStore& to, std::string key, store::Content bytes);
   template <class Listed>

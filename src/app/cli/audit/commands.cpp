@@ -7,6 +7,7 @@
 #include "cli/audit/metrics.h"
 #include "cli/audit/session.h"
 #include "cli/commands.h"
+#include "client/epochs_file.h"
 #include "daemon/service_metrics.h"
 #include "files/files.h"
 #include "protocol/address.h"
@@ -153,14 +154,16 @@ Result<ExitCode> run_account(const PublicationFlags& flags) {
 
 Result<ExitCode> run_mirror(const PublicationFlags& flags) {
   ZEF_TRY_ASSIGN(auto& plan, plan_of({flags.url}, {}, flags.genesis));
-  const protocol::Network network(plan.genesis);
+  const protocol::Network network(plan.genesis), known(plan.genesis);
+  ZEF_TRY(client::read_epochs_file(client::epochs_path(flags.genesis.parent_path() / "network.json"), known));
   net::Loop loop;
   net::SystemRng rng;
   ZEF_TRY_ASSIGN(const auto& from_certified, store::open_public_store(loop, rng, flags.url, "certified"));
   ZEF_TRY_ASSIGN(const auto& to_certified, store::open_mirror_store(loop, rng, flags.to, "certified"));
   ZEF_TRY_ASSIGN(const auto& from_states, store::open_public_store(loop, rng, flags.url, "states"));
   ZEF_TRY_ASSIGN(const auto& to_states, store::open_mirror_store(loop, rng, flags.to, "states"));
-  audit::Mirror mirror({loop, network, *from_certified, *from_states, *to_certified, *to_states});
+  audit::Mirror mirror(
+      {loop, network, *from_certified, *from_states, *to_certified, *to_states, known.epochs->decisions()});
   ZEF_TRY_ASSIGN(const auto& done, net::run_flow(loop, mirror.run()));
   if (flags.json) print_json(codec::to_json(done));
   if (!done.fork.empty()) {

@@ -253,6 +253,27 @@ TEST_F(AuditCommand, charges_a_forged_epoch_to_its_url_and_audits_the_other_sour
   EXPECT_EQ(json()["ledger_requests"], validator_.core().totals().executed);
 }
 
+TEST_F(AuditCommand, mirrors_no_forged_epoch_and_replaces_one_in_the_mirror) {
+  const std::filesystem::path forged = directory_ / "forged", file = "certified/epochs/0000000000000001";
+  const std::filesystem::path mirror = directory_ / "mirror";
+  put_files(validator_, forged);
+  write_bytes(forged / file, codec::encode(net_.next_epoch({1, 2, 3})));
+  const protocol::Network known(net_.genesis());
+  ASSERT_TRUE(protocol::learn(known, net_.next_epoch()));
+  write_bytes(public_ / file, codec::encode(known.epochs->decisions().front()));
+  EXPECT_EQ(run({"mirror", public_, forged, "--genesis", genesis_}), 1) << "only the two sides name that epoch";
+  std::filesystem::remove_all(forged / "certified/forks");
+
+  ASSERT_TRUE(client::write_epochs_file(directory_ / "network.json.epochs", known));
+  EXPECT_EQ(run({"mirror", forged, mirror, "--genesis", genesis_}), 5);
+  EXPECT_TRUE(err_.contains("contradicts the validators' own epoch")) << err_;
+  EXPECT_FALSE(std::filesystem::exists(mirror / file));
+  ASSERT_EQ(run({"mirror", public_, forged, "--genesis", genesis_, "--json"}), 0) << err_;
+  EXPECT_EQ(json()["repaired"], 1);
+  EXPECT_FALSE(std::filesystem::is_empty(forged / "certified/forks"));
+  EXPECT_EQ(run({forged, "--genesis", genesis_}), 0) << out_;
+}
+
 TEST_F(AuditCommand, tells_what_it_cannot_audit) {
   EXPECT_EQ(run({directory_ / "nothing", "--genesis", genesis_}), 2);
   EXPECT_EQ(run({public_}), 2) << "no genesis";
