@@ -124,10 +124,12 @@ class Watch(unittest.TestCase):
             self.assertEqual(rows.fetchall(), paid)
 
     def test_a_watcher_gives_no_verdict_while_no_quorum_names_the_committee(self):
-        watcher = self.start(*self.buckets, "--watch")
+        page = self.root / "report.html"
+        watcher = self.start(*self.buckets, "--watch", "--html", page)
         watcher.ready()
         self.assertEqual(self.network.stop(), 0)
         wait_until(lambda: "too few validators responded" in watcher.errors(), "the watcher reports the outage")
+        self.assertIn("No verdict: too few validators responded", page.read_text())
         self.assertEqual(watcher.stop(signal.SIGINT), 3)
         self.assertEqual(run("audit", "--dir", self.network.dir).status, 3)
 

@@ -61,11 +61,14 @@ Result<ExitCode> watch_sources(const AuditFlags& flags, AuditSession& session) {
     auto next = session.advance();
     if (!next && next.error().kind == ErrorKind::cancelled) break;
     if (!next && next.error().kind == ErrorKind::unavailable) {
-      if (std::exchange(had_quorum, false)) print_err("zef: {}\n", next.error().message);
       last = ExitCode::unavailable;
+      if (!std::exchange(had_quorum, false)) continue;
+      if (!flags.html.empty()) ZEF_TRY(files::write_file(flags.html, as_bytes(to_html(next.error()))));
+      print_err("zef: {}\n", next.error().message);
       continue;
     }
-    if (!std::exchange(had_quorum, true)) print_err("zef: a quorum responds again\n");
+    const bool resumes = !std::exchange(had_quorum, true);
+    if (resumes) print_err("zef: a quorum responds again\n");
     ZEF_TRY_SET(report, std::move(next));
     // Retries do not cure the wrong genesis or state file.
     if (const auto error = report.total_failure(); error && error->kind == ErrorKind::refused && shown.empty())
@@ -76,7 +79,7 @@ Result<ExitCode> watch_sources(const AuditFlags& flags, AuditSession& session) {
     for (const audit::SourceReport& it : report.sources)
       summary.emplace_back(it.statistics.newest_head, it.statistics.proven_head, it.statistics.faults, it.verdict(),
                            it.error.has_value());
-    if (std::exchange(shown, summary) != summary || session.auditor().has_lasting_fault())
+    if (std::exchange(shown, summary) != summary || resumes || session.auditor().has_lasting_fault())
       ZEF_TRY(show_report(flags, report));
   } while (!session.auditor().has_lasting_fault() && session.pause(std::chrono::seconds(flags.every)));
   return last;

@@ -314,6 +314,10 @@ std::string to_text(const AuditReport& report, bool with_votes) {
   return text + rate_of(report) + "\n";
 }
 
+std::string to_html(const Error& why) {
+  return html_page("Audit", fmt::format("<h1>Audit</h1>\n<p class=\"bad\">No verdict: {}</p>\n", escaped(why.message)));
+}
+
 std::string to_html(const AuditReport& report) {
   std::string page =
       fmt::format("<h1>Audit of {}</h1>\n<p>Network <code>{}</code></p>\n<p class=\"{}\"><strong>{}</strong></p>\n",

@@ -31,6 +31,7 @@ struct AuditReport : audit::AuditResult {
 [[nodiscard]] std::string to_text(const AuditReport& report, bool with_votes = false);
 // A self-contained page. Untrusted text is escaped.
 [[nodiscard]] std::string to_html(const AuditReport& report);
+[[nodiscard]] std::string to_html(const Error& why);  // in place of a report
 
 // Of one account.
 [[nodiscard]] codec::Json to_json(const AuditReport& report, const audit::ProvenAccount& proof);
