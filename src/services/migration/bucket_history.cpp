@@ -2,6 +2,7 @@
 
 #include "audit/block_reader.h"
 #include "audit/heads.h"
+#include "audit/verifier.h"
 #include "ledger/objects/corrupt.h"
 #include "ledger/objects/parallel.h"
 
@@ -28,7 +29,7 @@ Task<> keep_and_signal(Task<T> task, T& result, Event& done) {
 BucketHistory::BucketHistory(Executor& executor, const Network& network, store::ObjectStore& certified,
                              std::uint64_t& books_opened)
     : executor_(executor),
-      network_(network),
+      network_(without_epochs(network)),
       reader_(executor, certified, "certified"),
       books_opened_(books_opened),
       indexes_(

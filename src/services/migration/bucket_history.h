@@ -1,6 +1,6 @@
 // A validator's public books as a source for catch-ups (books/public_files.h). The bucket is not trusted.
 //
-// Thread rule: one executor. Reads may overlap, but not with refresh(). The store and the network outlive it.
+// Thread rule: one executor. Reads may overlap, but not with refresh(). The store outlives it.
 #pragma once
 
 #include <set>
@@ -40,7 +40,7 @@ class BucketHistory final : public HistorySource {
                                                                    std::vector<protocol::HistoryCursor> accounts);
 
   Executor& executor_;
-  const protocol::Network& network_;
+  protocol::Network network_;  // learns the bucket's epochs, which the process must not: retired keys can forge one
   PublicReader reader_;
   std::vector<books::Catalog> catalogs_;                                 // by group
   std::vector<const books::BookSet*> book_sets_{protocol::shard_count};  // null: the shard is unpublished
