@@ -108,36 +108,39 @@ async function refund(reference, { to, amount }, callersKey) {
   return api(`/v1/invoices/${encodeURIComponent(reference)}/refunds`, { to, amount }, { "Idempotency-Key": key });
 }
 
-/** @type {Set<string>} the orders that a restored wallet cannot bill until a refunded payment is assigned again */
-const heldBack = new Set();
-
-/** Whether an order whose invoice a restore has lost is paid. One that cannot be billed must not stop the others. @param {string} reference */
-async function isSettled(reference) {
-  try {
-    const { settled } = await invoiceFor(reference);
-    heldBack.delete(reference);
-    return settled;
-  } catch (/** @type {any} */ error) {
-    if (![404, 409, 422].includes(error.status)) throw error;
-    if (error.status === 409) heldBack.add(reference);
-    console.error(`${reference} is not shipped; check its payment by hand: ${error.message}`);
-    return false;
+/**
+ * Brings back the lost invoice of every order that an unmatched payment names. The wallet refuses one until staff have
+ * assigned a refunded payment again, and that must not stop the others.
+ */
+async function billUnmatchedOrders() {
+  const references = new Set();
+  for (let query = ""; ;) {
+    const { payments, next } = await api(`/v1/unmatched-payments${query}`);
+    for (const { memo } of payments) if (orders.rows.has(memo)) references.add(memo);
+    if (next === null) break;
+    query = `?cursor=${encodeURIComponent(next)}`;
   }
+  for (const reference of references)
+    await invoiceFor(reference).catch((error) => {
+      if (![404, 409, 422].includes(error.status)) throw error;
+      console.error(`${reference} is not shipped; check its payment by hand: ${error.message}`);
+    });
 }
 
 /** Follows the wallet's events. A crash or a restore repeats some, so `shipped` decides what is new. */
 async function shipPaidOrders() {
+  let mustBill = true; // at each start, because the cursor may have passed a payment that is still unmatched
   for (let after = [...shipped.rows.values()].at(-1) ?? 0; ;) {
     try {
       const { events } = await api(`/v1/events?after=${after}`);
       for (const { id, type, data } of events) {
         if (type === "invoice.settled") shipped.insertOnce(data.invoice.reference, id);
         for (const { memo, invoice } of data.payments)
-          if (!invoice && orders.rows.has(memo) && (await isSettled(memo))) shipped.insertOnce(memo, id);
-        if (type === "payment.assigned")
-          for (const held of [...heldBack]) if (await isSettled(held)) shipped.insertOnce(held, id);
+          mustBill ||= type === "payment.assigned" || (!invoice && orders.rows.has(memo));
         after = id;
       }
+      if (mustBill) await billUnmatchedOrders();
+      mustBill = false;
       if (events.length === 0) await sleep(500);
     } catch (/** @type {any} */ error) {
       const wasRestored = error.title === "ForeignCursor";

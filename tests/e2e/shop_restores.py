@@ -293,6 +293,48 @@ class Refunds(ShopCase):
         self.pay(1, 1000)
         self.assertEqual(wait_until(self.back_end.references, "the next order is shipped"), ["order 7"])
 
+    def test_an_order_that_a_restore_holds_back_is_shipped_after_a_restart(self):
+        def bill(number):
+            self.assertEqual(
+                insist(lambda: self.back_end.as_staff("PUT", f"/orders/{number}", {"amount": 5000}))[0], 200
+            )
+
+        def pay(payer, memo):
+            customer = ("--dir", self.net.dir, "--wallet", self.path("customer"))
+            done("wallet", "transfer", payer, 0, 5000, "--memo", memo, *customer)
+
+        def unmatched():
+            return {it["memo"]: it["payment_id"] for it in self.ask("GET", "/v1/unmatched-payments")[1]["payments"]}
+
+        def assign():
+            bill(7)
+            body = {"payment": wait_until(lambda: unmatched().get("typo"), "the payment arrives")}
+            self.assertEqual(insist(lambda: self.ask("POST", "/v1/invoices/order%207/assign", body))[0], 200)
+
+        wait_until(lambda: self.ask("GET", "/readyz")[0] == 200, "the server has read its accounts")
+        done("wallet", "backup", self.path("backup"), "--dir", self.net.dir)
+        bill(8)
+        pay(1, "typo")
+        assign()
+        wait_until(self.back_end.references, "the order is shipped")
+        self.assertEqual(self.order("DELETE")["amount"], "5000")
+        self.back_end.kill()
+        self.server.kill()
+        pay(2, "order 8")
+
+        self.serve("--wallet", self.path("backup"))
+        wait_until(lambda: {"typo", "order 8"} <= set(unmatched()), "the restored server has read both payments")
+        self.back_end.settings["WALLET"] = self.url
+        self.back_end.restart(self.tokens["shop"])
+        bill(9)
+        pay(3, "order 9")
+        wait_until(lambda: "order 9" in self.back_end.references(), "a later order is shipped")
+        self.assertIn("order 8", unmatched(), "it may be the payment that was refunded")
+        self.back_end.restart(self.tokens["shop"])
+        assign()
+        wait_until(lambda: "order 8" in self.back_end.references(), "the held order is shipped")
+        self.assertEqual(self.back_end.references(), ["order 7", "order 9", "order 8"])
+
     def test_staff_name_the_recipient_among_several_payers(self):
         self.pay(1, 600)
         self.pay(2, 400)
