@@ -21,10 +21,11 @@ CUSTOMERS = (0, 42, 2**64 - 1)
 class Exchange(StatementCase):
     network_flags = ("--public",)
     maxDiff = None
+    account, books = "1", "books"
 
     def start(self, *words):
-        settings = {"EXCHANGE_API": self.url, "EXCHANGE_TOKEN": self.tokens["shop"], "EXCHANGE_ACCOUNT": "1"}
-        command = [sys.executable, EXAMPLE, "--books", self.path("books"), *map(str, words)]
+        settings = {"EXCHANGE_API": self.url, "EXCHANGE_TOKEN": self.tokens["shop"], "EXCHANGE_ACCOUNT": self.account}
+        command = [sys.executable, EXAMPLE, "--books", self.path(self.books), *map(str, words)]
         pipes = {"stdout": subprocess.PIPE, "stderr": subprocess.PIPE, "text": True}
         process = subprocess.Popen(command, env={**os.environ, **settings}, **pipes)
         self.addCleanup(process.kill)
@@ -53,7 +54,7 @@ class Exchange(StatementCase):
         self.withdrawn[order["memo"]] = amount
 
     def kill_while_paying(self, name, victim):
-        key = f"withdrawal-42-{sum(memo.startswith('Withdrawal 42/') for memo in self.withdrawn)}"
+        key = f"withdrawal-1-42-{sum(memo.startswith('Withdrawal 42/') for memo in self.withdrawn)}"
         self.withdraw(42, name, 700)
         syncing = self.start("sync")
         wait_until(lambda: self.ask("GET", f"/v1/payments/{key}")[0] != 404, "it is being paid")
@@ -170,6 +171,17 @@ class Exchange(StatementCase):
         self.assertIn("another withdrawal", self.complaint)
         self.assertEqual(self.exchange("reconcile")["customers"], self.expected.total())
 
+        # Books for another account of the server have keys of their own.
+        self.allow("1", "0")
+        self.account, self.books = "0", "other-books"
+        self.customers("transfer", 2, self.address(42, "0"), 9000)
+        wait_until(lambda: self.exchange("sync") and self.exchange("balance", 42) == 9000, "the deposit counts")
+        self.exchange("withdraw", 42, "other", self.address(7, "3"), 500)
+        wait_until(
+            lambda: self.ask("POST", "/v1/quotes", {"from": "0", "to": "3", "amount": 5})[0] == 200, "it may pay"
+        )
+        self.await_sent(42, "other", 500)
+
     def test_books_that_have_not_seen_a_withdrawal_cannot_pay_another(self):
         self.expected, self.withdrawn = collections.Counter(), {}
         self.serve()
@@ -191,6 +203,17 @@ class Exchange(StatementCase):
         self.await_balances()
         self.assertEqual(self.exchange("withdraw", 42, "second", 3, 7000), {"state": "refused"})
 
+        # Books whose keys name no account keep those keys. These have paid a withdrawal, and get no event of it.
+        self.exchange("withdraw", 0, "paid", 3, 500)
+        self.post("payments", "withdrawal-0-0", {"from": "1", "to": "3", "amount": 500, "memo": "Withdrawal 0/paid"})
+        wait_until(lambda: "Withdrawal 0/paid" in json.dumps(self.get("events")), "its event exists")
+        held = self.net.balance(1)
+        with contextlib.closing(sqlite3.connect(self.path("books"))) as books, books:
+            books.execute("DROP TABLE key_scope")
+            books.execute("UPDATE cursor SET after = ?", (self.get("events")["next"],))
+        self.exchange("sync")
+        self.assertEqual(self.net.balance(1), held)
+
     def test_a_withdrawal_that_cannot_be_paid_now_delays_nothing_else(self):
         self.expected, self.withdrawn = collections.Counter(), {}
         for customer in CUSTOMERS:  # before the server's first start, so there are no events
@@ -211,7 +234,7 @@ class Exchange(StatementCase):
         self.assertEqual(self.attempt("sync"), [])
         self.assertRegex(self.complaint, r"^exchange: a withdrawal of customer 42 stays due: [^\n]*\n$")
         for customer in (0, CUSTOMERS[-1]):
-            self.assertEqual(self.ask("GET", f"/v1/payments/withdrawal-{customer}-0")[0], 200)
+            self.assertEqual(self.ask("GET", f"/v1/payments/withdrawal-1-{customer}-0")[0], 200)
         self.assertEqual(self.attempt("reconcile"), [])
         self.assertIn("spent other customers' money: {'the exchange': -", self.complaint)
         self.assertLess(self.exchange("reconcile", "--reserve", 10**15)["own"], 0)
