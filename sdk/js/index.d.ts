@@ -486,7 +486,8 @@ export class Swaps {
   inspect(instance: Uid): Promise<Report>;
   /**
    * Locks an account. `delegate` then acts for it, and owns the account received. Throws NotPossible if another request
-   * takes the lock's sequence number.
+   * takes the lock's sequence number. Only the delegate can free the account, so pass the account's own key. A shared account
+   * can be locked only if its group needs all members, and `delegate` must be the key of one.
    */
   accept(
     acceptance: Authority<(order: SavedOrder, delegate: Key) => unknown> & {

@@ -107,7 +107,7 @@ class ColdKeys(WithMembers):
         self.people.wait_for_balance("empty", 3, 0)
 
     def test_an_offline_member_sees_the_terms_of_a_settlement(self):
-        self.share(4)
+        self.share_jointly(4)
         instance = self.do("bank", "settle", "propose", "--leg", "4:5:300", "--leg", "5:4:20", "--account", 6)[
             "instance"
         ]
@@ -115,6 +115,11 @@ class ColdKeys(WithMembers):
         forged = read(self.order)
         forged["start"] = forged["start"].replace((300).to_bytes(8, "little").hex(), (3).to_bytes(8, "little").hex())
         self.assertIn("cannot be verified", self.offline("bob", write(self.second, forged), "--yes").err)
+        forged = read(self.order)
+        forged["request"] = forged["request"].replace(self.keys[0][:64], self.keys[2][:64])
+        self.assertIn(
+            "no owner's key", self.offline("bob", write(self.second, {**forged, "approvals": []}), "--yes").err
+        )
         self.assertIn("pays 300 to account 5", self.sign("bob"))
         self.assertEqual(self.approve("empty")["state"], "locked")
 

@@ -15,12 +15,12 @@ class Contended(WithMembers):
         for index in reaching:
             wait_until(lambda index=index: deliver(frame, validators_of(network)[index]) != 0, "the validator votes")
 
-    def overtake(self, account):
+    def overtake(self, account, rival="carol"):
         """Bob's release of self.order reaches two validators, and a later order's attempt the other two."""
         drafted = int(time.time())
         wait_until(lambda: time.time() >= drafted + 1, "the next order gets a later round")
-        self.do("carol", "adopt", account)
-        self.do("carol", "transfer", account, 0, 700, "--out", self.second)
+        self.do(rival, "adopt", account)
+        self.do(rival, "transfer", account, 0, 700, "--out", self.second)
         *files, _, network = self.people.files("alice")
         approval = ("wallet", "approve", self.second, "--yes", *files)
         attempt = first_held(network, approval, lambda variant: variant == SUBMIT_ATTEMPT)
@@ -38,18 +38,18 @@ class Contended(WithMembers):
         self.people.wait_for_balance("bank", 10, 10**6 + 1000)
 
     def test_an_overtaken_lock_is_completed_although_its_settlement_has_lapsed(self):
-        self.share(2)
+        self.share_jointly(2)
         settlement = self.do("bank", "settle", "propose", "--leg", "2:5:10", "--leg", "5:2:20", "--account", 6)[
             "instance"
         ]
         self.do("alice", "settle", "accept", settlement, "--account", 2, "--yes", "--out", self.order)
-        self.overtake(2)
+        self.overtake(2, rival="bob")
         self.do("bank", "skip", 5)
         self.approve("alice")
         self.assertEqual(self.approve("bob")["state"], "locked")
         self.do("alice", "settle", "abort", settlement)
         self.do("alice", "skip", 2, "--out", self.order + "3")
-        self.assertEqual(self.approve("carol", self.order + "3")["state"], "done")
+        self.assertEqual(self.approve("bob", self.order + "3")["state"], "done")
 
     def finish_with_new_orders(self, account, propose, approve):
         """Gets the account's number decided with a new Skip, whose refusal recovers the payment to account 6."""

@@ -325,10 +325,15 @@ async function approves(newPage) {
 
   // A settlement shows its payments before the account is locked.
   await visit(page, "approve");
-  const { instance } = await wallet("settle", "propose", "--leg", "3:2:600", "--leg", "2:3:400", "--account", "2");
-  await wallet("settle", "accept", instance, "--account", "3", "--yes", "--out", `${directory}/lock.json`);
+  const pair = await Promise.all([successor.publicKey, members[1]].map((it) => checkedKey(it)));
+  const joint = (await wallet("open", "2", "--member", ...pair, "--threshold", "2", "--funding", "50000")).new_account;
+  while (!(await client.account(joint))?.owner);
+  await wallet("adopt", joint);
+  const legs = ["--leg", `${joint}:2:600`, "--leg", `2:${joint}:400`];
+  const { instance } = await wallet("settle", "propose", ...legs, "--account", "2");
+  await wallet("settle", "accept", instance, "--account", joint, "--yes", "--out", `${directory}/lock.json`);
   await open(await readFile(`${directory}/lock.json`));
-  await appears(page, ".list", /3-\w{4} pays 2-\w{4}600/);
+  await appears(page, ".list", new RegExp(`${joint}-\\w{4} pays 2-\\w{4}600`));
   await inspect(page, "approve-settlement");
   await press(page, "Approve and submit");
   await appears(page, ".note.good", "Locked");

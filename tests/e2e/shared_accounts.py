@@ -102,6 +102,11 @@ class WithMembers(unittest.TestCase):
         self.do("bank", "share", account, *members(self.keys, threshold))
         self.do("alice", "adopt", account)
 
+    def share_jointly(self, account):
+        """Gives the account to Alice and Bob, who must both approve, so that it can join a settlement."""
+        self.do("bank", "share", account, *members(self.keys[:2], 2))
+        self.do("alice", "adopt", account)
+
     def approve(self, name, *files):
         return self.do(name, "approve", *(files or [self.order]), "--yes")
 
@@ -330,16 +335,24 @@ class Safeguards(WithMembers):
         write(self.order, {**order, "request": order["request"].replace(party, shared), "approvals": []})
         self.refused(2, "cannot join a swap", "bob", "approve", self.order, "--yes")
 
+    def test_no_lock_lets_one_absent_member_block_the_others(self):
+        account = self.do("bank", "open", 0, *members(self.keys, 1), "--funding", 50_000)["new_account"]
+        wait_until(lambda: self.people.attempt("alice", "adopt", account).status == 0, "the account is open")
+        proposal = ("settle", "propose", "--leg", f"1:{account}:5", "--leg", f"{account}:1:6")
+        self.refused(2, "one absent member", "alice", *proposal)
+        settlement = self.do("bank", *proposal)["instance"]
+        self.refused(2, "one absent member", "alice", "settle", "accept", settlement, "--account", account, "--yes")
+
     def test_an_expired_lock_is_no_obstacle(self):
-        self.share(7)
+        self.share_jointly(7)
         settlement = self.do("bank", "settle", "propose", "--leg", "8:7:5", "--leg", "7:8:6")["instance"]
         self.do("alice", "settle", "accept", settlement, "--account", 7, "--yes", "--out", self.order)
         self.change_epoch()
         self.do("alice", "skip", 7, "--out", self.second)
-        self.assertEqual(self.approve("carol", self.second)["state"], "done")
+        self.assertEqual(self.approve("bob", self.second)["state"], "done")
 
     def test_an_order_after_an_aborted_lock_survives_an_epoch(self):
-        self.share(9)
+        self.share_jointly(9)
         settlement = self.do("bank", "settle", "propose", "--leg", "10:9:5", "--leg", "9:10:6")["instance"]
         self.do("alice", "settle", "accept", settlement, "--account", 9, "--yes", "--out", self.order)
         self.assertEqual(self.approve("bob")["state"], "locked")
@@ -412,18 +425,22 @@ class Treasury(WithMembers):
         self.approve("alice")
         expect_payment(2000)
 
-        legs = ("--leg", f"{account}:1:3000", "--leg", f"2:{account}:100")
+        # Only a group that needs all its members can lock its account.
+        joint = 6
+        self.share_jointly(joint)
+        self.do("bob", "adopt", joint)
+        legs = ("--leg", f"{joint}:1:3000", "--leg", f"2:{joint}:100")
         self.do("bob", "settle", "propose", *legs, "--out", self.order)
-        proposed = self.approve("dave")
+        proposed = self.approve("alice")
         self.assertEqual([leg["amount"] for leg in proposed["legs"]], [3000, 100])
         settlement = proposed["instance"]
         accept = ("settle", "accept", settlement, "--yes", "--account")
-        self.do("alice", *accept, account, "--out", self.order)
+        self.do("alice", *accept, joint, "--out", self.order)
         self.assertEqual(self.approve("bob")["state"], "locked")
         self.refused(1, "only the member who proposed the lock", "bob", "settle", "abort", settlement)
         self.do("bank", *accept, 2, "--no-wait")
         for name in ("alice", "bob"):
-            self.assertEqual(self.do(name, *accept, account)["state"], "confirmed")
+            self.assertEqual(self.do(name, *accept, joint)["state"], "confirmed")
         expect_payment(3000)
 
         self.begin_and_die(account, 4000)

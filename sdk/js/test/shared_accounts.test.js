@@ -151,21 +151,27 @@ test("an overtaken payment is approved again although its recipient has closed",
   assert.ok((await execute(parts, order)).proof);
 });
 
-test("an overtaken lock is approved again although its settlement has lapsed", async () => {
+test("a lock that one member could block is refused, but approved again once overtaken, even if it has lapsed", async () => {
   const parts = await treasury();
-  const { client, shared, group, ann } = parts;
+  const { client, network, shared, group, ann, propose } = parts;
   const swaps = new Swaps(client);
   const legs = [
     { from: "0", recipient: "1", amount: 10n },
     { from: "1", recipient: "0", amount: 20n },
   ];
-  const { instance, request: start } = await swaps.propose({ from: "2", key: alice, legs, save() {} });
+  const { instance, request: start, proof } = await swaps.propose({ from: "2", key: alice, legs, save() {} });
   const InstanceState = { start, round: 0, voted: null, lock: null, locks: [], decided: null };
   client.faults = client.voters.map(() => (query) => (query.QueryInstance ?? query.ShowLocks) && { InstanceState });
-  const proposed = await swaps.accept({ instance, account: "0", delegate: ann.key, proposeTo: group });
+  await assert.rejects(
+    swaps.accept({ instance, account: "0", delegate: ann.key, proposeTo: group }),
+    /one absent member/,
+  );
+  const operation = { LockInto: { instance, delegate: ann.key.publicKey } };
+  const proposed = await forged(network, await propose(), { operation }, { start: proof });
+  assert.match((await shared.review(proposed)).objection, /one absent member/);
   await client.record("1", { Skip: {} });
-  assert.match((await shared.review(proposed.order)).objection, /can only be aborted/);
-  const { order } = await overtake(parts, proposed.order);
+  assert.match((await shared.review(proposed)).objection, /can only be aborted/);
+  const { order } = await overtake(parts, proposed);
   assert.ok((await execute(parts, order)).lock);
 });
 

@@ -99,16 +99,18 @@ test("shared accounts in a real network", { skip: !given?.dir }, async (t) => {
   });
 
   await t.test("a settlement is joined on its certified terms, and a swap is refused", async () => {
-    const delegate = await seeded(30);
+    const delegate = ann.key;
+    const pair = (await shared.share({ ...signer("7"), ...twoOf(ann, ben) })).group;
     const legs = [
-      { from: "1", recipient: "3", amount: 70n },
-      { from: "3", recipient: "1", amount: 20n },
+      { from: "7", recipient: "3", amount: 70n },
+      { from: "3", recipient: "7", amount: 20n },
     ];
-    const swap = (await swaps.propose({ ...signer("0"), accounts: ["1", "3"] })).instance;
+    const swap = (await swaps.propose({ ...signer("0"), accounts: ["7", "3"] })).instance;
     const instance = await addressOf(network, (await swaps.propose({ ...signer("0"), legs })).instance);
-    const account = await addressOf(network, "1");
-    const lock = { account, delegate, proposeTo: group };
+    const account = await addressOf(network, "7");
+    const lock = { account, delegate, proposeTo: pair };
     await assert.rejects(swaps.accept({ ...lock, instance: swap }), /cannot join a swap/);
+    await assert.rejects(swaps.accept({ ...lock, instance, delegate: cat.key }), /no owner's key/);
     const { order } = await swaps.accept({ ...lock, instance });
 
     const read = await readOrder(network, order);
@@ -123,7 +125,7 @@ test("shared accounts in a real network", { skip: !given?.dir }, async (t) => {
     assert.deepEqual([settlement.legs, cost - fee, warnings.map((it) => it.kind)], [legs, 70n, ["delegate"]]);
     assert.equal(objection(settlement, account), "");
     await voteOnly(await approve(order, ann, ben), [0, 1]);
-    assert.ok((await shared.finish({ account, key: cat.key, group })).lock);
+    assert.ok((await shared.finish({ account, key: ben.key, group: pair })).lock);
     await swaps.accept({ ...signer("3"), instance, delegate: keys[3] });
     assert.equal((await swaps.decide({ instance, locks: [{ account, delegate }] })).decided, "Confirmed");
     assert.equal((await shared.review(order)).status, "executed");

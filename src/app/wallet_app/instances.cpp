@@ -2,6 +2,7 @@
 
 #include "wallet_app/instances.h"
 
+#include "wallet/instances/delegates.h"
 #include "wallet_app/amounts.h"
 #include "wallet_app/operations.h"
 
@@ -17,6 +18,14 @@ using protocol::Uid;
 using wallet::DriveReport;
 using wallet::InstanceReport;
 
+// Refuses an account that this wallet knows to be unfit, before any prompt or advice to write an order.
+Outcome<void> check_may_join(WalletSession& session, const InstanceFlags& flags, const Uid& account) {
+  const auto view = session.wallet->accounts().view(account);
+  if (!view || !view->group) return {};
+  if (flags.swap) return wallet::no_swaps(account);
+  return wallet::check_lockable(account, *view->group);
+}
+
 // Completes the same proposal if it was interrupted, writes an order, or signs it.
 Exit propose_instance(WalletSession& session, const InstanceFlags& flags, const Uid& payer,
                       const std::vector<Uid>& accounts, const protocol::Functionality& terms) {
@@ -26,9 +35,7 @@ Exit propose_instance(WalletSession& session, const InstanceFlags& flags, const 
            std::ranges::equal(start->accounts, accounts, {}, &protocol::Participant::account);
   };
   ZEF_TRY(session.wallet->accounts().view(payer));
-  for (const Uid& account : accounts)  // before any advice to write an order
-    if (const auto view = session.wallet->accounts().view(account); flags.swap && view && view->group)
-      return wallet::no_swaps(account);
+  for (const Uid& account : accounts) ZEF_TRY(check_may_join(session, flags, account));
   std::optional<Uid> instance;
   if (const Resumed resumed = resume_repeated(session, payer, repeats)) {
     ZEF_TRY_ASSIGN(const auto& completed, *resumed);
@@ -163,8 +170,7 @@ Attempt<std::optional<ExitCode>> lock(WalletSession& session, const InstanceFlag
   if (open.empty()) return std::nullopt;
   bool by_order = false;
   for (const Uid& account : unsigned_yet) {
-    ZEF_TRY_ASSIGN(const auto& view, session.wallet->accounts().view(account));
-    if (view.group && about.swap) return wallet::no_swaps(account);
+    ZEF_TRY(check_may_join(session, flags, account));
     ZEF_TRY_SET(by_order, needs_order(session, account, flags.order));
   }
   if (!unsigned_yet.empty()) {
@@ -187,7 +193,6 @@ Attempt<std::optional<ExitCode>> lock(WalletSession& session, const InstanceFlag
         session.run("locking account " + account.text(), session.wallet->instances().accept(about.instance, account)));
     if (!flags.json) print_out("account {} is locked into {}\n", account.text(), about.instance.text());
   }
-  warn_of_unsaved_keys(*session.wallet);  // the delegate key may own the account that a swap brings
   return std::nullopt;
 }
 
@@ -297,8 +302,7 @@ Exit abort_instance(const InstanceFlags& flags) {
   WalletSession& session = *opened;
   ZEF_TRY(inspect_instance(session, flags, instance));
   if (signed_into(session, instance).empty())
-    return invalid_request(
-        fmt::format("nothing to abort: no account of this wallet is locked into {}", instance.text()));
+    return invalid_request(fmt::format("nothing to abort: this wallet has the key of no lock in {}", instance.text()));
   return drive(session, flags, instance, DesiredDecision::abort, nullptr);
 }
 

@@ -103,7 +103,7 @@ class Instances {
   // Reads an instance's terms and the state of its participants, and reports what this wallet can do next. Fails with
   // `not_found` if no reachable validator knows the instance.
   [[nodiscard]] Task<Outcome<InstanceReport>> inspect(Uid instance);
-  // Locks an account of this wallet into the instance, with a new delegate key, and sends the Lock certificate to the
+  // Locks an account of this wallet into the instance, with its own key as delegate, and sends the Lock certificate to the
   // validators. The caller must first judge, with inspect(), whether the terms are acceptable. The call is idempotent.
   // It fails with `invalid` while another account has not reached its sequence number, because that account's owner
   // could still empty it. It also does so if the instance is decided or can only be aborted.

@@ -5,6 +5,7 @@ import { after, test } from "node:test";
 
 import { groupKey, InvalidOrder, makeGroup, NotPossible, SharedAccounts, Swaps } from "../../../sdk/js/src/index.js";
 import { newDraft, writeOrder } from "../../../sdk/js/src/account/order_file.js";
+import { Instance } from "../../../sdk/js/src/quorum/instance.js";
 import { abandon, approvedBlindly, memberWith } from "../../../sdk/js/test/shared.js";
 import { attempt, client, close, key, net, network, newAccount, nextRequest, paying } from "./network.mjs";
 import { seededKey, signing, wallet } from "./network.mjs";
@@ -14,6 +15,7 @@ const shared = new SharedAccounts(client);
 const others = (await Promise.all([1, 2].map(seededKey))).map(memberWith);
 const members = [key, ...others.map((it) => it.key)].map((it) => it.publicKey);
 const [group, stricter] = await Promise.all([2, 3].map((threshold) => makeGroup({ members, threshold })));
+const pair = await makeGroup({ members: members.slice(0, 2), threshold: 2 });
 const unopened = `${await newAccount(0)}/9`;
 const closed = await newAccount(5000);
 await close(closed);
@@ -42,10 +44,16 @@ async function settlement(account) {
 
 async function lockForClosedRecipient(account) {
   const { instance, closeRecipient } = await settlement(account);
-  const { order } = await new Swaps(client).accept({ instance, account, delegate: key, proposeTo: group });
+  const { order } = await new Swaps(client).accept({ instance, account, delegate: key, proposeTo: pair });
   await closeRecipient();
   return approvedBlindly(network, order, others[0]);
 }
+
+const lockFor = (delegate, owner) => async (account) => {
+  const { instance } = await settlement(account);
+  const start = (await Instance.find(client, instance)).proof;
+  return draft(account, { LockInto: { instance, delegate } }, { start, group: owner });
+};
 
 async function behindAnotherOrder(account) {
   await abandon(client, await draft(account, paying(6n, "1"), { signers: 2 }), [0, 1]);
@@ -59,14 +67,16 @@ async function votedForClosedRecipient(account) {
 }
 
 const giving = { ChangeOwner: { new_owner: await groupKey(stricter) } };
-// Name, order, and objection (null: none).
+// Name, order, objection (null: none), and the owner if it is not `group`.
 const table = [
   ["a payment", (it) => draft(it, paying(7n, "1")), null],
   ["a recipient that is not open", (it) => draft(it, paying(7n, unopened)), /is not open/],
   ["a closed recipient", (it) => draft(it, paying(7n, closed)), /is closed/],
   ["the same, behind an open one", (it) => draft(it, paying(7n, "1", closed)), /is closed/],
   ["the same, too late to cancel", votedForClosedRecipient, null],
-  ["a settlement with a closed recipient", lockForClosedRecipient, /is closed/],
+  ["a settlement with a closed recipient", lockForClosedRecipient, /is closed/, pair],
+  ["a lock that one member could block", lockFor(members[1], group), /one absent member/],
+  ["a lock that a stranger could block", lockFor(members[2], pair), /no owner's key/, pair],
   ["a closing", (it) => draft(it, { CloseAccount: {} }), /clos/],
   ["an overdraft", (it) => draft(it, paying(10n ** 9n, "1")), /needs 1000000944/],
   ["a later number", (it) => draft(it, { Skip: {} }, { request: { sequence_number: 1n } }), /operation 1/],
@@ -96,10 +106,10 @@ const approvers = {
   },
 };
 
-for (const [name, orderFor, objection] of table)
+for (const [name, orderFor, objection, owner = group] of table)
   for (const [language, approve] of Object.entries(approvers))
     test(`${language}: ${name}`, async () => {
-      const account = await newAccount(10_000, await groupKey(group));
+      const account = await newAccount(10_000, await groupKey(owner));
       assert.match(await approve(await orderFor(account)), objection ?? /^$/);
       assert.equal((await client.account(account)).next, objection ? 0n : 1n);
     });

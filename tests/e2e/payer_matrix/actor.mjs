@@ -124,7 +124,7 @@ class Actor {
   }
 
   delegate() {
-    return zef.Key.fromPhrase(this.command.phrases[0], 1);
+    return zef.Key.fromPhrase(this.command.phrases[0], this.group ? 0 : 1);
   }
 
   async lock() {

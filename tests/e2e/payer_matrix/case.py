@@ -76,6 +76,8 @@ class Case:
             people.take(signer, "alice")
         self.phrase = people.do(signer, "phrase")["phrase"] if has_own_phrase else stage.phrases["alice"]
         self.keys = [key, stage.keys["bob"], stage.keys["carol"]]
+        if row.operation == "settlement":  # only a group that needs all its members can lock
+            self.keys.pop()
         owner = members(self.keys, 2) if row.account == "shared" else ("--owner", key)
         self.account = self.bank("open", self.parent, "--funding", FUNDING, *owner)["new_account"]
         if row.account == "cold":

@@ -3,7 +3,7 @@ import collections
 import itertools
 
 CLIENTS = ("cli", "shop", "js")
-ACCOUNTS = ("plain", "shared", "cold")  # shared: 2 of 3. cold: the client's wallet is watch-only.
+ACCOUNTS = ("plain", "shared", "cold")  # shared: 2 of 3, or of 2 to settle. cold: the client's wallet is watch-only.
 OPERATIONS = (
     "transfer",
     "reference",

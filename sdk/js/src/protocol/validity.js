@@ -126,6 +126,19 @@ export function whyNoLock(request, start) {
  */
 export function whyNotShared({ account, operation }, terms = operation.StartInstance) {
   return terms?.functionality.AtomicSwap && terms.accounts.some((/** @type {any} */ it) => it.account === account)
-    ? `shared account ${account} cannot join a swap, because a single key would receive the other account; use a settlement`
+    ? `shared account ${account} cannot join a swap, because a single key would receive the other account`
     : "";
+}
+
+/**
+ * Why this key must not be the delegate of an account that the group owns; "" if it may. Only the delegate can free the account
+ * (L3, L5), so it must be a key without which the group cannot sign.
+ * @param {string} account @param {{ threshold: number, keys: string[] }} group @param {string} delegate @returns {string}
+ */
+export function whyNotDelegate(account, { threshold, keys }, delegate) {
+  if (threshold < keys.length)
+    return `account ${account} is shared ${threshold} of ${keys.length} and cannot be locked, because one absent member could then block it; pay its part to an account with one owner, and settle from there`;
+  return keys.includes(delegate)
+    ? ""
+    : `only key ${delegate} could unlock account ${account}, and it is no owner's key`;
 }

@@ -10,7 +10,14 @@ import { epochOf } from "../protocol/network.js";
 import { proves } from "../protocol/proofs.js";
 import { confirmedRequests, creatorOf, newOwnerOf, priceOf, sum } from "../protocol/rules.js";
 import { withoutTag } from "../protocol/tags.js";
-import { whyNetworkId, whyNever, whyNoLock, whyNotClosing, whyNotShared } from "../protocol/validity.js";
+import {
+  whyNetworkId,
+  whyNever,
+  whyNoLock,
+  whyNotClosing,
+  whyNotDelegate,
+  whyNotShared,
+} from "../protocol/validity.js";
 import { bringCredits } from "../quorum/catch_up.js";
 import { Instance } from "../quorum/instance.js";
 import { recipientsIn, unpayable, whyUnpayable } from "../quorum/recipients.js";
@@ -62,7 +69,10 @@ export async function reviewOrder(client, order) {
   if (review.status !== "open") return review;
   const recipients = await (instance ? unpayable(client, recipientsIn(instance.request.operation)) : paid);
   const burns = whyNotClosing(request) || whyUnpayable(recipients);
-  const unfit = review.settlement ? objection(review.settlement, request.account) : "";
+  const unfit =
+    LockInto && review.settlement
+      ? objection(review.settlement, request.account) || whyNotDelegate(request.account, group, LockInto.delegate)
+      : "";
   // Validators prepare no other request beside a begun one, so refusing it would prevent no loss and block the account.
   const isLocked = review.settlement?.parties.some((it) => it.account === request.account && it.locked);
   // One validator's lock can block the account while another is offline, but its word alone excuses no loss.

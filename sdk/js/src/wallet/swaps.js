@@ -8,6 +8,7 @@ import { handled, mapConcurrently } from "../foundation/overlap.js";
 import { addressOf, readAddress } from "../protocol/address.js";
 import { orderOf } from "../protocol/attempts.js";
 import { creatorOf, newOwnerOf, priceOf, receivedPlace, sampleRequest, sum } from "../protocol/rules.js";
+import { whyNotDelegate } from "../protocol/validity.js";
 import { Instance } from "../quorum/instance.js";
 import { checkRecipients, recipientsIn, unpayable, whyUnpayable } from "../quorum/recipients.js";
 import { lead } from "./rounds.js";
@@ -186,7 +187,8 @@ export class Swaps {
     const account = await readAddress(this.client.network, address);
     const instance = await this.#fetchInstance(uid);
     const report = await this.#report(instance);
-    const why = objection(report, account, atLeast);
+    const group = report.swap ? undefined : others.proposeTo; // the client refuses the swap of any group
+    const why = (group && whyNotDelegate(account, group, delegate.publicKey)) || objection(report, account, atLeast);
     if (why) throw new NotPossible(why);
     const { number } = report.parties[instance.placeOf(account)];
     const operation = (/** @type {bigint} */ next) => {

@@ -52,9 +52,10 @@ Task<Outcome<InstanceView>> Instances::await_decision(StoredInstance stored, Des
   const std::string who = fmt::format("only the member who proposed the lock (key {}) acts for account {} there",
                                       lock.delegate.hex(), lock.account.text());
   if (desired == DesiredDecision::abort)
-    co_return failed(FailureKind::other_pending, fmt::format("this wallet cannot abort instance {}: {}; ask that "
-                                                             "member or another participant",
-                                                             stored.instance.text(), who));
+    co_return failed(FailureKind::other_pending,
+                     fmt::format("this wallet cannot abort instance {}: {}; ask that member or another locked "
+                                 "participant, or ask the operators for a new epoch, whose sweep ends it",
+                                 stored.instance.text(), who));
   const MonotonicTime give_up = drivers_.executor().now() + time;
   Backoff delays(drivers_.quorum().options().retry_delay_min, drivers_.quorum().options().retry_delay_max);
   while (drivers_.executor().now() < give_up) {
@@ -127,7 +128,7 @@ Task<Outcome<void>> Instances::take_received(InstanceView view, StoredLock lock)
   const auto summary = co_await drivers_.quorum().query_account(request.account);
   const PublicKey owner = owner_after_swap(view, index);
   ChainState chain{request.account, owner, executed.next, executed.head, summary ? summary->proven_balance : 0};
-  chain.synced = owner == lock.delegate;  // this file's delegate has signed no request
+  chain.synced = owner == lock.delegate;  // this file's delegate has signed no request of that account
   ZEF_CO_TRY(or_storage(file_.put_account(chain, "")));
   drivers_.forget_idle(request.account);
   co_return Outcome<void>{};

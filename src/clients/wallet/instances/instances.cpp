@@ -7,6 +7,7 @@
 #include "protocol/instance_rules.h"
 #include "wallet/accounts/drivers.h"
 #include "wallet/instances.h"
+#include "wallet/instances/delegates.h"
 #include "wallet/recipients.h"
 
 namespace zef::wallet {
@@ -14,7 +15,7 @@ namespace zef::wallet {
 std::unexpected<Failure> no_swaps(const Uid& account) {
   return failed(FailureKind::invalid,
                 fmt::format("account {} is shared and cannot join a swap, which would deliver the other account to a "
-                            "single key; use a settlement",
+                            "single key",
                             account.text()));
 }
 
@@ -35,6 +36,7 @@ Task<Outcome<StartInstance>> Instances::terms_for(Uid from, std::vector<Uid> acc
   for (const Uid& account : accounts) {
     ZEF_CO_TRY_ASSIGN(const auto& shared, or_storage(group_of(file_, account)));
     if (shared && std::holds_alternative<AtomicSwap>(terms.functionality)) co_return no_swaps(account);
+    if (shared) ZEF_CO_TRY(check_lockable(account, shared->group));
     if (account == from) {  // the one after the start: the driver knows it
       participants.push_back({account, SequenceNumber(0)});
       continue;
@@ -319,17 +321,21 @@ Outcome<void> Instances::check_ready(const InstanceReport& report, const Uid& ac
   return {};
 }
 
-// A shared account's delegate is a member's key, so that the other members can see who acts for them.
+// The delegate is a key that the account needs for every operation (wallet/instances/delegates.h).
 Task<Outcome<PublicKey>> Instances::delegate_for(Uid instance, Uid account) {
   ZEF_CO_TRY(co_await accounts_.finish_incoming(account));
   ZEF_CO_TRY_ASSIGN(const auto& report, co_await inspect(std::move(instance)));
   ZEF_CO_TRY_ASSIGN(const auto& shared, or_storage(group_of(file_, account)));
   if (shared && report.swap) co_return no_swaps(account);
+  if (shared) ZEF_CO_TRY(check_lockable(account, shared->group));
   ZEF_CO_TRY(check_ready(report, account));
   ZEF_CO_TRY(co_await check_recipients(drivers_.quorum(), report.legs));
   if (shared) co_return shared->group.keys[shared->members.front()];
-  ZEF_CO_TRY_ASSIGN(const auto& key, or_storage(keys_.new_key()));  // saved before any request names it
-  co_return key.public_key();
+  ZEF_CO_TRY_ASSIGN(const auto& signer, drivers_.signer_of(account));
+  // A pending request precedes the lock, and may replace the key.
+  if (const auto finished = co_await signer->finish_pending(); !finished && signer->pending())
+    co_return std::unexpected(finished.error());
+  co_return signer->chain().owner;
 }
 
 Task<Outcome<Accepted>> Instances::accept(Uid instance, Uid account) {

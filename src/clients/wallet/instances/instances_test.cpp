@@ -146,6 +146,33 @@ TEST_F(Swaps, are_aborted_by_a_wallet_whose_pending_lock_has_lost_to_a_copy) {
   EXPECT_TRUE(net.run(transfer(*alice, a, to(b, 5))));
 }
 
+TEST_F(Swaps, are_aborted_by_any_wallet_that_has_the_key_of_the_account) {
+  Person& alice = person(0);
+  const Uid swap = must_propose_swap(alice, {a, b});
+  must_accept(alice, swap, a);
+  Person& heir = person(2);  // has another recovery phrase
+  ASSERT_TRUE(heir->keys().import_key(net.key(0)) && net.run(heir->accounts().adopt(a)));
+  ASSERT_TRUE(net.run(heir->instances().inspect(swap)));
+  expect_decided(drive(heir, swap, DesiredDecision::abort), aborted);
+  expect_pays(heir, a);
+}
+
+TEST_F(Swaps, deliver_nothing_to_a_key_that_is_being_replaced) {
+  Person& alice = person(0);
+  const auto quorum = net.driver();
+  const auto started =
+      net.run(net.account(*quorum, 2)->start_instance(AtomicSwap{}, {{a, SequenceNumber(1)}, {b, SequenceNumber(0)}}));
+  ASSERT_TRUE(started);
+  for (const auto& validator : net.validators) validator->refuse_releases(true);
+  ASSERT_FALSE(net.run(alice->accounts().rotate(a)));
+  for (const auto& validator : net.validators) validator->refuse_releases(false);
+  const auto accepted = net.run(alice->instances().accept(started_by(started->request).new_id, a));
+  ASSERT_TRUE(accepted) << accepted.error().message;
+  const PublicKey delegate = std::get<LockInto>(std::get<Lock>(accepted->lock.value.kind).request.operation).delegate;
+  EXPECT_NE(delegate, net.key(0).public_key());
+  EXPECT_EQ(delegate, alice->accounts().view(a)->chain.owner);
+}
+
 TEST_F(Swaps, an_account_that_went_to_another_key_is_not_reported_as_received) {
   Person& alice = person(0);
   Person& bob = person(1);
@@ -607,9 +634,9 @@ TEST_F(SwapCrashes, at_every_step_of_a_proposal_leave_one_or_none) {
 
 // Each kind of write fails once in the middle, as on a full disk: nothing that follows from it happens before.
 TEST_F(SwapCrashes, writes_that_fail_stop_there_and_are_made_up_for_later) {
-  const std::vector<std::string> writes = {"INSERT ON keys",     "INSERT ON requests", "INSERT ON instances",
-                                           "INSERT ON locks",    "UPDATE ON locks",    "UPDATE ON instances",
-                                           "UPDATE ON accounts", "UPDATE ON requests", "INSERT ON accounts"};
+  const std::vector<std::string> writes = {"INSERT ON requests", "INSERT ON instances", "INSERT ON locks",
+                                           "UPDATE ON locks",    "UPDATE ON instances", "UPDATE ON accounts",
+                                           "UPDATE ON requests", "INSERT ON accounts"};
   for (const std::string& write : writes) {
     SCOPED_TRACE(write);
     zef::testing::TempDirectory directory;

@@ -15,6 +15,7 @@
 #include "protocol/verification.h"
 #include "wallet/accounts/drivers.h"
 #include "wallet/accounts/openings.h"
+#include "wallet/instances/delegates.h"
 #include "wallet/recipients.h"
 #include "wallet/shared/drafting.h"
 #include "wallet/shared/shared_accounts.h"
@@ -31,9 +32,6 @@ Outcome<void> refuse_shared_swap(WalletFile& file, const Request& request) {
   }
   return {};
 }
-
-constexpr const char* foreign_delegate =
-    "the key that may confirm or abort the settlement for the account is no member's key";
 
 // A locked wallet knows only the keys that its file has used, which after a restore may be none.
 std::unexpected<Failure> no_key_for(const DraftOrder& order, Keys& keys, WalletFile& file) {
@@ -104,8 +102,7 @@ Outcome<void> review_lock_offline(const Network& network, const DraftOrder& orde
                                    .swap = false,
                                    .legs = {terms->legs.begin(), terms->legs.end()}};
   review.fee = fee_of_lock(network, started_by(*start), request);
-  if (!member_index(order.group, lock->delegate)) review.warnings.emplace_back(foreign_delegate);
-  return {};
+  return check_delegate(request.account, order.group, lock->delegate);
 }
 
 std::vector<std::string> unverified_offline(const DraftOrder& order, bool knows_fee) {
@@ -286,8 +283,15 @@ Task<Outcome<void>> SharedAccounts::review_lock(const DraftOrder& order, OrderRe
   if (report.swap) co_return no_swaps(account);
   const auto party = std::ranges::find(report.parties, account, &InstanceParty::account);
   review.locked = party != report.parties.end() && party->locked;
-  if (!review.locked && !review.is_begun) ZEF_CO_TRY(instances_.check_ready(report, account));
-  if (!member_index(order.group, lock->delegate)) review.warnings.emplace_back(foreign_delegate);
+  const Outcome<void> freeable = check_delegate(account, order.group, lock->delegate);
+  if (!review.locked && !review.is_begun) {
+    ZEF_CO_TRY(freeable);
+    ZEF_CO_TRY(instances_.check_ready(report, account));
+  }
+  // A begun order blocks the account already, and its delegate can free the account only once it is complete.
+  if (!freeable)
+    review.warnings.push_back(
+        fmt::format("a validator already holds this lock, which only key {} can then end", lock->delegate.hex()));
   review.instance = std::move(report);
   co_return Outcome<void>{};
 }
