@@ -3,7 +3,7 @@
 //   auto result = co_await wallet.payments().pay({.from = from, .payments = {payment}, .references = {"invoice 7"}});
 //
 // Two calls that return Paid have made two payments. A call with a reference may be repeated by any copy of the wallet,
-// and pays once from its account. Another account refuses the reference once the file has that payment.
+// and pays once from its account. Another account refuses to repeat it once the file has that payment.
 // Use it on the executor's thread. The wallet must be connected.
 #pragma once
 

@@ -38,6 +38,12 @@ struct ReferencedPayment {
 // Returns the message for a reference that `other`, a different payment, has used.
 [[nodiscard]] std::string reference_conflict(const std::string& reference, const ReferencedPayment& other);
 
+// What a caller is about to pay under its references: one payment for each, or all of them under a single one.
+struct WantedPayments {
+  std::span<const Payment> payments{};
+  std::optional<PublicKey> key{};  // as in PaymentRequest
+};
+
 class References {
  public:
   References(WalletFile& file, Drivers& drivers) : file_(file), drivers_(drivers) {}
@@ -48,12 +54,14 @@ class References {
   // Also searches the history of `from` that the file has, and prefers that account's payment. Call Accounts::catch_up()
   // first, to include the payments of other copies.
   [[nodiscard]] Result<std::optional<ReferencedPayment>> find(const Uid& from, const std::string& reference);
-  // The same for each of many references. It also searches what the wallet's other accounts have paid under their
-  // present owners.
+  // The same for each of many references. It also finds a wanted payment that any other account in the file has made
+  // under its reference.
   [[nodiscard]] Result<std::vector<std::optional<ReferencedPayment>>> find_all(const Uid& from,
-                                                                               std::span<const std::string> references);
+                                                                               std::span<const std::string> references,
+                                                                               WantedPayments wanted = {});
   // Returns the number of references before the first for which find_all() has a payment.
-  [[nodiscard]] Result<std::size_t> count_unused(const Uid& from, std::span<const std::string> references);
+  [[nodiscard]] Result<std::size_t> count_unused(const Uid& from, std::span<const std::string> references,
+                                                 WantedPayments wanted = {});
   // Searches the executed history of `from`, fetching what the file lacks, and returns one result per reference. It
   // changes neither the wallet nor the account, and needs no unlock(). Later calls do not fetch the same part again.
   [[nodiscard]] Task<Outcome<std::vector<std::optional<ReferencedPayment>>>> peek(Uid from,

@@ -87,9 +87,8 @@ class References::Lookup {
  public:
   using Found = Result<std::optional<ReferencedPayment>>;
 
-  // find() also searches the tags of `others`.
-  explicit Lookup(References& references, std::vector<Uid> others = {})
-      : file_(references.file_), network_(references.drivers_.network().id), others_(std::move(others)) {}
+  explicit Lookup(References& references, WantedPayments wanted = {})
+      : file_(references.file_), network_(references.drivers_.network().id), wanted_(wanted) {}
 
   Found find_recorded(const std::string& reference) {
     if (!sequels_) ZEF_TRY_SET(sequels_, file_.sequels());
@@ -105,11 +104,15 @@ class References::Lookup {
   // Stops after the first payment that it finds, unless `is_exhaustive`.
   Result<std::vector<std::optional<ReferencedPayment>>> find(const Uid& from, std::span<const std::string> references,
                                                              bool is_exhaustive) {
+    ZEF_CHECK(wanted_.payments.empty() || references.size() == 1 || references.size() == wanted_.payments.size());
     std::vector<std::optional<ReferencedPayment>> found;
     ZEF_TRY(file_.in_snapshot([&]() -> Result<void> {
       ZEF_TRY_SET(pending_, shared(file_.unfinished(from)));
-      for (const std::string& reference : references) {
-        ZEF_TRY_SET(found.emplace_back(), find_any_spelling(from, reference));
+      if (!wanted_.payments.empty()) ZEF_TRY_SET(others_, file_.accounts_used_elsewhere());
+      for (std::size_t i = 0; i < references.size(); ++i) {
+        const bool is_one_each = references.size() > 1 && !wanted_.payments.empty();
+        const auto payments = is_one_each ? wanted_.payments.subspan(i, 1) : wanted_.payments;
+        ZEF_TRY_SET(found.emplace_back(), find_any_spelling(from, references[i], payments));
         if (found.back() && !is_exhaustive) break;
       }
       return {};
@@ -136,7 +139,7 @@ class References::Lookup {
     return entry->second;
   }
 
-  Found find_spelling(const Uid& from, const std::string& reference) {
+  Found find_spelling(const Uid& from, const std::string& reference, std::span<const Payment> payments) {
     ZEF_TRY_ASSIGN(auto& recorded, find_recorded(reference));
     if (recorded && recorded->done && recorded->request.account == from)
       return std::move(recorded);  // it may lack a tag
@@ -150,23 +153,24 @@ class References::Lookup {
       if (other == from) continue;
       ZEF_TRY_SET(tagged, find_tagged(other, reference));
       if (!tagged) continue;
-      ZEF_TRY_ASSIGN(const bool counts, has_same_owner_since(tagged->request));
+      ZEF_TRY_ASSIGN(const bool counts, has_made(tagged->request, payments));
       if (counts) return std::move(tagged);
     }
     return std::nullopt;
   }
 
-  // Otherwise a stranger could block references, by using them and then giving the account to a key of this wallet.
-  Result<bool> has_same_owner_since(const Request& made) {
-    ZEF_TRY_ASSIGN(const auto& account, file_.account(made.account));
-    SequenceNumber& since = owned_since_.try_emplace(made.account, account.value().chain.next).first->second;
-    for (; since > made.sequence_number; since = SequenceNumber(since.value() - 1)) {
-      ZEF_TRY_ASSIGN(const auto& later, file_.request(made.account, SequenceNumber(since.value() - 1)));
-      if (later && later->state == RequestState::executed &&
-          std::holds_alternative<ChangeOwner>(later->request.operation))
-        return false;
+  // The account may be a stranger's, or may have been. Its owner can thus block a reference only by making the payment.
+  Result<bool> has_made(const Request& made, std::span<const Payment> payments) {
+    Transfer wanted{.payments = {payments.begin(), payments.end()}};
+    if (wanted_.key) {
+      const auto* to = std::get_if<Account>(&std::get<Transfer>(made.operation).payments.front().recipient);
+      if (to == nullptr || to->uid.parent() != made.account) return false;
+      ZEF_TRY_ASSIGN(const auto& stored, request(made.account, SequenceNumber(to->uid.parts().back())));
+      const auto* opening = stored.request ? std::get_if<OpenAccount>(&stored.request->operation) : nullptr;
+      if (opening == nullptr || opening->new_owner != wanted_.key) return false;
+      wanted.payments.front().recipient = *to;
     }
-    return true;
+    return is_signed_for(made.operation, wanted);
   }
 
   Found find_tagged(const Uid& account, const std::string& reference) {
@@ -178,10 +182,10 @@ class References::Lookup {
     return referenced_part(network_, stored.request, reference, stored.state);
   }
 
-  Found find_any_spelling(const Uid& from, const std::string& reference) {
+  Found find_any_spelling(const Uid& from, const std::string& reference, std::span<const Payment> payments) {
     std::optional<ReferencedPayment> of_another;  // account
     for (const std::string& spelling : spellings_of(reference)) {
-      ZEF_TRY_ASSIGN(auto& found, find_spelling(from, spelling));
+      ZEF_TRY_ASSIGN(auto& found, find_spelling(from, spelling, payments));
       if (found && found->request.account == from) return std::move(found);
       if (!of_another) of_another = std::move(found);
     }
@@ -190,8 +194,8 @@ class References::Lookup {
 
   WalletFile& file_;
   const NetworkId& network_;
-  std::vector<Uid> others_;
-  std::map<Uid, SequenceNumber> owned_since_;  // as far back as was needed
+  WantedPayments wanted_;
+  std::vector<Uid> others_;  // the accounts that may have made a wanted payment
   std::optional<std::vector<Sequel>> sequels_;
   Shared pending_{};
   std::map<std::pair<Uid, SequenceNumber>, Shared> requests_;
@@ -208,14 +212,14 @@ Result<std::optional<ReferencedPayment>> References::find(const Uid& from, const
 }
 
 Result<std::vector<std::optional<ReferencedPayment>>> References::find_all(const Uid& from,
-                                                                           std::span<const std::string> references) {
-  ZEF_TRY_ASSIGN(auto& others, file_.accounts_used_elsewhere());
-  return Lookup(*this, std::move(others)).find(from, references, /*is_exhaustive=*/true);
+                                                                           std::span<const std::string> references,
+                                                                           WantedPayments wanted) {
+  return Lookup(*this, wanted).find(from, references, /*is_exhaustive=*/true);
 }
 
-Result<std::size_t> References::count_unused(const Uid& from, std::span<const std::string> references) {
-  ZEF_TRY_ASSIGN(auto& others, file_.accounts_used_elsewhere());
-  ZEF_TRY_ASSIGN(const auto& found, Lookup(*this, std::move(others)).find(from, references, /*is_exhaustive=*/false));
+Result<std::size_t> References::count_unused(const Uid& from, std::span<const std::string> references,
+                                             WantedPayments wanted) {
+  ZEF_TRY_ASSIGN(const auto& found, Lookup(*this, wanted).find(from, references, /*is_exhaustive=*/false));
   return found.size() - (!found.empty() && found.back() ? 1 : 0);
 }
 

@@ -122,7 +122,13 @@ TEST_F(ReferenceTest, that_a_copy_has_paid_are_found_although_another_account_us
 TEST_F(ReferenceTest, are_refused_from_another_account_by_a_copy_that_has_synchronised) {
   Person copy(alice, directory / "copy");
   ASSERT_TRUE(net.run(transfer_once(*alice, a, to(c, 300), "/rent")));
+  const PublicKey key = alice->keys().make_key().value();
+  PaymentRequest to_key{.from = a, .payments = to(c, 300), .key = key, .references = {"gift"}};
+  ASSERT_TRUE(net.run(alice->payments().pay(to_key)));
+  ASSERT_TRUE(net.run(alice->accounts().give(a, alice->keys().make_key().value())));
   ASSERT_TRUE(net.run(copy->accounts().sync(a)));
+  to_key.from = b;
+  EXPECT_EQ(net.run(copy->payments().pay(to_key)).error().kind, FailureKind::invalid);
   const auto refused = net.run(transfer_once(*copy, b, to(c, 300), "rent"));
   ASSERT_FALSE(refused);
   EXPECT_TRUE(refused.error().message.contains("operation 0 of account 0")) << refused.error().message;
@@ -140,6 +146,29 @@ TEST_F(ReferenceTest, are_not_blocked_by_the_history_of_a_gift) {
   ASSERT_TRUE(net.run(stranger->accounts().give(c, alice->keys().make_key().value())));
   ASSERT_TRUE(net.run(alice->accounts().adopt(c, "")) && net.run(alice->accounts().sync(c)));
   EXPECT_TRUE(pay("rent", 300));
+}
+
+TEST_F(ReferenceTest, are_not_blocked_by_other_payments_of_a_stranger_whose_account_is_in_the_file) {
+  Person stranger(net, directory / "stranger", 2, 1);
+  ASSERT_TRUE(net.run(stranger->accounts().give(c, alice->keys().make_key().value())));
+  Person copy(alice, directory / "copy");  // which stands for the stranger, so that no change of owner follows
+  ASSERT_TRUE(net.run(copy->accounts().adopt(c, "")));
+  std::vector<Payment> with_memo = to(b, 300);
+  with_memo.front().memo.push_back(1);
+  ASSERT_TRUE(net.run(transfer_once(*copy, c, to(b, 1), "amount")));
+  ASSERT_TRUE(net.run(transfer_once(*copy, c, with_memo, "memo")));
+  PaymentRequest to_key{
+      .from = c, .payments = to(b, 300), .key = stranger->keys().make_key().value(), .references = {"key"}};
+  ASSERT_TRUE(net.run(copy->payments().pay(to_key)));
+  ASSERT_TRUE(net.run(alice->accounts().adopt(c, "")) && net.run(alice->accounts().sync(c)));
+
+  const std::vector<Payout> rows{{to(b, 300).front(), "amount"}, {to(b, 300).front(), "memo"}};
+  PayoutRun run(alice.wallet(), alice.quorum(), a, {});
+  EXPECT_TRUE(net.run(run.plan(rows)).value().problems.empty());
+  EXPECT_TRUE(net.run(alice->payments().pay(request_for(a, rows))));
+  to_key.from = a;
+  to_key.key = stranger->keys().make_key().value();
+  EXPECT_TRUE(net.run(alice->payments().pay(to_key)));
 }
 
 TEST_F(ReferenceTest, of_a_lost_order_are_unused_for_a_command_and_its_dry_run) {

@@ -10,7 +10,8 @@
 namespace zef::wallet {
 
 Outcome<std::optional<ReferencedPayment>> Repetitions::find(const PaymentRequest& request) {
-  ZEF_TRY_ASSIGN(auto& found, or_storage(references_.find_all(request.from, request.references)));
+  ZEF_TRY_ASSIGN(auto& found,
+                 or_storage(references_.find_all(request.from, request.references, {request.payments, request.key})));
   return std::move(found.front());
 }
 
@@ -80,7 +81,8 @@ Task<Outcome<void>> Repetitions::refuse_twin(const PaymentRequest& request) {
 Task<Outcome<std::optional<PaymentResult>>> Repetitions::resume(const PaymentRequest& request) {
   if (request.references.empty()) co_return co_await resume_equal(request);
   if (request.references.size() == 1) co_return co_await resume_referenced(request);
-  ZEF_CO_TRY_ASSIGN(const std::size_t unused, or_storage(references_.count_unused(request.from, request.references)));
+  ZEF_CO_TRY_ASSIGN(const std::size_t unused,
+                    or_storage(references_.count_unused(request.from, request.references, {request.payments})));
   if (unused == request.references.size()) co_return std::nullopt;
   co_return failed(FailureKind::out_of_date, fmt::format("the reference '{}' is in use", request.references[unused]));
 }

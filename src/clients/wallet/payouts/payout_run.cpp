@@ -63,12 +63,16 @@ Task<Outcome<PayoutPlan>> PayoutRun::plan(std::vector<Payout> payouts) {
 
 Task<Outcome<PayoutPlan>> PayoutRun::check(std::span<const Payout> payouts) {
   std::vector<std::string> references;
-  for (const Payout& payout : payouts) references.push_back(payout.reference);
+  std::vector<Payment> payments;
+  for (const Payout& payout : payouts) {
+    references.push_back(payout.reference);
+    payments.push_back(payout.payment);
+  }
   Concurrent payer(quorum_.executor(), quorum_.read_account(from_, Fresh::operations));
   ZEF_CO_TRY_ASSIGN(auto& on_ledger, co_await wallet_.references().peek(from_, references));
   ZEF_CO_TRY_ASSIGN(const auto& state, co_await payer.result());
   PayoutPlan plan{.balance = state.proven_balance};
-  ZEF_CO_TRY_ASSIGN(auto& in_file, or_storage(wallet_.references().find_all(from_, references)));
+  ZEF_CO_TRY_ASSIGN(auto& in_file, or_storage(wallet_.references().find_all(from_, references, {payments})));
   for (std::size_t i = 0; i < payouts.size(); ++i) {
     std::optional<ReferencedPayment>& earlier = in_file[i];
     if (on_ledger[i] && !(earlier && earlier->done && earlier->request.account == from_))

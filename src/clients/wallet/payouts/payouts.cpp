@@ -72,11 +72,13 @@ Task<Outcome<void>> Payouts::visit_history(SequenceNumber end, std::function<voi
 Result<std::size_t> Payouts::count_unused(std::span<const Payout> payouts) {
   std::set<std::string> seen;
   std::vector<std::string> distinct;
+  std::vector<Payment> payments;
   for (const Payout& payout : payouts.first(std::min(payouts.size(), batch_payments_max))) {
     if (!seen.insert(plain_spelling(payout.reference)).second) break;
     distinct.push_back(payout.reference);
+    payments.push_back(payout.payment);
   }
-  return references_.count_unused(from_, distinct);
+  return references_.count_unused(from_, distinct, {payments});
 }
 
 Task<Outcome<void>> Payouts::refuse_twin(std::span<const Payout> payouts) {
