@@ -100,6 +100,15 @@ test("a skip that completes the opening cancels the transfer", async (t) => {
   assert.deepEqual(received("0/0"), [0n]);
 });
 
+test("a skip that completes an opening for its own key has cancelled nothing", async (t) => {
+  const { ledgers, call } = await start(t);
+  const own = { ...basic, owner: alice.publicKey, funding: 0n, save: (order) => Promise.reject(order) };
+  const saved = await call("open", own).catch((order) => order);
+  for (const { voter } of ledgers) voter.hold(savedOrderOf(saved));
+  const skipping = call("run", { account: "0", key: alice, operation: () => skip, ...unsaved });
+  await assert.rejects(skipping, /nothing was cancelled/);
+});
+
 test("a saved payment is finished in the next epoch", async (t) => {
   const { call, interrupt, replace, received } = await start(t);
   const saved = await interrupt(at("SubmitAttempt", 1n));

@@ -266,7 +266,7 @@ export class Operation {
 
   /**
    * The outcome of a Skip that has lost its number. The winner may be an interrupted Skip, which has cancelled too. An empty
-   * opening may begin a payment to a key (openings.js), so the following number counts in its place.
+   * opening for another key may begin a payment to it (openings.js), so the following number counts in its place.
    * @param {bigint} next of the account @returns {Promise<Done | null>} null: the Skip is still to be signed
    */
   async #earlierSkip(next) {
@@ -274,7 +274,8 @@ export class Operation {
     if (number === undefined) return null;
     const found = await this.client.certified(account, number);
     if (found.request.operation.Skip) return this.#repeated(found);
-    if (found.request.operation.OpenAccount?.funding === 0n) {
+    const opening = found.request.operation.OpenAccount;
+    if (opening?.funding === 0n && opening.new_owner !== this.wish.key?.publicKey) {
       this.#lostNumber = next > number + 1n ? number + 1n : undefined;
       return this.#earlierSkip(next);
     }

@@ -116,13 +116,13 @@ Task<Outcome<void>> AccountDriver::get_ready() {
 
 Task<Outcome<Completed>> AccountDriver::skip(SequenceNumber number) {
   const Turn turn = co_await take_turn();
-  const auto own = pending_ ? std::optional(pending_->request) : std::nullopt;
+  const bool is_for_own = pending_.has_value();
   auto done = co_await skip_only(number);
-  if (done || done.error().kind != FailureKind::out_of_date || chain_.next <= number) co_return done;
+  if (done || done.error().kind != FailureKind::out_of_date || chain_.next <= number || is_for_own) co_return done;
   const auto proof = co_await quorum_.fetch_proof(uid(), number);
   if (!proof) co_return failed(FailureKind::unavailable, proof.error().message);
   const Request* winner = vouched_request(*proof, number);
-  const auto* opening = winner != nullptr && own != *winner ? std::get_if<OpenAccount>(&winner->operation) : nullptr;
+  const auto* opening = winner != nullptr ? std::get_if<OpenAccount>(&winner->operation) : nullptr;
   if (opening == nullptr || opening->funding != Amount(0)) co_return done;
   co_return co_await skip_only(SequenceNumber(number.value() + 1));
 }

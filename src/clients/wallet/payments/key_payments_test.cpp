@@ -143,6 +143,21 @@ TEST_F(KeyPaymentTest, a_skip_of_another_copy_completes_or_cancels_it_after_a_cr
   }
 }
 
+TEST_F(KeyPaymentTest, is_left_alone_by_the_skip_of_a_transfer_that_has_lost_to_it) {
+  Person copy(alice, directory / "copy");
+  for (const auto& validator : net.validators) validator->refuse_releases(true);
+  ASSERT_FALSE(net.run(transfer(*copy, a, to(b, 1000))));
+  for (const auto& validator : net.validators) validator->refuse_releases(false);
+  slow_down();
+  interrupt(true);
+  SharedAccounts shared(copy.wallet());
+  const auto skipped = net.run(shared.run(a, net.run(shared.plan_skip(a)).value()));
+  ASSERT_FALSE(skipped);
+  EXPECT_TRUE(skipped.error().message.contains("operation 0 ")) << skipped.error().message;
+  ASSERT_TRUE(net.run(alice->accounts().finish_pending()));
+  EXPECT_EQ(received(), 5000);
+}
+
 TEST_F(KeyPaymentTest, is_completed_before_its_account_is_given_away) {
   slow_down();
   payment.key = alice->keys().make_key().value();
