@@ -7,7 +7,7 @@ import { test } from "node:test";
 import { isRelease, savedOrderOf, signFastOrder } from "../src/protocol/attempts.js";
 import { sleep } from "../src/quorum/gateways.js";
 import { Chequebook, Cheques, Client, encode, types } from "../src/index.js";
-import { alice, Committee, keys, refuse } from "./committee.js";
+import { alice, Committee, keys, payment, refuse, transfer } from "./committee.js";
 import { LockStep } from "./lock_step.js";
 
 const basic = { from: "0", key: alice, to: "1", amount: 50n, save() {} };
@@ -162,7 +162,7 @@ test("a quote replaces the reads only once, for 10 s, for its own payment and fo
 test("a quoted payment whose number another copy has used is signed again", async (t) => {
   const { validators, pay } = await start(t);
   const { result: quote } = await pay({ ...basic, dryRun: true });
-  await validators.record("0", { Skip: {} });
+  await validators.record("0", transfer(payment("2", 7n)));
   assert.equal((await pay({ ...early, quote })).result.request.sequence_number, 1n);
 });
 

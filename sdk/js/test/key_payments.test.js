@@ -13,6 +13,7 @@ import { savedRaw } from "./raw.js";
 const basic = { from: "0", key: alice, owner: keys[0].publicKey, funding: 5000n, save() {} };
 const unsaved = { save: () => assert.fail("it was saved") };
 const skip = { Skip: {} };
+const other = transfer(payment("1", 7n));
 
 async function start(t) {
   const parts = await startLedgers(t);
@@ -153,13 +154,23 @@ test("a running client signs again if another request takes either number", asyn
       const { ledgers, call, rival, received } = await start(t);
       let race;
       for (const it of ledgers)
-        it.fault = async (query) => void (at("SubmitRelease", number)(query) && (await (race ??= rival(skip))));
+        it.fault = async (query) => void (at("SubmitRelease", number)(query) && (await (race ??= rival(other))));
       const saved = [];
       const done = await call("open", { ...basic, save: (order) => saved.push(order) });
       assert.deepEqual([done.account, received(account), saved.length], [account, [0n, 5000n], 2]);
       await assert.rejects(call("finish", saved[0], alice), { name: "NotPossible" });
     });
 });
+
+for (const number of [0n, 1n])
+  test(`a skip of number ${number} cancels the payment of a running client`, async (t) => {
+    const { ledgers, call, rival, received } = await start(t);
+    let race;
+    for (const it of ledgers)
+      it.fault = async (query) => void (at("SubmitRelease", number)(query) && (await (race ??= rival(skip))));
+    await assert.rejects(call("open", basic), { name: "NotPossible", message: /a skip has cancelled it/ });
+    assert.deepEqual([received("0/0"), received("0/1")], [number === 0n ? [] : [0n], []]);
+  });
 
 test("equal payments of two copies both arrive", async (t) => {
   const { newClient, result, received } = await start(t);

@@ -47,6 +47,13 @@ test("a payment that loses a race is signed again, and the lost orders stay dead
   assert.equal(client.proofs["0"].length, 3);
 });
 
+test("a skip cancels a running payment, also if another payment has taken its number", async () => {
+  const { client, saved, save } = await racing(1, (client) => client.record("0", { Skip: {} }));
+  await assert.rejects(client.pay({ ...basic, save }), { name: "NotPossible", message: /a skip has cancelled it/ });
+  assert.equal(saved.length, 1);
+  assert.equal((await client.pay({ ...basic, save })).request.sequence_number, 2n);
+});
+
 test("retries are bounded", async () => {
   for (const retries of [0, 2]) {
     const { client, saved, save } = await racing(9);

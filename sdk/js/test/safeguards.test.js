@@ -170,7 +170,7 @@ test("a silent source does not keep a validator from catching up", async () => {
 
 test("a pending request is finished although only one of its voters shows it", async () => {
   const client = await Committee.make();
-  const [request] = requestsIn(await client.prove("0", skip));
+  const [request] = requestsIn(await client.prove("0", transfer(payment("2", 7n))));
   for (const voter of client.voters.slice(0, 2)) voter.hold(await signFastOrder(client.network, alice, request));
   client.faults[0] = (query) => (query.AskPending ?? query.SubmitAttempt) && refuse({ InvalidSignature: {} });
   assert.equal((await pay(client)).request.sequence_number, 1n);

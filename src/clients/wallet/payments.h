@@ -82,6 +82,7 @@ class Payments {
   // - `closed` or `not_found`, and the refusal InactiveAccount, for a recipient that is not open;
   // - `invalid` if the reference belongs to another payment, the fee exceeds `fee_max`, or a rule forbids the payment;
   // - `other_pending` if the request has a reference, and an equal payment without one is unfinished;
+  // - `out_of_date` if it has no reference, and the account has a Skip that the wallet did not know when the call began;
   // - the failures of AccountDriver::run().
   // Calls for one account run in order. If one is waiting, it sends the certificate of its predecessor with its own attempt.
   [[nodiscard]] Task<Outcome<PaymentResult>> pay(PaymentRequest request);

@@ -36,8 +36,10 @@ export async function openAccount(client, options) {
     return { ...opened, account: `${from}/${opened.request.sequence_number}` };
   }
 
-  const sequel = (/** @type {bigint} */ number) =>
-    withTag({ Transfer: { payments: [paymentTo(`${from}/${number}`, amount)] } });
+  const funding = (/** @type {bigint} */ number) => ({
+    Transfer: { payments: [paymentTo(`${from}/${number}`, amount)] },
+  });
+  const sequel = (/** @type {bigint} */ number) => withTag(funding(number));
   /** @type {ApprovedAttempt | undefined} */
   let transfer;
   const saveBoth = async (/** @type {string} */ text) => {
@@ -59,12 +61,16 @@ export async function openAccount(client, options) {
   };
   const wish = { ...signing, account: from, operation, soleSigner: false, save: save && saveBoth };
   const opened = await client.run(wish, { sequel, andThen });
-  const account = `${from}/${opened.request.sequence_number}`;
+  const { sequence_number: number } = opened.request;
+  const account = `${from}/${number}`;
   if (signing.dryRun) return { ...opened, account };
   const fee = feeOf(network, opened.request);
   const payment = paid
     ? { ...paid, fee: opened.fee - fee, cost: opened.cost - fee }
-    : await client.pay({ ...signingAfter(signing, fee), from, to: account, amount });
+    : await client.run(
+        { ...signingAfter(signing, fee), account: from, operation: () => funding(number) },
+        { lost: number + 1n },
+      );
   return { ...opened, account, payment, fee: fee + payment.fee, cost: fee + payment.cost };
 }
 

@@ -1,5 +1,6 @@
 // One call that signs: it finds the account's position, builds and checks the request, and has it decided (orders.js).
-// If another signer takes the sequence number, it starts again at the next one.
+// If another signer takes the sequence number, it starts again at the next one. A payment without a reference never starts
+// again after a Skip, so a Skip from any copy of the key cancels it once it has read the account or saved an order.
 //
 // A payment from a known position (positions.js) sends its first attempt together with the read of the recipient and
 // so is final after two round trips. If both have references, it also takes the previous payment's certificate along
@@ -20,6 +21,7 @@ import { Request } from "../protocol/types.js";
 import { whyNetworkId, whyNever, whyNoLock, whyNotClosing, whyNotShared } from "../protocol/validity.js";
 import { bringCredits } from "../quorum/catch_up.js";
 import { sleep } from "../quorum/gateways.js";
+import { wholeHistory } from "../quorum/history.js";
 import { checkRecipients, recipientsIn } from "../quorum/recipients.js";
 import { Outdated } from "./contest.js";
 import { newDraft, writeOrder } from "./order_file.js";
@@ -44,6 +46,7 @@ import { decide, decideBegun, finishOthers, whyLocked } from "./orders.js";
  * @property {string | null} [tag] of a transfer; by default a random one. null: neither a tag nor a stamp
  * @property {(at: Position) => Promise<import("../quorum/reader.js").Certified | null>} [recall] finds a request with that tag
  * @property {(number: bigint) => unknown} [sequel] the operation after the one at this number; it counts towards the cost
+ * @property {bigint} [lost] a sequence number at which this payment was saved before
  * @property {() => Promise<void>} [andThen] runs after the execution, and before the account's next operation
  * @property {import("../quorum/instance.js").Instance} [start] for a lock
  */
@@ -62,6 +65,8 @@ export class Operation {
   #readNumber;
   /** @type {bigint | undefined} the first such number that another order has taken */
   #lostNumber;
+  /** @type {bigint | undefined} a Skip from this number on cancels a payment without a reference */
+  #unsearched;
   #mustRead = false;
 
   /** @param {Client} client @param {import("./client.js").Run} wish @param {Plan} plan */
@@ -69,6 +74,7 @@ export class Operation {
     this.client = client;
     this.wish = wish;
     this.plan = plan;
+    this.#unsearched = plan.lost;
     this.isSoleSigner = wish.soleSigner ?? client.soleSigner;
   }
 
@@ -115,6 +121,7 @@ export class Operation {
     const read = await this.#checkAuthority(quoted ?? (await this.#read()));
     const readAt = performance.now();
     this.#readNumber = read.next;
+    this.#unsearched ??= read.next;
     client.otherSigners.watch(read);
     client.otherSigners.observe(read);
     const earlier = await this.#recall(read);
@@ -264,6 +271,23 @@ export class Operation {
     return found ? this.#repeated(found) : null;
   }
 
+  /** Throws NotPossible if the owner has skipped a number since this call began. @param {bigint} next of the account */
+  async #refuseSkipped(next) {
+    const [{ client }, { account }] = [this, this.wish];
+    if (this.#unsearched === undefined || this.#unsearched >= next) return;
+    for (const { operation, sequence_number: number } of await wholeHistory(client, account, this.#unsearched, next)) {
+      if (!operation.Skip) continue;
+      const { request, proof } = await client.certified(account, number);
+      const { Confirm, Late } = proof.certificate.value.kind;
+      // Any other Skip stands for a lock.
+      if (proof.earlier.includes(request) || (Confirm ?? Late)?.request.operation.Skip)
+        throw new NotPossible(
+          `the payment was not made: a skip has cancelled it, as operation ${number} of account ${account}`,
+        );
+    }
+    this.#unsearched = next;
+  }
+
   /**
    * The outcome of a Skip that has lost its number. The winner may be an interrupted Skip, which has cancelled too. An empty
    * opening for another key may begin a payment to it (openings.js), so the following number counts in its place.
@@ -328,6 +352,7 @@ export class Operation {
       whyNoLock(request, start?.request) ||
       (wish.proposeTo && whyNotShared(request, start?.terms));
     if (never) throw new NotPossible(never);
+    if ((operation.Transfer || plan.sequel) && !plan.recall) await this.#refuseSkipped(next);
 
     const sequel = plan.sequel && { ...request, operation: await plan.sequel(next) };
     const [own, more] = [priceOf(network, request, start?.terms), sequel && priceOf(network, sequel)];
@@ -371,6 +396,7 @@ export class Operation {
     const [head, start] = [await network.hashOf(request), plan.start?.proof ?? null];
     const save = async (/** @type {import("../protocol/attempts.js").SavedOrder} */ order) => {
       client.otherSigners.expect(account, number, head);
+      this.#unsearched ??= number;
       this.#isSaved = true; // even if `save` throws, the order may be stored
       await store(textOf(order));
     };

@@ -3,6 +3,9 @@
 // Invariant: a payment with a reference is released at sequence number n only if the file has all of the account's
 // requests below n, and none of them has the reference's tag (References::may_sign). At most one request is certified per
 // number (I1), so at most one certified request has the tag. If another request takes n, the payment starts over.
+//
+// Invariant: a payment without a reference is never signed after a Skip that the wallet did not know when the call began.
+// So a Skip from any copy cancels every such call that has begun, whichever numbers it has tried or lost.
 #include "wallet/payments.h"
 
 #include <fmt/core.h>
@@ -15,6 +18,7 @@
 #include "client/tags.h"
 #include "protocol/effects.h"
 #include "wallet/accounts/drivers.h"
+#include "wallet/accounts/history_pages.h"
 #include "wallet/payments/payment_draft.h"
 #include "wallet/payments/reference_spellings.h"
 #include "wallet/payments/repetitions.h"
@@ -33,12 +37,39 @@ std::vector<Uid> recipients_of(const PaymentRequest& request) {
   return recipients;
 }
 
+// The first number at which a Skip is another copy's. The driver itself completes its Skip, or turns its closing into one.
+SequenceNumber first_unknown(const AccountDriver& driver) {
+  const auto& own = driver.pending();
+  const bool ends_as_skip = own && (std::holds_alternative<Skip>(own->request.operation) ||
+                                    std::holds_alternative<CloseAccount>(own->request.operation));
+  return ends_as_skip ? SequenceNumber(own->request.sequence_number.value() + 1) : driver.chain().next;
+}
+
+// Fails if the account's owner has skipped a number from `next` on and before `end`.
+Task<Outcome<void>> refuse_skipped(QuorumDriver& quorum, Uid account, SequenceNumber next, SequenceNumber end) {
+  while (next < end) {
+    ZEF_CO_TRY_ASSIGN(const auto& page, co_await fetch_operations(quorum, account, next, end));
+    next = SequenceNumber(page.back().sequence_number.value() + 1);
+    for (const Request& request : page) {
+      if (!std::holds_alternative<Skip>(request.operation)) continue;
+      const auto skip = co_await find_skip(quorum, account, request.sequence_number);
+      if (!skip && skip.error().kind == FailureKind::out_of_date) continue;  // it stands for an aborted lock
+      ZEF_CO_TRY(skip);
+      co_return failed(FailureKind::out_of_date,
+                       fmt::format("the payment was not made: a skip has cancelled it, as operation {} of account {}",
+                                   request.sequence_number.value(), account.text()));
+    }
+  }
+  co_return Outcome<void>{};
+}
+
 }  // namespace
 
 // What one call of pay() keeps while it starts over. It holds no driver, because synchronising may replace that.
 struct Payments::Call {
   PaymentRequest request;
   Concurrent<Outcome<void>> recipients;  // their check shares the first round trip
+  SequenceNumber unsearched;             // no Skip before this number cancels the payment
   Balance balance = 0;                   // read only for a payment of everything
   std::optional<Uid> opened{};           // the account that this call has opened for the key
   Balance spent = 0;                     // the fee of that opening
@@ -79,7 +110,10 @@ Task<Outcome<PaymentResult>> Payments::pay_in_turn(PaymentRequest request) {
     for (const std::string& reference : request.references) references_in_flight_.erase(plain_spelling(reference));
   });
 
-  Call call{request, {drivers_.executor(), check_recipients(drivers_.quorum(), recipients_of(request))}};
+  ZEF_CO_TRY_ASSIGN(const AccountDriver* driver, drivers_.signer_of(request.from));
+  Call call{request,
+            {drivers_.executor(), check_recipients(drivers_.quorum(), recipients_of(request))},
+            first_unknown(*driver)};
   Repetitions repetitions(file_, drivers_, accounts_, references_);
   for (int attempt = 0; attempt < numbers_max; ++attempt) {
     ZEF_CO_TRY_ASSIGN(auto& earlier, co_await repetitions.resume(request));
@@ -151,6 +185,9 @@ Task<Outcome<PaymentResult>> Payments::sign(Call& call, SequenceNumber number) {
     co_return NeedsApprovals{draft.operation, is_bound ? std::optional(number) : std::nullopt};
   }
 
+  if (request.references.empty())
+    ZEF_CO_TRY(co_await refuse_skipped(drivers_.quorum(), request.from, call.unsearched, number));
+  call.unsearched = number;
   RunOptions options{.at = number, .until = request.until, .references = request.references};
   if (!mutant("recipient_unchecked")) options.check = [&call] { return call.recipients.result(); };
   if (draft.opening) options.sequel = draft.operation;

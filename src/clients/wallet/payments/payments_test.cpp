@@ -76,6 +76,46 @@ TEST_F(PaymentTest, a_released_payment_is_pending_and_its_repetition_resumes_it)
   EXPECT_EQ(balance(other), 1'000'500);
 }
 
+TEST_F(PaymentTest, a_skip_of_another_copy_cancels_one_that_is_running_or_repeated) {
+  const auto quorum = net.driver();
+  const auto copy = net.account(*quorum, 0);
+  const auto skip = [&] {
+    ASSERT_TRUE(net.run(copy->refresh()));
+    ASSERT_TRUE(net.run(copy->skip(copy->chain().next)));
+  };
+  const PaymentRequest request{own, to(other, 500)};
+  const auto is_cancelled = [&](const Outcome<PaymentResult>& result) {
+    return !result && result.error().kind == FailureKind::out_of_date && result.error().message.contains("a skip");
+  };
+
+  // The call has sent nothing, and a payment takes its number before the skip.
+  PaymentRequest held = request;
+  Event is_back(net.executor);
+  held.check = [&]() -> Task<Outcome<void>> {
+    co_await is_back.wait();
+    co_return Outcome<void>{};
+  };
+  TaskScope scope;
+  const Running running(scope, alice->payments().pay(held));
+  ASSERT_TRUE(net.run(copy->transfer(to(other, 7))));
+  skip();
+  is_back.set();
+  while (!running.done()) net.executor.advance(std::chrono::milliseconds(1));
+  EXPECT_TRUE(is_cancelled(running.result()));
+
+  refuse_releases(true);
+  ASSERT_TRUE(std::holds_alternative<Pending>(pay(alice, request).value()));
+  refuse_releases(false);
+  skip();
+  EXPECT_TRUE(is_cancelled(pay(alice, request)));
+  EXPECT_EQ(balance(other), 1'000'007);
+
+  EXPECT_TRUE(pay(alice, request)) << "the wallet knows the skip now";
+  skip();
+  EXPECT_TRUE(pay(alice, {.from = own, .payments = to(other, 500), .references = {"rent"}}));
+  EXPECT_EQ(balance(other), 1'001'007);
+}
+
 TEST_F(PaymentTest, only_open_accounts_are_paid) {
   ASSERT_TRUE(net.run(close_for_good(*bob, bob.quorum(), other)));
   for (const auto& [recipient, kind] :
