@@ -123,6 +123,22 @@ TEST_F(WorkerEpochs, a_scrub_rewrites_a_lost_epoch) {
   EXPECT_EQ(known("w1"), 1U);
 }
 
+TEST_F(WorkerEpochs, a_worker_whose_shards_all_lack_an_epoch_starts_and_can_be_shown_it) {
+  const Adoption decision = net.next_epoch();
+  (void)validator.ask_worker("w0", show(decision));
+  for (std::uint16_t shard = 0; shard < shard_count / 2; ++shard)  // as a sweep does
+    (void)validator.ask_worker("w0", QueryBehind{ShardId(shard), Epoch(1), {}});
+  validator.crash("w0");
+  const std::string key = ledger::epoch_key(Epoch(1));
+  for (const std::string& lost : {key, std::string(ledger::copies_prefix) + key})
+    ASSERT_TRUE(validator.bucket()->del(lost));
+  ASSERT_TRUE(validator.try_start("w0"));
+  ASSERT_EQ(validator.find("w0")->shard_count(), 0U);
+  EXPECT_TRUE(std::holds_alternative<KnownEpochs>(validator.ask_worker("w0", show(decision))));
+  validator.executor().advance(std::chrono::seconds(61));
+  EXPECT_EQ(validator.find("w0")->shard_count(), shard_count / 2);
+}
+
 TEST_F(WorkerEpochs, a_damaged_epoch_is_read_from_its_copy_and_rewritten_by_a_scrub) {
   validator.options().scrub_period = std::chrono::minutes(1);
   (void)validator.ask_worker("w0", show(net.next_epoch({1})));

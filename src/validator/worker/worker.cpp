@@ -190,7 +190,9 @@ Task<Result<void>> Worker::start() {
   open_log(index);
   make_moves();
   ZEF_CO_TRY(co_await moves_->adopt(owned));
-  if (shards_.size() == 0 && !blocked().empty()) co_return std::unexpected(blocked().begin()->second);
+  // Only a running worker can be shown a missing epoch.
+  if (shards_.size() == 0 && !blocked().empty() && !lacks_epoch(blocked()))
+    co_return std::unexpected(blocked().begin()->second);
   std::erase_if(taken_at_, [this](const auto& taken) { return !serves(taken.first); });
   if (!options_.single) ZEF_CO_TRY(co_await log_->drain());  // its first response waits for these records anyway
   ZEF_CO_TRY(co_await save_long_lineage(owned));

@@ -129,7 +129,7 @@ class Worker {
   ~Worker();
 
   // Listens, takes over its shards, replays them and starts serving. Errors: refused (key not in the committee, or a
-  // foreign store), io (port in use), corrupt (all shards blocked), unavailable (the store), fenced.
+  // foreign store), io (port in use), corrupt (all shards blocked, and none by a missing epoch), unavailable (the store), fenced.
   Task<Result<void>> start();
   // The callback runs once, when this worker is fenced and must stop immediately.
   void on_fatal(std::move_only_function<void(Error why)> callback) { fatal_ = std::move(callback); }

@@ -40,6 +40,10 @@ Task<bool> restore_lost_epoch(store::ObjectStore& store, const Network& network)
 
 }  // namespace
 
+bool lacks_epoch(const ledger::BlockedShards& blocked) {
+  return std::ranges::any_of(blocked, [](const auto& one) { return one.second.cause == ErrorCause::unknown_epoch; });
+}
+
 Moves::Moves(Parts parts, Handlers handlers, MoveOptions options)
     : parts_(std::move(parts)),
       handlers_(std::move(handlers)),
@@ -146,9 +150,7 @@ Task<Result<Moves::Arriving>> Moves::load_and_replay(const std::vector<ledger::O
   ZEF_CO_TRY_ASSIGN(const auto count,
                     co_await ledger::replay_lineage(parts_.executor, parts_.store, shards, deliver, {&blocked}));
   ZEF_CO_TRY(co_await wals.finish(blocked));
-  const bool lacks_epoch =
-      std::ranges::any_of(blocked, [](const auto& one) { return one.second.cause == ErrorCause::unknown_epoch; });
-  if (lacks_epoch && co_await restore_lost_epoch(parts_.store, parts_.network)) {  // at most once per epoch
+  if (lacks_epoch(blocked) && co_await restore_lost_epoch(parts_.store, parts_.network)) {  // at most once per epoch
     arriving.clear();
     blocked.clear();
     co_return co_await load_and_replay(shards, blocked);

@@ -40,6 +40,9 @@ struct MoveOptions {
   Duration successor_wait{};  // how long a drain keeps serving while no other worker can take its shards
 };
 
+// Whether one of these shards depends on an epoch that the store has lost.
+[[nodiscard]] bool lacks_epoch(const ledger::BlockedShards& blocked);
+
 class Moves {
  public:
   // All must outlive it.
