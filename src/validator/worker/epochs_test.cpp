@@ -123,6 +123,17 @@ TEST_F(WorkerEpochs, a_scrub_rewrites_a_lost_epoch) {
   EXPECT_EQ(known("w1"), 1U);
 }
 
+TEST_F(WorkerEpochs, a_stop_rewrites_a_lost_epoch) {
+  (void)validator.ask_worker("w0", show(net.next_epoch({1})));
+  const std::string key = ledger::epoch_key(Epoch(1));
+  for (const std::string& lost : {key, std::string(ledger::copies_prefix) + key})
+    ASSERT_TRUE(validator.bucket()->del(lost));
+  validator.crash("w1");
+  ASSERT_TRUE(validator.executor().run_until(validator.find("w0")->drain()));
+  validator.start_all();
+  EXPECT_EQ(known("w1"), 1U);
+}
+
 TEST_F(WorkerEpochs, a_worker_whose_shards_all_lack_an_epoch_starts_and_can_be_shown_it) {
   const Adoption decision = net.next_epoch();
   (void)validator.ask_worker("w0", show(decision));

@@ -180,16 +180,19 @@ void OnDemand::fence(Error why) {
   interrupt_.set();
 }
 
-// A fenced worker may never finish the step, which is then dropped. So is an optional one when a stop runs out of time.
+// A fenced worker may never finish the step, which is then dropped. So is an optional one when a stop runs out of time,
+// except during a repair, which is worth more than the seal.
 Task<Result<void>> OnDemand::unless_fenced(Task<Result<void>> step, bool is_optional) {
   std::optional<Result<void>> outcome;
   TaskScope scope;
   scope.spawn(run_step(std::move(step), outcome, interrupt_));
-  while (!outcome && !fenced_) {
+  for (bool is_overtime = false; !outcome && !fenced_;) {
     interrupt_.reset();
-    if (!is_optional || !stopping_) {
+    if (!is_optional || !stopping_ || is_overtime) {
       co_await interrupt_.wait();
     } else if (!co_await interrupt_.wait_for(std::max(work_ends_ - world_.executor.now(), Duration::zero()))) {
+      is_overtime = worker_->is_repairing();
+      if (is_overtime) continue;
       log::warning("worker", "there was no time to save and publish everything, which is left to the next worker");
       co_return Result<void>{};
     }
@@ -205,7 +208,8 @@ Task<> OnDemand::stay_awake() {
     const MonotonicTime now = world_.executor.now();
     if (stopping_ && !stop_by) stop_by = now + last_visits_time_max;
     if (stop_by && (visits_->open == 0 || now >= *stop_by)) co_return;
-    const bool idle = visits_->open == 0 && now - visits_->last >= options_.idle_time && !worker_->maintaining();
+    const bool idle = visits_->open == 0 && now - visits_->last >= options_.idle_time && !worker_->maintaining() &&
+                      !worker_->is_repairing();
     if (idle && options_.idle_time > Duration::zero() && !worker_->delays_rest()) co_return;
     interrupt_.set();  // drops the waiter of a wait that timed out
     interrupt_.reset();

@@ -208,12 +208,12 @@ void Worker::open_log(ValidatorIndex index) {
   log_ = std::make_unique<ledger::Wal>(log_executor_, world_.store, self_.id, options_.log);
   log_->on_fenced(stopper());
   log_->on_outage([](const Error& why) { log::debug("worker", "cannot write the WAL: {}", why.message); });
-  const auto scrub_soon = [this] {
-    if (scrubber_) scrubber_->scrub_soon();
+  const auto repair_soon = [this] {
+    if (scrubber_) scrubber_->repair_soon();
   };
-  const auto on_lost = [this, scrub_soon] {
+  const auto on_lost = [this, repair_soon] {
     log::warning("worker", "{} was lost or stale, and is being written again", ledger::watermark_key(self_.id));
-    scrub_soon();
+    repair_soon();
   };
   const bool rotates = options_.rotates_watermark && format_.began_upgraded();
   anchoring_ = std::make_unique<Anchoring>(Anchoring::Parts{.executor = world_.executor,
@@ -241,7 +241,7 @@ void Worker::open_log(ValidatorIndex index) {
                                                                      .note_confirmed = note_confirmed,
                                                                      .books = books_,
                                                                      .on_unexpected_map = check_group,
-                                                                     .on_lost_writes = scrub_soon,
+                                                                     .on_lost_writes = repair_soon,
                                                                      .watermark = &anchoring_->watermark()},
                                                  options_.checkpoints);
   cooler_ = std::make_unique<Cooler>(Cooler::Parts{.executor = world_.executor,
@@ -276,7 +276,8 @@ void Worker::make_moves() {
                           },
                       .on_removed = [this](ShardId shard) { requests_.delivery().forget(shard); },
                       .on_arrived = [this] { requests_.schedule_tick(); },
-                      .on_sealed = stopper()},
+                      .on_sealed = stopper(),
+                      .is_repairing = [this] { return is_repairing(); }},
       options_.moves);
 }
 

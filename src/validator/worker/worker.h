@@ -146,6 +146,8 @@ class Worker {
   [[nodiscard]] ledger::Footprint footprint() const { return {self_.id, slots_confirmed(), taken_at_}; }
   // Whether a single worker is collecting garbage, scrubbing or publishing after its start.
   [[nodiscard]] bool maintaining() const { return maintaining_ || (scrubber_ && scrubber_->resuming()); }
+  // Whether its memory may hold the only copy of objects that the store has lost.
+  [[nodiscard]] bool is_repairing() const { return scrubber_ && scrubber_->is_repairing(); }
   // To be called while a single worker is idle. Whether it is still cooling accounts, which shortens the next wake.
   [[nodiscard]] bool delays_rest() { return cooler_->delays_rest(ticks().queries); }
 

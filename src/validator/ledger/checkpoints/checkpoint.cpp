@@ -121,12 +121,13 @@ bool publish_stale(ShardEntry& entry, const NewCheckpoint& publication) {
   return true;
 }
 
-// Whether the entry is this worker's, but older than the checkpoint on which the publication builds.
-bool has_lost_base(const ShardEntry& entry, const WorkerId& self, const NewCheckpoint& publication) {
-  ZEF_CHECK(publication.kept <= publication.objects.size());
-  if (entry.owner != self || entry.epoch != publication.epoch || publication.kept == 0) return false;
-  return !entry.checkpoint ||
-         std::ranges::count(entry.checkpoint->objects, publication.objects[publication.kept - 1]) == 0;
+// Whether the entry is this worker's, but lacks its last checkpoint. A write with an unknown outcome may have put a newer
+// one there. An earlier owner's checkpoint cannot be lost without the change of owner.
+bool has_lost_checkpoint(const ShardEntry& entry, const WorkerId& self, const NewCheckpoint& publication) {
+  const auto& last = publication.last;
+  if (entry.owner != self || entry.epoch != publication.epoch || !last || last->worker != self) return false;
+  return !entry.checkpoint || entry.checkpoint->objects.back().worker != self ||
+         entry.checkpoint->objects.back().number < last->number;
 }
 
 // Applies the publication to the entry. Returns whether the entry now matches it.
@@ -177,7 +178,7 @@ Task<Result<std::vector<protocol::ShardId>>> publish_checkpoint(Executor& execut
     for (const NewCheckpoint& publication : publications) {
       ZEF_CHECK(group_of(publication.shard) == group);
       ShardEntry& entry = got->value.entries[publication.shard.value() % group_size];
-      if (has_lost_base(entry, self, publication)) {
+      if (has_lost_checkpoint(entry, self, publication)) {
         if (lost != nullptr) lost->insert(publication.shard);
       } else if (publish_in(entry, self, publication, changed, rng)) {
         done.push_back(publication.shard);

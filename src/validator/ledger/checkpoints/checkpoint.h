@@ -94,10 +94,10 @@ struct NewCheckpoint {
   LogPosition at;
   // The chain, already stored. Empty: the shard has never changed, so only its lineage is truncated.
   std::vector<CheckpointName> objects;
-  std::size_t kept = 0;  // so many of the first objects are those of the shard's last checkpoint
+  std::optional<CheckpointName> last{};  // the newest object that the entry is known to have named
 };
 // Returns the shards whose entries now match. It skips those that this worker no longer owns at the given epoch. It also
-// skips those whose entries lack a kept object, which the store may have lost too, and adds them to `lost`.
+// skips those whose entries are older than `last`, because the store has lost writes, and adds them to `lost`.
 Task<Result<std::vector<protocol::ShardId>>> publish_checkpoint(Executor& executor, store::ObjectStore& store, Rng& rng,
                                                                 WorkerId self, std::size_t group,
                                                                 std::vector<NewCheckpoint> publications,

@@ -84,6 +84,7 @@ Task<Result<void>> Moves::hand_over(const std::vector<ShardId>& shards, WorkerId
   ZEF_CO_TRY_ASSIGN(const auto& ready,
                     decode_answer<TakeAnswer>(co_await receiver.call(offer, options_.prepare_time_max)));
   if (!ready.refused.empty()) co_return fail(ErrorKind::refused, ready.refused);
+  if (handlers_.is_repairing()) co_return fail(ErrorKind::refused, "this worker is repairing its store");
 
   const std::vector<ShardId> frozen = freeze(shards);
   if (frozen.empty()) co_return fail(ErrorKind::refused, "the shards have already left this worker");

@@ -8,6 +8,7 @@
 #include "base/mutant.h"
 #include "base/parallel.h"
 #include "ledger/map/map_objects.h"
+#include "ledger/objects/objects.h"
 #include "ledger/objects/parallel.h"
 #include "store/errors.h"
 #include "worker/state/slices.h"
@@ -353,6 +354,8 @@ Task<Result<bool>> Checkpointer::try_save(std::size_t group) {
     ZEF_CO_TRY(co_await ledger::put_checkpoint(parts_.executor, parts_.store, group, *object, bytes));
   }
   ZEF_CO_TRY(co_await await_anchor(records));
+  const auto has_new_tables = [this](const Taken& it) { return find(it) && find(it)->saved_tables != it.tables; };
+  if (std::ranges::any_of(taken, has_new_tables)) ZEF_CO_TRY(co_await check_slots());
   auto published = co_await publish(group, std::move(taken), object, books);
   if (published != true) co_return published;
   saved_up_to_[group] = up_to;
@@ -360,6 +363,35 @@ Task<Result<bool>> Checkpointer::try_save(std::size_t group) {
   saved_bytes_[group] = logged;
   drop_sparse_objects(group);
   co_return published;
+}
+
+// Lists the slots that no save has checked or replaced. A store that has lost a table with its last writes has also lost
+// the slot that names the table, and after the save nobody reads that slot. The final saves share one listing.
+Task<Result<void>> Checkpointer::check_slots() {
+  const ledger::Slot end = parts_.log.slots_confirmed();
+  if (checked_slots_ == end && scope_.running() == 0) co_return Result<void>{};
+  ledger::Slot from = end;
+  for (std::size_t group = 0; group < ledger::group_count; ++group)
+    if (owns_any_of(group)) from = std::min(from, saved_slots_[group]);
+  if (checked_slots_ > from) from = checked_slots_ - 1;  // that slot shows a loss since the last check
+  const auto key = [this](ledger::Slot slot) { return ledger::slot_key(parts_.self, slot); };
+  while (from < end) {
+    const auto list = [&] {
+      return ledger::list_objects(parts_.store, ledger::directory_of(key(0)), from == 0 ? "" : key(from - 1),
+                                  end - from);
+    };
+    ZEF_CO_TRY_ASSIGN(const auto& keys, co_await ledger::patiently(&parts_.executor, list));
+    if (keys.size() == end - from && keys.back() == key(end - 1)) break;
+    ZEF_CO_TRY_ASSIGN(const auto& head, co_await ledger::allowing_damage(ledger::read_head(parts_.store, parts_.self)));
+    if (!head || head->value.trim <= from) {
+      log::warning("worker", "the store has lost WAL slots of this worker, from {} or later", key(from));
+      if (parts_.on_lost_writes) parts_.on_lost_writes();
+      break;
+    }
+    from = head->value.trim;  // the collector has deleted the earlier ones
+  }
+  checked_slots_ = std::max(checked_slots_, end);
+  co_return Result<void>{};
 }
 
 // A5: a checkpoint is output too. One that a reverted worker published would outlive the slots that expose the revert.
@@ -388,6 +420,7 @@ Task<Result<bool>> Checkpointer::publish(std::size_t group, std::vector<Taken> t
     ZEF_CHECK(it.nothing_new || object);
     // An increment needs a base. The chain of a shard that has left no longer matters.
     ZEF_CHECK(it.nothing_new || it.whole || !chain.objects.empty() || find(it) == nullptr);
+    const auto last = chain.listing || chain.objects.empty() ? chain.listing : std::optional(chain.objects.back());
     chain.closed_lineage = false;
     if (!it.nothing_new) {
       if (it.whole) chain = {.epoch = it.epoch};
@@ -402,11 +435,9 @@ Task<Result<bool>> Checkpointer::publish(std::size_t group, std::vector<Taken> t
       if (object) chain.listing = *object;
       if (chain.listing) objects.push_back(*chain.listing);
     }
-    const bool names_object = object && !objects.empty() && objects.back() == *object;
-    if (names_object) listed.push_back(&it);
-    const std::size_t kept = objects.size() - (names_object ? 1 : 0);
+    if (object && !objects.empty() && objects.back() == *object) listed.push_back(&it);
     ZEF_CHECK(objects.size() <= ledger::checkpoint_objects_max || find(it) == nullptr);  // or the map cannot be decoded
-    publications.push_back({it.shard, it.epoch, *it.at, std::move(objects), kept});
+    publications.push_back({it.shard, it.epoch, *it.at, std::move(objects), last});
     next[it.shard] = std::move(chain);
   }
   if (mutant("stale_checkpoint"))  // what was saved before the shard left
@@ -436,7 +467,10 @@ Task<Result<bool>> Checkpointer::publish(std::size_t group, std::vector<Taken> t
   if (lost.empty()) co_return true;
   log::warning("worker", "the store has lost a checkpoint of {}. Saving {} shards from memory to repair that",
                ledger::group_key(group), lost.size());
-  for (const protocol::ShardId shard : lost) save_whole(shard);
+  for (const protocol::ShardId shard : lost) {
+    chains_.erase(shard);
+    save_whole(shard);
+  }
   if (parts_.on_lost_writes) parts_.on_lost_writes();
   co_return false;
 }

@@ -46,7 +46,7 @@ class Checkpointer {
     std::function<bool()> note_confirmed;
     Bookkeeper& books;
     std::function<void(std::size_t group)> on_unexpected_map{};  // the group is damaged, or names another owner
-    std::function<void()> on_lost_writes{};  // the store has lost a checkpoint that it had confirmed
+    std::function<void()> on_lost_writes{};  // the store has lost a checkpoint or a slot that it had confirmed
     ledger::WatermarkWriter* watermark = nullptr;
   };
   struct Metrics {
@@ -121,6 +121,7 @@ class Checkpointer {
   };
   Task<Result<void>> settle_doubt(std::size_t group);
   Task<Result<bool>> try_save(std::size_t group);
+  Task<Result<void>> check_slots();
   // A guard that blocks other saves of the group.
   struct Saving;
   Task<> run();
@@ -158,6 +159,7 @@ class Checkpointer {
   Event save_ended_;
   std::uint32_t next_number_ = 0;
   std::size_t next_group_ = 0;
+  ledger::Slot checked_slots_ = 0;  // see check_slots()
   MonotonicTime last_;
   std::uint64_t last_bytes_ = 0;
   ledger::Slot last_slots_ = 0;

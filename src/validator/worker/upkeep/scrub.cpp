@@ -82,17 +82,19 @@ Task<Result<void>> confirm_findings(Executor& executor, store::ObjectStore& stor
 
 }  // namespace
 
+void ScrubReport::add_books(protocol::ShardId shard, const ledger::BookList& list) {
+  for (const ledger::BookName& book : list) {
+    const std::string key = ledger::book_key(ledger::group_of(shard), book.worker, book.number);
+    books.emplace(key, book);
+    book_shards[key].push_back(shard);
+  }
+}
+
 Task<Result<ScrubReport>> scrub_shards(Executor& executor, store::ObjectStore& store,
                                        std::vector<ledger::OwnedShard> shards,
                                        std::map<ledger::WorkerId, ledger::Slot> open_ends) {
   ScrubReport report;
-  const auto list = [&](protocol::ShardId shard, const ledger::BookList& books) {
-    for (const ledger::BookName& book : books) {
-      const std::string key = ledger::book_key(ledger::group_of(shard), book.worker, book.number);
-      report.books.emplace(key, book);
-      report.book_shards[key].push_back(shard);
-    }
-  };
+  const auto list = std::bind_front(&ScrubReport::add_books, &report);
   const auto load = [&](protocol::ShardId id, const ledger::Checkpoint::Part& part) -> Result<void> {
     ZEF_TRY_ASSIGN(auto& tables, part.whole ? shard::tables_in_snapshot(part.state) : nullptr);
     if (tables) report.tables[id] = std::move(tables);

@@ -15,6 +15,8 @@ struct ScrubReport {
   std::map<std::string, ledger::BookName> books;                      // that the checkpoints list, by key; not read
   std::map<std::string, std::vector<protocol::ShardId>> book_shards;  // the shards that list each of those books
   std::map<protocol::ShardId, shard::Tables> tables;                  // the newest list of each shard; not read
+
+  void add_books(protocol::ShardId shard, const ledger::BookList& list);
 };
 
 // Verifies the checkpoints and the WAL slots of these entries. Open ranges end at `open_ends`.

@@ -9,6 +9,7 @@
 #include "ledger/map/map_objects.h"
 #include "ledger/objects/copies.h"
 #include "ledger/objects/objects.h"
+#include "ledger/objects/parallel.h"
 #include "ledger/ownership/fencing.h"
 #include "ledger/ownership/ownership.h"
 #include "tables/scan.h"
@@ -19,6 +20,10 @@ namespace zef::worker {
 using protocol::ShardId;
 
 namespace {
+
+constexpr int last_passes_max = 4;                    // for a repair that fails, or finds another loss
+constexpr std::size_t tables_repaired_max = 16;       // at a time
+constexpr std::size_t objects_listed_max = 1U << 20;  // a repair reads the objects beyond these
 
 // Whether `stored` is a version of the entry under which the shard was adopted.
 bool is_same_ownership(const ledger::ShardEntry& adopted, const ledger::ShardEntry& stored) {
@@ -62,6 +67,11 @@ void Scrubber::scrub_all_soon() {
   scrub_soon();
 }
 
+void Scrubber::repair_soon() {
+  repair_wanted_ = true;
+  scrub_soon();
+}
+
 void Scrubber::suspect(const tables::TableId& table) {
   if (suspect_tables_.try_emplace(table).second) wanted_.set();
 }
@@ -96,6 +106,7 @@ std::string Scrubber::damage() const {
   for (const auto& [table, why] : suspect_tables_)
     if (!why.empty()) return why;
   if (!unrepaired_.empty()) return unrepaired_;
+  if (is_repairing()) return "the store has lost objects, which this worker is repairing from memory. Keep it running";
   return damaged_books_.empty() ? unrepaired_before_ : damaged_books_.begin()->second;
 }
 
@@ -104,18 +115,20 @@ Task<> Scrubber::run() {
   if ((co_await schedule_.resume()).value_or(false)) scrub_soon();
   // Until its repair, a vote has only one record. The next full scrub repeats an attempt that fails.
   (void)co_await repair_ballot(parts_.store);
-  for (bool last = false; !last;) {
-    last = finishing_;
+  for (int last_passes = 0; last_passes == 0 || (is_repairing() && last_passes < last_passes_max);) {
+    const bool last = finishing_;
+    if (last && ++last_passes == 1) co_await check_newest_epoch();
     wanted_.reset();
     if (!last && (note_wanted_ || parts_.executor.now() >= next_scrub_)) co_await read_note();
     const MonotonicTime now = parts_.executor.now();
-    const bool full = !last && now >= next_scrub_ && !mutant("never_scrubs");
+    if (std::exchange(repair_wanted_, false) && !mutant("never_scrubs")) repairing_ = true;
+    const bool full = (repairing_ || (!last && now >= next_scrub_)) && !mutant("never_scrubs");
     if (now >= next_scrub_) next_scrub_ = now + period_;
     const Groups groups = std::exchange(wanted_groups_, {});
     Result<void> done;
     if (full) co_await schedule_.begin();
     if (full || groups.any()) done = co_await pass(full ? ~Groups() : groups, full);
-    if (full && done) schedule_.end();
+    if (full && done && !repair_wanted_) schedule_.end();
     resuming_ = false;
     if (done && std::ranges::any_of(suspect_tables_, [](const auto& it) { return it.second.empty(); }))
       done = co_await scrub_tables(false);
@@ -138,6 +151,16 @@ Task<> Scrubber::run() {
     if (!finishing_ && pause > Duration::zero()) co_await wanted_.wait_for(pause);
   }
   finished_.set();
+}
+
+// No checkpoint or slot need be lost together with an epoch. The newest one was written last.
+Task<> Scrubber::check_newest_epoch() {
+  const protocol::Epoch newest = parts_.network.newest().epoch;
+  if (newest == protocol::first_epoch) co_return;
+  const auto got = co_await ledger::get_object(parts_.store, ledger::epoch_key(newest));
+  if (!got || *got) co_return;
+  log::warning("worker", "{} was lost, and is being written again", ledger::epoch_key(newest));
+  repair_soon();
 }
 
 // The tables and books of this worker's shards that it could not repair.
@@ -257,6 +280,7 @@ Task<Result<bool>> Scrubber::repair_group(std::size_t group, std::vector<ledger:
   if (!written) co_return false;
   log::warning("worker", "{} was {}, and has been repaired from memory", key, stored ? "stale" : "damaged or missing");
   parts_.directory.refresh_soon();
+  repair_soon();
   ZEF_CO_TRY(co_await save_in_full(std::move(rewritten)));
   co_return false;
 }
@@ -281,55 +305,94 @@ Task<Result<void>> Scrubber::repair_objects(std::vector<ledger::OwnedShard> own)
     return scrub_shards(parts_.executor, parts_.store, std::move(entries),
                         {{parts_.self, parts_.log.slots_confirmed()}});
   };
-  ZEF_CO_TRY_ASSIGN(const auto& report, co_await scrub(std::move(own)));
+  ZEF_CO_TRY_ASSIGN(auto& report, co_await scrub(std::move(own)));
   if (!report.blocked.empty()) {
     std::vector<ShardId> shards;
     for (const auto& [shard, why] : report.blocked) shards.push_back(shard);
     const std::string& why = report.blocked.begin()->second.message;
     log::warning("worker", "{}. Saving {} shards from memory to repair that", why.substr(0, why.find(". ")),
                  shards.size());
+    repairing_ = true;
     ZEF_CO_TRY(co_await save_in_full(shards));
     ZEF_CO_TRY_ASSIGN(auto& entries, co_await ledger::read_entries(parts_.executor, parts_.store, shards));
     ZEF_CO_TRY_ASSIGN(const auto& again, co_await scrub(std::move(entries)));
     if (!again.blocked.empty()) unrepaired_ = again.blocked.begin()->second.message;
   }
+  if (repairing_) ZEF_CO_TRY(co_await repair_missing(report));
+  repairing_ = false;
   const bool all = std::exchange(everything_, false);
   ZEF_CO_TRY(co_await scrub_tables(true, all));
   ZEF_CO_TRY(co_await scrub_books(report, all));
+  if (repair_wanted_) {  // it has cut this scrub short
+    everything_ |= all;
+    co_return Result<void>{};
+  }
   unrepaired_before_.clear();
   if (const std::string left = damage(); !left.empty()) log::error("worker", "cannot repair {}", left);
   co_return Result<void>{};
+}
+
+// Finds the missing tables and books by listing them, because reading all can take hours, which a stop does not have.
+Task<Result<void>> Scrubber::repair_missing(ScrubReport& report) {
+  const auto list = [this](std::string_view prefix) {
+    return ledger::list_objects(parts_.store, std::string(prefix), "", objects_listed_max);
+  };
+  ZEF_CO_TRY_ASSIGN(const auto& table_keys, co_await list(tables::object_prefix));
+  parts_.shards.for_each([&](ShardId id, const ServedShard& owned) {
+    for (const shard::Table& table : tables::all_of(owned.shard.tables()))
+      for (const shard::Table::Block& block : table.blocks())
+        for (unsigned copy = 0; block.offset == 0 && copy < table.copies(); ++copy)
+          if (!std::ranges::binary_search(table_keys, tables::object_key({id, table.name()}, block.part, copy)))
+            suspect_tables_.try_emplace({id, table.name()});
+    if (!owned.listed_in) report.add_books(id, owned.books);  // the map may have lost them
+  });
+  ZEF_CO_TRY(co_await scrub_tables(false));
+  ZEF_CO_TRY_ASSIGN(const auto& book_keys, co_await list("books/"));
+  for (const auto& [key, book] : report.books)
+    if (!std::ranges::binary_search(book_keys, key)) parts_.books.suspects().insert(book.hash);
+  co_return co_await scrub_books(report, false);
+}
+
+// A stop and a repair do not wait for the objects whose turn it is.
+bool Scrubber::is_due(std::uint64_t random, std::uint64_t cycle, bool all) const {
+  return !finishing_ && !is_repairing() && (all || schedule_.is_due(random, cycle));
+}
+
+shard::Tables Scrubber::tables_of(ShardId shard) const {
+  const ServedShard* owned = parts_.shards.find(shard);
+  return owned != nullptr ? owned->shard.tables() : nullptr;
 }
 
 // A new suspect is read at once, and a damaged one in every full scrub.
 Task<Result<void>> Scrubber::scrub_tables(bool full, bool all) {
   if (!full)  // what a successor has deleted is no damage
     ZEF_CO_TRY(co_await ledger::allowing_damage(ledger::check_active(parts_.store, parts_.self, &parts_.executor)));
-  const auto tables_of = [this](ShardId id) {
-    const ServedShard* owned = parts_.shards.find(id);
-    return owned != nullptr ? owned->shard.tables() : nullptr;
-  };
-  for (std::uint16_t i = 0; i < protocol::shard_count; ++i) {
-    const shard::Tables list = tables_of(ShardId(i));
-    for (const shard::Table& table : tables::all_of(list)) {
-      const tables::TableId id{ShardId(i), table.name()};
-      const bool due = full && !finishing_ && (all || schedule_.is_due(id.name.nonce, ScrubSchedule::table_cycle));
-      const bool noted = full && noted_.contains({id.shard, id.name.nonce});
-      if (!due && !noted && !(suspect_tables_.contains(id) && (full || suspect_tables_.at(id).empty()))) continue;
-      suspect_tables_.try_emplace(id);  // what this scrub finds must not ask for another
-      auto read = co_await tables::scrub(parts_.tables, id.shard, table, tables::OnDamage::repair);
-      if (read)
-        suspect_tables_.erase(id);
-      else if (ledger::is_damage(read.error()))
-        suspect_tables_[id] = read.error().message;
-      else
-        co_return read;
-      if (!read && !full) log::error("worker", "cannot repair {}", read.error().message);
-    }
-  }
-  std::erase_if(suspect_tables_, [&](const auto& it) {
+  const auto scrub = [&](std::size_t i) { return scrub_tables_of(ShardId(static_cast<std::uint16_t>(i)), full, all); };
+  ZEF_CO_TRY(co_await ledger::run_until_error(parts_.executor, protocol::shard_count,
+                                              repairing_ ? tables_repaired_max : 1, scrub));
+  std::erase_if(suspect_tables_, [this](const auto& it) {
     return std::ranges::count(shard::names_of(tables_of(it.first.shard)), it.first.name) == 0;
   });
+  co_return Result<void>{};
+}
+
+Task<Result<void>> Scrubber::scrub_tables_of(ShardId shard, bool full, bool all) {
+  const shard::Tables list = tables_of(shard);
+  for (const shard::Table& table : tables::all_of(list)) {
+    const tables::TableId id{shard, table.name()};
+    const bool due = full && is_due(id.name.nonce, ScrubSchedule::table_cycle, all);
+    const bool noted = full && noted_.contains({id.shard, id.name.nonce});
+    if (!due && !noted && !(suspect_tables_.contains(id) && (full || suspect_tables_.at(id).empty()))) continue;
+    suspect_tables_.try_emplace(id);  // what this scrub finds must not ask for another
+    auto read = co_await tables::scrub(parts_.tables, id.shard, table, tables::OnDamage::repair);
+    if (read)
+      suspect_tables_.erase(id);
+    else if (ledger::is_damage(read.error()))
+      suspect_tables_[id] = read.error().message;
+    else
+      co_return read;
+    if (!read && !full) log::error("worker", "cannot repair {}", read.error().message);
+  }
   co_return Result<void>{};
 }
 
@@ -340,7 +403,7 @@ Task<Result<void>> Scrubber::scrub_books(const ScrubReport& report, bool all) {
   DamagedObjects findings;
   for (const auto& [key, book] : report.books) {
     const auto random = codec::Reader(book.hash.view()).fixed<std::uint64_t>();
-    const bool due = !finishing_ && (all || schedule_.is_due(random, ScrubSchedule::book_cycle));
+    const bool due = is_due(random, ScrubSchedule::book_cycle, all);
     const std::vector<ShardId>& shards = report.book_shards.at(key);
     const bool noted = std::ranges::any_of(shards, [&](ShardId id) { return noted_.contains({id, random}); });
     if (!due && !noted && !cleared.contains(book.hash)) continue;

@@ -41,13 +41,17 @@ class Scrubber {
 
   void scrub_soon();
   void scrub_all_soon();  // with every table and book
+  // For every sign that the store has lost writes. Starts a scrub that also looks for every table and book.
+  void repair_soon();
+  // Whether that scrub has yet to end. Until then, this worker's memory may hold the only copy of any object.
+  [[nodiscard]] bool is_repairing() const { return repair_wanted_ || repairing_; }
   // Checks the groups in which the directory differs from what this worker serves.
   void compare_with_directory();
   void check_group_soon(std::size_t group);
   void suspect(const tables::TableId& table);  // a read has found a damaged copy
   // Scrubs soon if an earlier owner has noted damage in a shard that has just arrived.
   void check_note_soon();
-  // Waits for the work that is pending, and starts no more.
+  // Waits for the work that is pending, including a repair, and starts no more.
   Task<> finish();
 
   // Whether it may still be covering the time of the last rest.
@@ -58,6 +62,7 @@ class Scrubber {
  private:
   using Groups = std::bitset<ledger::group_count>;
   Task<> run();
+  Task<> check_newest_epoch();
   Task<> read_note();
   Task<> write_note(bool rechecked);
   [[nodiscard]] DamagedObjects damaged_objects() const;
@@ -65,9 +70,13 @@ class Scrubber {
   Task<Result<bool>> repair_group(std::size_t group, std::vector<ledger::OwnedShard>& own);
   Task<Result<void>> save_in_full(std::vector<protocol::ShardId> shards);
   Task<Result<void>> repair_objects(std::vector<ledger::OwnedShard> own);
+  Task<Result<void>> repair_missing(ScrubReport& report);
   Task<Result<void>> scrub_books(const ScrubReport& report, bool all);
   Task<bool> repair_book(std::string key, ledger::BookName book);
   Task<Result<void>> scrub_tables(bool full, bool all = false);
+  Task<Result<void>> scrub_tables_of(protocol::ShardId shard, bool full, bool all);
+  [[nodiscard]] shard::Tables tables_of(protocol::ShardId shard) const;
+  [[nodiscard]] bool is_due(std::uint64_t random, std::uint64_t cycle, bool all) const;
   [[nodiscard]] std::optional<ledger::ShardGroup> last_good_copy(std::size_t group) const;
   [[nodiscard]] bool still_serves(const ledger::OwnedShard& one) const;
 
@@ -78,6 +87,8 @@ class Scrubber {
   Groups wanted_groups_;
   bool resuming_ = true;
   bool finishing_ = false;
+  bool repair_wanted_ = false;  // no scrub has begun since the last sign of lost writes
+  bool repairing_ = false;
   std::string unrepaired_;
   std::string unrepaired_before_;                     // by earlier scrubs: reported until one ends without finding it
   std::map<std::string, std::string> damaged_books_;  // by key

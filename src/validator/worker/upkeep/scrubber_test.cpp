@@ -220,6 +220,91 @@ TEST_F(Repair, the_collector_keeps_what_the_right_version_of_a_stale_group_needs
   expect_whole_after_a_crash();
 }
 
+// Delays the reads of tables, and so their repair.
+struct SlowTables final : store::ForwardingStore {
+  SlowTables(Executor& its_executor, std::unique_ptr<store::ObjectStore> inner)
+      : ForwardingStore(std::move(inner)), executor(its_executor) {}
+  Task<store::StoreResult<std::optional<store::Object>>> get(std::string key,
+                                                             std::optional<store::Range> range) override {
+    if (key.starts_with(tables::object_prefix)) co_await sleep_for(executor, std::chrono::seconds(10));
+    co_return co_await ForwardingStore::get(std::move(key), range);
+  }
+  Executor& executor;
+};
+
+// The store loses its last writes under a running worker.
+struct LostTail : testing::AnchoredWorkers {
+  // `home` serves all shards, and saves them once in each `period`.
+  void lose_tables(Duration period) {
+    validator.options().tables = {.cool_after = std::chrono::seconds(20), .rows_min = 1};
+    validator.options().checkpoints.every = period;
+    validator.start_all();
+    std::vector<protocol::ShardId> all;
+    for (const ShardReport& one : validator.find(other)->report().shards) all.push_back(one.shard);
+    ASSERT_TRUE(run(validator.find(other)->give(all, validator.find(home)->id())));
+    pass(5);
+    const Backup old = back_up();
+    pass(100);
+    ASSERT_EQ(validator.find(home)->metrics().working_rows, 0U);
+    restore(old);
+  }
+  void delay_repairs() {
+    validator.wrap_stores([this](std::unique_ptr<store::ObjectStore> inner) {
+      return std::make_unique<SlowTables>(executor, std::make_unique<ledger::ExternalAnchor>(std::move(inner), anchor));
+    });
+  }
+  bool reports_damage() {
+    return std::ranges::count(validator.find(home)->faults(), std::string(cause::damage), &WorkerFault::cause) > 0;
+  }
+  void expect_whole_after_a_stop() {
+    stop(home);
+    std::set<std::string> found;
+    EXPECT_TRUE(run(scrub_store(executor, joined, rng, found)));
+    EXPECT_THAT(found, ::testing::IsEmpty());
+  }
+};
+
+TEST_F(LostTail, a_stop_rewrites_the_tables_of_a_lost_checkpoint) {
+  lose_tables(std::chrono::seconds(2));
+  expect_whole_after_a_stop();
+}
+
+TEST_F(LostTail, a_stop_rewrites_tables_that_no_checkpoint_had_listed) {
+  lose_tables(std::chrono::hours(1));
+  expect_whole_after_a_stop();
+}
+
+TEST_F(LostTail, a_worker_reports_damage_and_keeps_its_shards_until_its_repair_ends) {
+  delay_repairs();
+  lose_tables(std::chrono::seconds(2));
+  ASSERT_TRUE(votes(5));
+  pass(5);
+  EXPECT_TRUE(reports_damage());
+  const auto given = run(validator.find(home)->give({shard}, validator.find(other)->id()));
+  ASSERT_FALSE(given);
+  EXPECT_THAT(given.error().message, ::testing::HasSubstr("repairing"));
+  pass(200);
+  EXPECT_FALSE(reports_damage());
+  EXPECT_FALSE(bucket.list(fmt::format("tables/{:04}/", shard.value()), "", 1)->empty());
+}
+
+TEST_F(LostTail, a_lost_book_is_reported_also_by_the_next_worker) {
+  validator.options().checkpoints.every = std::chrono::seconds(1);
+  validator.start(home);
+  pass(5);
+  const Backup old = back_up();
+  pay_times(1);
+  pass(5);
+  restore(old);
+  pay_times(1);  // its save is a full one
+  pass(5);
+  EXPECT_TRUE(reports_damage());
+  stop(home);
+  validator.start(home);
+  pass(1);
+  EXPECT_TRUE(reports_damage());
+}
+
 // Holds the creation of the anchor's `owners` until `released` is set.
 struct HoldingStore final : store::ForwardingStore {
   HoldingStore(Executor& executor, store::ObjectStore& inner) : ForwardingStore(inner), released(executor) {}
