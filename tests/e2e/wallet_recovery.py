@@ -107,6 +107,24 @@ class Recovery(unittest.TestCase):
             refused = run(*watch, *self.files(name))
             self.assertEqual((refused.out, "has an owner that this wallet" in refused.err), ("", True), refused)
 
+    def test_watch_prints_no_payment_to_a_group_that_outvotes_the_wallet_until_it_is_adopted(self):
+        self.create("outvoted")
+        account = self.gift("outvoted", 50_000)
+        self.do("outvoted", "adopt", account)
+        self.do("outvoted", "backup", f"{self.directory}/sharer")
+        watch = ("wallet", "watch", account, "--once", "--cursor", f"{self.directory}/shared", *self.files("outvoted"))
+        done(*watch)
+        ours, theirs = (self.do(name, "key")["checked_key"] for name in ("sharer", "bank"))
+        self.do("sharer", "share", account, "--member", ours, "--member", theirs, "--threshold", 2)
+        self.do("bank", "transfer", 0, account, 2500)
+        wait_until(lambda: run(*watch).status != 0, "the payment arrives")
+        self.assertTrue(self.do("outvoted", "sync")["accounts"][0]["given_away"])
+        self.assertTrue(self.do("outvoted", "show")["accounts"][0]["outvoted"])
+        self.assertEqual(run(*watch).out, "")
+        self.do("outvoted", "adopt", account)
+        self.do("outvoted", "key")
+        self.assertIn("from account 0", done(*watch).out)
+
     def test_passphrases_change(self):
         self.create("guarded")
         new = self.private("passphrase", "another one\n")

@@ -273,6 +273,7 @@ codec::Json account_json(const wallet::AccountView& account) {
       {"locked_into", codec::to_json(account.locked_into)},
       {"pending", account.pending ? request_json(account.sequel.value_or(*account.pending)) : codec::Json(nullptr)}};
   if (account.group) json["group"] = group_json(*account.group);
+  if (account.outvoted) json["outvoted"] = true;
   if (account.watched) json["watch_only"] = true;
   if (account.approved) json["approved"] = request_json(*account.approved);
   return json;
@@ -326,8 +327,10 @@ std::string status_text(const wallet::AccountView& account, const Currency& curr
   std::string text = account.chain.closed ? "closed" : "open";
   if (!account.announced)
     text = "being opened";
-  else if (account.archived && (account.held() || account.watched))
+  else if (account.archived && account.is_ours())
     text = "closed";
+  else if (account.outvoted)
+    text = "given away to a group, not adopted";
   else if (account.group && !account.chain.closed)
     text = fmt::format("shared, {} of {}", account.group->threshold, account.group->keys.size());
   else if (!account.owned && !account.chain.closed)

@@ -50,7 +50,11 @@ struct AccountView {
   // The second request of an unfinished payment to a key, or of a first cheque, until it is signed. `pending` is the empty
   // opening before it, and then this request.
   std::optional<Request> sequel{};
+  // Whether `group` can block this wallet, and the user has not accepted it (file/wallet_file_groups.cpp).
+  bool outvoted = false;
 
+  // Returns whether money that the account receives is the user's. Whatever invites or reports payments depends on this.
+  [[nodiscard]] bool is_ours() const { return watched || (held() && !outvoted); }
   // Returns whether the wallet can act for the account, as its owner or as a member of its group.
   [[nodiscard]] bool held() const { return owned || (group && !chain.closed); }
   // Returns whether the account is shared and the wallet's own keys do not reach the group's threshold.
@@ -138,7 +142,7 @@ class Accounts {
 
   [[nodiscard]] Result<std::vector<AccountView>> all();
   [[nodiscard]] Result<AccountView> view(const Uid& uid);
-  // Returns the accounts that another wallet has given away or closed, unless finish_rekey() has reported them.
+  // Returns the accounts that another wallet has closed, or given away or to a group that outvotes this one, unless finish_rekey() has reported them.
   [[nodiscard]] Result<std::vector<AccountView>> lost_accounts();
   // Returns the accounts whose keys a replaced phrase derives. discover() moves them. Needs the keys unlocked.
   [[nodiscard]] Result<std::vector<Uid>> exposed_accounts();
@@ -191,8 +195,8 @@ class Accounts {
 
   // Adds an account that now belongs to this wallet. Its owner may be a key from make_key() or import_key(), or one of
   // the phrase's next keys, which another copy of the wallet has generated. It may also be a group with such a key, if
-  // the group is described in the account's history. Fails with `not_owner` for any other owner, and with `closed` or
-  // `not_found` if the account is not open.
+  // the group is described in the account's history. That accepts the group (AccountView::outvoted). Fails with
+  // `not_owner` for any other owner, and with `closed` or `not_found` if the account is not open.
   [[nodiscard]] Task<Outcome<AccountView>> adopt(Uid account, std::string label = {});
   // Updates the account's state and history from the validators, and verifies each new credit by its certificate. If
   // another copy of the wallet has given the account a new key of the phrase, or has opened accounts from it, an
@@ -240,6 +244,8 @@ class Accounts {
   // Moves nothing. With `exposed`, the accounts of replaced phrases go there and not into the wallet.
   [[nodiscard]] Task<Outcome<Discovery>> discover_up_to(std::size_t dust_max, KeyNumber keys_ahead = usual_key_gap,
                                                         std::vector<ChainState>* exposed = nullptr);
+  // Works like adopt() for an account that the user has not chosen, and so accepts no group.
+  [[nodiscard]] Task<Outcome<AccountView>> take_in(Uid account, std::string label = {});
   // Takes in a change of the account's owner that another wallet has made.
   [[nodiscard]] Task<Outcome<void>> follow_owner(Uid account);
   // Keys::check_phrase() after a read of the phrase's richest account, which a rekey moves first. Fails with `not_owner`.

@@ -37,9 +37,9 @@ std::string_view name_of(Custody custody) {
 
 Custody custody_of(const wallet::AccountView& view) {
   if (view.chain.closed) return Custody::closed;
+  if (!view.is_ours()) return Custody::taken;
   if (view.group) return Custody::shared;
-  if (view.watched) return Custody::watched;
-  return view.owned ? Custody::owned : Custody::taken;
+  return view.watched ? Custody::watched : Custody::owned;
 }
 
 Task<Outcome<Holding>> CustodyCheck::read(Uid account) {
@@ -86,7 +86,7 @@ Task<Outcome<Holding>> CustodyCheck::judge(Uid account, Outcome<AccountSummary> 
   co_return newest.holding;
 }
 
-// Synchronising recognises further keys of the phrase, and adopting finds the description of a group.
+// Synchronising recognises further keys of the phrase, and take_in() finds the description of a group.
 Task<Outcome<Custody>> CustodyCheck::examine_new_owner(AccountSummary state) {
   wallet::Wallet& ours = *session_.wallet;
   const auto synced = co_await ours.accounts().sync(state.account);
@@ -94,7 +94,7 @@ Task<Outcome<Custody>> CustodyCheck::examine_new_owner(AccountSummary state) {
   ZEF_CO_TRY_ASSIGN(const auto& view, wallet::or_storage(ours.accounts().view(state.account)));
   if (view.chain.next >= state.next && !is_lost(custody_of(view))) co_return custody_of(view);
   if (!synced && view.pending) co_return std::unexpected(synced.error());
-  const auto adopted = co_await ours.accounts().adopt(state.account);
+  const auto adopted = co_await ours.accounts().take_in(state.account);
   if (adopted && adopted->chain.next >= state.next) co_return custody_of(*adopted);
   if (adopted) co_return owner_is_changing(state.account);
   if (adopted.error().kind == FailureKind::closed) co_return Custody::closed;

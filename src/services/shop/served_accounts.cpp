@@ -4,7 +4,6 @@
 
 #include "base/log.h"
 #include "base/parallel.h"
-#include "wallet/file/wallet_file.h"
 
 namespace zef::shop {
 
@@ -45,14 +44,6 @@ bool ServedAccounts::was_served(const Uid& account) const {
   return saved_.contains(fmt::format(" {} ", account.text()));
 }
 
-Custody ServedAccounts::unless_outvoted(const Uid& account, Custody custody) {
-  if (custody != Custody::shared) return custody;
-  const auto view = session_.wallet->accounts().view(account);
-  const auto adopted = session_.wallet->file().read_setting(wallet::setting::adopted(account));
-  return view && adopted && (!view->needs_approvals() || *adopted == view->chain.owner.hex()) ? custody
-                                                                                              : Custody::taken;
-}
-
 Result<void> ServedAccounts::load() {
   ZEF_TRY_SET(saved_, file_.setting(served_setting));
   ZEF_TRY_ASSIGN(const auto& lost, session_.wallet->accounts().lost_accounts());
@@ -66,18 +57,15 @@ Result<void> ServedAccounts::add_found(const std::optional<Uid>& invoiced) {
   const bool only_watches = std::ranges::all_of(views, &wallet::AccountView::watched);
   for (const wallet::AccountView& view : views) {
     if (is_lost(custody_of(view)) || ignored_.contains(view.uid) || accounts_.contains(view.uid)) continue;
-    if (is_lost(unless_outvoted(view.uid, custody_of(view)))) {
-      if (was_served(view.uid)) record(view.uid, Custody::taken);
-    } else if (!view.watched || only_watches || view.uid == invoiced || was_served(view.uid)) {
+    if (!view.watched || only_watches || view.uid == invoiced || was_served(view.uid))
       accounts_.emplace(view.uid, custody_of(view));
-    }
   }
   for (const wallet::AccountView& view : views) note(view);
   return save();
 }
 
 void ServedAccounts::note(const wallet::AccountView& view) {
-  if (!view.announced || !accounts_.contains(view.uid) || is_lost(unless_outvoted(view.uid, custody_of(view)))) return;
+  if (!view.announced || !accounts_.contains(view.uid) || is_lost(custody_of(view))) return;
   std::uint64_t& known = operations_[view.uid];
   known = std::max(known, view.chain.next.value());
 }
@@ -108,7 +96,7 @@ void ServedAccounts::record(const Uid& account, Custody custody) {
 }
 
 void ServedAccounts::record(const Uid& account, const Holding& holding) {
-  record(account, unless_outvoted(account, holding.custody));
+  record(account, holding.custody);
   if (const auto known = operations_.find(account); known != operations_.end() && !is_lost(accounts_.at(account)))
     known->second = std::max(known->second, holding.next.value());
 }

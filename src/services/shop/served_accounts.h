@@ -4,9 +4,6 @@
 // watch-only account is served from its first invoice on: it may be a treasury, whose income is no sale. An account that another wallet takes or closes stays in the list as
 // lost, also across restarts, until the operator runs `zef wallet rekey` or ignores the account.
 //
-// A thief who has the wallet's key can give an account to a group in which that key is outvoted. So an account that the
-// wallet cannot sign for alone counts as taken, unless it had that group at the first start or the operator has adopted it.
-//
 // Thread rule: the loop's thread.
 #pragma once
 
@@ -51,7 +48,6 @@ class ServedAccounts {
 
  private:
   [[nodiscard]] bool was_served(const protocol::Uid& account) const;
-  [[nodiscard]] Custody unless_outvoted(const protocol::Uid& account, Custody custody);
   void record(const protocol::Uid& account, Custody custody);
   void record(const protocol::Uid& account, const Holding& holding);
   Result<void> save();

@@ -240,11 +240,7 @@ Result<std::unique_ptr<ShopFile>> open_state_file(wallet::Session& session, cons
                             path.string()));
   ZEF_TRY_ASSIGN(auto& file, ShopFile::open(path, session.network.id));
   ZEF_TRY(session.wallet->set_shop_file(path));
-  if (served) return std::move(file);
-  ZEF_TRY_ASSIGN(const auto& views, session.wallet->accounts().all());
-  for (const wallet::AccountView& view : views)
-    if (view.needs_approvals()) ZEF_TRY(ours.put_setting(wallet::setting::adopted(view.uid), view.chain.owner.hex()));
-  ZEF_TRY(ours.put_setting(wallet::setting::served, "1"));
+  if (!served) ZEF_TRY(ours.put_setting(wallet::setting::served, "1"));
   return std::move(file);
 }
 

@@ -31,8 +31,7 @@ struct ShopOptions {
   bool batch = false;                 // payments that wait together share a transfer
 };
 
-// Opens the wallet's state file, and creates it only at the wallet's first start. That start accepts the wallet's
-// shared accounts as they are (served_accounts.h). not_found: the file is missing.
+// Opens the wallet's state file, and creates it only at the wallet's first start. not_found: the file is missing.
 [[nodiscard]] Result<std::unique_ptr<ShopFile>> open_state_file(wallet::Session& session,
                                                                 const std::filesystem::path& path);
 

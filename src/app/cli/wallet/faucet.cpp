@@ -52,7 +52,7 @@ Exit get_test_money(const WalletFaucetFlags& flags) {
                  session->query("verifying the grant", shop::verify_grant(*session->quorum, target, claimed)));
   if (opens)
     if (const auto adopted =
-            session->run("adopting the account", session->wallet->accounts().adopt(grant.account, flags.label));
+            session->run("adopting the account", session->wallet->accounts().take_in(grant.account, flags.label));
         !adopted)
       return reject(adopted.error(), "; repeat the command");
   codec::Json json = {

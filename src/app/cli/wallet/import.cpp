@@ -80,7 +80,7 @@ void import_accounts(WalletSession& session, const std::vector<Uid>& uids, const
     auto view = session.wallet->accounts().view(uid);
     const bool here = view && view->owned && view->chain.owner == key;
     if (!here) {  // what is here may have a pending operation, which is to stay
-      auto adopted = session.run("querying account " + uid.text(), session.wallet->accounts().adopt(uid));
+      auto adopted = session.run("querying account " + uid.text(), session.wallet->accounts().take_in(uid));
       if (!adopted && adopted.error().kind == client::FailureKind::unavailable) imported.unanswered = adopted.error();
       if (!adopted) continue;  // closed, or another key's
       view = std::move(*adopted);

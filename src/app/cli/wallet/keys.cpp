@@ -95,7 +95,7 @@ Exit show_phrase(const WalletKeyFlags& flags) {
   ZEF_TRY_ASSIGN(const auto& accounts, wallet.accounts().all());
   std::vector<std::string> others;  // that the phrase alone does not bring back
   for (const wallet::AccountView& account : accounts)
-    if (account.held() && !account.by_phrase) others.push_back(account.uid.text());
+    if (account.held() && !account.outvoted && !account.by_phrase) others.push_back(account.uid.text());
   print_err("anyone who has this phrase can spend this wallet's money; keep it on paper and do not share it\n");
   if (flags.json)
     print_json({{"phrase", phrase_json(*phrase)}, {"not_covered", others}});

@@ -52,10 +52,11 @@ Exit list(const NameFlags& flags, WalletSession& session) {
                protocol::format_address(session.network.id, payee)});
     names.push_back(json_with(name_json(session.network.id, payee, name), {{"mine", mine}}));
   };
-  for (const auto& account : accounts) add({account.uid}, account.label, account.held() || account.chain.closed);
+  for (const auto& account : accounts)
+    add({account.uid}, account.label, (account.held() && !account.outvoted) || account.chain.closed);
   for (const auto& contact : contacts) {
     const auto view = wallet.accounts().view(contact.account);  // it may have come into the wallet since it was named
-    add(contact.payee(), contact.name, view && view->held());
+    add(contact.payee(), contact.name, view && view->held() && !view->outvoted);
   }
   return flags.print({{"ok", true}, {"names", std::move(names)}}, table.text());
 }

@@ -77,7 +77,9 @@ void print_recovery(const RestoreFlags& flags, const WalletSession& session, con
   std::string text = fmt::format("{}\nrestored {} with a total of {} into {}\n", table.text(),
                                  counted(found.accounts.size(), "account"), flags.currency.format(sum), file.string());
   if (!shared.empty())
-    text += fmt::format("shared with other members, and not part of the total: {}\n", list_of(shared));
+    text += fmt::format(
+        "shared with other members, and not part of the total: {}; 'zef wallet adopt' accepts their groups\n",
+        list_of(shared));
   if (!found.gone.empty())
     text += fmt::format("no longer this phrase's, because closed or with another owner: {}\n",
                         counted(found.gone.size(), "account"));

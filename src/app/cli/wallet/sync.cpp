@@ -34,8 +34,6 @@ Exit adopt_account(const SyncFlags& flags) {
                  session->run("adopting the account", flags.watch_only ? shared.watch(uid, group, flags.label)
                                                       : group          ? shared.adopt(uid, *group, flags.label)
                                                               : session->wallet->accounts().adopt(uid, flags.label)));
-  if (adopted.group)
-    ZEF_TRY(session->wallet->file().put_setting(wallet::setting::adopted(uid), adopted.chain.owner.hex()));
   if (adopted.group && !flags.json)
     print_out("The account is shared; compare these keys with their holders. {}",
               group_text(*adopted.group, adopted.members));
@@ -211,7 +209,12 @@ Exit sync(const SyncFlags& flags) {
       continue;
     }
     ZEF_TRY_ASSIGN(const auto& view, session->wallet->accounts().view(uids[i]));
-    const bool is_gone = !view.held() && !view.watched && !view.chain.closed;
+    const bool is_gone = !view.is_ours() && !view.chain.closed;
+    if (view.outvoted)
+      print_err(
+          "warning: account {0} belongs to a group that outvotes this wallet; check its members with 'zef wallet "
+          "show {0}', and run 'zef wallet adopt {0}' only if you trust them\n",
+          uid);
     accounts.push_back(json_with(
         session->with_addresses({{"account", uid}, {"given_away", is_gone}}),
         members_json<&SyncReport::balance, &SyncReport::received, &SyncReport::executed, &SyncReport::unverified>(

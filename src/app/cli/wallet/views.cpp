@@ -75,6 +75,7 @@ Result<AccountView> current_view(wallet::Wallet& wallet, const protocol::Network
   ZEF_TRY_ASSIGN(const bool has_key, wallet.keys().has_key(view.chain.owner));
   view.owned = has_key && !view.chain.closed;
   if (view.group && protocol::group_key(*view.group) != view.chain.owner) view.group.reset();
+  view.outvoted &= view.group.has_value();
   view.watched &= view.chain.owner == view.public_key;
   return view;
 }
@@ -132,10 +133,10 @@ Result<void> show_one(WalletSession& session, const AccountView& stored, const S
   }
   if (view.owned && view.announced)
     shown.sum += balance;
-  else if (view.held() && view.announced)
-    ++shown.shared;
   else if (view.watched)
     ++shown.watched;
+  else if (view.is_ours() && view.announced)
+    ++shown.shared;
   else if (view.announced && balance > 0)
     ++shown.foreign;
   if (view.group)

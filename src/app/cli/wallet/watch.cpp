@@ -35,7 +35,7 @@ Result<std::vector<protocol::Uid>> watched(const WatchFlags& flags) {
   ZEF_TRY_ASSIGN(const auto& session, WalletSession::open(flags, Reach::offline, Keys::locked));
   ZEF_TRY_ASSIGN(const auto& views, session->wallet->accounts().all());
   for (const wallet::AccountView& view : views)
-    if (view.held() || view.watched) uids.push_back(view.uid);
+    if (view.is_ours()) uids.push_back(view.uid);
   if (uids.empty()) return invalid_usage("the wallet has no open accounts; specify the accounts to watch");
   return uids;
 }
@@ -74,10 +74,10 @@ Task<client::Outcome<void>> check_owner(const WatchFlags& flags, WalletSession& 
   if (!state) co_return std::unexpected(state.error());
   const bool has_left =
       state->closed || (state->owner && state->owner != view.chain.owner && state->next > view.chain.next);
-  if ((view.held() || view.watched) && !has_left) co_return client::Outcome<void>{};
+  if (view.is_ours() && !has_left) co_return client::Outcome<void>{};
   co_return client::failed(
       client::FailureKind::not_owner,
-      fmt::format("account {} was paid, but is closed or has an owner that this wallet does not know; run "
+      fmt::format("account {} was paid, but is closed or has an owner that this wallet has not accepted; run "
                   "'zef wallet sync', and stop watching the account if it is no longer yours",
                   view.uid.text()));
 }

@@ -21,6 +21,7 @@ Result<void> add_group(WalletFile& file, AccountView& view) {
   view.group = std::move(shared->group);
   view.members = std::move(shared->members);
   view.by_phrase = shared->by_phrase;
+  if (!view.chain.closed) ZEF_TRY_SET(view.outvoted, file.is_outvoted(view.uid, view.chain.owner));
   ZEF_TRY_ASSIGN(auto& approved, file.approved(view.uid, view.chain.next));
   const auto open = std::ranges::find(approved, view.chain.head, &Request::previous);
   if (open != approved.end()) view.approved = std::move(*open);
@@ -208,7 +209,7 @@ Result<std::vector<AccountView>> Accounts::lost_accounts() {
   ZEF_TRY_ASSIGN(auto& views, all());
   std::vector<AccountView> lost;
   for (AccountView& view : views) {
-    if (view.held() || view.watched) continue;
+    if (view.is_ours()) continue;
     ZEF_TRY_ASSIGN(const bool is_lost, file_.is_lost(view.uid));
     if (is_lost) lost.push_back(std::move(view));
   }

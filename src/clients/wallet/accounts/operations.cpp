@@ -43,7 +43,14 @@ Task<Outcome<Completed>> Accounts::give(Uid account, PublicKey new_owner) {
   co_return completed;
 }
 
-Task<Outcome<AccountView>> Accounts::adopt(Uid account_uid, std::string label) {
+Task<Outcome<AccountView>> Accounts::adopt(Uid account, std::string label) {
+  ZEF_CO_TRY_ASSIGN(auto& added, co_await take_in(account, std::move(label)));
+  if (added.group) ZEF_CO_TRY(or_storage(file_.accept_group(account, added.chain.owner)));
+  added.outvoted = false;
+  co_return std::move(added);
+}
+
+Task<Outcome<AccountView>> Accounts::take_in(Uid account_uid, std::string label) {
   if (!drivers_.is_connected()) co_return failed(FailureKind::unavailable, not_connected);
   ZEF_CO_TRY_ASSIGN(const auto& summary, co_await read_open_account(drivers_.quorum(), account_uid));
   ZEF_CO_TRY_ASSIGN(const auto& mine, co_await learn_owner(account_uid, summary.next, *summary.owner));

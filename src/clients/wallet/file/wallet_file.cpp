@@ -20,9 +20,14 @@ constexpr std::string_view request_columns = "request, signed_order, proof, stat
 Result<void> update_chain(Database& database, const ChainState& chain) {
   ZEF_TRY(database.run(
       "INSERT OR REPLACE INTO settings SELECT ?, hex(owner) FROM accounts AS a WHERE uid = ? AND owner != ? AND "
-      "(EXISTS (SELECT 1 FROM keys WHERE public_key = a.owner) OR EXISTS (SELECT 1 FROM owning_groups WHERE owner = "
-      "a.owner))",
+      "(EXISTS (SELECT 1 FROM keys WHERE public_key = a.owner) OR "
+      "EXISTS (SELECT 1 FROM settings WHERE name = 'accepted ' || a.uid || ' ' || lower(hex(a.owner))))",
       setting::former_owner(chain.account), chain.account.text(), chain.owner.view()));
+  if (database.changed_rows() == 1)
+    ZEF_TRY(
+        database.run("DELETE FROM settings WHERE name = (SELECT 'accepted ' || uid || ' ' || lower(hex(owner)) FROM "
+                     "accounts WHERE uid = ?)",
+                     chain.account.text()));
   if (chain.synced)
     ZEF_TRY(database.run("DELETE FROM settings WHERE name = ? AND EXISTS (SELECT 1 FROM keys WHERE public_key = ?)",
                          setting::unconfirmed(chain.account), chain.owner.view()));
@@ -207,6 +212,7 @@ Result<void> WalletFile::insert_order(const SavedOrder& order) {
                                                 request.sequence_number.value(), uid));
   if (std::holds_alternative<LockInto>(request.operation)) return keep_lock(order);
   if (std::holds_alternative<StartInstance>(request.operation)) return keep_start(request);
+  ZEF_TRY(accept_new_group(*database_, request));
   // A child of this wallet: known, with its key, before the network hears of it.
   const auto* open = std::get_if<OpenAccount>(&request.operation);
   if (!open) return {};

@@ -135,7 +135,7 @@ inline constexpr std::string_view repeated_keys = "repeated_keys";  // how often
 inline std::string other_signer(const Uid& account) { return "other_signer " + account.text(); }
 // The next sequence number of a genesis account when it entered the wallet, unless that was 0.
 inline std::string entered(const Uid& account) { return "entered " + account.text(); }
-// The last key or group of this wallet that the account has left, in upper-case hexadecimal.
+// The last key or accepted group of this wallet that the account has left, in upper-case hexadecimal.
 inline std::string former_owner(const Uid& account) { return "former_owner " + account.text(); }
 // Marks an account that a history has shown to be the wallet's, until a sync finds that it still is.
 inline std::string unconfirmed(const Uid& account) { return "unconfirmed " + account.text(); }
@@ -145,8 +145,6 @@ inline std::string reported(const Uid& account) { return "reported " + account.t
 inline std::string all_tags_indexed(const Uid& account) { return "all_tags_indexed " + account.text(); }
 // Present for a watch-only account: its last known owner, a key or a group, as hexadecimal BCS.
 inline std::string watched(const Uid& account) { return "watched " + account.text(); }
-// The key of the group, in hexadecimal, with which the user has last accepted a shared account.
-inline std::string adopted(const Uid& account) { return "adopted " + account.text(); }
 // Present for an account that was closed (AccountView::archived).
 inline std::string archived(const Uid& account) { return "archived " + account.text(); }
 // The stub key, in hexadecimal, for which the account is known to have opened a stub (cheque_stubs.h).
@@ -221,6 +219,7 @@ class WalletFile final : public AccountStorage, public ProofSource {
   [[nodiscard]] Result<void> put_phrase_keys(const std::vector<PhraseKey>& keys);
   [[nodiscard]] Result<void> put_account(const ChainState& chain, const std::string& label);
   [[nodiscard]] Result<void> put_group(const Group& group);  // a key in the file must be a member
+  [[nodiscard]] Result<void> accept_group(const Uid& account, const PublicKey& owner);
   [[nodiscard]] Result<void> set_label(const Uid& account, const std::string& label);
   [[nodiscard]] Result<void> mark_loss_reported(const ChainState& chain);
   // Without an account: forgotten.
@@ -254,11 +253,12 @@ class WalletFile final : public AccountStorage, public ProofSource {
   [[nodiscard]] Result<std::optional<PublicKey>> last_new_owner(const Uid& account, SequenceNumber below);
   // Of an account that the wallet no longer controls (wallet_file_losses.cpp).
   [[nodiscard]] Result<bool> is_lost(const Uid& account);
-  // The lost accounts that went from a key of the current phrase to an owner that the wallet does not know.
+  // The lost accounts that went from a key of the current phrase to an unknown owner, or to a group that outvotes it.
   [[nodiscard]] Result<std::vector<Uid>> taken_from_phrase();
   [[nodiscard]] Result<std::uint64_t> count_unsaved_keys();
   [[nodiscard]] Result<std::vector<StoredAccount>> accounts();
   [[nodiscard]] Result<std::optional<StoredAccount>> account(const Uid& uid);
+  [[nodiscard]] Result<bool> is_outvoted(const Uid& account, const PublicKey& owner);  // wallet_file_groups.cpp
   [[nodiscard]] Result<std::optional<StoredGroup>> group(const crypto::PublicKey& owner);
   [[nodiscard]] Result<std::vector<Group>> groups();
   [[nodiscard]] Result<std::optional<StoredRequest>> unfinished(const Uid& uid);  // signed or certified

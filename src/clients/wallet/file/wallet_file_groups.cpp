@@ -1,6 +1,12 @@
 // Shared accounts in the wallet's file: the groups of its keys, and the requests that it has approved (S6).
+//
+// A thief who has the wallet's key can give an account to a group in which that key is outvoted. So a group whose
+// threshold the wallet's keys do not reach must be accepted for each account: by adopting the account, or by signing or
+// approving the request that gives it to the group. The setting "accepted UID OWNER" records that, until the account
+// leaves the group.
 #include <fmt/core.h>
 
+#include "client/account/order_file.h"
 #include "wallet/file/wallet_file.h"
 #include "wallet/file/wallet_rows.h"
 
@@ -9,7 +15,29 @@ namespace {
 
 Result<Group> read_group(const Statement& row) { return decoded<Group>(row.bytes(0), "a group"); }
 
+std::string accepted_setting(const Uid& account, const PublicKey& owner) {
+  return fmt::format("accepted {} {}", account.text(), owner.hex());
+}
+
 }  // namespace
+
+Result<void> accept_new_group(Database& database, const Request& request) {
+  const PublicKey* owner = new_owner_of(request.operation);
+  if (owner == nullptr) return {};
+  const auto* open = std::get_if<OpenAccount>(&request.operation);
+  return database.run("INSERT OR IGNORE INTO settings SELECT ?, '' FROM owning_groups WHERE owner = ?",
+                      accepted_setting(open != nullptr ? open->new_id : request.account, *owner), owner->view());
+}
+
+Result<void> WalletFile::accept_group(const Uid& account, const PublicKey& owner) {
+  return put_setting(accepted_setting(account, owner), "");
+}
+
+Result<bool> WalletFile::is_outvoted(const Uid& account, const PublicKey& owner) {
+  ZEF_TRY_ASSIGN(const auto& shared, group(owner));
+  ZEF_TRY_ASSIGN(const auto& accepted, read_setting(accepted_setting(account, owner)));
+  return shared && shared->members.size() < shared->group.threshold && !accepted;
+}
 
 Result<void> insert_group(Database& database, const Group& group) {
   return database.run("INSERT OR IGNORE INTO owning_groups VALUES (?,?)", group_key(group).view(),
@@ -51,6 +79,7 @@ Result<std::vector<Request>> WalletFile::approved(const Uid& account, SequenceNu
 // Approvals of numbers that are used can do nothing any more.
 Result<void> WalletFile::save_approval(const Request& request) {
   return write_now([&]() -> Result<void> {
+    ZEF_TRY(accept_new_group(*database_, request));
     const std::string uid = request.account.text();
     ZEF_TRY(database_->run("DELETE FROM approvals WHERE uid = ? AND number < (SELECT next FROM accounts WHERE uid = ?)",
                            uid, uid));

@@ -51,13 +51,18 @@ Result<std::vector<Uid>> WalletFile::taken_from_phrase() {
       const auto& left,
       database_->all("SELECT uid FROM accounts JOIN settings ON name = 'former_owner ' || uid "
                      "WHERE value IN (SELECT hex(public_key) FROM phrase_keys) "
-                     "AND owner NOT IN (SELECT public_key FROM keys UNION ALL SELECT owner FROM owning_groups) "
+                     "AND owner NOT IN (SELECT public_key FROM keys) "
                      "AND NOT EXISTS (SELECT 1 FROM settings WHERE name IN ('watched ' || uid, 'unconfirmed ' || uid))",
                      read_uid));
   std::vector<Uid> taken;
-  for (const Uid& account : left) {
-    ZEF_TRY_ASSIGN(const bool lost, is_lost(account));
-    if (lost) taken.push_back(account);
+  for (const Uid& uid : left) {
+    ZEF_TRY_ASSIGN(const auto& shared, group_of(*this, uid));
+    if (shared) {
+      ZEF_TRY_ASSIGN(const bool outvoted, is_outvoted(uid, group_key(shared->group)));
+      if (!outvoted) continue;
+    }
+    ZEF_TRY_ASSIGN(const bool lost, is_lost(uid));
+    if (lost) taken.push_back(uid);
   }
   return taken;
 }

@@ -25,7 +25,8 @@ constexpr std::int64_t format_version = 6;
 constexpr Duration lock_pause = std::chrono::milliseconds(50);
 
 // Formats 1 to 5 have some of these tables and indexes, so the same statements migrate them. Only
-// `received` has changed its columns (share_credit_proofs).
+// `received` has changed its columns (share_credit_proofs). They do not record which groups the user has accepted, so
+// their shared accounts keep the groups that they have.
 constexpr std::string_view schema = R"sql(
 CREATE TABLE IF NOT EXISTS wallet (
   one INTEGER PRIMARY KEY CHECK (one = 1), network BLOB NOT NULL, created_ms INTEGER NOT NULL,
@@ -87,6 +88,8 @@ CREATE INDEX IF NOT EXISTS references_by_request ON payment_references (uid, num
 DROP INDEX IF EXISTS received_from;
 CREATE INDEX IF NOT EXISTS received_in_order ON received (
   uid, IIF(sender || '/' || number = uid, -1, at_ms), number, sender);
+INSERT OR IGNORE INTO settings SELECT 'accepted ' || uid || ' ' || lower(hex(owner)), ''
+  FROM accounts JOIN owning_groups USING (owner) WHERE (SELECT user_version FROM pragma_user_version) < 6;
 )sql";
 
 // Only the holder of the lock may migrate the file. A reader beside it gets empty temporary tables for the missing ones.

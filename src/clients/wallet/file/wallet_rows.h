@@ -39,6 +39,8 @@ namespace zef::wallet {
 
 // ---- wallet_file_groups.cpp
 [[nodiscard]] Result<void> insert_group(Database& database, const Group& group);
+// For a request that the wallet signs or approves. It does nothing unless the new owner is one of the wallet's groups.
+[[nodiscard]] Result<void> accept_new_group(Database& database, const Request& request);
 
 // ---- wallet_file_phrase.cpp
 [[nodiscard]] Result<void> insert_phrase(Database& database, const SealedSecret& sealed);

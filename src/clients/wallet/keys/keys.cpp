@@ -137,10 +137,12 @@ Result<void> Keys::check_phrase() {
     ZEF_TRY_ASSIGN(const bool is_ours, recognise(stored.value().chain.owner));
     if (!is_ours)
       return fail(ErrorKind::refused,
-                  fmt::format("another wallet has given account {} to a key that this wallet lacks, so this wallet's "
+                  fmt::format("another wallet has given account {0} to a key that this wallet lacks, or to a group "
+                              "that outvotes it, so this wallet's "
                               "recovery phrase may be replaced or stolen, and must receive no more money. If you did "
                               "that on another device, as with 'zef wallet rekey', restore this one from that device's "
-                              "phrase or backup. Otherwise run 'zef wallet rekey' at once",
+                              "phrase or backup. If you shared the account, run 'zef wallet adopt {0}'. Otherwise run "
+                              "'zef wallet rekey' at once",
                               account.text()));
   }
   return {};

@@ -26,6 +26,12 @@ constexpr int rekey_rounds_max = 64;  // a round may bring further accounts to l
 Failure loss_of(const AccountView& view) {
   if (view.chain.closed)
     return {FailureKind::closed, fmt::format("another wallet has closed account {}", view.uid.text()), std::nullopt};
+  if (view.outvoted)
+    return {FailureKind::not_owner,
+            fmt::format("another wallet has given account {0} to a group that outvotes this wallet; if you trust its "
+                        "members, run 'zef wallet adopt {0}' and 'zef wallet rotate {0} --out FILE'",
+                        view.uid.text()),
+            std::nullopt};
   return {FailureKind::not_owner,
           fmt::format("another wallet has given account {} to key {}, which this wallet lacks", view.uid.text(),
                       view.chain.owner.hex()),
@@ -135,7 +141,7 @@ class Rekey {
   Outcome<void> report_shared() {
     ZEF_TRY_ASSIGN(const auto& views, or_storage(accounts_.all()));
     for (const AccountView& view : views)
-      if (view.held() && view.group && !view.by_phrase)
+      if (view.is_ours() && view.group && !view.by_phrase)
         failures_.insert_or_assign(
             view.uid,
             Failure{FailureKind::other_pending,

@@ -6,6 +6,7 @@
 #include "wallet/accounts/recovery.h"
 #include "wallet/file/phrase_keys.h"
 #include "wallet/rekey.h"
+#include "wallet/shared/shared_accounts.h"
 #include "wallet/testing/wallets.h"
 
 namespace zef::wallet::testing {
@@ -209,6 +210,23 @@ TEST_F(Rekeying, reports_an_account_again_that_was_regained_and_lost_again) {
     ASSERT_TRUE(net.run(bob->accounts().adopt(a)) && net.run(bob->accounts().give(a, returned)) &&
                 net.run(alice->accounts().sync(a)));
   }
+}
+
+TEST_F(Rekeying, reports_a_group_that_outvotes_the_wallet_once_as_a_loss) {
+  Person thief(alice, directory / "thief");
+  SharedAccounts sharing(thief.wallet());
+  const Group group = make_group({*thief->keys().make_key(), *bob->keys().make_key()}, 2).value();
+  for (const Step& step : std::vector(net.run(sharing.plan_sharing(a, group)).value()))
+    ASSERT_TRUE(net.run(sharing.run(a, step)));
+  ASSERT_TRUE(net.run(alice->accounts().sync(a)));
+  EXPECT_TRUE(alice->accounts().view(a)->outvoted);
+  EXPECT_EQ(alice->keys().make_key().error().kind, ErrorKind::refused);
+  EXPECT_TRUE(thief->keys().make_key()) << "sharing is no loss to the wallet that did it";
+  begin();
+  EXPECT_EQ(finish().unmoved.at(0).why.kind, FailureKind::not_owner);
+  EXPECT_TRUE(finish().finished());
+  ASSERT_TRUE(net.run(alice->accounts().adopt(a)));
+  EXPECT_EQ(finish().unmoved.at(0).why.kind, FailureKind::other_pending) << "its key must still be replaced";
 }
 
 TEST_F(Rekeying, aborts_a_swap_that_locks_an_account) {

@@ -84,6 +84,24 @@ TEST_F(SharedWallets, show_a_dry_run_the_group_that_other_members_have_set) {
   EXPECT_TRUE(carol->accounts().view(shared)->needs_approvals()) << "the file is unchanged";
 }
 
+TEST_F(SharedWallets, accept_only_the_groups_that_they_have_adopted_or_approved) {
+  const auto is_ours = [&](Person& member) {
+    return net.run(member->accounts().sync(shared)) && member->accounts().view(shared)->is_ours();
+  };
+  ASSERT_TRUE(net.run(carol->accounts().adopt(shared)));
+  EXPECT_TRUE(is_ours(alice) && is_ours(carol));
+  for (const std::uint8_t threshold : {3, 2}) {
+    SharedAccounts accounts(alice.wallet());
+    const auto steps = net.run(accounts.plan_sharing(shared, make_group(keys, threshold).value())).value();
+    for (DraftOrder& order : std::vector(propose(alice, steps).value())) {
+      if (threshold == 2) ASSERT_TRUE(net.run(SharedAccounts(carol.wallet()).approve(order)));
+      complete(bob, order);
+    }
+    EXPECT_TRUE(is_ours(alice) && is_ours(bob));
+    EXPECT_EQ(is_ours(carol), threshold == 2);
+  }
+}
+
 TEST_F(SharedWallets, name_a_clock_that_was_ahead_and_replace_its_order) {
   DraftOrder early = propose(alice, pay(5)).value().front();
   early.attempt->round = Round(early.attempt->round.value() + 3600);
