@@ -228,11 +228,15 @@ class Accidents(Wallets):
         self.do("bank", "close", cheque["cheque"], "--to", 5)
 
     def test_a_link_that_was_not_delivered_is_printed_by_the_next_run(self):
-        with open("/dev/full", "wb") as full:
-            lost = subprocess.run(
-                self.command("bank", "cheque", "write", 1, 700), stdout=full, stderr=full, check=False
-            )
-        self.assertNotEqual(lost.returncode, 0)
+        reader, writer = os.pipe()
+        os.close(reader)
+        with open("/dev/full", "wb") as full, open(writer, "wb") as unread:
+            for out in (full, unread):
+                lost = subprocess.run(
+                    self.command("bank", "cheque", "write", 1, 700), stdout=out, stderr=out, check=False
+                )
+                self.assertNotEqual(lost.returncode, 0)
+            subprocess.run(self.command("bank", "cheque", "list"), stdout=unread, check=True)
         again = self.do("bank", "cheque", "write", 1, 700)
         self.assertEqual((again["cheque"], again["resumed"]), ("1/1", True))
         self.assertEqual(self.do("bank", "cheque", "write", 1, 700)["cheque"], "1/2")

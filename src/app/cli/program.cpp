@@ -233,6 +233,7 @@ std::shared_ptr<const Configuration> add_commands(Program& program, AddCommands 
 
 int run_program(int argc, const char* const* argv, AddCommands add_more) {
   const int status = run_command(argc, argv, add_more);
+  ignore_closed_output();
   const auto written = check_output();
   return written || status != 0 ? status : print_error(written.error(), false);
 }

@@ -207,9 +207,13 @@ std::string visible(std::string_view text) {
   return out;
 }
 
+void ignore_closed_output() {
+  if (output_error == EPIPE || output_error == EBADF) output_error = 0;
+}
+
 Result<void> check_output() {
   const int error = std::exchange(output_error, 0);
-  if (error == 0 || error == EPIPE || error == EBADF) return {};  // EBADF: closed on purpose
+  if (error == 0) return {};
   return fail(ErrorKind::io, fmt::format("the command completed, but its result could not be written to stdout: {}",
                                          std::strerror(error)));
 }

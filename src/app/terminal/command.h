@@ -156,7 +156,7 @@ struct PassphraseOptions {
 
 // One JSON object in one line on stdout, flushed.
 void print_json(const codec::Json& json);
-// Text to stdout or stderr as it is, flushed. A closed pipe is ignored.
+// Text to stdout or stderr as it is, flushed. check_output() reports a failure of stdout.
 void print_out(std::string_view text);
 void print_err(std::string_view text);
 template <class First, class... Rest>
@@ -171,8 +171,10 @@ template <class T>
 [[nodiscard]] codec::Json json_or_null(const std::optional<T>& value) {
   return value ? codec::Json(*value) : codec::Json();
 }
-// io if something could not be written to stdout since the last call, as on a full disk. A closed pipe is no error.
+// io if something could not be written to stdout since the last call, as on a full disk or into a closed pipe.
 [[nodiscard]] Result<void> check_output();
+// Forgets that stdout was closed, as by `| head`. Only for output that the program records nowhere as delivered.
+void ignore_closed_output();
 
 // Makes untrusted text printable. Control characters, direction marks and invalid UTF-8 become \xNN, so that the text
 // can neither control a terminal nor imitate another text.

@@ -254,7 +254,7 @@ Exit print_cheques(const ChequeFlags& flags, WalletSession& session, const std::
                   flags.currency.format(open_total),
                   flags.offline ? "as last recorded in this wallet" : "confirmed by a quorum of validators",
                   notes + links));
-  ZEF_TRY(check_output());
+  if (flags.links) ZEF_TRY(check_output());
   for (const Uid& cheque : shown) ZEF_TRY(cheques.delivered(cheque));
   return ExitCode::ok;
 }
