@@ -84,7 +84,8 @@ class Wallet {
   [[nodiscard]] Result<void> backup(const std::filesystem::path& path);
   // Records where `zef wallet serve` keeps its database, for backup().
   [[nodiscard]] Result<void> set_shop_file(const std::filesystem::path& path);
-  // Returns the path given to set_shop_file(), or else the wallet's path plus ".shop" if that file exists.
+  // Returns the path given to set_shop_file(), or else the wallet's path plus ".shop" if that file exists or the
+  // wallet has been served.
   [[nodiscard]] Result<std::optional<std::filesystem::path>> shop_file();
 
  private:

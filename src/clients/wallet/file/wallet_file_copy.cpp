@@ -71,7 +71,12 @@ Result<void> write_snapshot(Database& source, const std::filesystem::path& path,
 }
 
 Result<void> copy_shop(const std::filesystem::path& from, const std::filesystem::path& to) {
-  if (!is_present(from)) return files::io_error("read", from);
+  if (!is_present(from)) {
+    auto missing = files::io_error("read", from);
+    missing.error().message += fmt::format(
+        "; restore it, or if the shop is gone for good, run 'install -D -m 600 /dev/null {}'", from.string());
+    return missing;
+  }
   ZEF_TRY_ASSIGN(const auto& database, Database::open(from));
   return write_snapshot(*database, to, nullptr);
 }
@@ -90,7 +95,8 @@ Result<void> WalletFile::set_shop_file(const std::filesystem::path& path) {
 Result<std::optional<std::filesystem::path>> WalletFile::shop_file() {
   ZEF_TRY_ASSIGN(const auto& recorded, read_setting(setting::shop_file));
   if (recorded) return std::filesystem::path(*recorded);
-  if (is_present(default_shop_file(path_))) return default_shop_file(path_);
+  ZEF_TRY_ASSIGN(const auto& served, read_setting(setting::served));
+  if (served || is_present(default_shop_file(path_))) return default_shop_file(path_);
   return std::nullopt;
 }
 
@@ -119,9 +125,8 @@ Result<void> WalletFile::copy_to(const std::filesystem::path& path) {
     static_cast<void>(database_->run("DELETE FROM unsaved_keys WHERE public_key = ?", key));
   if (!lock_) static_cast<void>(database_->run("PRAGMA query_only = ON"));
   if (shop) return {};
-  return fail(shop.error().kind, fmt::format("{} has the wallet, but not its shop's database: {}. If the shop is gone "
-                                             "for good, use that backup as the wallet",
-                                             path.string(), shop.error().message));
+  return fail(shop.error().kind,
+              fmt::format("{} has the wallet, but not its shop's database: {}", path.string(), shop.error().message));
 }
 
 }  // namespace zef::wallet

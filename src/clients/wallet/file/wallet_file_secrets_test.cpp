@@ -142,6 +142,10 @@ TEST_F(WalletSecrets, a_damaged_wallet_is_not_backed_up) {
 }
 
 TEST_F(WalletSecrets, a_backup_has_what_the_running_shop_has_committed) {
+  ASSERT_TRUE(alice->file().put_setting(setting::served, "1"));
+  EXPECT_FALSE(alice->backup(directory / "served")) << "the database is missing at its default path";
+  ASSERT_TRUE(files::write_file(alice->shop_file().value().value(), {}, 0600));
+  EXPECT_TRUE(alice->backup(directory / "retired"));
   std::filesystem::create_symlink("loop", directory / "loop");  // unreadable for root too
   ASSERT_TRUE(alice->set_shop_file(directory / "loop/state"));
   EXPECT_FALSE(alice->backup(directory / "incomplete"));
