@@ -1,10 +1,12 @@
 """A wallet after theft, loss and restore: a new phrase, a new passphrase, found accounts, and payments made once."""
+import contextlib
 import csv
 import fcntl
 import io
 import os
 import re
 import shutil
+import sqlite3
 import subprocess
 import unittest
 
@@ -121,6 +123,10 @@ class Recovery(unittest.TestCase):
         self.assertTrue(self.do("outvoted", "sync")["accounts"][0]["given_away"])
         self.assertTrue(self.do("outvoted", "show")["accounts"][0]["outvoted"])
         self.assertEqual(run(*watch).out, "")
+        self.do("outvoted", "backup", f"{self.directory}/older")
+        with contextlib.closing(sqlite3.connect(f"{self.directory}/older")) as older:
+            older.execute("PRAGMA user_version = 5")  # a format that does not record which groups were accepted
+        self.assertNotIn("outvoted", self.do("older", "show")["accounts"][0])
         self.do("outvoted", "adopt", account)
         self.do("outvoted", "key")
         self.assertIn("from account 0", done(*watch).out)
