@@ -171,12 +171,13 @@ Task<Outcome<std::optional<Completed>>> SharedAccounts::approve(DraftOrder& orde
   for (const auto& group : {std::optional(order.group), order.new_group, described_by(order.request.operation)})
     if (group && group->keys.size() > 1) ZEF_CO_TRY(or_storage(keys_.recognise_group(*group)));
   ZEF_CO_TRY_ASSIGN(const auto& stored, or_storage(file_.account(account)));
-  ZEF_CO_TRY(co_await (stored ? refresh(account) : accounts_.adopt(account)));
+  ZEF_CO_TRY_ASSIGN(const auto& view, co_await (stored ? refresh(account) : accounts_.take_in(account)));
   ZEF_CO_TRY_SET(order.start, co_await start_for(order.request.operation));  // the file's is not verified
   ZEF_CO_TRY_ASSIGN(const auto& driver, drivers_.signer_of(account));
   ZEF_CO_TRY_ASSIGN(auto& executed, co_await driver->examine(order.request, order.start));
   if (executed) co_return std::move(executed);
   ZEF_CO_TRY(sign(order));
+  if (!stored && view.group == order.group) ZEF_CO_TRY(or_storage(file_.accept_group(account, view.chain.owner)));
   co_return std::nullopt;
 }
 

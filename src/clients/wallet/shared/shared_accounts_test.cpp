@@ -102,6 +102,15 @@ TEST_F(SharedWallets, accept_only_the_groups_that_they_have_adopted_or_approved)
   }
 }
 
+TEST_F(SharedWallets, accept_the_group_of_a_new_account_only_with_an_order_that_they_approve) {
+  DraftOrder refused = forged(Skip{});
+  refused.request.previous.bytes[0] ^= 1;
+  ASSERT_FALSE(net.run(SharedAccounts(carol.wallet()).approve(refused)));
+  EXPECT_FALSE(carol->accounts().view(shared).value().is_ours());
+  complete(bob, propose(alice, pay(5)).value().front());
+  EXPECT_TRUE(bob->accounts().view(shared).value().is_ours());
+}
+
 TEST_F(SharedWallets, name_a_clock_that_was_ahead_and_replace_its_order) {
   DraftOrder early = propose(alice, pay(5)).value().front();
   early.attempt->round = Round(early.attempt->round.value() + 3600);
