@@ -35,7 +35,13 @@ Result<std::vector<protocol::Uid>> watched(const WatchFlags& flags) {
   ZEF_TRY_ASSIGN(const auto& session, WalletSession::open(flags, Reach::offline, Keys::locked));
   ZEF_TRY_ASSIGN(const auto& views, session->wallet->accounts().all());
   for (const wallet::AccountView& view : views)
-    if (view.is_ours()) uids.push_back(view.uid);
+    if (view.is_ours())
+      uids.push_back(view.uid);
+    else if (view.outvoted)
+      print_err(
+          "warning: not watching account {0}, whose group this wallet has not accepted; check its members with 'zef "
+          "wallet show {0}', and run 'zef wallet adopt {0}' only if you trust them\n",
+          view.uid.text());
   if (uids.empty()) return invalid_usage("the wallet has no open accounts; specify the accounts to watch");
   return uids;
 }
