@@ -126,10 +126,38 @@ class Recovery(unittest.TestCase):
         self.do("outvoted", "backup", f"{self.directory}/older")
         with contextlib.closing(sqlite3.connect(f"{self.directory}/older")) as older:
             older.execute("PRAGMA user_version = 5")  # a format that does not record which groups were accepted
+        with open(f"{self.directory}/older.lock", "w", encoding="utf-8") as lock:
+            fcntl.flock(lock, fcntl.LOCK_EX)  # as by an older release, so that the file cannot be migrated
+            self.assertNotIn("outvoted", self.do("older", "show")["accounts"][0])
         self.assertNotIn("outvoted", self.do("older", "show")["accounts"][0])
+        self.do("outvoted", "backup", f"{self.directory}/rekeyed")
+        self.assertIn("restored", run("wallet", "rekey", *self.files("rekeyed")).out)
+        self.assertIn(f"still a member of account {account}", self.do("rekeyed", "rekey")["warnings"][1])
+        self.assertIn(f"not watching account {account}", run("wallet", "watch", "--once", *self.files("outvoted")).err)
         self.do("outvoted", "adopt", account)
         self.do("outvoted", "key")
+        reader, writer = os.pipe()
+        os.close(reader)
+        with open(f"{self.directory}/shared", "rb") as cursor:
+            before = cursor.read()
+        with open(writer, "wb") as unread:
+            closed = subprocess.run([zef, *watch], stdout=unread, stderr=subprocess.PIPE, text=True, check=False)
+        self.assertEqual((closed.returncode != 0, "Broken pipe" in closed.stderr), (True, True), closed)
+        with open(f"{self.directory}/shared", "rb") as cursor:
+            self.assertEqual(cursor.read(), before)
         self.assertIn("from account 0", done(*watch).out)
+
+    def test_rekey_says_how_to_take_back_an_account_that_a_thief_shares_with_threshold_1(self):
+        self.create("joined")
+        account = self.gift("joined", 50_000)
+        self.do("joined", "adopt", account)
+        self.do("joined", "backup", f"{self.directory}/joiner")
+        ours, theirs = (self.do(name, "key")["checked_key"] for name in ("joiner", "bank"))
+        self.do("joiner", "share", account, "--member", ours, "--member", theirs, "--threshold", 1)
+        self.assertTrue(self.do("joined", "sync")["accounts"][0]["given_away"])
+        self.assertIn(f"zef wallet give {account} KEY", run("wallet", "rekey", *self.files("joined")).out)
+        self.do("joined", "give", account, self.do("joined", "key")["checked_key"])
+        self.assertEqual(len(self.do("joined", "rekey")["addresses"]), 1)
 
     def test_passphrases_change(self):
         self.create("guarded")

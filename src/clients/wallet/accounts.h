@@ -50,7 +50,7 @@ struct AccountView {
   // The second request of an unfinished payment to a key, or of a first cheque, until it is signed. `pending` is the empty
   // opening before it, and then this request.
   std::optional<Request> sequel{};
-  // Whether `group` can block this wallet, and the user has not accepted it (file/wallet_file_groups.cpp).
+  // Whether the user has not accepted `group`, which a thief may thus have chosen (file/wallet_file_groups.cpp).
   bool outvoted = false;
 
   // Returns whether money that the account receives is the user's. Whatever invites or reports payments depends on this.
@@ -142,7 +142,7 @@ class Accounts {
 
   [[nodiscard]] Result<std::vector<AccountView>> all();
   [[nodiscard]] Result<AccountView> view(const Uid& uid);
-  // Returns the accounts that another wallet has closed, or given away or to a group that outvotes this one, unless finish_rekey() has reported them.
+  // Returns the accounts that another wallet has closed, or given away or to a group that is not accepted, unless finish_rekey() has reported them.
   [[nodiscard]] Result<std::vector<AccountView>> lost_accounts();
   // Returns the accounts whose keys a replaced phrase derives. discover() moves them. Needs the keys unlocked.
   [[nodiscard]] Result<std::vector<Uid>> exposed_accounts();

@@ -14,7 +14,7 @@ namespace zef::shop {
 
 enum class Custody {
   owned,    // by a key of the wallet or of its recovery phrase
-  shared,   // by a group that includes such a key, and does not outvote the wallet
+  shared,   // by a group that includes such a key, and that the wallet has accepted
   watched,  // by the key or group that the wallet adopted it with as watch-only
   taken,
   closed,

@@ -116,13 +116,17 @@ TEST_F(Takeover, is_not_a_rotation_within_the_phrase) {
   EXPECT_EQ(refund("back").status(), 200U);
 }
 
-TEST_F(Takeover, is_not_a_shared_account_whose_refunds_other_members_make) {
+TEST_F(Takeover, is_not_an_adopted_shared_account_whose_refunds_other_members_make) {
   wallet::SharedAccounts accounts(*copy_);
   const protocol::Group group = protocol::make_group({copy_->keys().make_key().value(), thief_}, 1).value();
   const std::vector<wallet::Step> steps = net_.run(accounts.plan_sharing(till_, group)).value();
   for (const wallet::Step& step : steps) ASSERT_TRUE(net_.run(accounts.run(till_, step)));
   customer_pays(4, 50, "r");
-  EXPECT_TRUE(is_settled());
+  EXPECT_FALSE(is_settled());
+  EXPECT_EQ(status(), "taken") << "a thief could have chosen the other member";
+  ASSERT_TRUE(net_.run(services_.session->wallet->accounts().adopt(till_)));
+  restart_as("shop");
+  EXPECT_TRUE(eventually([&] { return is_settled(); }));
   EXPECT_EQ(status(), "shared");
   EXPECT_EQ(refund("own", R"({"amount": 20})").status(), 200U) << "the wallet's key reaches the threshold";
 

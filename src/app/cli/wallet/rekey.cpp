@@ -23,7 +23,7 @@ struct RekeyFlags : WalletFlags {
 
 constexpr const char* unknown_groups =
     "Validators cannot list shared accounts by member, so only those in 'zef wallet show' were checked. For each other "
-    "one, run 'zef wallet adopt ACCOUNT', then 'zef wallet rotate ACCOUNT --out FILE'";
+    "one whose members you trust, run 'zef wallet adopt ACCOUNT', then 'zef wallet rotate ACCOUNT --out FILE'";
 
 // Why the rekey is unfinished. A missing quorum counts only if it is the sole cause, because a retry then suffices.
 client::Failure rekey_failure(const wallet::RekeyReport& done) {
@@ -86,7 +86,7 @@ std::string rekey_text(const wallet::RekeyReport& done, const std::vector<protoc
   if (!addresses.empty())
     text += fmt::format("Withdraw any key that you have published, and give payers an address instead: {}\n",
                         abridged(addresses));
-  return text + unknown_groups + ".\n";
+  return text;
 }
 
 Exit rekey(const RekeyFlags& flags) {
@@ -107,15 +107,24 @@ Exit rekey(const RekeyFlags& flags) {
   ZEF_TRY_ASSIGN(const auto& worthless, worthless_cheques(wallet, done));
   ZEF_TRY_ASSIGN(const auto& views, wallet.accounts().all());
   std::vector<std::string> addresses;
-  for (const wallet::AccountView& view : views)
+  std::vector<std::string> warnings{unknown_groups};
+  for (const wallet::AccountView& view : views) {
     if (view.owned && view.by_phrase && !view.archived) addresses.push_back(session->address(view.uid));
+    if (view.outvoted && !view.by_phrase &&
+        std::ranges::count(done.unmoved, view.uid, &wallet::AccountFailure::account) == 0)
+      warnings.push_back(fmt::format(
+          "An old key is still a member of account {0}, whose group this wallet has not accepted. Check the members "
+          "with 'zef wallet show {0}'. If you trust them all, run 'zef wallet adopt {0}', then 'zef wallet rotate {0} "
+          "--out FILE'",
+          view.uid.text()));
+  }
   codec::Json unmoved = codec::Json::array();
   for (const auto& one : done.unmoved)
     unmoved.push_back(
         {{"account", one.account.text()}, {"error", client::to_string(one.why.kind)}, {"message", one.why.message}});
   codec::Json json = json_with({{"ok", done.finished()},
                                 {"resumed", resumed},
-                                {"warnings", codec::Json::array({unknown_groups})},
+                                {"warnings", warnings},
                                 {"moved", codec::to_json(done.moved)},
                                 {"addresses", addresses},
                                 {"not_moved", std::move(unmoved)},
@@ -127,7 +136,9 @@ Exit rekey(const RekeyFlags& flags) {
   if (flags.show_phrase) json["phrase"] = as_text(phrase->text().view());
   const client::Failure failure = rekey_failure(done);
   if (!done.finished()) json.update({{"error", client::to_string(failure.kind)}, {"message", failure.message}});
-  flags.print(json, rekey_text(done, worthless, addresses, flags.currency));
+  std::string text = rekey_text(done, worthless, addresses, flags.currency);
+  for (const std::string& warning : warnings) text += warning + ".\n";
+  flags.print(json, text);
   session->update_other_validators();
   if (done.finished()) return ExitCode::ok;
   print_err("zef: {}\n", failure.message);

@@ -212,7 +212,8 @@ Exit sync(const SyncFlags& flags) {
     const bool is_gone = !view.is_ours() && !view.chain.closed;
     if (view.outvoted)
       print_err(
-          "warning: account {0} belongs to a group that outvotes this wallet; check its members with 'zef wallet "
+          "warning: account {0} belongs to a group that this wallet has not accepted; check its members with 'zef "
+          "wallet "
           "show {0}', and run 'zef wallet adopt {0}' only if you trust them\n",
           uid);
     accounts.push_back(json_with(

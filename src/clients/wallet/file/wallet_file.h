@@ -253,7 +253,7 @@ class WalletFile final : public AccountStorage, public ProofSource {
   [[nodiscard]] Result<std::optional<PublicKey>> last_new_owner(const Uid& account, SequenceNumber below);
   // Of an account that the wallet no longer controls (wallet_file_losses.cpp).
   [[nodiscard]] Result<bool> is_lost(const Uid& account);
-  // The lost accounts that went from a key of the current phrase to an unknown owner, or to a group that outvotes it.
+  // The lost accounts that went from a key of the current phrase to an unknown owner, or to an unaccepted group.
   [[nodiscard]] Result<std::vector<Uid>> taken_from_phrase();
   [[nodiscard]] Result<std::uint64_t> count_unsaved_keys();
   [[nodiscard]] Result<std::vector<StoredAccount>> accounts();

@@ -1,9 +1,8 @@
 // Shared accounts in the wallet's file: the groups of its keys, and the requests that it has approved (S6).
 //
-// A thief who has the wallet's key can give an account to a group in which that key is outvoted. So a group whose
-// threshold the wallet's keys do not reach must be accepted for each account: by adopting the account, or by signing or
-// approving the request that gives it to the group. The setting "accepted UID OWNER" records that, until the account
-// leaves the group.
+// A thief who has the wallet's key can give an account to a group whose other members can block that key, or act without
+// it. So every group must be accepted for each account: by adopting the account, or by signing or approving the request
+// that gives it to the group. The setting "accepted UID OWNER" records that, until the account leaves the group.
 #include <fmt/core.h>
 
 #include "client/account/order_file.h"
@@ -33,10 +32,12 @@ Result<void> WalletFile::accept_group(const Uid& account, const PublicKey& owner
   return put_setting(accepted_setting(account, owner), "");
 }
 
+// The migration to format 6 accepts the groups of an older file, so a reader that cannot migrate it does the same.
 Result<bool> WalletFile::is_outvoted(const Uid& account, const PublicKey& owner) {
-  ZEF_TRY_ASSIGN(const auto& shared, group(owner));
   ZEF_TRY_ASSIGN(const auto& accepted, read_setting(accepted_setting(account, owner)));
-  return shared && shared->members.size() < shared->group.threshold && !accepted;
+  if (accepted) return false;
+  ZEF_TRY_ASSIGN(const auto& format, database_->pragma("user_version"));
+  return format >= 6;
 }
 
 Result<void> insert_group(Database& database, const Group& group) {

@@ -138,7 +138,7 @@ Result<void> Keys::check_phrase() {
     if (!is_ours)
       return fail(ErrorKind::refused,
                   fmt::format("another wallet has given account {0} to a key that this wallet lacks, or to a group "
-                              "that outvotes it, so this wallet's "
+                              "that it has not accepted, so this wallet's "
                               "recovery phrase may be replaced or stolen, and must receive no more money. If you did "
                               "that on another device, as with 'zef wallet rekey', restore this one from that device's "
                               "phrase or backup. If you shared the account, run 'zef wallet adopt {0}'. Otherwise run "

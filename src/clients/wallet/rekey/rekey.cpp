@@ -26,12 +26,20 @@ constexpr int rekey_rounds_max = 64;  // a round may bring further accounts to l
 Failure loss_of(const AccountView& view) {
   if (view.chain.closed)
     return {FailureKind::closed, fmt::format("another wallet has closed account {}", view.uid.text()), std::nullopt};
-  if (view.outvoted)
-    return {FailureKind::not_owner,
-            fmt::format("another wallet has given account {0} to a group that outvotes this wallet; if you trust its "
-                        "members, run 'zef wallet adopt {0}' and 'zef wallet rotate {0} --out FILE'",
-                        view.uid.text()),
-            std::nullopt};
+  if (view.outvoted) {
+    const bool can_take_back = !view.needs_approvals();
+    return {
+        can_take_back ? FailureKind::other_pending : FailureKind::not_owner,
+        fmt::format("this wallet has not accepted the account's group: another wallet chose it, or this one was "
+                    "restored. Check the members with 'zef wallet show {0}'. If you trust them all, run 'zef wallet "
+                    "adopt {0}' and 'zef wallet rekey'. Otherwise {1}",
+                    view.uid.text(),
+                    can_take_back ? fmt::format("take the account back at once: run 'zef wallet key', then 'zef "
+                                                "wallet give {} KEY'",
+                                                view.uid.text())
+                                  : "the account is lost"),
+        std::nullopt};
+  }
   return {FailureKind::not_owner,
           fmt::format("another wallet has given account {} to key {}, which this wallet lacks", view.uid.text(),
                       view.chain.owner.hex()),
@@ -137,11 +145,14 @@ class Rekey {
     return {};
   }
 
-  // Replacing a member's key needs the approval of the group.
+  // Replacing a member's key needs the approval of the group. A group that is not accepted may be a thief's or a
+  // partner's, so only the user can decide to take the account back.
   Outcome<void> report_shared() {
     ZEF_TRY_ASSIGN(const auto& views, or_storage(accounts_.all()));
     for (const AccountView& view : views)
-      if (view.is_ours() && view.group && !view.by_phrase)
+      if (view.outvoted && !view.needs_approvals())
+        failures_.insert_or_assign(view.uid, loss_of(view));
+      else if (view.is_ours() && view.group && !view.by_phrase)
         failures_.insert_or_assign(
             view.uid,
             Failure{FailureKind::other_pending,

@@ -229,6 +229,23 @@ TEST_F(Rekeying, reports_a_group_that_outvotes_the_wallet_once_as_a_loss) {
   EXPECT_EQ(finish().unmoved.at(0).why.kind, FailureKind::other_pending) << "its key must still be replaced";
 }
 
+TEST_F(Rekeying, is_unfinished_until_an_account_that_the_thief_can_sign_for_too_is_taken_back) {
+  Person thief(alice, directory / "thief");
+  SharedAccounts sharing(thief.wallet());
+  const Group group = make_group({*thief->keys().make_key(), *bob->keys().make_key()}, 1).value();
+  for (const Step& step : std::vector(net.run(sharing.plan_sharing(a, group)).value()))
+    ASSERT_TRUE(net.run(sharing.run(a, step)));
+  begin();
+  for (int run = 0; run < 2; ++run) {
+    const std::string advice = finish().unmoved.at(0).why.message;
+    EXPECT_TRUE(advice.contains("zef wallet give 4 KEY") && !advice.contains("rotate")) << advice;
+    EXPECT_FALSE(alice->accounts().view(a)->is_ours());
+  }
+  ASSERT_TRUE(net.run(alice->accounts().give(a, alice->keys().make_key().value())));
+  EXPECT_TRUE(finish().finished());
+  expect_moved({a, b});
+}
+
 TEST_F(Rekeying, aborts_a_swap_that_locks_an_account) {
   const Uid swap = propose_and_lock(alice);
   begin();
