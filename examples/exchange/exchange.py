@@ -32,7 +32,7 @@ CREATE TABLE IF NOT EXISTS withdrawals(customer, name, recipient, amount, refuse
 CREATE VIEW IF NOT EXISTS due AS SELECT customer, name, recipient, amount FROM withdrawals AS w
   WHERE NOT refused AND NOT EXISTS (SELECT 1 FROM entries WHERE customer = w.customer AND withdrawal = w.name);
 CREATE TABLE IF NOT EXISTS cursor(one INTEGER PRIMARY KEY, after);
-CREATE TABLE IF NOT EXISTS key_scope(account);
+INSERT OR IGNORE INTO cursor VALUES(1, 0);
 """
 NAME = "[A-Za-z0-9-]{1,20}"  # so that a withdrawal's memo fits beside a customer's number
 
@@ -51,12 +51,6 @@ class Exchange:
         self.lock = os.open(f"{books}.lock", os.O_CREAT | os.O_WRONLY, 0o600)
         self.books = sqlite3.connect(books, timeout=60)
         self.books.executescript(SCHEMA)
-        # The form of the keys is fixed when the books are created, because a withdrawal would pay again under another.
-        with self.books:
-            if self.books.execute("INSERT OR IGNORE INTO cursor VALUES(1, 0)").rowcount:
-                self.books.execute("INSERT INTO key_scope VALUES(?)", (account,))
-        scope = self.books.execute("SELECT account FROM key_scope").fetchone() or ()
-        self.key_prefix = "-".join(("withdrawal", *scope))
 
     def call(self, path: str, body: Json | None = None, key: str = "", **query: object) -> Json:
         url = f"{self.api}/v1/{path}?{urllib.parse.urlencode(query)}"
@@ -160,7 +154,8 @@ class Exchange:
         order = {"from": self.account, "to": recipient, "amount": amount, "memo": f"Withdrawal {customer}/{name}"}
         order["max_fee"] = rest = held - int(amount)  # the customer pays the fee
         is_covered = rest >= 0  # restored books may have accepted too much
-        why = self.pay(order, f"{self.key_prefix}-{customer}-{count}") if is_covered else "the customer has too little"
+        key = f"withdrawal-{self.account}-{customer}-{count}"
+        why = self.pay(order, key) if is_covered else "the customer has too little"
         if why:
             print(f"withdrawal {customer}/{name} is refused: {why}", file=sys.stderr)
             with self.books:

@@ -203,17 +203,6 @@ class Exchange(StatementCase):
         self.await_balances()
         self.assertEqual(self.exchange("withdraw", 42, "second", 3, 7000), {"state": "refused"})
 
-        # Books whose keys name no account keep those keys. These have paid a withdrawal, and get no event of it.
-        self.exchange("withdraw", 0, "paid", 3, 500)
-        self.post("payments", "withdrawal-0-0", {"from": "1", "to": "3", "amount": 500, "memo": "Withdrawal 0/paid"})
-        wait_until(lambda: "Withdrawal 0/paid" in json.dumps(self.get("events")), "its event exists")
-        held = self.net.balance(1)
-        with contextlib.closing(sqlite3.connect(self.path("books"))) as books, books:
-            books.execute("DROP TABLE key_scope")
-            books.execute("UPDATE cursor SET after = ?", (self.get("events")["next"],))
-        self.exchange("sync")
-        self.assertEqual(self.net.balance(1), held)
-
     def test_a_withdrawal_that_cannot_be_paid_now_delays_nothing_else(self):
         self.expected, self.withdrawn = collections.Counter(), {}
         for customer in CUSTOMERS:  # before the server's first start, so there are no events
