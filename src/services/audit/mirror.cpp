@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <ranges>
 #include <utility>
 
 #include "audit/block_reader.h"
@@ -248,10 +249,31 @@ Task<Result<void>> Mirror::note_denied_epoch(const NewestHead& newest) {
   co_return Result<void>();
 }
 
+// Moves them to forks/, with the unknown epochs that follow them. The first goes last, so that a rerun finds the rest.
+Task<Result<void>> Mirror::remove_forged_epochs() {
+  std::vector<std::string> keys;
+  for (std::uint64_t number = 1; number <= parts_.known.size() || !keys.empty(); ++number) {
+    const bool is_known = number <= parts_.known.size();
+    const std::string key = ledger::epoch_key(Epoch(number));
+    const auto bytes = co_await own_.get(key, {0, epoch_bytes_max});
+    if (!bytes && !is_damage(bytes.error())) co_return std::unexpected(bytes.error());
+    if (!bytes && !is_known) break;
+    if (!bytes) continue;
+    const auto decision = codec::decode<Adoption>(ByteView(*bytes));
+    if (is_known && (!decision || !is_forged(*decision))) continue;
+    ZEF_CO_TRY(co_await put(parts_.to_certified, evidence_key(crypto::sha256(*bytes)), store::content(*bytes)));
+    keys.push_back(key);
+  }
+  for (const std::string& key : std::views::reverse(keys)) ZEF_CO_TRY(checked(co_await parts_.to_certified.del(key)));
+  metrics_.repaired += keys.size();
+  co_return Result<void>();
+}
+
 // An object that is replaced may be a decision of another chain of epochs, so it is kept.
 Task<Result<void>> Mirror::copy_epochs() {
+  ZEF_CO_TRY(co_await remove_forged_epochs());
   for (const Adoption& decision : parts_.network.epochs->decisions()) {
-    if (is_forged(decision)) break;  // it is the mirror's own, and the source has no replacement
+    if (is_forged(decision)) break;  // it was learnt from the mirror, and the source has no replacement
     ZEF_CO_TRY_ASSIGN(const auto& own, co_await own_epoch(decision.what.next.number));
     if (own) {
       ++metrics_.kept;

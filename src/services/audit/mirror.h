@@ -7,7 +7,7 @@
 // that it lacks, which restores a bucket that was emptied while its validator continued.
 //
 // The exception is an epoch that contradicts a known one, which retired keys have forged. A source with such an epoch is
-// refused. In the mirror it is damage, and is kept as evidence beside its replacement.
+// refused. In the mirror it is damage, and is moved aside as evidence.
 //
 // Thread rule: one executor.
 #pragma once
@@ -74,6 +74,7 @@ class Mirror {
   Task<Result<std::optional<protocol::Adoption>>> own_epoch(protocol::Epoch number);
   Task<Result<std::optional<Bytes>>> find_fork(const NewestHead& newest);
   Task<Result<void>> note_denied_epoch(const NewestHead& newest);
+  Task<Result<void>> remove_forged_epochs();
   Task<Result<void>> copy_epochs();
   Task<Result<void>> fill_in(PublicHead newest);
   Task<Result<void>> copy_all(PublicHead newest);

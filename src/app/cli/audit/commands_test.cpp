@@ -10,6 +10,7 @@
 #include "cli/audit/report.h"
 #include "cli/program.h"
 #include "client/epochs_file.h"
+#include "crypto/sha256.h"
 #include "files/files.h"
 #include "sqlite/database.h"
 
@@ -272,6 +273,24 @@ TEST_F(AuditCommand, mirrors_no_forged_epoch_and_replaces_one_in_the_mirror) {
   EXPECT_EQ(json()["repaired"], 1);
   EXPECT_FALSE(std::filesystem::is_empty(forged / "certified/forks"));
   EXPECT_EQ(run({forged, "--genesis", genesis_}), 0) << out_;
+}
+
+TEST_F(AuditCommand, removes_forged_epochs_from_the_mirror_although_the_source_has_no_replacement) {
+  const std::filesystem::path mirror = directory_ / "mirror", epochs = mirror / "certified/epochs";
+  const protocol::Network known(net_.genesis());
+  ASSERT_TRUE(protocol::learn(known, net_.next_epoch()));
+  ASSERT_TRUE(client::write_epochs_file(directory_ / "network.json.epochs", known));
+  put_files(validator_, mirror);
+  const protocol::Adoption forged = net_.next_epoch({1, 2, 3});
+  write_bytes(epochs / "0000000000000001", codec::encode(forged));
+  ASSERT_TRUE(protocol::learn(net_.network(), forged));
+  write_bytes(epochs / "0000000000000002", codec::encode(net_.next_epoch()));
+  ASSERT_EQ(run({"mirror", public_, mirror, "--genesis", genesis_, "--json"}), 0) << err_;
+  EXPECT_EQ(json()["repaired"], 2);
+  for (const char* name : {"0000000000000001", "0000000000000002"})
+    EXPECT_FALSE(std::filesystem::exists(epochs / name)) << name;
+  EXPECT_TRUE(std::filesystem::exists(mirror / "certified/forks" / crypto::sha256(codec::encode(forged)).hex()));
+  EXPECT_EQ(run({mirror, "--genesis", genesis_}), run({public_, "--genesis", genesis_}));
 }
 
 TEST_F(AuditCommand, tells_what_it_cannot_audit) {
