@@ -131,7 +131,9 @@ class Watch(unittest.TestCase):
         wait_until(lambda: "too few validators responded" in watcher.errors(), "the watcher reports the outage")
         self.assertIn("No verdict: too few validators responded", page.read_text())
         self.assertEqual(watcher.stop(signal.SIGINT), 3)
-        self.assertEqual(run("audit", "--dir", self.network.dir).status, 3)
+        page.write_text("<html>No faults")
+        self.assertEqual(run("audit", "--dir", self.network.dir, "--html", page).status, 3)
+        self.assertIn("No verdict: too few validators responded", page.read_text())
 
     def copy_first_head(self, index):
         """Head 1 has the shards of only one of the two workers, so it is proven through a later head."""

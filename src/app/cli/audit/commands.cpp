@@ -40,10 +40,16 @@ void print_source_errors(const AuditReport& report) {
     if (source.error) print_err("zef: {}\n", visible(source.url + ": " + source.error->message));
 }
 
+// `outcome` is a report, or the error that prevents one.
+Result<void> write_page(const AuditFlags& flags, const auto& outcome) {
+  if (flags.html.empty()) return {};
+  return files::write_file(flags.html, as_bytes(to_html(outcome)));
+}
+
 Result<ExitCode> show_report(const AuditFlags& flags, const AuditReport& report) {
   flags.json ? print_json(to_json(report)) : print_out(to_text(report, flags.votes));
   print_source_errors(report);
-  if (!flags.html.empty()) ZEF_TRY(files::write_file(flags.html, as_bytes(to_html(report))));
+  ZEF_TRY(write_page(flags, report));
   return exit_code_for(report);
 }
 
@@ -59,11 +65,14 @@ Result<ExitCode> watch_sources(const AuditFlags& flags, AuditSession& session) {
   bool had_quorum = true;
   do {
     auto next = session.advance();
-    if (!next && next.error().kind == ErrorKind::cancelled) break;
+    if (!next && next.error().kind == ErrorKind::cancelled) {
+      if (shown.empty()) ZEF_TRY(write_page(flags, next.error()));  // the page may be an earlier run's
+      break;
+    }
     if (!next && next.error().kind == ErrorKind::unavailable) {
       last = ExitCode::unavailable;
       if (!std::exchange(had_quorum, false)) continue;
-      if (!flags.html.empty()) ZEF_TRY(files::write_file(flags.html, as_bytes(to_html(next.error()))));
+      ZEF_TRY(write_page(flags, next.error()));
       print_err("zef: {}\n", next.error().message);
       continue;
     }
@@ -108,11 +117,10 @@ Result<void> await_newest(const AuditFlags& flags, AuditSession& session, AuditR
   }
 }
 
-Result<ExitCode> run_audit(const AuditFlags& flags) {
+Result<ExitCode> audit_sources(const AuditFlags& flags) {
   if (flags.watch && !flags.through.empty())
     return invalid_usage("--through ends at a verdict and --watch continues: use one of them");
   if (!flags.watch && flags.metrics.listen != "off") return invalid_usage("--metrics needs --watch");
-  if (!flags.html.empty()) ZEF_TRY(require_page_or_absent(flags.html));
   ZEF_TRY_ASSIGN(auto& plan, plan_of(flags.urls, flags.dir, flags.genesis));
   AuditSession session(std::move(plan));
   ZEF_TRY(session.find_committee(flags.committee));
@@ -125,6 +133,16 @@ Result<ExitCode> run_audit(const AuditFlags& flags) {
   if (const auto error = report.total_failure()) return std::unexpected(*error);
   if (!flags.resume.empty()) report.now = audit::unix_seconds(session.loop());
   return show_report(flags, report);
+}
+
+// Every exit status comes with its own page, so that no earlier verdict outlasts a failure.
+Result<ExitCode> run_audit(const AuditFlags& flags) {
+  if (!flags.html.empty()) ZEF_TRY(require_page_or_absent(flags.html));
+  auto status = audit_sources(flags);
+  if (status) return status;
+  if (const auto written = write_page(flags, status.error()); !written)
+    print_err("zef: {}\n", visible(written.error().message));
+  return status;
 }
 
 // Of the subcommands.

@@ -293,6 +293,19 @@ TEST_F(AuditCommand, removes_forged_epochs_from_the_mirror_although_the_source_h
   EXPECT_EQ(run({mirror, "--genesis", genesis_}), run({public_, "--genesis", genesis_}));
 }
 
+TEST_F(AuditCommand, leaves_no_earlier_verdict_on_the_page_after_an_error) {
+  const std::string page = directory_ / "report.html";
+  const auto has_verdict = [&] { return !as_text(files::read_file(page, 1U << 24).value()).contains("No verdict: "); };
+  for (std::vector<std::string> words :
+       {std::vector<std::string>{directory_ / "nothing"}, {public_, "--watch", "--resume", genesis_}}) {
+    ASSERT_EQ(run({public_, "--genesis", genesis_, "--html", page}), 0) << err_;
+    EXPECT_TRUE(has_verdict());
+    words.insert(words.end(), {"--genesis", genesis_, "--html", page});
+    EXPECT_EQ(run(words), 2) << err_;
+    EXPECT_FALSE(has_verdict()) << err_;
+  }
+}
+
 TEST_F(AuditCommand, tells_what_it_cannot_audit) {
   EXPECT_EQ(run({directory_ / "nothing", "--genesis", genesis_}), 2);
   EXPECT_EQ(run({public_}), 2) << "no genesis";
