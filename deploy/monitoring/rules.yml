@@ -189,7 +189,7 @@ groups:
           and on (instance) last_over_time(zef_audit_last_pass_timestamp_seconds[7d] offset 30m)
         labels: {severity: page}
         annotations:
-          summary: 'The auditor at {{ $labels.instance }} has stopped, as it does when it finds a fault'
+          summary: 'The auditor at {{ $labels.instance }} has stopped, perhaps at a fault, or its first pass is slow'
           runbook: docs/incidents/alerts.md#audit-stopped
       - alert: ZefProcessDown
         expr: up{job="zef", scales_to_zero!="true"} < 1

@@ -25,7 +25,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: page, instance: exited}
             exp_annotations:
-              summary: 'The auditor at exited has stopped, as it does when it finds a fault'
+              summary: 'The auditor at exited has stopped, perhaps at a fault, or its first pass is slow'
               runbook: docs/incidents/alerts.md#audit-stopped
 
   - name: a restart silences no alert
@@ -51,9 +51,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: page, instance: finds-fault}
             exp_annotations:
-              summary: 'The auditor at finds-fault has stopped, as it does when it finds a fault'
+              summary: 'The auditor at finds-fault has stopped, perhaps at a fault, or its first pass is slow'
               runbook: docs/incidents/alerts.md#audit-stopped
           - exp_labels: {severity: page, instance: never-passes}
             exp_annotations:
-              summary: 'The auditor at never-passes has stopped, as it does when it finds a fault'
+              summary: 'The auditor at never-passes has stopped, perhaps at a fault, or its first pass is slow'
               runbook: docs/incidents/alerts.md#audit-stopped

@@ -64,5 +64,5 @@ tests:
         exp_alerts:
           - exp_labels: {severity: page, instance: exited}
             exp_annotations:
-              summary: 'The auditor at exited has stopped, as it does when it finds a fault'
+              summary: 'The auditor at exited has stopped, perhaps at a fault, or its first pass is slow'
               runbook: docs/incidents/alerts.md#audit-stopped
