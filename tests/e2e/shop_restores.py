@@ -22,7 +22,7 @@ import unittest
 import urllib.parse
 
 from shop import ShopCase, call, private_file
-from support import Server, done, patience, wait_until
+from support import Server, deposit_address, done, patience, wait_until
 
 orders = int(os.environ.get("ORDERS", "40"))
 seed = int(os.environ.get("SEED", random.randrange(10**9)))
@@ -269,6 +269,19 @@ class Refunds(ShopCase):
         self.assertIn("Your order is paid", self.order("GET"))
         self.assertEqual([self.order("DELETE")["amount"] for _ in range(2)], ["1300"] * 2)
         self.assertIn("We have refunded", self.order("GET"))
+
+        # The memo of this refund does not fit a deposit address, and the advice works.
+        reference = "r" * 45
+        self.ask("POST", "/v1/invoices", {"reference": reference, "account": "0", "amount": 5000})
+        customer = ("--dir", self.net.dir, "--wallet", self.path("customer"))
+        done("wallet", "transfer", 1, 0, 5000, "--memo", reference, *customer)
+        wait_until(lambda: self.ask("GET", f"/v1/invoices/{reference}")[1]["settled"], "the invoice is paid")
+        address = deposit_address(self.net.wallet("show", 0, "--offline").json["network"], 1, 42)
+        target = f"/v1/invoices/{reference}/refunds"
+        status, refused = self.ask("POST", target, {"to": address}, Idempotency_Key="deposit")
+        self.assertEqual(status, 422)
+        self.assertIn("the shop's own account in 'to'", refused["detail"])
+        self.assertEqual(self.ask("POST", target, {"to": "0"}, Idempotency_Key="own")[1]["amount"], "5000")
 
     def test_a_refunded_order_is_cancelled_and_each_further_payment_is_paid_back(self):
         self.pay(1, 400)

@@ -26,7 +26,9 @@ std::expected<PaymentOrder, Problem> refund_payment(const RefundOrder& order, co
   auto payment = protocol::payment_to(to, amount, order.memo());
   if (payment) return PaymentOrder{.key = order.key, .from = from, .payments = {std::move(*payment)}};
   return problem(422, "Invalid",
-                 fmt::format("the memo '{}' is too long for a deposit address: name an account in 'to'", order.memo()));
+                 fmt::format("the memo '{}' is too long for a deposit address: refund with the shop's own account in "
+                             "'to', which records the refund, and then pay the deposit address with POST /v1/payments",
+                             order.memo()));
 }
 
 // The wallet knows no Problem, so `result` keeps it.
