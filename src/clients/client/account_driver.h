@@ -191,7 +191,8 @@ class AccountDriver {
   [[nodiscard]] Task<Outcome<void>> get_ready();
   // Uses this sequence number for a Skip, which cancels all other orders for it, including the pending one. Fails with
   // `out_of_date` if one of them was faster, or had to be completed because it may have been certified. If that is an
-  // empty opening, its Sequel may pay a key, so a driver without a pending order skips the following number.
+  // empty opening, its Sequel may pay a key, so the following number is skipped, unless the driver had a pending order
+  // other than a Skip.
   [[nodiscard]] Task<Outcome<Completed>> skip(SequenceNumber number);
   // Runs a transfer with a random tag, or completes an equal pending one. Fails with `invalid` unless it has 1 to 254
   // payments. The recipients are not checked.

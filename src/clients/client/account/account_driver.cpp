@@ -116,7 +116,7 @@ Task<Outcome<void>> AccountDriver::get_ready() {
 
 Task<Outcome<Completed>> AccountDriver::skip(SequenceNumber number) {
   const Turn turn = co_await take_turn();
-  const bool is_for_own = pending_.has_value();
+  const bool is_for_own = pending_ && !std::holds_alternative<Skip>(pending_->request.operation);
   auto done = co_await skip_only(number);
   if (done || done.error().kind != FailureKind::out_of_date || chain_.next <= number || is_for_own) co_return done;
   const auto proof = co_await quorum_.fetch_proof(uid(), number);

@@ -158,6 +158,23 @@ TEST_F(KeyPaymentTest, is_left_alone_by_the_skip_of_a_transfer_that_has_lost_to_
   EXPECT_EQ(received(), 5000);
 }
 
+TEST_F(KeyPaymentTest, is_cancelled_by_the_repetition_of_a_skip_that_has_lost_to_it) {
+  Person copy(alice, directory / "copy");
+  SharedAccounts shared(copy.wallet());
+  const auto skip = [&] { return net.run(shared.run(a, net.run(shared.plan_skip(a)).value())); };
+  for (const auto& validator : net.validators) validator->refuse_releases(true);
+  ASSERT_FALSE(skip());
+  ASSERT_TRUE(copy->accounts().view(a)->pending);
+  for (const auto& validator : net.validators) validator->refuse_releases(false);
+  slow_down();
+  interrupt(true);
+  const auto skipped = skip();
+  ASSERT_TRUE(skipped) << skipped.error().message;
+  EXPECT_EQ(skipped->request.sequence_number, SequenceNumber(1));
+  ASSERT_TRUE(net.run(alice->accounts().sync(a)) && net.run(alice->accounts().finish_pending()));
+  EXPECT_EQ(received(), 0);
+}
+
 TEST_F(KeyPaymentTest, is_completed_before_its_account_is_given_away) {
   slow_down();
   payment.key = alice->keys().make_key().value();
