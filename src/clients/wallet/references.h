@@ -54,8 +54,8 @@ class References {
   // Also searches the history of `from` that the file has, and prefers that account's payment. Call Accounts::catch_up()
   // first, to include the payments of other copies.
   [[nodiscard]] Result<std::optional<ReferencedPayment>> find(const Uid& from, const std::string& reference);
-  // The same for each of many references. It also finds a wanted payment that any other account in the file has made
-  // under its reference.
+  // The same for each of many references. It also finds what any other account in the file has paid under a reference
+  // to one of its wanted recipients, whatever the amount or memo.
   [[nodiscard]] Result<std::vector<std::optional<ReferencedPayment>>> find_all(const Uid& from,
                                                                                std::span<const std::string> references,
                                                                                WantedPayments wanted = {});

@@ -153,24 +153,22 @@ class References::Lookup {
       if (other == from) continue;
       ZEF_TRY_SET(tagged, find_tagged(other, reference));
       if (!tagged) continue;
-      ZEF_TRY_ASSIGN(const bool counts, has_made(tagged->request, payments));
+      ZEF_TRY_ASSIGN(const bool counts, shares_recipient(tagged->request, payments));
       if (counts) return std::move(tagged);
     }
     return std::nullopt;
   }
 
-  // The account may be a stranger's, or may have been. Its owner can thus block a reference only by making the payment.
-  Result<bool> has_made(const Request& made, std::span<const Payment> payments) {
-    Transfer wanted{.payments = {payments.begin(), payments.end()}};
-    if (wanted_.key) {
-      const auto* to = std::get_if<Account>(&std::get<Transfer>(made.operation).payments.front().recipient);
-      if (to == nullptr || to->uid.parent() != made.account) return false;
-      ZEF_TRY_ASSIGN(const auto& stored, request(made.account, SequenceNumber(to->uid.parts().back())));
-      const auto* opening = stored.request ? std::get_if<OpenAccount>(&stored.request->operation) : nullptr;
-      if (opening == nullptr || opening->new_owner != wanted_.key) return false;
-      wanted.payments.front().recipient = *to;
-    }
-    return is_signed_for(made.operation, wanted);
+  // The account may be a stranger's, or may have been, so its references count only for the recipients that it has paid.
+  Result<bool> shares_recipient(const Request& made, std::span<const Payment> payments) {
+    const auto paid = std::get<Transfer>(without_tag(made.operation)).payments;
+    if (!wanted_.key)
+      return std::ranges::find_first_of(paid, payments, {}, &Payment::recipient, &Payment::recipient) != paid.end();
+    const auto* to = paid.empty() ? nullptr : std::get_if<Account>(&paid.front().recipient);
+    if (to == nullptr || to->uid.parent() != made.account) return false;
+    ZEF_TRY_ASSIGN(const auto& stored, request(made.account, SequenceNumber(to->uid.parts().back())));
+    const auto* opening = stored.request ? std::get_if<OpenAccount>(&stored.request->operation) : nullptr;
+    return opening != nullptr && opening->new_owner == wanted_.key;
   }
 
   Found find_tagged(const Uid& account, const std::string& reference) {
@@ -195,7 +193,7 @@ class References::Lookup {
   WalletFile& file_;
   const NetworkId& network_;
   WantedPayments wanted_;
-  std::vector<Uid> others_;  // the accounts that may have made a wanted payment
+  std::vector<Uid> others_;  // the accounts that may have paid a wanted recipient
   std::optional<std::vector<Sequel>> sequels_;
   Shared pending_{};
   std::map<std::pair<Uid, SequenceNumber>, Shared> requests_;

@@ -129,6 +129,19 @@ TEST_F(ReferenceTest, are_refused_from_another_account_by_a_copy_that_has_synchr
   ASSERT_TRUE(net.run(copy->accounts().sync(a)));
   to_key.from = b;
   EXPECT_EQ(net.run(copy->payments().pay(to_key)).error().kind, FailureKind::invalid);
+  to_key.everything = true;
+  std::vector<Payment> with_memo = to(c, 300);
+  with_memo.front().memo.push_back(1);
+  const std::vector<PaymentRequest> changed{
+      to_key,
+      {.from = b, .payments = to(c, 1), .everything = true, .references = {"rent"}},
+      {.from = b, .payments = with_memo, .references = {"rent"}},
+      {.from = b, .payments = {to(a, 5).front(), to(c, 7).front()}, .references = {"rent"}},
+      request_for(b, std::vector<Payout>{{to(c, 300).front(), "gas"}, {with_memo.front(), "rent"}})};
+  for (const PaymentRequest& request : changed) {
+    const auto result = net.run(copy->payments().pay(request));
+    EXPECT_TRUE(!result && result.error().message.contains("the reference '")) << &request - changed.data();
+  }
   const auto refused = net.run(transfer_once(*copy, b, to(c, 300), "rent"));
   ASSERT_FALSE(refused);
   EXPECT_TRUE(refused.error().message.contains("operation 0 of account 0")) << refused.error().message;
@@ -142,27 +155,25 @@ TEST_F(ReferenceTest, are_refused_from_another_account_by_a_copy_that_has_synchr
 
 TEST_F(ReferenceTest, are_not_blocked_by_the_history_of_a_gift) {
   Person stranger(net, directory / "stranger", 2, 1);
-  ASSERT_TRUE(net.run(transfer_once(*stranger, c, to(b, 1), "rent")));
+  ASSERT_TRUE(net.run(transfer_once(*stranger, c, to(a, 1), "rent")));
   ASSERT_TRUE(net.run(stranger->accounts().give(c, alice->keys().make_key().value())));
   ASSERT_TRUE(net.run(alice->accounts().adopt(c, "")) && net.run(alice->accounts().sync(c)));
   EXPECT_TRUE(pay("rent", 300));
 }
 
-TEST_F(ReferenceTest, are_not_blocked_by_other_payments_of_a_stranger_whose_account_is_in_the_file) {
+TEST_F(ReferenceTest, are_not_blocked_by_what_a_stranger_in_the_file_has_paid_to_other_recipients) {
   Person stranger(net, directory / "stranger", 2, 1);
   ASSERT_TRUE(net.run(stranger->accounts().give(c, alice->keys().make_key().value())));
   Person copy(alice, directory / "copy");  // which stands for the stranger, so that no change of owner follows
   ASSERT_TRUE(net.run(copy->accounts().adopt(c, "")));
-  std::vector<Payment> with_memo = to(b, 300);
-  with_memo.front().memo.push_back(1);
-  ASSERT_TRUE(net.run(transfer_once(*copy, c, to(b, 1), "amount")));
-  ASSERT_TRUE(net.run(transfer_once(*copy, c, with_memo, "memo")));
+  ASSERT_TRUE(net.run(transfer_once(*copy, c, to(a, 300), "rent")));
+  ASSERT_TRUE(net.run(transfer_once(*copy, c, to(b, 300), "gas")));
   PaymentRequest to_key{
       .from = c, .payments = to(b, 300), .key = stranger->keys().make_key().value(), .references = {"key"}};
   ASSERT_TRUE(net.run(copy->payments().pay(to_key)));
   ASSERT_TRUE(net.run(alice->accounts().adopt(c, "")) && net.run(alice->accounts().sync(c)));
 
-  const std::vector<Payout> rows{{to(b, 300).front(), "amount"}, {to(b, 300).front(), "memo"}};
+  const std::vector<Payout> rows{{to(b, 300).front(), "rent"}, {to(c, 300).front(), "gas"}};
   PayoutRun run(alice.wallet(), alice.quorum(), a, {});
   EXPECT_TRUE(net.run(run.plan(rows)).value().problems.empty());
   EXPECT_TRUE(net.run(alice->payments().pay(request_for(a, rows))));
