@@ -117,9 +117,8 @@ class ColdKeys(WithMembers):
         self.assertIn("cannot be verified", self.offline("bob", write(self.second, forged), "--yes").err)
         forged = read(self.order)
         forged["request"] = forged["request"].replace(self.keys[0][:64], self.keys[2][:64])
-        self.assertIn(
-            "no owner's key", self.offline("bob", write(self.second, {**forged, "approvals": []}), "--yes").err
-        )
+        refusal = self.offline("bob", write(self.second, {**forged, "approvals": []}), "--yes").err
+        self.assertRegex(" ".join(refusal.split()), "no owner's key.*member who is online.*new epoch")
         self.assertIn("pays 300 to account 5", self.sign("bob"))
         self.assertEqual(self.approve("empty")["state"], "locked")
 

@@ -102,7 +102,12 @@ Outcome<void> review_lock_offline(const Network& network, const DraftOrder& orde
                                    .swap = false,
                                    .legs = {terms->legs.begin(), terms->legs.end()}};
   review.fee = fee_of_lock(network, started_by(*start), request);
-  return check_delegate(request.account, order.group, lock->delegate);
+  Outcome<void> freeable = check_delegate(request.account, order.group, lock->delegate);
+  if (!freeable)
+    freeable.error().message +=
+        ". If a validator already holds this lock, a member who is online can still approve it; failing that, ask the "
+        "operators for a new epoch, whose sweep ends it";
+  return freeable;
 }
 
 std::vector<std::string> unverified_offline(const DraftOrder& order, bool knows_fee) {
