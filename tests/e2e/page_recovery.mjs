@@ -71,6 +71,8 @@ async function aSwapHasItsRow(newPage) {
   await visit(page, `swap=${instance}`);
   await press(page, `Accept and lock account ${user.account}`);
   await appears(page, "#state", "Confirmed");
+  const { parties } = await swaps.inspect(instance);
+  assert.equal(parties[1].delegate, user.keys[0].publicKey, "the account's own key");
   await restore(restored, user.phrase);
   for (const it of [page, restored]) {
     assert.equal((await rowsOf(it))[0], `Swapped account ${user.account} for account ${other.account}`);

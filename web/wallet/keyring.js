@@ -22,7 +22,7 @@ import { decrypt, encrypt } from "./vault.js";
  * @typedef {Unlocked & { text: string }} Secret a normalised phrase or hexadecimal seed, with its keys
  */
 
-/** Each account and swap takes one key. `zef wallet` derives the same keys from the same phrase. */
+/** Each account takes one key. `zef wallet` derives the same keys from the same phrase. */
 const keysMax = 256;
 
 /** @param {(number: number) => Promise<Key>} branch @param {number} first @param {number} end */

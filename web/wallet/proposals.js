@@ -134,16 +134,13 @@ export class Proposals {
       await wallet.prepare(account);
       await wallet.finishPaymentsInto(account);
       const key = await wallet.keyOf(account);
-      const delegate = wallet.keyring.get(await wallet.newPublicKey());
       let isSaved = false;
       const save = async (/** @type {string} */ order) => {
-        await wallet.change(({ swaps }) =>
-          swaps[instance].locks.push({ account, order, delegate: delegate.publicKey }),
-        );
+        await wallet.change(({ swaps }) => swaps[instance].locks.push({ account, order, delegate: key.publicKey }));
         isSaved = true;
       };
       try {
-        await this.swaps.accept({ instance, account, key, delegate, save, ...limits });
+        await this.swaps.accept({ instance, account, key, delegate: key, save, ...limits });
         return null;
       } catch (error) {
         if (error instanceof NotPossible) await this.#dropLock(instance, account);
