@@ -101,7 +101,7 @@ for (const change of ["another request", "another owner", "a new epoch", "a new 
   test(`a known position is corrected before anything is saved: ${change}`, async (t) => {
     const { world, validators, client, pay } = await start(t);
     await pay({ ...basic, amount: change === "a new credit" ? 999_000n : 50n }); // these validators keep every balance
-    if (change === "another request") await validators.record("0", { Skip: {} });
+    if (change === "another request") await validators.record("0", transfer(payment("2", 7n)));
     if (change === "another owner")
       await validators.record("0", { ChangeOwner: { new_owner: validators.members[0].publicKey } });
     if (change === "a new epoch") await validators.adopt();

@@ -107,7 +107,7 @@ test("a skip that completes an opening for its own key has cancelled nothing", a
   const saved = await call("open", own).catch((order) => order);
   for (const { voter } of ledgers) voter.hold(savedOrderOf(saved));
   const skipping = call("run", { account: "0", key: alice, operation: () => skip, ...unsaved });
-  await assert.rejects(skipping, /nothing was cancelled/);
+  await assert.rejects(skipping, /nothing was cancelled.*a second skip cancels a transfer/);
 });
 
 test("a saved payment is finished in the next epoch", async (t) => {

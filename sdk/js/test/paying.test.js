@@ -54,6 +54,29 @@ test("a skip cancels a running payment, also if another payment has taken its nu
   assert.equal((await client.pay({ ...basic, save })).request.sequence_number, 2n);
 });
 
+test("a skip cancels a payment from a known position that has saved nothing", async () => {
+  const client = await Committee.make();
+  await client.latest("0");
+  await client.record("0", { Skip: {} });
+  const payment = { ...basic, save: () => assert.fail("it was saved") };
+  await assert.rejects(client.pay(payment), { name: "NotPossible", message: /a skip has cancelled it/ });
+  assert.equal((await client.pay({ ...basic, save() {} })).request.sequence_number, 1n);
+});
+
+test("a payment without a reference fails if the device sleeps before its first read", async (t) => {
+  let now = Date.now();
+  t.mock.method(Date, "now", () => now);
+  const payAfter = async (sleepMs, options) => {
+    const client = await Committee.make();
+    const wakesAt = now + sleepMs;
+    client.faults = client.voters.map(() => () => void (now = wakesAt));
+    return client.pay({ ...basic, save() {}, ...options });
+  };
+  await assert.rejects(payAfter(61_000), { name: "NotPossible", message: /could not be read within a minute/ });
+  assert.ok((await payAfter(59_000)).proof);
+  assert.ok((await payAfter(61_000, { reference: "rent" })).proof);
+});
+
 test("retries are bounded", async () => {
   for (const retries of [0, 2]) {
     const { client, saved, save } = await racing(9);

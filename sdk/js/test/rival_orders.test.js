@@ -130,10 +130,10 @@ test("a payment moves on although only one validator of its read has executed it
   const { ledgers, record, newClient, result, paid } = await start(t);
   const client = await newClient();
   await result(client.account("0"));
-  await record("0", { Skip: {} }, [2, 3]);
+  await record("0", transfer(payment("2", 7n)), [2, 3]);
   ledgers[3].fault = (query) => query.QueryAccount && refuse({ Unavailable: { why: "busy" } });
   await result(client.pay(basic));
-  assert.deepEqual(paid(), [undefined, 50n]);
+  assert.deepEqual(paid(), [7n, 50n]);
 });
 
 test("a release whose round is overtaken is pending until its key finishes it", async (t) => {

@@ -1,6 +1,7 @@
 // One call that signs: it finds the account's position, builds and checks the request, and has it decided (orders.js).
-// If another signer takes the sequence number, it starts again at the next one. A payment without a reference never starts
-// again after a Skip, so a Skip from any copy of the key cancels it once it has read the account or saved an order.
+// If another signer takes the sequence number, it starts again at the next one. A payment without a reference never goes
+// past a Skip that follows its first position, known or read. It fails if it gets that position late, because it could not
+// tell a Skip that was meant for it from an older one.
 //
 // A payment from a known position (positions.js) sends its first attempt together with the read of the recipient and
 // so is final after two round trips. If both have references, it also takes the previous payment's certificate along
@@ -53,6 +54,7 @@ import { decide, decideBegun, finishOthers, whyLocked } from "./orders.js";
 
 const retriesDefault = 16;
 const quoteAgeMaxMs = 10_000;
+const firstPositionMaxMs = 60_000; // from the start of the turn of a payment without a reference
 const startsMax = 256; // sequence numbers that other signers may take first
 const searchMaxMs = 1000; // for a reference; after a longer search, the checks are repeated
 const epochLeadMaxMs = 1000; // E8: an account that is read much later than the epochs may be in a newer epoch
@@ -67,6 +69,8 @@ export class Operation {
   #lostNumber;
   /** @type {bigint | undefined} a Skip from this number on cancels a payment without a reference */
   #unsearched;
+  #began = clocksNow();
+  #isFirstPositionLate = false;
   #mustRead = false;
 
   /** @param {Client} client @param {import("./client.js").Run} wish @param {Plan} plan */
@@ -121,7 +125,7 @@ export class Operation {
     const read = await this.#checkAuthority(quoted ?? (await this.#read()));
     const readAt = performance.now();
     this.#readNumber = read.next;
-    this.#unsearched ??= read.next;
+    this.#searchFrom(read);
     client.otherSigners.watch(read);
     client.otherSigners.observe(read);
     const earlier = await this.#recall(read);
@@ -154,6 +158,7 @@ export class Operation {
    */
   async #payAt(known, key) {
     if (known.owner !== key.publicKey) throw new Outdated();
+    this.#searchFrom(known);
     this.client.otherSigners.watch(known);
     const earlier = await this.#recall(known);
     if (earlier) return earlier;
@@ -271,10 +276,20 @@ export class Operation {
     return found ? this.#repeated(found) : null;
   }
 
-  /** Throws NotPossible if the owner has skipped a number since this call began. @param {bigint} next of the account */
+  /** Records the call's first position. @param {Position} position */
+  #searchFrom({ next }) {
+    if (this.#unsearched !== undefined) return;
+    this.#unsearched = next;
+    this.#isFirstPositionLate = !this.wish.dryRun && ageOf(this.#began) > firstPositionMaxMs;
+  }
+
+  /** Throws NotPossible if the owner may have skipped a number since this call began. @param {bigint} next of the account */
   async #refuseSkipped(next) {
     const [{ client }, { account }] = [this, this.wish];
-    if (this.#unsearched === undefined || this.#unsearched >= next) return;
+    check(this.#unsearched !== undefined, "a request is built at a position");
+    if (this.#isFirstPositionLate)
+      throw new NotPossible(`the payment was not made: account ${account} could not be read within a minute`);
+    if (this.#unsearched >= next) return;
     for (const { operation, sequence_number: number } of await wholeHistory(client, account, this.#unsearched, next)) {
       if (!operation.Skip) continue;
       const { request, proof } = await client.certified(account, number);
@@ -303,8 +318,9 @@ export class Operation {
       this.#lostNumber = next > number + 1n ? number + 1n : undefined;
       return this.#earlierSkip(next);
     }
+    const advice = opening?.funding === 0n ? "; a second skip cancels a transfer that may follow it" : "";
     throw new NotPossible(
-      `nothing was cancelled: another order of account ${account} had been sent, and is now executed`,
+      `nothing was cancelled: another order of account ${account} had been sent, and is now executed${advice}`,
     );
   }
 
@@ -396,7 +412,6 @@ export class Operation {
     const [head, start] = [await network.hashOf(request), plan.start?.proof ?? null];
     const save = async (/** @type {import("../protocol/attempts.js").SavedOrder} */ order) => {
       client.otherSigners.expect(account, number, head);
-      this.#unsearched ??= number;
       this.#isSaved = true; // even if `save` throws, the order may be stored
       await store(textOf(order));
     };
