@@ -61,7 +61,8 @@ class SingleValidator {
   [[nodiscard]] Task<Result<void>> start();
   // Rests for good, and closes the ports. The caller ends the process after stop_time_max.
   static constexpr std::chrono::seconds stop_time_max{8};  // platforms allow 10 s
-  [[nodiscard]] Task<Result<void>> stop();
+  [[nodiscard]] Task<Result<void>> stop();                 // errors: corrupt (a repair is unfinished)
+  [[nodiscard]] bool is_repairing() const { return on_demand_.is_repairing(); }
 
   // For the healer. Queries to the balancer and calls of the worker both wake the validator.
   [[nodiscard]] net::Transport& inner_transport() const { return *transport_; }

@@ -1,10 +1,13 @@
 #include "daemon/single_validator.h"
 
 #include <gtest/gtest.h>
+#include <unistd.h>
 
+#include "base/testing/manual_executor.h"
 #include "base/testing/temp_directory.h"
 #include "client/quorum/survey.h"
 #include "daemon/store_setup.h"
+#include "daemon/worker_process.h"
 #include "net/asio_transport.h"
 #include "net/flow.h"
 #include "protocol/testing/fixture.h"
@@ -91,6 +94,19 @@ TEST_F(SingleValidatorTest, a_second_process_takes_over_the_votes_of_a_frozen_on
 TEST_F(SingleValidatorTest, refuses_the_store_of_another_network) {
   const TestNetwork other({.seed = 2});
   EXPECT_EQ(SingleProcess(other, url).start().error().kind, ErrorKind::refused);
+}
+
+TEST(LimitStop, a_repair_postpones_the_deadline) {
+  zef::testing::ManualExecutor executor;
+  bool is_repairing = false;
+  TaskScope scope;
+  scope.spawn(limit_stop(executor, std::chrono::hours(1), [&is_repairing] { return is_repairing; }));
+  EXPECT_GT(::alarm(0), 0U);
+  executor.advance(std::chrono::seconds(1));
+  EXPECT_EQ(::alarm(0), 0U);
+  is_repairing = true;
+  executor.advance(std::chrono::seconds(1));
+  EXPECT_GT(::alarm(0), 0U);
 }
 
 }  // namespace

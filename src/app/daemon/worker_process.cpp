@@ -132,8 +132,8 @@ Task<Result<ExitCode>> serve_worker(ServerProcess& process, worker::Worker& work
                      {"replayed", worker.replayed_records()}});
   co_await process.stop.asked().wait();
   constexpr std::chrono::seconds stop_time_max(25);  // platforms allow 30 s
-  ServerSignals::exit_within(stop_time_max +
-                             std::chrono::ceil<std::chrono::seconds>(flags.tuning.options.moves.successor_wait));
+  const auto successor_wait = std::chrono::ceil<std::chrono::seconds>(flags.tuning.options.moves.successor_wait);
+  scope.spawn(limit_stop(process.loop, stop_time_max + successor_wait, [&worker] { return worker.is_repairing(); }));
   const WorkerProfile profile = window.so_far();
   log::info("cli", "worker {} is draining", flags.tuning.options.name);
   process.pages->draining();
@@ -146,7 +146,6 @@ Task<Result<ExitCode>> serve_worker(ServerProcess& process, worker::Worker& work
                      {"store_bytes_written", metrics.bytes_written},
                      {"stages_us", profile.stages_us},
                      {"counts", profile.counts}});
-  // Everything acknowledged is durable; what is left undone is the seal, which the next worker makes.
   if (!drained) co_return std::unexpected(drained.error());
   log::info("cli", "worker {} has sealed its log and is exiting", flags.tuning.options.name);
   co_return ExitCode::ok;
@@ -204,6 +203,18 @@ std::string any_worker_certificate(const std::filesystem::path& tls) {
 }
 
 }  // namespace
+
+Task<> limit_stop(Executor& executor, std::chrono::seconds limit, std::function<bool()> is_repairing) {
+  constexpr Duration poll_period = std::chrono::milliseconds(100);
+  ServerSignals::exit_within(limit);
+  for (bool is_logged = false;;) {
+    co_await sleep_for(executor, poll_period);
+    if (!is_repairing()) continue;
+    ServerSignals::exit_within(limit);
+    if (!std::exchange(is_logged, true))
+      log::warning("cli", "the stop is waiting for a repair of the store. Killing this process may lose data");
+  }
+}
 
 Result<ExitCode> run_worker(const WorkerFlags& flags, const Startup& startup) {
   if (startup.dry_run && flags.tuning.options.name.empty())

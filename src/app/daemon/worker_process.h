@@ -21,4 +21,7 @@ struct WorkerFlags : ProcessFlags {
 // Serves until SIGTERM, and then drains.
 [[nodiscard]] Result<terminal::ExitCode> run_worker(const WorkerFlags& flags, const Startup& startup);
 
+// Ends the process `limit` after this task starts, or after the last moment of a repair, whichever is later.
+Task<> limit_stop(Executor& executor, std::chrono::seconds limit, std::function<bool()> is_repairing);
+
 }  // namespace zef::daemon

@@ -63,6 +63,7 @@ class OnDemand {
   // How long visits will still be refused.
   [[nodiscard]] Duration retry_after() const;
   // nullptr unless it is awake.
+  [[nodiscard]] bool is_repairing() const { return worker_ && worker_->is_repairing(); }
   [[nodiscard]] Worker* worker() const { return state_ == State::awake ? worker_.get() : nullptr; }
   // Includes a worker that is waking or falling asleep, which also signs. Zero without a worker.
   [[nodiscard]] ledger::WorkerId worker_id() const { return worker_ ? worker_->id() : ledger::WorkerId{}; }

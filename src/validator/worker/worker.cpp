@@ -277,6 +277,10 @@ void Worker::make_moves() {
                       .on_removed = [this](ShardId shard) { requests_.delivery().forget(shard); },
                       .on_arrived = [this] { requests_.schedule_tick(); },
                       .on_sealed = stopper(),
+                      .on_came_back =
+                          [this] {
+                            if (scrubber_) scrubber_->repeat_any_repair();
+                          },
                       .is_repairing = [this] { return is_repairing(); }},
       options_.moves);
 }
@@ -426,8 +430,10 @@ Task<Result<void>> Worker::drain() {
   if (publication_ && !stopped_ && shards_.size() > 0) co_await publication_->flush(last_publication_time_max);
   if (publication_) publication_->stop();
   if (log_) co_await save_for_successor();
-  if (scrubber_) co_await scrubber_->finish();
+  Result<void> repaired;
+  if (scrubber_) repaired = co_await scrubber_->finish();
   if (std::exchange(stopped_, true)) co_return fail(ErrorKind::fenced, "fenced while draining");
+  ZEF_CO_TRY(repaired);
   // A long log has many slots: the search for the first free one begins where ours are known to end.
   co_return co_await ledger::seal_self(world_.store, world_.rng, self_, slots_confirmed(), &world_.executor);
 }
@@ -457,9 +463,9 @@ Task<Result<void>> Worker::release_last_output() {
 
 Task<Result<void>> Worker::save_and_publish(Duration publication_time_max) {
   co_await save_for_successor();  // first: a platform may end the process before the public bucket responds
-  co_await scrubber_->finish();
+  const Result<void> repaired = co_await scrubber_->finish();
   if (!stopped_) co_await publication_->flush(publication_time_max);
-  co_return Result<void>{};
+  co_return repaired;
 }
 
 // Saves all groups, so that the successor has nothing to replay.

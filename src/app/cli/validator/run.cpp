@@ -14,6 +14,7 @@
 #include "daemon/store_upgrade.h"
 #include "daemon/version.h"
 #include "daemon/worker_key.h"
+#include "daemon/worker_process.h"
 #include "daemon/worker_tuning.h"
 #include "gateway/upstream.h"
 #include "inspection/committee_watch.h"
@@ -169,7 +170,9 @@ Task<Result<void>> serve_single(ServerProcess& process, SingleValidator& validat
   log::info("cli", "the validator is listening on {}{}; it takes its shards at the first query", http.url(real.http),
             real.binary ? " and " + net::to_string(*real.binary) : "");
   co_await process.stop.asked().wait();
-  ServerSignals::exit_within(SingleValidator::stop_time_max);
+  TaskScope scope;
+  scope.spawn(
+      limit_stop(process.loop, SingleValidator::stop_time_max, [&validator] { return validator.is_repairing(); }));
   process.pages->draining();
   process.pages->watch_committee({});
   watch.reset();

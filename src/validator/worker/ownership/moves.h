@@ -67,6 +67,7 @@ class Moves {
     std::function<void(protocol::ShardId)> on_removed;  // the shard is no longer served
     std::function<void()> on_arrived;                   // shards have arrived, and need a tick
     std::function<void(Error why)> on_sealed;           // this worker was sealed, and must stop at once
+    std::function<void()> on_came_back;                 // after on_added, if the shard's move was cancelled
     std::function<bool()> is_repairing;  // only this worker's memory can repair the store, so its shards must stay
   };
   Moves(Parts parts, Handlers handlers, MoveOptions options);

@@ -165,6 +165,8 @@ void Moves::come_back(const ledger::OwnedShard& one) {
   ZEF_CHECK(!node.empty());  // no other task resolves this hand-over
   log::info("worker", "the move of shard {} was cancelled by {}", one.shard.value(), parts_.self.name);
   begin(one, std::move(node.mapped()));
+  parts_.checkpoints.came_back(one.shard, one.entry.epoch);
+  handlers_.on_came_back();
 }
 
 // ---- draining
@@ -191,7 +193,7 @@ Task<> Moves::give_some(std::vector<ShardId> shards, WorkerId to, std::shared_pt
   if (!given)
     log::info("worker", "{} cannot move shards to worker {}: {}", parts_.self.name, to.hex(), given.error().message);
   const auto stays = [this](ShardId shard) { return parts_.shards.find(shard) && !being_given_.contains(shard); };
-  if (std::ranges::any_of(shards, stays)) state->declined.insert(to);
+  if (std::ranges::any_of(shards, stays) && !handlers_.is_repairing()) state->declined.insert(to);
   --state->running;
 }
 
@@ -202,8 +204,8 @@ Task<void> Moves::give_all(Duration limit) {
   const auto state = std::make_shared<Draining>();
   const MonotonicTime wait_until = parts_.executor.now() + options_.successor_wait;
   for (MonotonicTime until = parts_.executor.now() + limit;;) {
-    // This also waits for moves that started before the drain.
-    while ((state->running > 0 || !being_given_.empty()) && parts_.executor.now() < until)
+    // This also waits for moves that started before the drain, and for a repair.
+    while ((state->running > 0 || !being_given_.empty() || handlers_.is_repairing()) && parts_.executor.now() < until)
       co_await sleep_for(parts_.executor, std::chrono::milliseconds(50));
     if (parts_.shards.size() == 0 || parts_.executor.now() >= until) co_return;
     if (mutant("drain_offers_once") && !state->declined.empty()) co_return;

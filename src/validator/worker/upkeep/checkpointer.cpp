@@ -286,6 +286,11 @@ void Checkpointer::save_whole(protocol::ShardId shard) {
   saved_up_to_[ledger::group_of(shard)] = save_is_due;
 }
 
+void Checkpointer::came_back(protocol::ShardId shard, std::uint64_t epoch) {
+  if (Chain& chain = chains_[shard]; chain.epoch + 1 == epoch) chain.epoch = epoch;
+  save_whole(shard);
+}
+
 Task<Result<std::shared_ptr<void>>> Checkpointer::hold_saves(std::size_t group) {
   while (saving_.test(group)) co_await save_ended_.wait();
   auto saving = std::make_shared<Saving>(*this, group);

@@ -69,6 +69,8 @@ class Checkpointer {
 
   // Registers the chain from which an adopted shard was loaded. Otherwise its first save is a full one.
   void loaded(protocol::ShardId shard, Chain chain) { chains_[shard] = std::move(chain); }
+  // For a shard that is back at `epoch` after a cancelled move. Its next save still notices the loss of its last one.
+  void came_back(protocol::ShardId shard, std::uint64_t epoch);
   void note_size(std::size_t group, const ledger::CheckpointName& object, std::size_t bytes) {
     sizes_[group][object] = bytes;
   }

@@ -21,9 +21,10 @@ using protocol::ShardId;
 
 namespace {
 
-constexpr int last_passes_max = 4;                    // for a repair that fails, or finds another loss
-constexpr std::size_t tables_repaired_max = 16;       // at a time
-constexpr std::size_t objects_listed_max = 1U << 20;  // a repair reads the objects beyond these
+constexpr int last_passes_max = 4;                             // for a repair that fails, or finds another loss
+constexpr Duration last_pass_delay = std::chrono::seconds(2);  // grows by this much with each failure
+constexpr std::size_t tables_repaired_max = 16;                // at a time
+constexpr std::size_t objects_listed_max = 1U << 20;           // a repair reads the objects beyond these
 
 // Whether `stored` is a version of the entry under which the shard was adopted.
 bool is_same_ownership(const ledger::ShardEntry& adopted, const ledger::ShardEntry& stored) {
@@ -95,10 +96,12 @@ void Scrubber::compare_with_directory() {
   if (parts_.directory.snapshot().damaged.contains(ledger::head_key(parts_.self))) scrub_soon();
 }
 
-Task<> Scrubber::finish() {
+Task<Result<void>> Scrubber::finish() {
   finishing_ = true;
   wanted_.set();
   co_await finished_.wait();
+  if (!is_repairing()) co_return Result<void>{};
+  co_return fail(ErrorKind::corrupt, "the store has lost objects, and their repair did not finish. Run 'zef doctor'");
 }
 
 std::string Scrubber::damage() const {
@@ -149,6 +152,8 @@ Task<> Scrubber::run() {
       wanted_.reset();  // the failure itself may have asked for another pass
     }
     if (!finishing_ && pause > Duration::zero()) co_await wanted_.wait_for(pause);
+    if (last && !done && is_repairing() && last_passes < last_passes_max)
+      co_await sleep_for(parts_.executor, last_passes * last_pass_delay);
   }
   finished_.set();
 }
@@ -200,6 +205,8 @@ Task<Result<void>> Scrubber::pass(Groups groups, bool full) {
     if (!active && !ledger::is_damage(active.error())) co_return active;
     if (!unrepaired_.empty()) unrepaired_before_ = unrepaired_;
     unrepaired_ = active ? "" : active.error().message;
+    // First, as a platform may end the process. A failure must not hold up the rest, and repair_missing() tries again.
+    if (repairing_) (void)co_await repair_missing_tables();
   }
   std::vector<ledger::OwnedShard> own;
   for (std::size_t group = 0; group < ledger::group_count; ++group) {
@@ -334,23 +341,29 @@ Task<Result<void>> Scrubber::repair_objects(std::vector<ledger::OwnedShard> own)
 
 // Finds the missing tables and books by listing them, because reading all can take hours, which a stop does not have.
 Task<Result<void>> Scrubber::repair_missing(ScrubReport& report) {
-  const auto list = [this](std::string_view prefix) {
-    return ledger::list_objects(parts_.store, std::string(prefix), "", objects_listed_max);
-  };
-  ZEF_CO_TRY_ASSIGN(const auto& table_keys, co_await list(tables::object_prefix));
+  ZEF_CO_TRY(co_await repair_missing_tables());
+  parts_.shards.for_each([&](ShardId id, const ServedShard& owned) {
+    if (!owned.listed_in) report.add_books(id, owned.books);  // the map may have lost them
+  });
+  ZEF_CO_TRY_ASSIGN(const auto& keys, co_await ledger::list_objects(parts_.store, "books/", "", objects_listed_max));
+  for (const auto& [key, book] : report.books)
+    if (!std::ranges::binary_search(keys, key)) parts_.books.suspects().insert(book.hash);
+  co_return co_await scrub_books(report, false);
+}
+
+Task<Result<void>> Scrubber::repair_missing_tables() {
+  has_repaired_ = true;
+  const std::string prefix(tables::object_prefix);
+  ZEF_CO_TRY_ASSIGN(const auto& table_keys,
+                    co_await ledger::list_objects(parts_.store, prefix, "", objects_listed_max));
   parts_.shards.for_each([&](ShardId id, const ServedShard& owned) {
     for (const shard::Table& table : tables::all_of(owned.shard.tables()))
       for (const shard::Table::Block& block : table.blocks())
         for (unsigned copy = 0; block.offset == 0 && copy < table.copies(); ++copy)
           if (!std::ranges::binary_search(table_keys, tables::object_key({id, table.name()}, block.part, copy)))
             suspect_tables_.try_emplace({id, table.name()});
-    if (!owned.listed_in) report.add_books(id, owned.books);  // the map may have lost them
   });
-  ZEF_CO_TRY(co_await scrub_tables(false));
-  ZEF_CO_TRY_ASSIGN(const auto& book_keys, co_await list("books/"));
-  for (const auto& [key, book] : report.books)
-    if (!std::ranges::binary_search(book_keys, key)) parts_.books.suspects().insert(book.hash);
-  co_return co_await scrub_books(report, false);
+  co_return co_await scrub_tables(false);
 }
 
 // A stop and a repair do not wait for the objects whose turn it is.

@@ -45,14 +45,18 @@ class Scrubber {
   void repair_soon();
   // Whether that scrub has yet to end. Until then, this worker's memory may hold the only copy of any object.
   [[nodiscard]] bool is_repairing() const { return repair_wanted_ || repairing_; }
+  // For shards that come back from a cancelled move: a repair has not seen them while they were frozen.
+  void repeat_any_repair() {
+    if (has_repaired_) repair_soon();
+  }
   // Checks the groups in which the directory differs from what this worker serves.
   void compare_with_directory();
   void check_group_soon(std::size_t group);
   void suspect(const tables::TableId& table);  // a read has found a damaged copy
   // Scrubs soon if an earlier owner has noted damage in a shard that has just arrived.
   void check_note_soon();
-  // Waits for the work that is pending, including a repair, and starts no more.
-  Task<> finish();
+  // Waits for the work that is pending, including a repair, and starts no more. Errors: corrupt (the repair keeps failing).
+  Task<Result<void>> finish();
 
   // Whether it may still be covering the time of the last rest.
   [[nodiscard]] bool resuming() const { return resuming_; }
@@ -70,6 +74,7 @@ class Scrubber {
   Task<Result<bool>> repair_group(std::size_t group, std::vector<ledger::OwnedShard>& own);
   Task<Result<void>> save_in_full(std::vector<protocol::ShardId> shards);
   Task<Result<void>> repair_objects(std::vector<ledger::OwnedShard> own);
+  Task<Result<void>> repair_missing_tables();
   Task<Result<void>> repair_missing(ScrubReport& report);
   Task<Result<void>> scrub_books(const ScrubReport& report, bool all);
   Task<bool> repair_book(std::string key, ledger::BookName book);
@@ -89,6 +94,7 @@ class Scrubber {
   bool finishing_ = false;
   bool repair_wanted_ = false;  // no scrub has begun since the last sign of lost writes
   bool repairing_ = false;
+  bool has_repaired_ = false;  // or has begun to
   std::string unrepaired_;
   std::string unrepaired_before_;                     // by earlier scrubs: reported until one ends without finding it
   std::map<std::string, std::string> damaged_books_;  // by key

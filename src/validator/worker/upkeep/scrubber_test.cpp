@@ -4,6 +4,7 @@
 #include "ledger/anchor/ballot_store.h"
 #include "ledger/identity/seat.h"
 #include "ledger/identity/store_id.h"
+#include "ledger/map/roster.h"
 #include "ledger/objects/copies.h"
 #include "ledger/objects/objects.h"
 #include "ledger/ownership/fencing.h"
@@ -220,16 +221,24 @@ TEST_F(Repair, the_collector_keeps_what_the_right_version_of_a_stale_group_needs
   expect_whole_after_a_crash();
 }
 
-// Delays the reads of tables, and so their repair.
+// Delays the reads of tables, and so their repair. Their listings fail until `lists_from`.
 struct SlowTables final : store::ForwardingStore {
   SlowTables(Executor& its_executor, std::unique_ptr<store::ObjectStore> inner)
       : ForwardingStore(std::move(inner)), executor(its_executor) {}
   Task<store::StoreResult<std::optional<store::Object>>> get(std::string key,
                                                              std::optional<store::Range> range) override {
-    if (key.starts_with(tables::object_prefix)) co_await sleep_for(executor, std::chrono::seconds(10));
+    if (key.starts_with(tables::object_prefix)) co_await sleep_for(executor, delay);
     co_return co_await ForwardingStore::get(std::move(key), range);
   }
+  Task<store::StoreResult<std::vector<std::string>>> list(std::string prefix, std::string after,
+                                                          std::size_t limit) override {
+    if (prefix == tables::object_prefix && executor.now() < lists_from)
+      co_return std::unexpected(store::StoreError{store::StoreErrorKind::throttled, "slow down"});
+    co_return co_await ForwardingStore::list(std::move(prefix), std::move(after), limit);
+  }
   Executor& executor;
+  Duration delay = std::chrono::seconds(10);
+  MonotonicTime lists_from{};
 };
 
 // The store loses its last writes under a running worker.
@@ -248,11 +257,22 @@ struct LostTail : testing::AnchoredWorkers {
     ASSERT_EQ(validator.find(home)->metrics().working_rows, 0U);
     restore(old);
   }
+  void announce_sibling() { ASSERT_TRUE(run(ledger::join_roster(executor, joined, rng, validator.find(other)->id()))); }
   void delay_repairs() {
     validator.wrap_stores([this](std::unique_ptr<store::ObjectStore> inner) {
-      return std::make_unique<SlowTables>(executor, std::make_unique<ledger::ExternalAnchor>(std::move(inner), anchor));
+      auto slow =
+          std::make_unique<SlowTables>(executor, std::make_unique<ledger::ExternalAnchor>(std::move(inner), anchor));
+      stores.push_back(slow.get());
+      return slow;
     });
   }
+  void throttle_listings(Duration time) {
+    for (SlowTables* store : stores) {
+      store->delay = {};
+      store->lists_from = executor.now() + time;
+    }
+  }
+  std::vector<SlowTables*> stores;
   bool reports_damage() {
     return std::ranges::count(validator.find(home)->faults(), std::string(cause::damage), &WorkerFault::cause) > 0;
   }
@@ -286,6 +306,57 @@ TEST_F(LostTail, a_worker_reports_damage_and_keeps_its_shards_until_its_repair_e
   pass(200);
   EXPECT_FALSE(reports_damage());
   EXPECT_FALSE(bucket.list(fmt::format("tables/{:04}/", shard.value()), "", 1)->empty());
+}
+
+TEST_F(LostTail, a_cancelled_move_does_not_hide_a_lost_checkpoint) {
+  lose_tables(std::chrono::seconds(30));
+  announce_sibling();
+  const std::uint64_t epoch = entry().epoch;
+  expect_whole_after_a_stop();
+  EXPECT_GT(entry().epoch, epoch);
+}
+
+TEST_F(LostTail, a_repair_is_repeated_for_shards_that_were_frozen) {
+  lose_tables(std::chrono::hours(1));
+  TaskScope scope;
+  scope.spawn([](Worker& giver, protocol::ShardId moved, ledger::WorkerId to) -> Task<> {
+    (void)co_await giver.give(std::vector(1, moved), to);
+  }(*validator.find(home), shard, validator.find(other)->id()));
+  pass(1);
+  ASSERT_FALSE(validator.find(home)->serves(shard));
+  validator.find(home)->scrub_soon();
+  pass(20);
+  ASSERT_TRUE(validator.find(home)->serves(shard));
+  EXPECT_FALSE(bucket.list(fmt::format("tables/{:04}/", shard.value()), "", 1)->empty());
+}
+
+TEST_F(LostTail, a_stop_outlasts_throttled_listings) {
+  delay_repairs();
+  lose_tables(std::chrono::seconds(2));
+  throttle_listings(std::chrono::seconds(10));
+  validator.crash(other);
+  expect_whole_after_a_stop();
+}
+
+TEST_F(LostTail, a_stop_fails_if_the_repair_does) {
+  delay_repairs();
+  lose_tables(std::chrono::seconds(2));
+  throttle_listings(std::chrono::hours(1));
+  const auto drained = run(validator.find(home)->drain());
+  ASSERT_FALSE(drained);
+  EXPECT_EQ(drained.error().kind, ErrorKind::corrupt);
+}
+
+TEST_F(LostTail, a_drain_moves_the_shards_after_the_repair) {
+  delay_repairs();
+  lose_tables(std::chrono::seconds(2));
+  announce_sibling();
+  throttle_listings(std::chrono::seconds(8));
+  ASSERT_TRUE(votes(5));
+  pass(5);
+  ASSERT_TRUE(validator.find(home)->is_repairing());
+  expect_whole_after_a_stop();
+  EXPECT_EQ(validator.find(other)->shard_count(), protocol::shard_count);
 }
 
 TEST_F(LostTail, a_lost_book_is_reported_also_by_the_next_worker) {
