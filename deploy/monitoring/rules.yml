@@ -118,7 +118,7 @@ groups:
         for: 3m
         labels: {severity: page}
         annotations:
-          summary: 'The store of {{ $labels.validator }} has a damaged, missing or stale object that cannot be repaired'
+          summary: 'The store of {{ $labels.validator }} has a damaged, missing or stale object that has not been repaired'
           runbook: docs/incidents/alerts.md#store-damaged
       # Without a leading controller, the workers' own counts decide.
       - alert: ZefShardsUnserved

@@ -239,7 +239,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: page, validator: a}
             exp_annotations:
-              summary: 'The store of a has a damaged, missing or stale object that cannot be repaired'
+              summary: 'The store of a has a damaged, missing or stale object that has not been repaired'
               runbook: docs/incidents/alerts.md#store-damaged
       - eval_time: 31m
         alertname: ZefPublicationFails
