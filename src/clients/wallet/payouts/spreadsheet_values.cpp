@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <array>
+#include <iterator>
 
 #include "base/text.h"
 #include "codec/number.h"
@@ -12,7 +13,8 @@
 namespace zef::wallet {
 namespace {
 
-constexpr std::size_t exact_digits_max = 15;  // of a spreadsheet's numbers
+constexpr std::size_t exact_digits_max = 15;                              // of a spreadsheet's numbers
+constexpr std::size_t scientific_digits_min = 12, scientific_digits = 6;  // 123456789012 is saved as 1.23457E+11
 
 bool is_decimal_digit(char c) { return c >= '0' && c <= '9'; }
 bool is_letter(char c) { return (c >= 'a' && c <= 'z') || static_cast<unsigned char>(c) >= 0x80; }
@@ -80,9 +82,10 @@ bool depends_on_encoding(std::string_view text) {
 
 std::string digits_of(std::string_view text) {
   std::string digits;
-  for (const char c : text)
-    if (is_decimal_digit(c) && (c != '0' || !digits.empty())) digits += c;
-  return digits;
+  std::ranges::copy_if(text, std::back_inserter(digits), is_decimal_digit);
+  // The text may be a date in a language that month_of() lacks, and lose its century.
+  if (digits.size() >= 4 && digits.compare(digits.size() - 4, 2, "20") == 0) digits.erase(digits.size() - 4, 2);
+  return digits.erase(0, digits.find_first_not_of('0'));
 }
 
 bool may_have_same_letters(std::string_view one, std::string_view other) {
@@ -121,7 +124,9 @@ bool looks_like_error(std::string_view text) {
 std::optional<CellValue> value_of(std::string_view text) {
   if (std::ranges::all_of(text, is_decimal_digit)) {
     text.remove_prefix(std::min(text.find_first_not_of('0'), text.size()));
-    if (text.size() > exact_digits_max) return std::nullopt;
+    const bool may_be_rounded = text.size() >= scientific_digits_min &&
+                                text.find_first_not_of('0', scientific_digits) == std::string_view::npos;
+    if (text.size() > exact_digits_max || may_be_rounded) return std::nullopt;
     return CellValue{"integer", std::string(text)};
   }
   if (!looks_like_value(text)) return std::nullopt;

@@ -16,7 +16,7 @@ namespace zef::wallet {
 // Whether the text has a character outside ASCII, or the question mark that another encoding puts in its place.
 [[nodiscard]] bool depends_on_encoding(std::string_view text);
 
-// An export may change a text's letter case, punctuation, encoding and leading zeros. It keeps the other digits, and the
+// An export may change a text's letter case, punctuation, encoding, leading zeros and the century of a final year. It keeps the other digits, and the
 // ASCII letters. Any letters or none may take the place of a character that depends on the encoding.
 [[nodiscard]] std::string digits_of(std::string_view text);
 [[nodiscard]] bool may_have_same_letters(std::string_view one, std::string_view other);
@@ -26,7 +26,7 @@ struct CellValue {
   std::string form;
   std::string value;
 };
-// Empty if the text is no value, or has more digits than an export keeps.
+// Empty if the text is no value, or an export may round it or have rounded it.
 [[nodiscard]] std::optional<CellValue> value_of(std::string_view text);
 
 }  // namespace zef::wallet
