@@ -208,7 +208,8 @@ Finding lack_of_upgrade(const PeerSeen& peer, bool upgraded) {
 // Wallets of an earlier release also get the votes of outdated validators.
 std::string describe_lost_quorum(const Observation& seen, const std::vector<std::string>& down) {
   if (!seen.quorum_is_outdated && std::ranges::any_of(seen.peers, &PeerSeen::outdated))
-    return "no quorum of upgraded validators responds: current wallets cannot pay without " + listed(down);
+    return "no quorum of upgraded validators responds: current wallets cannot pay without " + listed(down) +
+           ", and earlier ones only if the other validators are a quorum";
   return "no quorum of validators responds: payments cannot become final without " + listed(down);
 }
 

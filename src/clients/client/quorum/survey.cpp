@@ -55,7 +55,7 @@ Task<> Survey::probe_vote(std::size_t index, Duration time_max, ValidatorStatus&
   if (rejected) answer = co_await validators_[index]->ask(vote_probe(), time_max);
   const auto* unavailable = std::get_if<Unavailable>(refusal());
   // A validator that is down, perhaps for its upgrade, counts as what it was last.
-  if (answer && (unavailable == nullptr || rejected)) memories_[index].outdated = rejected && !lacks_gateway();
+  if (answer && !lacks_gateway() && (unavailable == nullptr || rejected)) memories_[index].outdated = rejected;
   status.outdated = memories_[index].outdated;
   if (unavailable != nullptr)
     status.unfit = unavailable->why;

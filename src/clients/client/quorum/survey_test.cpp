@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "client/testing/local_network.h"
+#include "protocol/refusal_prefixes.h"
 
 namespace zef::client {
 namespace {
@@ -115,6 +116,8 @@ TEST_F(SurveyTest, keeps_the_quorum_while_an_outdated_validator_stops_for_its_up
   net.set_away(2, true);
   for (int i = 0; i < 2; ++i) EXPECT_TRUE(probe().quorum);
   net.set_away(2, false);
+  net[2].intercept([](const Query&) { return Answer(Refused{Unavailable{std::string(no_gateway_prefix)}}); });
+  EXPECT_TRUE(probe().quorum) << "its hosted service was deleted";
   net[2].intercept(nullptr);
   EXPECT_FALSE(probe().outdated);
 }
