@@ -62,7 +62,7 @@ zef_layer(validator)
 # checkpoints and garbage collection (checkpoints); the store's id, key, epochs and format (identity). The top level has the
 # internal messages, the votes on epochs and the external anchor.
 # The cold files are coroutines that wait for the store, a few times per takeover or pass.
-zef_module(ledger COLD "/(anchor|ballot_store|copies|epochs|external_[a-z]+|failover|fencing|footprint|formats|garbage[a-z_]*|(map_)?objects|ownership|public_urls|rollback|roster|seat|store_id(entity)?|takeover|voting|watermark)\\.cpp$"
+zef_module(ledger COLD "/(anchor|ballot_store|copies|epochs|external_[a-z]+|failover|fencing|footprint|formats|garbage[a-z_]*|(map_)?objects|ownership|public_urls|rollback|roster|seat|store_id(entity)?|takeover|voting|wal_comparison|watermark)\\.cpp$"
   USES base codec crypto protocol shard store LIBRARIES zstd::libzstd_shared Boost::headers PkgConfig::isal TEST_USES net
   PARTS "objects" "wal: objects" "map: objects" "anchor: objects wal map" "ownership: objects wal map anchor"
     "checkpoints: objects map anchor ownership" "identity: objects map anchor ownership checkpoints")

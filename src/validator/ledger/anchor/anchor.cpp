@@ -40,16 +40,16 @@ Task<Result<bool>> write_owners(store::ObjectStore& store, Rng& rng, Anchored<Ow
   return write_object(store, owners_key, encode_checksummed(owners.value), std::move(owners.tag));
 }
 
-Task<Result<void>> compare_wal(store::ObjectStore& store, WorkerId worker, Watermark watermark) {
-  if (!watermark.prefix || mutant("wal_prefix_ignored")) co_return Result<void>{};
+Task<Result<bool>> compare_wal(store::ObjectStore& store, WorkerId worker, Watermark watermark) {
+  if (!watermark.prefix || mutant("wal_prefix_ignored")) co_return true;
   const Slot slot = watermark.prefix->slots - 1;
   ZEF_CO_TRY_ASSIGN(const auto& got, co_await allowing_damage(get_object(store, slot_key(worker, slot))));
-  if (!got || !*got || (*got)->bytes.size() < slot_header_size) co_return Result<void>{};
-  if (segment_hash((*got)->bytes) == watermark.prefix->hash) co_return Result<void>{};
+  if (!got || !*got || (*got)->bytes.size() < slot_header_size) co_return false;
+  if (segment_hash((*got)->bytes) == watermark.prefix->hash) co_return true;
   // A slow sealer may put its SEAL into a slot that has been trimmed since it started.
   const auto decoded = decode_slot_of(worker, slot, (*got)->bytes);
-  if (!decoded || (std::holds_alternative<Seal>(*decoded) && !mutant("late_seal_alarms"))) co_return Result<void>{};
-  co_return foreign_slot(worker, slot);
+  if (!decoded || (std::holds_alternative<Seal>(*decoded) && !mutant("late_seal_alarms"))) co_return false;
+  co_return std::unexpected(foreign_slot(worker, slot).error());
 }
 
 Result<void> foreign_slot(const WorkerId& worker, Slot slot) {

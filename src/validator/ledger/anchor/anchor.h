@@ -58,9 +58,9 @@ Task<Result<Anchored<Owners>>> read_owners_or_marker(store::ObjectStore& store);
 // Compare-and-set under a new nonce. False: the object has changed.
 Task<Result<bool>> write_owners(store::ObjectStore& store, Rng& rng, Anchored<Owners> owners);
 
-// Compares the last slot that the worker has anchored with the stored one, unless that is missing or damaged.
+// Compares the last slot that the worker has anchored with the stored one. False: that is missing or damaged.
 // Errors: corrupt (the store holds a different segment there), and those of the store.
-Task<Result<void>> compare_wal(store::ObjectStore& store, WorkerId worker, Watermark watermark);
+Task<Result<bool>> compare_wal(store::ObjectStore& store, WorkerId worker, Watermark watermark);
 // The error of a slot that differs from the anchored one.
 [[nodiscard]] Result<void> foreign_slot(const WorkerId& worker, Slot slot);
 

@@ -3,12 +3,12 @@
 
 #include "base/testing/manual_executor.h"
 #include "base/testing/seeded_rng.h"
-#include "ledger/anchor/rollback.h"
 #include "ledger/identity/store_identity.h"
 #include "ledger/map/map_objects.h"
 #include "ledger/ownership/fencing.h"
 #include "ledger/ownership/follow.h"
 #include "ledger/ownership/ownership.h"
+#include "ledger/ownership/wal_comparison.h"
 #include "ledger/testing/worker_activation.h"
 #include "ledger/testing/worker_id.h"
 #include "ledger/wal/segment.h"
@@ -70,7 +70,7 @@ TEST_F(DamagedWalTest, an_anchored_slot_that_is_shorter_than_a_header_counts_as_
   EXPECT_FALSE(run(compare_wal(*store, victim, of_another)));
   for (std::size_t size = 0; size < slot_header_size; ++size) {
     put(slot_key(victim, 0), to_bytes(ByteView(segment).first(size)));
-    EXPECT_TRUE(run(compare_wal(*store, victim, of_another))) << size;
+    EXPECT_EQ(run(compare_wal(*store, victim, of_another)), false) << size;
   }
 }
 
@@ -85,6 +85,21 @@ TEST_F(DamagedWalTest, a_revert_during_a_replay_blocks_the_shard) {
     BlockedShards blocked;
     ASSERT_TRUE(run(comparison.finish(blocked)));
     EXPECT_EQ(blocked.contains(first_shard), record == std::string_view("rival"));
+  }
+}
+
+TEST_F(DamagedWalTest, a_replay_without_the_anchored_slot_needs_its_range_in_the_map) {
+  ASSERT_TRUE(run(initialise_store(*store, rng, StoreIdentity{}, {"w0"})));
+  const auto owned = run(begin_worker(executor, *store, rng, {successor, "w0", "", ""})).value();
+  anchor(write_wal("vote", 3));
+  ASSERT_TRUE(state->del(slot_key(victim, 2)));
+  for (const bool is_reverted : {false, true}) {
+    std::vector<OwnedShard> shards{{first_shard, entry_from(0)}};
+    shards[0].entry.lineage.back().id = owned.at(0).entry.range_id() + (is_reverted ? 1 : 0);
+    WalComparison comparison(executor, *store, shards);
+    BlockedShards blocked;
+    ASSERT_TRUE(run(comparison.finish(blocked)));
+    EXPECT_EQ(blocked.contains(first_shard), is_reverted);
   }
 }
 

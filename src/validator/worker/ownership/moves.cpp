@@ -6,11 +6,11 @@
 
 #include "base/log.h"
 #include "base/mutant.h"
-#include "ledger/anchor/rollback.h"
 #include "ledger/identity/epochs.h"
 #include "ledger/objects/copies.h"
 #include "ledger/objects/objects.h"
 #include "ledger/ownership/fencing.h"
+#include "ledger/ownership/wal_comparison.h"
 
 namespace zef::worker {
 
