@@ -1,8 +1,10 @@
 """Reserves loopback ports for servers that start later."""
 import random
+import resource
 import socket
 
 holders = []
+resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)  # for the holders
 
 
 def free_port():
