@@ -82,6 +82,11 @@ Exit rotate_member(SigningAccount& signing, const wallet::AccountView& view) {
   // An interrupted rotation resumes with its keys.
   const auto before = signing.session->wallet->accounts().unfinished(signing.uid);
   if (before && *before && (*before)->rotated) return give_to_group(signing, *(*before)->rotated);
+  if (view.outvoted)
+    return invalid_usage(
+        "this wallet has not accepted the group of account {0}, and a rotation would keep its other members; check "
+        "them with 'zef wallet show {0}', and run 'zef wallet adopt {0}' if you trust them all",
+        signing.uid.text());
   std::vector<protocol::PublicKey> keys(view.group->keys.begin(), view.group->keys.end());
   for (const std::uint8_t member : view.members) {
     ZEF_TRY_ASSIGN(const auto& key, signing.session->wallet->keys().new_key());
