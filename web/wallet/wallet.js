@@ -2,6 +2,8 @@
 // The wallet of this browser: its accounts and its orders. An order is on disk before it is released, and is resumed
 // after a reload. One tab signs at a time. Everything that it signs has a record in the journal (journal.js).
 
+import { silenceMaxMs } from "../../sdk/account/turns.js";
+import { ageOf, clocksNow } from "../../sdk/foundation/clocks.js";
 import { orderOf } from "../../sdk/protocol/attempts.js";
 import { addressOf, findAccounts, NotPossible } from "../../sdk/index.js";
 import { creditsTo, feeOf, sampleRequest } from "../../sdk/protocol/rules.js";
@@ -275,7 +277,10 @@ export class Wallet {
         });
         await this.change((state) => saveOrder(state, intent.id, account, order));
       };
+      const asked = clocksNow();
       key ??= await this.keyOf(account);
+      // Another device may have cancelled the operation meanwhile, and the SDK would start after its Skip.
+      if (ageOf(asked) > silenceMaxMs) throw new NotPossible(`account ${account} could not be read within a minute`);
       const executing = operation({ key, save, feeMax }).then(async (done) => {
         if (!done.executed) return done;
         await this.change((state) => {

@@ -77,6 +77,20 @@ test("a payment without a reference fails if the device sleeps before its first 
   assert.ok((await payAfter(61_000, { reference: "rent" })).proof);
 });
 
+test("a queued payment without a reference fails after a long silence, but not behind slow progress", async (t) => {
+  let now = Date.now();
+  t.mock.method(Date, "now", () => now);
+  const payBehind = async (...turnsMs) => {
+    const client = await Committee.make();
+    const earlier = turnsMs.map((ms, i) => client.pay({ ...basic, reference: `r${i}`, save: () => void (now += ms) }));
+    const last = client.pay({ ...basic, save() {} });
+    await Promise.all([...earlier, last.catch(() => {})]);
+    return last;
+  };
+  await assert.rejects(payBehind(61_000, 0), { name: "NotPossible", message: /could not be read within a minute/ });
+  assert.ok((await payBehind(40_000, 40_000, 40_000)).proof);
+});
+
 test("retries are bounded", async () => {
   for (const retries of [0, 2]) {
     const { client, saved, save } = await racing(9);

@@ -28,6 +28,7 @@ import { finishOrder, refuseClosing } from "./orders.js";
 import { OtherSigners } from "./other_signers.js";
 import { Positions } from "./positions.js";
 import { referenceOf, References, referenceTag } from "./references.js";
+import { Turns } from "./turns.js";
 /** @import { ClientOptions, Final } from "../../index.js" */
 
 /**
@@ -42,8 +43,7 @@ import { referenceOf, References, referenceTag } from "./references.js";
 const ignore = () => {};
 
 export class Client extends Reader {
-  /** @type {Map<string, Promise<any>>} by account: its operations come one after the other */
-  #busy = new Map();
+  turns = new Turns();
   /** Settles once the earlier calls of `pay` have their plans, so that no later call overtakes them. */
   #planned = Promise.resolve();
   /** @type {Map<string, Promise<void>>} moves in progress, by epoch and account */
@@ -150,8 +150,8 @@ export class Client extends Reader {
       await plan.check?.(); // its errors come first
       throw error;
     });
-    return this.inTurn(account, async () => {
-      const done = await new Operation(this, { ...wish, account }, plan).run();
+    return this.turns.run(account, async (since) => {
+      const done = await new Operation(this, { ...wish, account }, plan, since).run();
       if (done.proof) await plan.andThen?.();
       return done;
     });
@@ -162,26 +162,6 @@ export class Client extends Reader {
     await this.again(async () => {
       if (!(await this.meet(true))) throw new Unavailable("too few validators responded to confirm the current epoch");
     });
-  }
-
-  /** Whether an operation or an approval of the account is running or waiting. @param {string} account */
-  isBusy(account) {
-    return this.#busy.has(account);
-  }
-
-  /**
-   * Runs `work` once the account's earlier operations and approvals have ended.
-   * @template T @param {string} account @param {() => Promise<T>} work @returns {Promise<T>}
-   */
-  async inTurn(account, work) {
-    const before = this.#busy.get(account) ?? Promise.resolve();
-    const done = before.catch(() => {}).then(work);
-    this.#busy.set(account, done);
-    try {
-      return await done;
-    } finally {
-      if (this.#busy.get(account) === done) this.#busy.delete(account);
-    }
   }
 
   /**

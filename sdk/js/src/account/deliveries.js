@@ -56,7 +56,7 @@ export class Deliveries {
       // By then, a caller that continues at once has asked for its next payment.
       afterTask(() => {
         if (hasBegun) return;
-        if (this.client.isBusy(account)) timer = setTimeout(send, handoverMaxMs);
+        if (this.client.turns.isBusy(account)) timer = setTimeout(send, handoverMaxMs);
         else void send();
       });
     });

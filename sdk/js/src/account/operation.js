@@ -27,6 +27,7 @@ import { checkRecipients, recipientsIn } from "../quorum/recipients.js";
 import { Outdated } from "./contest.js";
 import { newDraft, writeOrder } from "./order_file.js";
 import { decide, decideBegun, finishOthers, whyLocked } from "./orders.js";
+import { silenceMaxMs } from "./turns.js";
 /** @import { Key } from "../protocol/keys.js" */
 /** @import { Latest } from "../quorum/reader.js" */
 /** @import { Client, Done } from "./client.js" */
@@ -54,7 +55,6 @@ import { decide, decideBegun, finishOthers, whyLocked } from "./orders.js";
 
 const retriesDefault = 16;
 const quoteAgeMaxMs = 10_000;
-const firstPositionMaxMs = 60_000; // from the start of the turn of a payment without a reference
 const startsMax = 256; // sequence numbers that other signers may take first
 const searchMaxMs = 1000; // for a reference; after a longer search, the checks are repeated
 const epochLeadMaxMs = 1000; // E8: an account that is read much later than the epochs may be in a newer epoch
@@ -69,12 +69,16 @@ export class Operation {
   #lostNumber;
   /** @type {bigint | undefined} a Skip from this number on cancels a payment without a reference */
   #unsearched;
-  #began = clocksNow();
+  #since;
   #isFirstPositionLate = false;
   #mustRead = false;
 
-  /** @param {Client} client @param {import("./client.js").Run} wish @param {Plan} plan */
-  constructor(client, wish, plan) {
+  /**
+   * @param {Client} client @param {import("./client.js").Run} wish @param {Plan} plan
+   * @param {import("../foundation/clocks.js").Clocks} since the client may have missed a Skip from then on
+   */
+  constructor(client, wish, plan, since) {
+    this.#since = since;
     this.client = client;
     this.wish = wish;
     this.plan = plan;
@@ -280,7 +284,7 @@ export class Operation {
   #searchFrom({ next }) {
     if (this.#unsearched !== undefined) return;
     this.#unsearched = next;
-    this.#isFirstPositionLate = !this.wish.dryRun && ageOf(this.#began) > firstPositionMaxMs;
+    this.#isFirstPositionLate = !this.wish.dryRun && ageOf(this.#since) > silenceMaxMs;
   }
 
   /** Throws NotPossible if the owner may have skipped a number since this call began. @param {bigint} next of the account */

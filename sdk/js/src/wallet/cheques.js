@@ -82,7 +82,7 @@ export class Cheques {
     const name = `${stubKey} ${account}`;
     const [operation, save] = [openingOf(account, stubKey, 0n), signing.save && (() => {})];
     const wish = { ...signing, account, operation, save, soleSigner: false };
-    return client.inTurn(name, async () => {
+    return client.turns.run(name, async () => {
       const isMissing = !this.#stubbed.has(name) && !(await hasStub(client, stubKey, account));
       const done = isMissing ? await client.run(wish, { sequel: (number) => chequeAt(number + 1n) }) : null;
       if (!done || done.proof) this.#stubbed.add(name);
