@@ -156,7 +156,8 @@ class Recovery(unittest.TestCase):
         self.do("joiner", "share", account, "--member", ours, "--member", theirs, "--threshold", 1)
         self.assertTrue(self.do("joined", "sync")["accounts"][0]["given_away"])
         self.assertIn(f"zef wallet give {account} KEY", run("wallet", "rekey", *self.files("joined")).out)
-        self.assertIn("has not accepted the group", run("wallet", "rotate", account, *self.files("joined")).err)
+        for words in (("rotate", account), ("open", account), ("share", account, "--threshold", 2)):
+            self.assertIn("has not accepted the group", run("wallet", *words, *self.files("joined")).err)
         self.do("joined", "give", account, self.do("joined", "key")["checked_key"])
         self.assertEqual(len(self.do("joined", "rekey")["addresses"]), 1)
 

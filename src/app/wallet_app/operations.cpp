@@ -77,16 +77,21 @@ Result<protocol::Group> changed_group(const ShareFlags& flags, const protocol::U
 }
 
 // Replaces the wallet's keys in the account's group by new ones.
+// Signing for a group accepts it, so a thief's key must not enter one unseen.
+Result<void> refuse_unaccepted_members(const wallet::AccountView& view) {
+  if (!view.outvoted) return {};
+  return invalid_usage(
+      "this wallet has not accepted the group of account {0}, whose members this would keep; check them with "
+      "'zef wallet show {0}', and run 'zef wallet adopt {0}' if you trust them all",
+      view.uid.text());
+}
+
 Exit rotate_member(SigningAccount& signing, const wallet::AccountView& view) {
   if (signing.resumed) return give_to_group(signing, *view.group);
   // An interrupted rotation resumes with its keys.
   const auto before = signing.session->wallet->accounts().unfinished(signing.uid);
   if (before && *before && (*before)->rotated) return give_to_group(signing, *(*before)->rotated);
-  if (view.outvoted)
-    return invalid_usage(
-        "this wallet has not accepted the group of account {0}, and a rotation would keep its other members; check "
-        "them with 'zef wallet show {0}', and run 'zef wallet adopt {0}' if you trust them all",
-        signing.uid.text());
+  ZEF_TRY(refuse_unaccepted_members(view));
   std::vector<protocol::PublicKey> keys(view.group->keys.begin(), view.group->keys.end());
   for (const std::uint8_t member : view.members) {
     ZEF_TRY_ASSIGN(const auto& key, signing.session->wallet->keys().new_key());
@@ -124,7 +129,10 @@ Exit open_account(const OperationFlags& flags) {
   if (!group && !owner && parent.watched)
     return invalid_usage("account {} is watch-only; name the new account's owner with --owner or --member",
                          parent.uid.text());
-  if (!group && !owner) group = parent.group;
+  if (!group && !owner) {
+    if (!signing.resumed) ZEF_TRY(refuse_unaccepted_members(parent));
+    group = parent.group;
+  }
   if (group) return give_to_group(signing, *group, funding);
   const auto inspect = [&](const Outcome<Completed>& done) -> Result<void> {
     if (done && signing.resumed && !flags.label.empty())
@@ -206,6 +214,7 @@ Exit share_account(const ShareFlags& flags) {
   if (signing.resumed) return give_to_group(signing, repeated.value());
   if (changes) {
     ZEF_TRY_ASSIGN(const auto& view, signing.session->wallet->accounts().view(signing.uid));
+    ZEF_TRY(refuse_unaccepted_members(view));
     ZEF_TRY_SET(group, changed_group(flags, view.uid, view.group));
   }
   ZEF_TRY(refuse_unchecked_keys(changes ? flags.add : flags.group.members, signing.session->wallet.get()));
