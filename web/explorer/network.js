@@ -106,7 +106,7 @@ function hero(network, health) {
     make(
       "p",
       {},
-      "A payment is final after three round trips to the validators, and a fourth updates the balances. There are no blocks.",
+      "A payment is final after two round trips to the validators, and a third updates the balances. There are no blocks.",
     ),
   );
   return make("section", { class: "hero" }, intro, make("ol", { class: "steps" }, ...items));
