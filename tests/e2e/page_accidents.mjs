@@ -28,6 +28,23 @@ async function leavesNoLockWhenFrozen(newPage) {
   assert.equal(await locks(), 0);
 }
 
+/** Another device may have cancelled the payment meanwhile. */
+async function dropsAPaymentThatWaitedThroughASleep(newPage) {
+  const { phrase, account } = await newUser(1_000_000);
+  const page = await newPage();
+  await restore(page, phrase);
+  await visit(page, "pay=1&amount=5");
+  await check(page);
+  await page.evaluate(`indexedDB.databases().then(([{ name }]) => new Promise((held) =>
+    navigator.locks.request(name, () => new Promise((release) => held(void (window.release = release))))))`);
+  await press(page, "Sign and send");
+  await until(() => page.evaluate("navigator.locks.query().then((it) => it.pending.length > 0)"));
+  await page.clock.setFixedTime(Date.now() + 61_000);
+  await page.evaluate("release()");
+  await appears(page, ".note.bad", "could not start within a minute");
+  assert.equal(await operationsOf(account), 0n);
+}
+
 async function survivesOutages(newPage) {
   const { phrase, account } = await newUser(1_000_000);
   const page = await newPage();
@@ -387,6 +404,7 @@ await run(
   [
     survivesOutages,
     leavesNoLockWhenFrozen,
+    dropsAPaymentThatWaitedThroughASleep,
     losesRaces,
     finishesContendedOrders,
     abortsWithThePhraseAlone,

@@ -263,6 +263,7 @@ export class Wallet {
    * @returns {Promise<Signed>}
    */
   sign(account, operation, { intent, feeMax, guard, key }) {
+    const asked = clocksNow();
     const check = async (/** @type {any} */ request) => {
       await this.payments.refuseEqual(intent, request);
       await guard?.(request);
@@ -277,10 +278,9 @@ export class Wallet {
         });
         await this.change((state) => saveOrder(state, intent.id, account, order));
       };
-      const asked = clocksNow();
       key ??= await this.keyOf(account);
       // Another device may have cancelled the operation meanwhile, and the SDK would start after its Skip.
-      if (ageOf(asked) > silenceMaxMs) throw new NotPossible(`account ${account} could not be read within a minute`);
+      if (ageOf(asked) > silenceMaxMs) throw new NotPossible("it could not start within a minute; try again");
       const executing = operation({ key, save, feeMax }).then(async (done) => {
         if (!done.executed) return done;
         await this.change((state) => {

@@ -76,16 +76,17 @@ Result<protocol::Group> changed_group(const ShareFlags& flags, const protocol::U
   return group_from(std::move(keys), flags.group.threshold.value_or(group->threshold));
 }
 
-// Replaces the wallet's keys in the account's group by new ones.
 // Signing for a group accepts it, so a thief's key must not enter one unseen.
 Result<void> refuse_unaccepted_members(const wallet::AccountView& view) {
   if (!view.outvoted) return {};
   return invalid_usage(
       "this wallet has not accepted the group of account {0}, whose members this would keep; check them with "
-      "'zef wallet show {0}', and run 'zef wallet adopt {0}' if you trust them all",
+      "'zef wallet show {0}'. If you trust them all, run 'zef wallet adopt {0}'; otherwise name the owners that you "
+      "want, with 'zef wallet share {0} --member KEY' or 'zef wallet give'",
       view.uid.text());
 }
 
+// Replaces the wallet's keys in the account's group by new ones.
 Exit rotate_member(SigningAccount& signing, const wallet::AccountView& view) {
   if (signing.resumed) return give_to_group(signing, *view.group);
   // An interrupted rotation resumes with its keys.
