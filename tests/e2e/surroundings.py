@@ -147,6 +147,8 @@ class ReadOnlyDisk(ShopCase):
         shutil.copy(f"{disk}/backup", f"{disk}/without-log")
         with contextlib.closing(sqlite3.connect(f"{disk}/without-log")) as database:
             database.execute("PRAGMA journal_mode = WAL")
+        for name in (*copies, "without-log"):
+            shutil.copy(f"{disk}/backup.shop", f"{disk}/{name}.shop")
         subprocess.run(["mount", "--bind", "-o", "ro", disk, disk], check=True)
         self.addCleanup(subprocess.run, ["umount", "--lazy", disk], check=False)
 

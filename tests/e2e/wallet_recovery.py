@@ -123,13 +123,13 @@ class Recovery(unittest.TestCase):
         self.assertTrue(self.do("outvoted", "sync")["accounts"][0]["given_away"])
         self.assertTrue(self.do("outvoted", "show")["accounts"][0]["outvoted"])
         self.assertEqual(run(*watch).out, "")
-        self.do("outvoted", "backup", f"{self.directory}/older")
-        with contextlib.closing(sqlite3.connect(f"{self.directory}/older")) as older:
+        self.do("outvoted", "backup", f"{self.directory}/unmigrated")
+        with contextlib.closing(sqlite3.connect(f"{self.directory}/unmigrated")) as older:
             older.execute("PRAGMA user_version = 5")  # a format that does not record which groups were accepted
-        with open(f"{self.directory}/older.lock", "w", encoding="utf-8") as lock:
+        with open(f"{self.directory}/unmigrated.lock", "w", encoding="utf-8") as lock:
             fcntl.flock(lock, fcntl.LOCK_EX)  # as by an older release, so that the file cannot be migrated
-            self.assertNotIn("outvoted", self.do("older", "show")["accounts"][0])
-        self.assertNotIn("outvoted", self.do("older", "show")["accounts"][0])
+            self.assertNotIn("outvoted", self.do("unmigrated", "show")["accounts"][0])
+        self.assertNotIn("outvoted", self.do("unmigrated", "show")["accounts"][0])
         self.do("outvoted", "backup", f"{self.directory}/rekeyed")
         self.assertIn("restored", run("wallet", "rekey", *self.files("rekeyed")).out)
         self.assertIn(f"still a member of account {account}", self.do("rekeyed", "rekey")["warnings"][1])
