@@ -73,8 +73,7 @@ Result<void> write_snapshot(Database& source, const std::filesystem::path& path,
 Result<void> copy_shop(const std::filesystem::path& from, const std::filesystem::path& to) {
   if (!is_present(from)) {
     auto missing = files::io_error("read", from);
-    missing.error().message += fmt::format(
-        "; restore it, or if the shop is gone for good, run 'install -D -m 600 /dev/null {}'", from.string());
+    missing.error().message += "; restore it, or if the shop has closed, put an empty file of mode 0600 in its place";
     return missing;
   }
   ZEF_TRY_ASSIGN(const auto& database, Database::open(from));
