@@ -91,10 +91,11 @@ TEST_F(PaymentTest, a_skip_of_another_copy_cancels_one_that_is_running_or_repeat
   // The call has sent nothing, and a payment takes its number before the skip.
   PaymentRequest held = request;
   Event is_back(net.executor);
-  held.check = [&]() -> Task<Outcome<void>> {
-    co_await is_back.wait();
+  const auto wait_for = [](Event* event) -> Task<Outcome<void>> {
+    co_await event->wait();
     co_return Outcome<void>{};
   };
+  held.check = [&] { return wait_for(&is_back); };
   TaskScope scope;
   const Running running(scope, alice->payments().pay(held));
   ASSERT_TRUE(net.run(copy->transfer(to(other, 7))));
