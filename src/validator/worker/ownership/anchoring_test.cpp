@@ -367,19 +367,25 @@ TEST_F(Anchor, no_vote_leaves_before_its_watermark) {
 }
 
 TEST_F(Anchor, no_shard_leaves_before_its_watermark) {
-  validator.start_all();
+  validator.start(other);
+  store::FaultyStore givers_anchor(anchor, executor, rng);  // the receiver still reaches the anchor
+  validator.wrap_stores([&givers_anchor](std::unique_ptr<store::ObjectStore> inner) {
+    return std::make_unique<ledger::ExternalAnchor>(std::move(inner), givers_anchor);
+  });
+  validator.start(home);
   pass(1);
   Worker& giver = *validator.find(home);
   std::optional<Result<void>> ended;
   TaskScope scope;
   scope.spawn(ledger::await_into(giver.give({shard}, validator.find(other)->id()), ended));
   executor.run_while_not([&] { return giver.moving(); });
-  cut_off_anchor();
+  givers_anchor.fail_all(store::StoreError{store::StoreErrorKind::unavailable, "unreachable"});
   pass(1);
   EXPECT_EQ(entry().owner, giver.id());
-  anchor.fail_all(std::nullopt);
+  givers_anchor.fail_all(std::nullopt);
   executor.run_while_not([&] { return ended.has_value(); });
   EXPECT_TRUE(votes(5));
+  crash_all();  // the giver uses givers_anchor
 }
 
 TEST_F(Anchor, no_checkpoint_is_published_before_its_watermark) {
