@@ -3,6 +3,7 @@
 import os
 import resource
 import shutil
+import signal
 import socket
 import unittest
 import urllib.request
@@ -228,11 +229,13 @@ class Alone(Operators):
                 self.refused(2, cause, "config", "check", "alpha/new.toml")
 
     def test_the_check_leaves_a_running_validator_alone(self):
-        self.start("alpha")
+        server = self.start("alpha").process
         wait_until(Path("alpha/store/healing").exists, "the healer has recorded that it is level")
+        server.send_signal(signal.SIGSTOP)  # it keeps its ports and locks, and every change is the check's
+        os.waitid(os.P_PID, server.pid, os.WSTOPPED)
         before = contents("alpha")
         done("config", "check", "alpha/zef.toml", env=variables(ZEF_LOG_SPOOL="spool"))
-        self.assertEqual(contents("alpha"), before)
+        self.assertEqual({path for path, _ in contents("alpha").items() ^ before.items()}, set())
         self.assertFalse(Path("spool").exists())
         self.refused(2, "is not expanded", "keys", "certificates", "~/tls")
 

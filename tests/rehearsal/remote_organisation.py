@@ -20,8 +20,7 @@ class RemoteOrganisation(Organisation):
         commands = SHAPES.get(shape) or [*(("worker", "--name", f"w{it}") for it in range(shape)), *FRONT[:2]]
         super().__init__(machine, name, commands, program)
         self.frames, self.http = (
-            {"validator": name, "protocol": it, "outer": free_port(), "inner": free_port()}
-            for it in ("frames", "http")
+            {"validator": name, "protocol": it, "outer": free_port(), "inner": free_port()} for it in ("frames", "http")
         )
         self.address = f"127.0.0.1:{self.frames['outer']}"
 
