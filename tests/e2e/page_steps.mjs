@@ -135,7 +135,7 @@ export const storedCount = (page, part) =>
       const database = await result(globalThis.indexedDB.open(name));
       const state = await result(database.transaction("values").objectStore("values").get("state"));
       database.close();
-      return Object.keys(state?.[part] ?? {}).length; // a first claim has stored nothing yet
+      return state ? Object.keys(state[part]).length : 0; // a first claim has stored nothing yet
     },
     [`zefchain ${network.id}`, part],
   );

@@ -1,6 +1,6 @@
 // Which key may act for a locked account. Only a lock's delegate can free the account (L3, L5), so it must be a key without
-// which the account cannot sign: a sole owner's, or a member's in a group that needs all its members. Any party that can sign for the
-// account can then also free it.
+// which the account cannot sign: a sole owner's, or a member's in a group that needs all its members. Any party that
+// can sign for the account can then also free it.
 #pragma once
 
 #include <fmt/core.h>
