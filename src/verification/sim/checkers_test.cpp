@@ -95,6 +95,16 @@ TEST_F(Checkers, see_a_vote_that_is_not_durable) {
   EXPECT_EQ(violated(), "I5");
 }
 
+TEST_F(Checkers, see_a_vote_whose_signature_has_left_before_it_was_durable) {
+  const Request request = alice_.peek(pay(net_.uid(1), 10));
+  const Vote vote = net_.vote(Value{Confirm{request}}, 0);
+  leaves(SignedAccountState{AccountState{.account = net_.uid(1)}, ValidatorIndex(0), vote.signature});
+  appears(shard_of_alice(), {VoteMade{request}});
+  EXPECT_EQ(violated(), "");
+  leaves(Voted{vote});
+  EXPECT_EQ(violated(), "I5");
+}
+
 TEST_F(Checkers, see_a_vote_whose_slot_follows_a_hole) {
   const Request request = alice_.peek(pay(net_.uid(1), 10));
   appears(shard_of_alice(), {VoteMade{request}}, 1, 1);

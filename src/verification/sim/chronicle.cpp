@@ -77,6 +77,7 @@ void Chronicle::take(ShardId /*shard*/, const VoteMade& record) {
   const auto free = free_.find(key);
   const bool is_first = votes.empty() || (free != free_.end() && free->second == votes.size());
   if (is_first) votes.push_back(hash);
+  fast_votes_.try_emplace(hash, fast_votes_.size());
   protocol::Epoch epoch = record.request.epoch;
   if (const auto entered = entered_.find(key.account); entered != entered_.end())
     epoch = std::max(epoch, entered->second.epoch);

@@ -64,6 +64,12 @@ class Chronicle {
   // Whether that request has a fast vote or a lock in any epoch.
   [[nodiscard]] bool has_vote(const protocol::Uid& account, protocol::SequenceNumber at,
                               const protocol::Hash& request) const;
+  // The number of requests with a fast vote, and whether this request got its first one after `count` others.
+  [[nodiscard]] std::size_t fast_votes() const { return fast_votes_.size(); }
+  [[nodiscard]] bool has_fast_vote_since(const protocol::Hash& request, std::size_t count) const {
+    const auto found = fast_votes_.find(request);
+    return found != fast_votes_.end() && found->second >= count;
+  }
   [[nodiscard]] bool has_prepared(const RequestKey& key, const protocol::Attempt& attempt) const;
   // Whether it has entered a round above this one, in any epoch.
   [[nodiscard]] bool has_round_above(const RequestKey& key, protocol::Round round) const;
@@ -152,7 +158,8 @@ class Chronicle {
   std::optional<TableOracle> tables_;
   std::map<std::string, Log> logs_;  // by worker id, hexadecimal
   std::unordered_map<RequestKey, std::vector<protocol::Hash>, RequestKeyHash>
-      votes_;  // the last one binds, unless it has entered
+      votes_;                                         // the last one binds, unless it has entered
+  std::map<protocol::Hash, std::size_t> fast_votes_;  // how many preceded each
   std::unordered_map<protocol::Uid, std::vector<protocol::Hash>> executed_;
   std::unordered_map<std::uint32_t, std::uint64_t> watermarks_;
   std::unordered_map<RequestKey, std::vector<protocol::Uid>, RequestKeyHash>

@@ -99,6 +99,9 @@ constexpr Mutant mutant_table[] = {
      {"", 6, "I5", "before it is durable"}},
     // output commit, log, takeover
     {"answer_before_durable", "answers leave before their records are durable", {"", 1, "I5", "before it is durable"}},
+    {"signature_before_durable",
+     "an answer leaves before a later vote under the same signature is durable",
+     {"", 1, "I5", "the signature of a vote"}},
     {"repeat_before_durable",
      "a repeat or refusal leaves before what it depends on is durable",
      {"", 2, "I5", "before it is durable"}},

@@ -108,6 +108,11 @@ void Witness::answered(const Watched& watched, ByteView body, const std::shared_
       answered(watched, codec::encode(one), own);
     }
   }
+  const auto note_signature = [&](const auto& it) {
+    if constexpr (requires { it.signature.path; }) reveal(watched, it.signature);
+    if constexpr (requires { it.vote.signature.path; }) reveal(watched, it.vote.signature);
+  };
+  std::visit(note_signature, *answer);
   if (const auto* voted = std::get_if<protocol::Voted>(&*answer)) return check_vote(watched, voted->vote, query);
   if (const auto* vote = std::get_if<SignedRoundVote>(&*answer)) return check_round_vote(watched, vote->vote, query);
   if (const auto* state = std::get_if<SignedAccountState>(&*answer)) {
@@ -115,6 +120,10 @@ void Witness::answered(const Watched& watched, ByteView body, const std::shared_
     if (query) check_acknowledgement(watched, *query);
   }
   if (const auto* refused = std::get_if<Refused>(&*answer)) return check_refusal(watched, refused->why, query);
+}
+
+std::size_t Witness::reveal(const Watched& watched, const crypto::BatchSignature& signature) {
+  return revealed_.try_emplace({watched.validator, signature.signature}, watched.chronicle->fast_votes()).first->second;
 }
 
 void Witness::not_durable(const Watched& watched, const Uid& account, std::string_view what) {
@@ -165,6 +174,8 @@ void Witness::check_vote(const Watched& watched, const Vote& vote, const std::sh
     vote_judge_.fast_vote(watched.validator, *request, epoch);
     if (!watched.chronicle->has_vote(request->account, request->sequence_number, hash))
       not_durable(watched, request->account, "a vote");
+    if (watched.chronicle->has_fast_vote_since(hash, reveal(watched, vote.signature)))
+      not_durable(watched, request->account, "the signature of a vote");
   }
   if (!final_votes_.emplace(watched.validator, epoch, hash).second) return;
   if (on_vote_) on_vote_(watched.validator, *request, epoch);

@@ -56,6 +56,8 @@ class Witness {
                         const std::shared_ptr<const Bytes>& query);
   void check_lock(const Watched& watched, const protocol::Release& release, protocol::Epoch epoch, bool is_final);
   [[nodiscard]] bool is_superseded(const Voted& voted, const protocol::Refusal& refusal) const;
+  // Returns the number of durable fast votes when a response first had this signature.
+  std::size_t reveal(const Watched& watched, const crypto::BatchSignature& signature);
   void check_timeout(const Watched& watched, const protocol::Timeout& timeout);
   void check_state(const Watched& watched, const protocol::AccountState& state);
   void check_acknowledgement(const Watched& watched, ByteView query);
@@ -70,6 +72,7 @@ class Witness {
   std::map<std::string, Watched> watched_;
   std::unordered_map<std::uint64_t, std::unordered_map<std::uint64_t, std::shared_ptr<const Bytes>>> asked_;
   std::vector<Voted> voted_;
+  std::map<std::pair<std::size_t, crypto::Signature>, std::size_t> revealed_;
   // The earliest time at which a validator can have learnt of an instance.
   std::map<std::pair<std::size_t, protocol::Uid>, MonotonicTime> heard_;
   std::vector<std::shared_ptr<const Bytes>> overheard_;

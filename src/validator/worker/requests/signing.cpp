@@ -159,9 +159,10 @@ void Signing::finish(Batch& batch, const Result<Signature>& signature) {
   if (signature && batch.has_vote && parts_.own_roots != nullptr)
     parts_.own_roots->insert(parts_.key.public_key(), batch.tree.root(), *signature);
   std::size_t next = 0;
+  const ReleaseQueue::Reservation& last = batch.parts.back().reservation;
+  std::vector<ClientAnswer> answers;
+  answers.reserve(signatures.size());
   for (Part& part : batch.parts) {
-    std::vector<ClientAnswer> answers;
-    answers.reserve(part.items.size());
     for (Item& item : part.items) {
       if (signature) {
         answers.push_back(answer(item, std::move(signatures[next++])));
@@ -170,7 +171,10 @@ void Signing::finish(Batch& batch, const Result<Signature>& signature) {
         answers.push_back({item.caller, codec::encode(Answer(Refused{Unavailable{"the signing key is unavailable"}}))});
       }
     }
-    parts_.releases.fill(part.reservation, std::move(answers));
+    if (part.reservation == last || mutant("signature_before_durable"))
+      parts_.releases.fill(part.reservation, std::exchange(answers, {}));
+    else
+      parts_.releases.postpone(part.reservation, last);
     part.items.clear();
     if (spare_.capacity() < part.items.capacity()) spare_ = std::move(part.items);
   }

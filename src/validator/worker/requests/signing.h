@@ -4,6 +4,9 @@
 // the WAL, while later ticks accumulate into the next batch. At most one signature is in flight, so a slow signer costs
 // latency but not throughput. `period` limits the rate of expensive signatures.
 //
+// Any response of a batch reveals the signature of all its votes, so none leaves before the records of the batch's last
+// tick are durable.
+//
 // An in-process key signs at the end of each tick, unless the tick is *held*: while a WAL write is in flight, later
 // ticks share the next slot and one signature. It is made while that slot is being written, so it adds no latency.
 //

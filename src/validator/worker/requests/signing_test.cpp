@@ -116,6 +116,18 @@ TEST_F(SigningTest, turns_that_end_while_a_signature_is_under_way_share_the_next
   EXPECT_EQ(signer.asked(), 0U);
 }
 
+TEST_F(SigningTest, no_answer_reveals_a_signature_before_all_that_it_covers_is_durable) {
+  turn({1}, 1);
+  turn({2}, 2);
+  turn({3}, 3);
+  signer.sign();
+  EXPECT_THAT(released(2), ElementsAre(1));
+  signer.sign();
+  EXPECT_THAT(released(2), IsEmpty()) << "the signature of 2 is also that of 3";
+  EXPECT_THAT(released(3), ElementsAre(2, 3));
+  EXPECT_EQ(releases.size(), 0U);
+}
+
 TEST_F(SigningTest, what_needs_no_signature_does_not_wait_for_one) {
   turn({1}, 1);
   releases.push(1, ClientAnswer{{{}, 2}, codec::encode(Answer(Refused{Unavailable{""}}))});

@@ -89,6 +89,12 @@ class ReleaseQueue {
     add(early, {after, std::move(release), nullptr});
   }
   [[nodiscard]] Reservation reserve(ledger::RecordNumber after, std::size_t count);
+  // Moves the places of `earlier` to a later reservation, so that its responses leave with those.
+  void postpone(const Reservation& earlier, const Reservation& later) {
+    ZEF_CHECK(!later->filled);
+    later->count += std::exchange(earlier->count, 0);
+    fill(earlier, {});
+  }
   void fill(const Reservation& reservation, std::vector<ClientAnswer> answers) {
     ZEF_CHECK(answers.size() == reservation->count && !reservation->filled);
     reservation->answers = std::move(answers);
