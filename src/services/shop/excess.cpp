@@ -92,7 +92,10 @@ Excess find_excess(Amount amount, std::span<const IncomingPayment> payments, std
     else
       whole.push_back(&payment);
   }
-  std::ranges::sort(whole, {}, [](const IncomingPayment* it) { return std::pair(it->refunds_from, it); });
+  const auto refunds_before = [&](const IncomingPayment* it) {
+    return std::ranges::lower_bound(refunds, it->refunds_from, {}, &Refund::sequence_number) - refunds.begin();
+  };
+  std::ranges::sort(whole, {}, [&](const IncomingPayment* it) { return std::pair(refunds_before(it), it); });
   auto next = whole.begin();
   for (const Refund& refund : refunds) {
     for (; next != whole.end() && (*next)->refunds_from <= refund.sequence_number; ++next) tally.receive(**next);

@@ -2,8 +2,8 @@
 //
 // Credits commute, so the ledger has no order of payments, and a restored shop may read them in another order than
 // before. The decision therefore starts from what the ledger shows as sent back: a payment whose excess has gone back
-// counts first, with what remains of it. The other payments fill the amount in their order of arrival, and whatever does
-// not fit is excess. So is all of a payment to a cancelled or refunded invoice.
+// counts first, with what remains of it. The other payments fill the amount in the order in which the invoice counted
+// them, and whatever does not fit is excess. So is all of a payment to a cancelled or refunded invoice.
 //
 // A refund to a payer comes out of that payer's excess, and then out of their part of the price, if the shop had counted
 // that before. The rest of a refund first pays back the excess of the other payments that may have preceded it, because a

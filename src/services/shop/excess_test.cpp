@@ -33,6 +33,10 @@ TEST(Excess, belongs_to_the_payments_that_do_not_fit) {
   EXPECT_EQ(outcome({counted("a", 60), counted("b", 60), counted("c", 60)}), "b 20, c 60, overpaid 0");
 }
 
+TEST(Excess, belongs_to_the_payment_that_was_counted_last_although_it_arrived_first) {
+  EXPECT_EQ(outcome({counted("a", 100, 7), counted("b", 60, 3)}), "b 60, overpaid 0");
+}
+
 TEST(Excess, stays_if_it_is_too_small_or_cannot_be_sent) {
   EXPECT_EQ(outcome({counted("a", 104), counted("b", 5)}), "b 5, overpaid 4");
   IncomingPayment stuck = counted("b", 100);

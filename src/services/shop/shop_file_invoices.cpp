@@ -311,7 +311,10 @@ Result<Invoice> ShopFile::cancel(const std::string& reference) {
 
 Result<void> ShopFile::assign_to(Invoice& invoice, const IncomingPayment& payment, WallTime now) {
   ZEF_TRY(check_not_refunded(payment, invoice.reference));
-  ZEF_TRY(database_->run("UPDATE payments SET invoice = ? WHERE number = ?", invoice.reference, payment.number));
+  // It counts last. Otherwise it would turn the invoice's own payments into excess, which the server sends back.
+  ZEF_TRY(database_->run(
+      "UPDATE payments SET invoice = ?, number = (SELECT max(number) + 1 FROM payments) WHERE number = ?",
+      invoice.reference, payment.number));
   ZEF_TRY_ASSIGN(const bool settled_now, receive(invoice, payment, now));
   ZEF_TRY(tally(invoice));
   // Repeated after a restore, an assignment may settle what it left open before, and must not pass for a duplicate

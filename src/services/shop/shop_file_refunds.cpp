@@ -107,6 +107,7 @@ Result<std::vector<Refund>> ShopFile::refunds_of(const Invoice& invoice) {
   ZEF_TRY_ASSIGN(auto& refunds, refunds_with(invoice.account.text(), refund_memo(invoice.reference)));
   if (refunds.empty()) return std::move(refunds);
   ZEF_TRY_ASSIGN(auto& payments, payments_of(invoice, {.limit = Paging::start}));
+  std::ranges::sort(payments, std::greater(), &IncomingPayment::refunds_from);  // an assigned one may be the oldest
   protocol::Balance refundable = 0;
   for (Refund& refund : refunds) {
     for (; !payments.empty() && payments.back().refunds_from <= refund.sequence_number; payments.pop_back())

@@ -212,6 +212,16 @@ TEST_F(ShopFileTest, an_unmatched_payment_is_listed_with_a_similar_invoice_and_a
   EXPECT_EQ(file_->counts()->unmatched_payments, 2U);
 }
 
+TEST_F(ShopFileTest, an_assignment_sends_back_no_payment_that_the_invoice_has_counted) {
+  const ExcessMinimum any_excess = [](const IncomingPayment&) { return Amount(1); };
+  add({payment(till_, 0, 0, 100, "top-up")});
+  add_invoice("order 7");
+  ASSERT_TRUE(file_->add({payment(till_, 1, 0, 100, "order 7")}, "s", now_, {}, {}, any_excess));
+  const Invoice invoice = file_->assign("order 7", file_->unmatched({}).value().at(0).id, now_).value();
+  EXPECT_TRUE(invoice.excess.owed.empty());
+  EXPECT_EQ(invoice.excess.overpaid, 100);
+}
+
 TEST_F(ShopFileTest, an_assignment_that_settles_only_after_a_restore_is_no_duplicate) {
   add_invoice("r");
   add({payment(till_, 1, 0, 40, "typo")});
