@@ -1,5 +1,6 @@
 """Deposit addresses and statements of the merchant API, against the balances that the validators report."""
 
+import csv
 import datetime
 import json
 import os
@@ -80,6 +81,16 @@ class Statements(StatementCase):
         history = ("wallet", "history", 1, "--csv", "--dir", self.net.dir)
         wait_until(lambda: "pay_2_0_0" in done(*history).out, "the wallet has the payment")
         self.assertIn("pay_2_0_0", done(*history, "--from", cut.strftime("%FT%T")).out)
+
+    def test_the_exported_history_of_a_running_server_shows_what_another_copy_spends(self):
+        self.serve()
+        self.customers("transfer", 2, 1, 500)
+        self.statement("1", 1)
+        self.customers("transfer", 1, 3, 700)
+        history = ("wallet", "history", 1, "--csv", "--dir", self.net.dir)
+        wait_until(lambda: "pay_1_0_0" in done(*history).out, "the wallet has the other copy's payment")
+        newest = next(csv.DictReader(done(*history).out.splitlines()))
+        self.assertEqual(int(newest["balance"]), self.net.balance("1"))
 
     def test_deposits_are_attributed_listed_and_found_under_the_payers_id(self):
         opening = self.net.balance("1")

@@ -55,7 +55,7 @@ Result<void> Incoming::follow_served_accounts() {
   for (const auto& [account, custody] : accounts_.all()) {
     served.push_back(account);
     ZEF_TRY_ASSIGN(const auto& view, session_.wallet->accounts().view(account));
-    if (view.announced) never_synchronised_.insert(account);
+    if (view.announced) unsynchronised_.insert(account);
   }
   auto arrivals = std::make_unique<client::Arrivals>(*session_.quorum, std::move(served));
   if (const std::string state = arrivals_ ? arrivals_->state() : saved_state_; !state.empty())
@@ -65,7 +65,7 @@ Result<void> Incoming::follow_served_accounts() {
   may_save_changes_ = false;
   arrivals_->on_announced(std::bind_front(&Incoming::check_early, this));
   followed_ = accounts_.all().size();
-  stale_history_.insert(never_synchronised_.begin(), never_synchronised_.end());
+  stale_history_.insert(unsynchronised_.begin(), unsynchronised_.end());
   history_changed_.set();
   return {};
 }
@@ -359,6 +359,19 @@ Task<> Incoming::follow() {
     else
       on_read_();
     open_statements();
+    follow_operations();
+  }
+}
+
+// The wallet's history must also show what other copies of its keys do, because its export is how a theft is noticed.
+void Incoming::follow_operations() {
+  for (const auto& [account, next] : accounts_.operations()) {
+    if (std::exchange(operations_seen_[account], next) == next || is_lost(accounts_.all().at(account))) continue;
+    const protocol::SequenceNumber end(next);
+    if (session_.wallet->file().first_missing(account, end) == end) continue;
+    unsynchronised_.insert(account);
+    stale_history_.insert(account);
+    history_changed_.set();
   }
 }
 
@@ -386,14 +399,14 @@ Task<> Incoming::keep_history() {
 Task<> Incoming::update_history(Uid account) {
   client::Outcome<void> done;
   bool has_credits = false;
-  if (never_synchronised_.contains(account)) {
+  if (unsynchronised_.erase(account) > 0) {
     const auto synced = co_await session_.wallet->accounts().sync(account);
     if (synced)
       done = co_await refunds_.update(account);
     else
       done = std::unexpected(synced.error());
     has_credits = done.has_value();
-    if (done) never_synchronised_.erase(account);
+    if (!done) unsynchronised_.insert(account);
   } else {  // the history was current until now, and may have been exported
     done = wallet::or_storage(co_await session_.wallet->file().save_sync_time(account, session_.loop.wall_now()));
   }

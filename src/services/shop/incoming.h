@@ -83,6 +83,7 @@ class Incoming {
   Task<> follow();
   Task<> watch_owners();
   void open_statements();
+  void follow_operations();
   Task<> keep_history();
   Task<> update_history(protocol::Uid account);
 
@@ -107,8 +108,9 @@ class Incoming {
   bool storage_works_ = true;
   std::uint64_t incomplete_reads_ = 0;  // in a row
   MonotonicTime read_until_ = session_.loop.now();
-  bool committee_is_in_doubt_ = false;          // no quorum has responded, or there is a new epoch
-  std::set<protocol::Uid> never_synchronised_;  // since the start
+  bool committee_is_in_doubt_ = false;      // no quorum has responded, or there is a new epoch
+  std::set<protocol::Uid> unsynchronised_;  // since the start, or since another wallet's operation
+  ServedAccounts::Operations operations_seen_;
   std::set<protocol::Uid> stale_history_;
   std::map<protocol::Uid, EarlyCheck> early_checks_;
   Event history_changed_{session_.loop};
