@@ -36,6 +36,14 @@ async function newOrder(terms = {}) {
     has,
     pay: (amount = price) => payFromOutside("1", amount, memo),
     refund: (query = "", headers) => call("DELETE", url + query, "staff", undefined, headers),
+    refundTo: async (account, customer) => {
+      const { address } = await call(
+        "GET",
+        `${WALLET}/v1/deposit-address?account=${account}&customer=${customer}`,
+        TOKEN,
+      );
+      return call("POST", `${invoiceUrl}/refunds`, TOKEN, { to: address }, { "Idempotency-Key": `to ${address}` });
+    },
     cancel: () => call("POST", `${invoiceUrl}/cancel`, TOKEN, {}),
   };
 }
@@ -138,7 +146,7 @@ async function showsRefundsOfItsOwnPayment(newPage) {
   await shopShows(page, order, "We have refunded part", "Price4.50 DEMOPaid to us4.50 DEMOSent back1.50 DEMO");
   await inspect(page, "shop-partly-refunded");
 
-  await order.refund();
+  await order.refundTo("1", 42);
   await reopen(page, order);
   await appears(page, ".note.warn", /^Refunded\. Of 4\.50 DEMO, the recipient has sent back 4\.50 DEMO/);
   await claimsNoPayment(page);

@@ -2,7 +2,7 @@
 // Finds what the recipient of a link has sent back. The memos are those of src/services/shop/invoice.h.
 
 import { toHex, utf8 } from "../../sdk/foundation/bytes.js";
-import { withoutTag } from "../../sdk/index.js";
+import { readPayment, withoutTag } from "../../sdk/index.js";
 import { wholeHistory } from "../../sdk/quorum/history.js";
 import { feeWithTags } from "../fees.js";
 
@@ -59,7 +59,7 @@ export class Returns {
   #collect(request) {
     const all = request.operation.Transfer?.payments;
     const payments = all ? withoutTag(all, this.account).filter((it) => it.recipient.Account) : [];
-    for (const { amount, memo } of payments) {
+    for (const { amount, memo } of payments.map(readPayment)) {
       if (!Object.values(prefixes).some((it) => memo.startsWith(hexOf(it)))) continue;
       const isExcess = memo.startsWith(hexOf(prefixes.excess));
       const fee = isExcess ? feeWithTags(this.client.network, request) / BigInt(payments.length) : 0n;
