@@ -114,6 +114,13 @@ Task<Outcome<void>> Accounts::sync_credits(Uid uid, SyncReport& report) {
     if (!co_await deliver_new(drivers_.quorum(), members, read, report.delivered)) has_all = false;
     report.received += read.found.size();
     if (stored) stored = co_await save_credits(drivers_.executor(), file_, uid, std::move(read.found));
+    Weight stuck = 0;
+    for (std::size_t i = 0; i < members.size(); ++i)
+      if (read.lists[i].unverified) stuck += members.validator(i).weight();
+    if (stored && stuck > members.network().committee.faulty_max())  // so one of them is honest
+      co_return failed(
+          FailureKind::unavailable,
+          fmt::format("no validator has supplied the certificate of a payment to account {}; try again", uid.text()));
     for (std::size_t i = 0; i < members.size() && stored; ++i) {
       const ListPart& list = read.lists[i];
       if (list.unverified && unverified.insert(i).second)

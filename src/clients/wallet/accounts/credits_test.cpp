@@ -69,6 +69,16 @@ TEST_F(Receiving, by_sync_shows_a_credit_only_once_a_quorum_has_it) {
   EXPECT_EQ(net.run(bob->accounts().sync(b)).error().kind, FailureKind::unavailable);
 }
 
+TEST_F(Receiving, by_sync_fails_while_no_validator_supplies_the_certificate_of_a_credit) {
+  ASSERT_TRUE(net.run(alice->transfer(to(b, 70))));
+  for (const auto& validator : net.validators) validator->refuse<QueryExecuted>(Unavailable{});
+  const auto incomplete = net.run(bob->accounts().sync(b));
+  ASSERT_FALSE(incomplete);
+  EXPECT_TRUE(incomplete.error().message.contains("the certificate of a payment")) << incomplete.error().message;
+  for (const auto& validator : net.validators) validator->intercept(nullptr);
+  EXPECT_EQ(net.run(bob->accounts().sync(b)).value().received, 1U);
+}
+
 TEST_F(Receiving, by_sync_takes_amounts_from_certificates_and_ends_despite_an_endless_list) {
   for (int i = 0; i < 20; ++i) ASSERT_TRUE(net.run(alice->transfer(to(b, 10))));
   net[0].forge_pages([&](const QueryReceived& query, ReceivedPage& page) {
