@@ -36,7 +36,8 @@ struct ReferencedPayment {
 // AlreadyPaid, which may be a batch.
 [[nodiscard]] PaymentId referenced_id(const NetworkId& network, const Request& request, const std::string& reference);
 // Returns the message for a reference that `other`, a different payment, has used.
-[[nodiscard]] std::string reference_conflict(const std::string& reference, const ReferencedPayment& other);
+[[nodiscard]] std::string reference_conflict(const std::string& reference, const Uid& from,
+                                             const ReferencedPayment& other);
 
 // What a caller is about to pay under its references: one payment for each, or all of them under a single one.
 struct WantedPayments {

@@ -149,7 +149,8 @@ Result<void> check_private(const std::filesystem::path& path) {
   }
   if (!S_ISREG(info.st_mode))
     return fail(ErrorKind::invalid_input,
-                fmt::format("{} is not a regular file, so it cannot be a wallet", path.string()));
+                fmt::format("{} is not a regular file; give the path of the wallet itself, not of a directory or link",
+                            path.string()));
   if ((info.st_mode & 077) != 0)
     return fail(ErrorKind::refused, fmt::format("other users can access {}; run chmod 600 on it first", path.string()));
   return {};

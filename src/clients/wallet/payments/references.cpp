@@ -73,13 +73,15 @@ PaymentId referenced_id(const NetworkId& network, const Request& request, const 
   return referenced_part(network, std::make_shared<const Request>(request), spelling, RequestState::executed).id();
 }
 
-std::string reference_conflict(const std::string& reference, const ReferencedPayment& other) {
+std::string reference_conflict(const std::string& reference, const Uid& from, const ReferencedPayment& other) {
   const std::string account = other.request.account.text();
+  std::string remedy = other.is_final
+                           ? "use a new reference for a new payment"
+                           : "it is pending, so cancel it with 'zef wallet skip " + account + "' to replace it";
+  if (other.request.account != from)
+    remedy = fmt::format("to repeat that payment, pay from account {}; otherwise, {}", account, remedy);
   return fmt::format("the reference '{}' belongs to another payment, operation {} of account {}; {}", reference,
-                     other.request.sequence_number.value(), account,
-                     other.is_final
-                         ? "use a new reference for a new payment"
-                         : "it is pending, so cancel it with 'zef wallet skip " + account + "' to replace it");
+                     other.request.sequence_number.value(), account, remedy);
 }
 
 // Searches the file for any number of references, and reads each request once. The file must not change meanwhile.

@@ -56,7 +56,7 @@ Task<Outcome<void>> Repetitions::refuse_conflict(const PaymentRequest& request, 
   }
   ZEF_CO_TRY_ASSIGN(const bool same, co_await is_same(request, earlier, empties));
   if (!same || !std::holds_alternative<Transfer>(earlier.operation))
-    co_return failed(FailureKind::invalid, reference_conflict(reference, payment));
+    co_return failed(FailureKind::invalid, reference_conflict(reference, request.from, payment));
   co_return Outcome<void>{};
 }
 

@@ -83,7 +83,7 @@ Task<Outcome<PayoutPlan>> PayoutRun::check(std::span<const Payout> payouts) {
       ++plan.paid;
       plan.paid_by[i] = earlier->id();
     } else if (earlier && !is_same) {
-      plan.problems[i] = reference_conflict(payouts[i].reference, *earlier);
+      plan.problems[i] = reference_conflict(payouts[i].reference, from_, *earlier);
     } else if (const auto refusal = broken_rule(quorum_.network(), from_, payouts[i].payment)) {
       plan.problems[i] =
           std::holds_alternative<InsufficientFunds>(*refusal) ? "the amount is too large" : describe(*refusal);

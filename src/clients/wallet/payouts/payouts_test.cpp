@@ -115,7 +115,7 @@ TEST_F(Batches, suspect_a_rewritten_reference_only_for_the_same_customer) {
 
 TEST_F(Batches, suspect_a_reference_that_has_only_been_exported_differently) {
   PayoutRun dry(alice.wallet(), alice.quorum(), a, {.dry_run = true});
-  std::uint64_t amount = 1000, memos = 0;
+  std::uint64_t amount = 1001, memos = 0;
   const auto row = [&](const char* reference) {  // each with a memo of its own
     return std::vector<Payout>{{payment_to({b, {}}, Amount(amount), "m" + std::to_string(++memos)).value(), reference}};
   };
@@ -137,9 +137,22 @@ TEST_F(Batches, suspect_a_reference_that_has_only_been_exported_differently) {
     ASSERT_TRUE(net.run(pay_all(alice, row(paid))));
     EXPECT_EQ(net.run(dry.plan(row(exported)))->problems.size(), 1U) << exported;
     EXPECT_EQ(net.run(dry.plan(row(next)))->problems.size(), 0U) << next;
-    ++amount;
+    amount += 10;
     EXPECT_EQ(net.run(dry.plan(row(exported)))->problems.size(), 0U) << "another amount";
   }
+}
+
+TEST_F(Batches, suspect_a_rewritten_reference_beside_a_rounded_amount) {
+  const auto row = [&](std::uint64_t amount, const char* reference) {
+    return std::vector<Payout>{{payment_to({b, {}}, Amount(amount), "").value(), reference}};
+  };
+  ASSERT_TRUE(net.run(pay_all(alice, row(2845, "000456"))));
+  PayoutRun dry(alice.wallet(), alice.quorum(), a, {.dry_run = true});
+  for (const std::uint64_t amount : {2840U, 2850U, 2800U, 3000U}) {
+    EXPECT_EQ(net.run(dry.plan(row(amount, "456")))->problems.size(), 1U) << amount;
+    EXPECT_EQ(net.run(dry.plan(row(amount, "457")))->problems.size(), 0U) << amount;
+  }
+  EXPECT_EQ(net.run(dry.plan(row(2900, "456")))->problems.size(), 0U);
 }
 
 TEST_F(Batches, skip_the_rows_that_the_shop_has_paid_under_the_same_key) {
@@ -179,7 +192,8 @@ TEST_F(Batches, are_refused_from_another_account) {
   PayoutRun run(alice.wallet(), alice.quorum(), b, {});
   const PayoutPlan plan = net.run(run.plan(payouts)).value();
   ASSERT_EQ(plan.problems.size(), 2U);
-  EXPECT_TRUE(plan.problems.at(2).contains("operation 0 of account 4")) << plan.problems.at(2);
+  EXPECT_TRUE(plan.problems.at(2).contains("operation 0 of account 4; to repeat that payment, pay from account 4"))
+      << plan.problems.at(2);
 }
 
 TEST_F(Batches, state_their_time_without_a_payment_that_the_history_shows) {

@@ -21,6 +21,17 @@ CellValue cell_of(const std::string& reference) {
 
 bool is_ascii_text(std::string_view form) { return form == prefixed_form || form == ascii_form; }
 
+// The amount itself, and what an export writes if its cell shows fewer digits. A tie may go either way.
+std::set<Amount> roundings_of(Amount amount) {
+  std::set<Amount> roundings{amount};
+  const Balance exact = amount.value();
+  for (Balance step = 10; step <= 2 * exact; step *= 10)
+    for (const Balance half : {step / 2, step / 2 - 1})
+      if (const Balance rounded = (exact + half) / step * step; rounded <= Amount::max)
+        roundings.emplace(static_cast<std::uint64_t>(rounded));
+  return roundings;
+}
+
 }  // namespace
 
 RewrittenReferences::RewrittenReferences(const NetworkId& network, const Uid& from, std::span<const Payout> file,
@@ -63,8 +74,10 @@ void RewrittenReferences::compare(const Request& request, const Payment& payment
   if (earlier == nullptr &&
       std::ranges::equal(std::span(tag.memo).first(unreferenced_prefix.size()), unreferenced_prefix))
     return;
-  const auto found = candidates_.find({to->uid, customer_of(payment), payment.amount});
-  if (found != candidates_.end()) report(found->second, request, earlier);
+  const auto customer = customer_of(payment);
+  for (const Amount amount : roundings_of(payment.amount))
+    if (const auto found = candidates_.find({to->uid, customer, amount}); found != candidates_.end())
+      report(found->second, request, earlier);
 }
 
 // Reports every row, except those whose reference is known to differ from the earlier one.
@@ -88,7 +101,8 @@ void RewrittenReferences::report(Rows& rows, const Request& request, const std::
         continue;
       }
       problems_[row->second] = fmt::format(
-          "operation {} made the same payment {}, and an export may have changed that reference to '{}'. If the row is "
+          "operation {} paid this recipient the same amount, or one that rounds to it, {}. An export may have changed "
+          "that reference to '{}'. If the row is "
           "paid, delete it; if it is a new payment, give it a reference in ASCII that starts with 'ref-' and has "
           "another number",
           request.sequence_number.value(),
