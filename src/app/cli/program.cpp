@@ -77,11 +77,15 @@ std::pair<std::string, const CLI::App*> diagnose(const CLI::App& program, Argume
   return {app->get_require_subcommand_min() > 0 ? "a command is required" : plain_message(error.what()), app};
 }
 
-// A flag of `command` that was given to its parent, as in `zef validator --store URL init`, where it would be ignored.
-std::optional<std::string> misplaced_flag(const CLI::App& command) {
-  for (const CLI::Option* given : command.get_parent()->parse_order())
-    if (given->nonpositional() && command.get_option_no_throw(given->get_name()) != nullptr) return given->get_name();
-  return std::nullopt;
+// Refuses what was given to the parent of `command`, as in `zef validator --store URL init`, where it would be ignored.
+std::optional<std::string> misplaced_argument(const CLI::App& command) {
+  const auto& given = command.get_parent()->parse_order();
+  if (given.empty()) return std::nullopt;
+  const CLI::Option& first = *given.front();
+  if (!first.nonpositional())
+    return fmt::format("unexpected argument '{}' before '{}'", first.results().front(), command.get_name());
+  if (command.get_option_no_throw(first.get_name()) != nullptr) return unknown_flag(command, first.get_name());
+  return fmt::format("'{}' takes no {}", command_path(command), first.get_name());
 }
 
 // A flag that has lost its value, as to an unset shell variable. CLI11 takes the next word instead, even --dry-run.
@@ -147,7 +151,7 @@ int run_parsed(Program& program, const Configuration& configuration, Arguments w
   const bool json = asks_for_json(words);
   const CLI::App& command = innermost(program.app);
   if (!program.chosen) return usage_error(command, "a command is required", json);
-  if (const auto flag = misplaced_flag(command)) return usage_error(command, unknown_flag(command, *flag), json);
+  if (const auto problem = misplaced_argument(command)) return usage_error(command, *problem, json);
   if (const auto flag = flag_without_value(command, words))
     return usage_error(
         command,

@@ -163,6 +163,10 @@ TEST(Program, a_catch_up_checks_its_flags) {
   for (const char* flag : {"--dir", "--genesis", "--network"})
     EXPECT_TRUE(run({"validator", "catch-up", "--to", "0", flag, ""}).err.contains("the value is empty")) << flag;
   EXPECT_TRUE(run({"validator", "--config", "zef.toml", "catch-up", "--to", "0"}).err.contains("must come after"));
+  EXPECT_TRUE(run({"audit", "--resume", "state", "export", "db", "source", "--genesis", "g"})
+                  .err.contains("takes no --resume"));
+  EXPECT_TRUE(
+      run({"audit", "first", "export", "db", "source", "--genesis", "g"}).err.contains("'first' before 'export'"));
 }
 
 TEST(Program, help_and_version_are_also_commands) {
