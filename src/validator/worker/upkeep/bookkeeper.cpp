@@ -7,6 +7,7 @@
 #include "base/mutant.h"
 #include "books/compactor.h"
 #include "ledger/objects/objects.h"
+#include "ledger/objects/parallel.h"
 #include "worker/state/slices.h"
 
 namespace zef::worker {
@@ -20,6 +21,8 @@ using ledger::BookName;
 constexpr std::size_t compactions_max = 4;    // per checkpoint
 constexpr std::size_t unpublished_max = 128;  // a longer list is compacted without waiting for publication
 constexpr std::size_t reads_in_flight = 8;
+constexpr std::size_t writes_in_flight = 16;
+constexpr std::size_t kept_books_max = 1024;
 constexpr std::size_t entries_per_iteration = 256;  // comparable to work_per_iteration
 
 std::uint64_t bytes_of(const BookList& books) {
@@ -55,9 +58,35 @@ Task<Result<std::optional<BookName>>> Bookkeeper::put(std::size_t group, books::
                                                       std::uint32_t number) {
   const BookName name{parts_.self, number, tier, book.bytes.size(), book.index_bytes, book.hash};
   metrics_.bytes += name.bytes;
-  ZEF_CO_TRY(
-      co_await ledger::put_book(parts_.executor, parts_.store, group, name, store::content(std::move(book.bytes))));
+  const store::Content bytes = store::content(std::move(book.bytes));
+  ZEF_CO_TRY(co_await ledger::put_book(parts_.executor, parts_.store, group, name, bytes));
+  keep({group, name, bytes});
   co_return name;
+}
+
+void Bookkeeper::keep(Kept book) {
+  if (book.bytes->size() > options_.kept_bytes_max) return;
+  kept_bytes_ += book.bytes->size();
+  kept_.push_back(std::move(book));
+  for (; kept_bytes_ > options_.kept_bytes_max || kept_.size() > kept_books_max; kept_.pop_front())
+    kept_bytes_ -= kept_.front().bytes->size();
+}
+
+Task<Result<void>> Bookkeeper::write_again(std::size_t group, std::span<const std::string> stored) {
+  std::set<Hash> listed;
+  for (std::size_t i = 0; i < ledger::group_size; ++i)
+    if (const ServedShard* owned = parts_.shards.find(ledger::shard_in(group, i)))
+      for (const BookName& book : owned->books) listed.insert(book.hash);
+  std::vector<Kept> books;  // a copy, as other saves change `kept_`
+  for (const Kept& book : kept_)
+    if (book.group == group && listed.contains(book.name.hash) &&
+        !std::ranges::binary_search(stored, ledger::book_key(group, book.name.worker, book.name.number)))
+      books.push_back(book);
+  if (books.empty()) co_return Result<void>{};
+  const auto write_one = [&](std::size_t i) {
+    return ledger::put_book(parts_.executor, parts_.store, group, books[i].name, books[i].bytes);
+  };
+  co_return co_await ledger::run_until_error(parts_.executor, books.size(), writes_in_flight, write_one);
 }
 
 Task<Result<std::optional<BookName>>> Bookkeeper::write_journals(std::size_t group, const std::vector<Saved>& saved,

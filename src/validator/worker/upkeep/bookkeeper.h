@@ -8,6 +8,7 @@
 // Thread rule: one executor.
 #pragma once
 
+#include <deque>
 #include <optional>
 #include <set>
 #include <span>
@@ -23,7 +24,8 @@ class Bookkeeper : public BookAccess {
     std::size_t compact_from = 8;  // books of one tier
     // Limits the input of a compaction, which is held in memory. Larger inputs are split by shard into several books.
     std::size_t merged_bytes_max = 64U << 20;
-    std::size_t memory_bytes = 64U << 20;  // for the block cache
+    std::size_t memory_bytes = 64U << 20;    // for the block cache
+    std::size_t kept_bytes_max = 16U << 20;  // of the newest books, for write_again()
   };
   struct Metrics {
     std::uint64_t written = 0, merged = 0, bytes = 0;
@@ -45,6 +47,9 @@ class Bookkeeper : public BookAccess {
   Task<Result<ledger::BookLists>> write(std::size_t group, std::vector<Saved> saved, std::uint32_t& next_number);
   // Updates the shard once the shard map refers to the checkpoint with these lists.
   static void published(ServedShard& owned, const Saved& saved, const ledger::BookLists& lists);
+  // For a store that has lost its last writes. Writes the group's listed books that are still in memory, except those
+  // whose keys are in `stored`, which is sorted.
+  Task<Result<void>> write_again(std::size_t group, std::span<const std::string> stored = {});
 
   // Sets the books that are already published. Others are then compacted only if a list grows too long, because `zef
   // validator catch-up` can skip a compacted book only if it has read the inputs.
@@ -57,6 +62,12 @@ class Bookkeeper : public BookAccess {
                                                                ledger::BookLists& lists, std::uint32_t& next_number);
   Task<Result<std::optional<ledger::BookName>>> put(std::size_t group, books::WrittenBook book, std::uint32_t tier,
                                                     std::uint32_t number);
+  struct Kept {
+    std::size_t group = 0;
+    ledger::BookName name;
+    store::Content bytes;
+  };
+  void keep(Kept book);
   // Adjacent books to compact into one, and the shards that list them.
   struct Run {
     ledger::BookList books;
@@ -72,6 +83,8 @@ class Bookkeeper : public BookAccess {
   protocol::ValidatorIndex validator_;
   std::optional<std::set<protocol::Hash>> public_;
   std::set<std::pair<protocol::ShardId, protocol::Hash>> too_long_;  // runs too large to compact, by first book
+  std::deque<Kept> kept_;                                            // oldest first
+  std::size_t kept_bytes_ = 0;
   Metrics metrics_;
 };
 

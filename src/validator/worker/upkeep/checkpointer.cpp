@@ -320,6 +320,9 @@ Task<Result<void>> Checkpointer::save(std::size_t group) {
   for (int i = 0; i < tries_max; ++i) {
     ZEF_CO_TRY_ASSIGN(const bool saved, co_await try_save(group));
     if (saved) co_return Result<void>{};
+    // The next try lists the lost checkpoint's books, and releases the slots from which a successor would rebuild them.
+    // A failure must not hold it up, as it may be the only record of votes. The scrubber's repair tries again.
+    (void)co_await parts_.books.write_again(group);
   }
   co_return fail(ErrorKind::unavailable, "the store keeps losing checkpoints that it has confirmed");
 }

@@ -100,12 +100,19 @@ Task<Result<void>> Scrubber::finish() {
   finishing_ = true;
   wanted_.set();
   co_await finished_.wait();
-  if (!is_repairing()) co_return Result<void>{};
-  co_return fail(ErrorKind::corrupt, "the store has lost objects, and their repair did not finish. Run 'zef doctor'");
+  // Not damage(): the directory may predate the repair, and also shows the damage of other workers.
+  const bool has_left_damage = has_repaired_ && !own_damage().empty();
+  if (!is_repairing() && !has_left_damage) co_return Result<void>{};
+  co_return fail(ErrorKind::corrupt,
+                 "the store has lost objects, and this worker could not repair all of them. Run 'zef doctor'");
 }
 
 std::string Scrubber::damage() const {
   if (const auto& map = parts_.directory.snapshot().damaged; !map.empty()) return map.begin()->second.message;
+  return own_damage();
+}
+
+std::string Scrubber::own_damage() const {
   for (const auto& [table, why] : suspect_tables_)
     if (!why.empty()) return why;
   if (!unrepaired_.empty()) return unrepaired_;
@@ -348,6 +355,8 @@ Task<Result<void>> Scrubber::repair_missing(ScrubReport& report) {
   ZEF_CO_TRY_ASSIGN(const auto& keys, co_await ledger::list_objects(parts_.store, "books/", "", objects_listed_max));
   for (const auto& [key, book] : report.books)
     if (!std::ranges::binary_search(keys, key)) parts_.books.suspects().insert(book.hash);
+  for (std::size_t group = 0; group < ledger::group_count; ++group)  // unless a save has done that
+    ZEF_CO_TRY(co_await parts_.books.write_again(group, keys));
   co_return co_await scrub_books(report, false);
 }
 

@@ -29,7 +29,7 @@ class Scrubber {
     ledger::Directory& directory;
     Checkpointer& checkpoints;
     tables::TableReader& tables;
-    BookAccess& books;
+    Bookkeeper& books;
     // Claims these shards in the anchor (A4), and returns those that it refuses. The entries outlive the task.
     std::function<Task<Result<ledger::BlockedShards>>(std::span<const ledger::OwnedShard>)> claim;
     // Reads a book from the public bucket, unverified. Empty if it is not there.
@@ -55,7 +55,8 @@ class Scrubber {
   void suspect(const tables::TableId& table);  // a read has found a damaged copy
   // Scrubs soon if an earlier owner has noted damage in a shard that has just arrived.
   void check_note_soon();
-  // Waits for the work that is pending, including a repair, and starts no more. Errors: corrupt (the repair keeps failing).
+  // Waits for the work that is pending, including a repair, and starts no more.
+  // Errors: corrupt (a repair keeps failing, or has left damage).
   Task<Result<void>> finish();
 
   // Whether it may still be covering the time of the last rest.
@@ -69,6 +70,7 @@ class Scrubber {
   Task<> check_newest_epoch();
   Task<> read_note();
   Task<> write_note(bool rechecked);
+  [[nodiscard]] std::string own_damage() const;
   [[nodiscard]] DamagedObjects damaged_objects() const;
   Task<Result<void>> pass(Groups groups, bool full);
   Task<Result<bool>> repair_group(std::size_t group, std::vector<ledger::OwnedShard>& own);

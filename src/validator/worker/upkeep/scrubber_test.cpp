@@ -245,7 +245,8 @@ struct SlowTables final : store::ForwardingStore {
 struct LostTail : testing::AnchoredWorkers {
   // `home` serves all shards, and saves them once in each `period`.
   void lose_tables(Duration period) {
-    validator.options().tables = {.cool_after = std::chrono::seconds(20), .rows_min = 1};
+    validator.options().tables.cool_after = std::chrono::seconds(20);
+    validator.options().tables.rows_min = 1;
     validator.options().checkpoints.every = period;
     validator.start_all();
     std::vector<protocol::ShardId> all;
@@ -275,6 +276,29 @@ struct LostTail : testing::AnchoredWorkers {
   std::vector<SlowTables*> stores;
   bool reports_damage() {
     return std::ranges::count(validator.find(home)->faults(), std::string(cause::damage), &WorkerFault::cause) > 0;
+  }
+  // Loses the save that holds a payment's history, but none of the WAL. Returns the key of its book.
+  std::string lose_a_save() {
+    validator.options().checkpoints.every = std::chrono::seconds(30);
+    validator.start(home);
+    pass(35);
+    pay_times(1);
+    Backup old = back_up();
+    pass(35);
+    std::string book;
+    for (const auto& [key, bytes] : back_up()) {
+      if (key.starts_with("books/") && !old.contains(key) && book.empty()) book = key;
+      if (!key.starts_with("books/") && !key.starts_with("checkpoints/") && !key.starts_with("shards/"))
+        old[key] = bytes;
+    }
+    restore(old);
+    return book;
+  }
+  void expect_a_stop_to_fail() {
+    const auto drained = run(validator.find(home)->drain());
+    validator.crash(home);
+    ASSERT_FALSE(drained);
+    EXPECT_EQ(drained.error().kind, ErrorKind::corrupt);
   }
   void expect_whole_after_a_stop() {
     stop(home);
@@ -342,9 +366,40 @@ TEST_F(LostTail, a_stop_fails_if_the_repair_does) {
   delay_repairs();
   lose_tables(std::chrono::seconds(2));
   throttle_listings(std::chrono::hours(1));
-  const auto drained = run(validator.find(home)->drain());
-  ASSERT_FALSE(drained);
-  EXPECT_EQ(drained.error().kind, ErrorKind::corrupt);
+  expect_a_stop_to_fail();
+}
+
+TEST_F(LostTail, a_stop_fails_if_a_lost_table_is_not_in_memory) {
+  validator.options().tables.cache_bytes = 0;
+  lose_tables(std::chrono::seconds(2));
+  expect_a_stop_to_fail();
+}
+
+TEST_F(LostTail, a_stop_rewrites_the_book_of_a_lost_checkpoint) {
+  ASSERT_NE(lose_a_save(), "");
+  expect_whole_after_a_stop();
+}
+
+TEST_F(LostTail, a_lost_book_is_rewritten_even_if_the_rest_of_the_repair_fails) {
+  delay_repairs();
+  const std::string book = lose_a_save();
+  throttle_listings(std::chrono::hours(1));
+  expect_a_stop_to_fail();
+  EXPECT_TRUE(back_up().contains(book)) << book;
+}
+
+TEST_F(LostTail, a_repair_rewrites_a_book_whose_checkpoint_is_intact) {
+  validator.options().checkpoints.every = std::chrono::seconds(1);
+  validator.start(home);
+  pay_times(1);
+  pass(5);
+  for (const auto& [key, bytes] : back_up())
+    if (key.starts_with("books/")) lose(key);
+  const std::size_t last = ledger::group_count - 1;
+  lose(ledger::group_key(ledger::group_of(shard) == last ? 0 : last));  // starts the repair
+  validator.find(home)->scrub_soon();
+  pass(5);
+  EXPECT_FALSE(bucket.list(fmt::format("books/{:02}/", ledger::group_of(shard)), "", 1)->empty());
 }
 
 TEST_F(LostTail, a_drain_moves_the_shards_after_the_repair) {
@@ -359,7 +414,8 @@ TEST_F(LostTail, a_drain_moves_the_shards_after_the_repair) {
   EXPECT_EQ(validator.find(other)->shard_count(), protocol::shard_count);
 }
 
-TEST_F(LostTail, a_lost_book_is_reported_also_by_the_next_worker) {
+TEST_F(LostTail, a_lost_book_that_is_not_in_memory_fails_the_stop_and_is_reported_by_the_next_worker) {
+  validator.options().books.kept_bytes_max = 0;
   validator.options().checkpoints.every = std::chrono::seconds(1);
   validator.start(home);
   pass(5);
@@ -370,7 +426,7 @@ TEST_F(LostTail, a_lost_book_is_reported_also_by_the_next_worker) {
   pay_times(1);  // its save is a full one
   pass(5);
   EXPECT_TRUE(reports_damage());
-  stop(home);
+  expect_a_stop_to_fail();
   validator.start(home);
   pass(1);
   EXPECT_TRUE(reports_damage());
