@@ -392,8 +392,12 @@ void Doctor::check_publication() {
   }
   if (!usable) return;
   auto search = daemon::check_last_publication(loop(), access_->store->store(), **certified, **states);
-  if (const auto kept = net::run_flow(loop(), std::move(search)); !kept)
-    report_.add(health::failure(Cause::publication_failed, urls->certified + ": " + kept.error().message));
+  const auto kept = net::run_flow(loop(), std::move(search));
+  if (kept) return;
+  std::string line = urls->certified + ": " + kept.error().message;
+  if (kept.error().kind == ErrorKind::corrupt && request_scrub())
+    line += ". The workers will upload any missing books with their next publication";
+  report_.add(health::failure(Cause::publication_failed, std::move(line)));
 }
 
 health::Finding Doctor::check_bucket(const std::string& url, store::ServerStore& bucket, bool has_head) {

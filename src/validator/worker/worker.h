@@ -157,9 +157,12 @@ class Worker {
   [[nodiscard]] const ledger::BlockedShards& blocked() const { return shards_.blocked(); }
   // The faults after a test write and signature, each skipped if one succeeded within `fresh_for`. Takes at most 4 s.
   Task<WorkerHealth> check_health(Duration fresh_for);
-  // Verifies and repairs all of its stored state in the background, if it serves.
+  // Verifies and repairs all of its stored state in the background, if it serves. Its next publication also restores
+  // the books that the public bucket has lost.
   void scrub_soon() {
-    if (serving_) scrubber_->scrub_all_soon();
+    if (!serving_) return;
+    scrubber_->scrub_all_soon();
+    publication_->check_books();
   }
 
   // Moves shards to another worker; see Moves::give().

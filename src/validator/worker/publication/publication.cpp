@@ -152,6 +152,7 @@ Task<Result<void>> Publication::publish_round(Round& round) {
   }
   std::set<Hash> known = books_listed_in(round.catalogs);
   for (const auto& [hash, key] : round.keys) known.insert(hash);
+  if (std::exchange(books_in_doubt_, false)) co_await restore_lost_books(known);
   if (round.occasion != Occasion::start) parts_.books.set_public(std::move(known));
   caught_up_ = true;
   co_return co_await publisher_->refresh();
@@ -364,6 +365,39 @@ Task<Result<std::optional<Bytes>>> Publication::public_copy(Hash book) {
   ZEF_CO_TRY_ASSIGN(const auto& certified, options_.open(urls.certified));
   ZEF_CO_TRY_ASSIGN(auto& got, co_await ledger::get_object(*certified, books::book_key(book)));
   co_return got ? std::optional(std::move(got->bytes)) : std::nullopt;
+}
+
+// A book that cannot be restored holds up neither the others nor the publication.
+Task<> Publication::restore_lost_books(const std::set<Hash>& published) {
+  std::map<Hash, std::string> keys;
+  parts_.shards.for_each([&](ShardId id, const ServedShard& owned) {
+    for (const ledger::BookName& book : owned.books)
+      if (published.contains(book.hash))
+        keys[book.hash] = ledger::book_key(ledger::group_of(id), book.worker, book.number);
+  });
+  for (const auto& [hash, key] : keys) {
+    const auto restored = co_await restore_if_lost(key, hash);
+    if (restored) continue;
+    log::warning("worker", "cannot check the public books, will retry: {}", restored.error().message);
+    books_in_doubt_ = true;
+    break;
+  }
+}
+
+// `key`: of the book in the private store. Errors: those of the public bucket.
+Task<Result<void>> Publication::restore_if_lost(std::string key, Hash hash) {
+  const std::string public_key = books::book_key(hash);
+  auto got = co_await certified_->get(public_key, store::Range{0, 1});
+  if (!got) co_return ledger::store_error(public_key, std::move(got.error()));
+  if (*got) co_return Result<void>{};
+  const auto bytes = co_await read_book(std::move(key), hash);
+  if (!bytes) {
+    log::error("worker", "public {} was lost, and cannot be uploaded again: {}", public_key, bytes.error().message);
+    co_return Result<void>{};
+  }
+  ZEF_CO_TRY(co_await ledger::create_object(*certified_, public_key, *bytes));
+  log::warning("worker", "public {} was lost, and has been uploaded again", public_key);
+  co_return Result<void>{};
 }
 
 // A damaged book would stay public permanently.

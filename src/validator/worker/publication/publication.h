@@ -55,6 +55,8 @@ class Publication {
   }
   // Publishes now instead of at the end of the period, and waits for that, at most `limit`.
   Task<> flush(Duration limit);
+  // Has the next round look for every published book, and upload the lost ones again. That takes a request per book.
+  void check_books() { books_in_doubt_ = true; }
 
   // The book as the public bucket has it, unverified. Empty if it is not there, or if the validator does not publish.
   Task<Result<std::optional<Bytes>>> public_copy(protocol::Hash book);
@@ -106,6 +108,8 @@ class Publication {
   Task<Result<void>> add_tables(Round& round, std::size_t group, const Rows& rows, BookSets& parts);
   Task<Result<void>> write_heads(Round& round, std::vector<BookSets> groups);
   Task<Result<void>> write_head(Round& round, BookSets parts);
+  Task<> restore_lost_books(const std::set<protocol::Hash>& published);
+  Task<Result<void>> restore_if_lost(std::string key, protocol::Hash hash);
   Task<Result<store::Content>> read_book(std::string key, protocol::Hash hash);
 
   Parts parts_;
@@ -123,6 +127,7 @@ class Publication {
   std::uint64_t heads_ = 0;
   std::string failure_ = options_.inherited_failure;
   bool running_ = false;
+  bool books_in_doubt_ = false;
   Event flush_wanted_{parts_.executor};
   Event flushed_{parts_.executor};
   TaskScope scope_;  // last: its task uses everything above

@@ -169,6 +169,25 @@ TEST_F(PublicationTest, no_head_follows_one_whose_files_are_lost_until_they_are_
   EXPECT_FALSE(fails());
 }
 
+TEST_F(PublicationTest, a_requested_scrub_restores_the_books_that_the_bucket_has_lost) {
+  publish_to({"certified", "states"});
+  validator.start_all();
+  pay_some(4);
+  validator.executor().advance(seconds(30));
+  store::MemoryState& bucket = *buckets["certified"];
+  const std::vector<std::string> keys = bucket.list("books/", "", 10'000).value();
+  ASSERT_FALSE(keys.empty());
+  for (const std::string& key : keys) ASSERT_TRUE(bucket.del(key));
+  validator.executor().advance(seconds(12));
+  EXPECT_EQ(count("certified", "books/"), 0U) << "ordinary rounds do not pay for the check";
+  for (const char* name : {"w0", "w1"}) validator.find(name)->scrub_soon();
+  validator.executor().advance(seconds(12));
+  audit::testing::LocalAudit audit(net, buckets["certified"], buckets["states"]);
+  ASSERT_TRUE(audit.advance());
+  EXPECT_EQ(audit.statistics().requests, 4U);
+  EXPECT_EQ(audit.report.verdict(), audit::AuditVerdict::clean);
+}
+
 TEST_F(PublicationTest, an_idle_validator_publishes_nothing_new) {
   publish_to({"certified", "states"});
   validator.start_all();
