@@ -200,10 +200,12 @@ Result<std::vector<IncomingPayment>> ShopFile::earlier_payments(const Invoice& i
 }
 
 Result<std::vector<IncomingPayment>> ShopFile::payers_of(const Invoice& invoice) {
-  return database_->all(fmt::format("{} WHERE number IN (SELECT min(number) FROM payments WHERE invoice = ?"
-                                    " AND excess_sent != amount GROUP BY sender LIMIT 2)",
-                                    select_payments),
-                        payment_of, invoice.reference);
+  return database_->all(
+      fmt::format("{} WHERE number IN (SELECT number FROM (SELECT number, min(CAST(sequence_number AS INTEGER))"
+                  " FROM payments WHERE invoice = ?"
+                  " AND excess_sent != amount GROUP BY sender LIMIT 2))",
+                  select_payments),
+      payment_of, invoice.reference);
 }
 
 Result<std::optional<std::string>> ShopFile::similar_invoice(const IncomingPayment& payment) {
@@ -310,6 +312,11 @@ Result<Invoice> ShopFile::cancel(const std::string& reference) {
 }
 
 Result<void> ShopFile::assign_to(Invoice& invoice, const IncomingPayment& payment, WallTime now) {
+  if (payment.excess_sent > protocol::Amount(0) && payment.memo != invoice.reference)
+    return fail(ErrorKind::refused,
+                fmt::format("payment {} has paid the invoice of its memo, and its excess has gone back: "
+                            "create that invoice again with count_earlier",
+                            payment.id));
   ZEF_TRY(check_not_refunded(payment, invoice.reference));
   // It counts last. Otherwise it would turn the invoice's own payments into excess, which the server sends back.
   ZEF_TRY(database_->run(

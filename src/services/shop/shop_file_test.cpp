@@ -222,6 +222,22 @@ TEST_F(ShopFileTest, an_assignment_sends_back_no_payment_that_the_invoice_has_co
   EXPECT_EQ(invoice.excess.overpaid, 100);
 }
 
+TEST_F(ShopFileTest, a_payer_is_known_by_its_earliest_payment_although_that_was_assigned_last) {
+  add_invoice("order 7");
+  add({payment(till_, 1, 9, 60, "typo"), payment(till_, 1, 10, 40, "order 7")});
+  const Invoice invoice = file_->assign("order 7", file_->unmatched({}).value().at(0).id, now_).value();
+  EXPECT_EQ(file_->payers_of(invoice).value().at(0).sequence_number, "9");
+}
+
+TEST_F(ShopFileTest, a_payment_whose_excess_has_gone_back_pays_no_other_invoice_after_a_restore) {
+  const std::string id = till_.text() + ":1:0:0";
+  ASSERT_TRUE(file_->add_refunds(till_, {{0, 0, excess_memo(id), "1", Amount(50)}}, 1));
+  add({payment(till_, 1, 0, 150, "lost")});
+  for (const char* reference : {"other", "lost"}) add_invoice(reference);
+  EXPECT_THAT(file_->assign("other", id, now_).error().message, HasSubstr("its excess has gone back"));
+  EXPECT_TRUE(file_->assign("lost", id, now_).value().settled());
+}
+
 TEST_F(ShopFileTest, an_assignment_that_settles_only_after_a_restore_is_no_duplicate) {
   add_invoice("r");
   add({payment(till_, 1, 0, 40, "typo")});
