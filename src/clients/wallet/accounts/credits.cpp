@@ -49,8 +49,10 @@ Task<void> deliver(QuorumDriver& quorum, std::vector<CreditId> ids, CreditsRead&
 }
 
 // Has a quorum execute the new credits that less than a quorum has listed, so that they count in the balance. Removes from
-// `read` those for which that fails, and returns whether there were none.
-Task<bool> deliver_new(QuorumDriver& quorum, QuorumDriver& members, CreditsRead& read, std::uint64_t& delivered) {
+// `read` those for which that fails, and returns whether there were none. Fails if one of those may be final, because the
+// validators that have not responded could complete its quorum.
+Task<Outcome<bool>> deliver_new(QuorumDriver& quorum, QuorumDriver& members, CreditsRead& read,
+                                std::uint64_t& delivered) {
   constexpr std::size_t deliveries_at_once = 16;
   std::map<CreditId, Weight> listed;
   for (std::size_t i = 0; i < members.size(); ++i)
@@ -63,6 +65,12 @@ Task<bool> deliver_new(QuorumDriver& quorum, QuorumDriver& members, CreditsRead&
   const auto groups = group_by_proof(read.found, due);
   co_await in_parallel(quorum.executor(), groups.size(), deliveries_at_once,
                        [&](std::size_t i) { return deliver(quorum, groups[i], read, delivered); });
+  const protocol::Committee& committee = members.network().committee;
+  for (const CreditId& id : due)
+    if (!read.found.contains(id) && listed[id] + (committee.total_weight() - read.answered) >= committee.quorum())
+      co_return failed(
+          FailureKind::unavailable,
+          fmt::format("too few validators have confirmed a payment from account {}; try again", id.first.text()));
   co_return read.found.size() == before;
 }
 
@@ -111,7 +119,9 @@ Task<Outcome<void>> Accounts::sync_credits(Uid uid, SyncReport& report) {
     if (read.answered < members.network().committee.quorum())
       co_return failed(FailureKind::unavailable,
                        fmt::format("too few validators have listed the credits of account {}; try again", uid.text()));
-    if (!co_await deliver_new(drivers_.quorum(), members, read, report.delivered)) has_all = false;
+    ZEF_CO_TRY_ASSIGN(const bool is_delivered,
+                      co_await deliver_new(drivers_.quorum(), members, read, report.delivered));
+    has_all &= is_delivered;
     report.received += read.found.size();
     if (stored) stored = co_await save_credits(drivers_.executor(), file_, uid, std::move(read.found));
     Weight stuck = 0;

@@ -69,6 +69,16 @@ TEST_F(Receiving, by_sync_shows_a_credit_only_once_a_quorum_has_it) {
   EXPECT_EQ(net.run(bob->accounts().sync(b)).error().kind, FailureKind::unavailable);
 }
 
+TEST_F(Receiving, by_sync_fails_while_it_cannot_confirm_a_credit_that_may_be_final) {
+  const Proof proof = net.run(alice->certify(protocol::testing::pay(b, 70))).value();
+  for (const std::size_t i : {0, 1, 2}) ASSERT_TRUE(net[i].answer(SubmitProof{proof}));
+  net[2].set_fault(Fault::silent);
+  net[3].refuse<SubmitProof>(Unavailable{});
+  EXPECT_FALSE(net.run(bob->accounts().sync_received(b)));
+  net[3].intercept(nullptr);
+  EXPECT_EQ(net.run(bob->accounts().sync(b)).value().received, 1U);
+}
+
 TEST_F(Receiving, by_sync_fails_while_no_validator_supplies_the_certificate_of_a_credit) {
   ASSERT_TRUE(net.run(alice->transfer(to(b, 70))));
   for (const auto& validator : net.validators) validator->refuse<QueryExecuted>(Unavailable{});
