@@ -68,6 +68,36 @@ test("another client's closing with one vote is not completed while a validator 
   assert.deepEqual(paid(), [50n]);
 });
 
+const lostVotes = { Unavailable: { why: "this validator cannot vote: it has lost votes" } };
+
+test("retries during an outage open no round", async (t) => {
+  const { world, ledgers, call, paid } = await start(t);
+  world.drops = (validator) => validator === 3;
+  for (const why of [lostVotes, { Malformed: { why: "" } }, { Unavailable: { why: "" } }]) {
+    ledgers[2].fault = (query) => query.SubmitAttempt && refuse(why);
+    for (let i = 0; i < 2; ++i) await assert.rejects(call("pay", basic), /no quorum/);
+    assert.equal(ledgers[0].voter.slotAt("0", 0n).prepared.round, 0);
+  }
+  world.drops = () => false;
+  await call("pay", basic);
+  assert.deepEqual(paid(), [50n]);
+});
+
+for (const why of [
+  lostVotes,
+  { Malformed: { why: "" } },
+  { Overloaded: { retry_after_ms: 2 ** 32 - 1 } },
+  { Contended: { round: 0, lock: null, orders: [] } },
+  { InvalidOwner: {} },
+])
+  test(`a spoilt round is left with a slow validator and a faulty ${Object.keys(why)}`, async (t) => {
+    const { ledgers, newClient, result, paid } = await start(t);
+    ledgers[0].voter.slotAt("0", 0n).prepared = { round: 0, commitment: "" };
+    ledgers[3].fault = (query) => query.SubmitAttempt && refuse(why);
+    await result((await newClient({ delays: [0, 0, 900] })).pay(basic));
+    assert.deepEqual(paid(), [50n]);
+  });
+
 test("a payment that is interrupted before its release is never paid later", async (t) => {
   const { world, ledgers, asked, call, paid } = await start(t);
   world.drops = (validator, query) => validator > 1 && query.SubmitAttempt;

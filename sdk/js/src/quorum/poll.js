@@ -2,7 +2,7 @@
 // one that refuses because it lags is given what it lacks.
 
 import { encode } from "../foundation/bcs.js";
-import { Refused, Unavailable } from "../foundation/errors.js";
+import { isTransient, Refused, Unavailable } from "../foundation/errors.js";
 import { earnsFinalVote, isRelease, orderIn } from "../protocol/attempts.js";
 import { epochOf } from "../protocol/network.js";
 import { RoundVote, Value } from "../protocol/types.js";
@@ -45,6 +45,17 @@ import { forAll, sleep } from "./gateways.js";
 const helpsMax = 4; // for one validator and one query
 const permanentPrefix = "this validator cannot vote: ";
 
+/**
+ * Whether a rival was reported, and a quorum has responded. A validator that votes in no round is as good as offline.
+ * Without a quorum, no later round can succeed either, and opening one only lengthens the waits of P8.
+ * @param {import("./gateways.js").Gateways} members @param {(Word | null)[]} words
+ */
+function hasContention(members, words) {
+  const isFinal = (/** @type {Refusal | undefined} */ why) => !!why && !isTransient(why) && !why.NotSupportedYet;
+  const responded = members.weigh(words, (it) => !!(it?.signature ?? it?.rival) || isFinal(it?.Refused?.why));
+  return words.some((it) => it?.rival) && responded >= members.committee.quorum;
+}
+
 /** A poll that got no quorum. */
 export class NoQuorum extends Error {
   /** @param {import("./gateways.js").Gateways} members @param {(Word | null)[]} words @param {Ballot} ballot */
@@ -53,7 +64,7 @@ export class NoQuorum extends Error {
     /** @type {Refusal | null} that of more than f of the weight */
     this.refusal = members.refusal(words);
     /** Whether only rivals prevent a quorum. */
-    this.isContended = !this.refusal && words.some((it) => it?.rival);
+    this.isContended = !this.refusal && hasContention(members, words);
     const ofVoter = { ...noCommitment, lock: query.SubmitRelease?.release ?? null }; // P4
     /** @type {Commitment[]} of the validators that have voted or reported a rival */
     this.reports = words.flatMap((it, validator) => {
@@ -88,8 +99,8 @@ export class Poll {
 
   /**
    * @param {import("../account/client.js").Client} client @param {bigint} epoch whose committee votes
-   * @param {{ patienceMs: number, graceMs: number }} waits for the other validators once a quorum has responded: if a
-   *   rival was reported, and otherwise
+   * @param {{ patienceMs: number, graceMs: number }} waits for the other validators once a quorum has responded: with
+   *   contention, and otherwise
    */
   constructor(client, epoch, waits) {
     this.client = client;
@@ -155,7 +166,8 @@ export class Poll {
     const words = await members.survey((validator) => this.#ask(validator, ballot, isOver), {
       enough: (words) => isOver() || hasQuorum(words) || members.refusal(words) !== null,
       // A faulty validator can report a rival, and a silent one can look slow. So the others get a limited time.
-      grace: (words) => (words.some((it) => it?.rival) ? waits.patienceMs : waits.graceMs),
+      // An outage repeats the same attempt, so it must get the grace that grows with each repetition.
+      grace: (words) => (hasContention(members, words) ? waits.patienceMs : waits.graceMs),
     });
     hasEnded = true;
     if (!hasQuorum(words)) throw new NoQuorum(members, words, ballot);

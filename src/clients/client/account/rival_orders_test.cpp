@@ -1,9 +1,11 @@
 // Races for one sequence number, in which no copy of a key, no client without a key and no late payout may freeze the account.
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include "client/testing/local_network.h"
 #include "migration/sweeper.h"
 #include "protocol/group.h"
+#include "protocol/refusal_prefixes.h"
 #include "protocol/testing/test_attempt.h"
 
 namespace zef::client::testing {
@@ -245,6 +247,41 @@ TEST_F(RivalOrders, validators_without_rounds_are_named_as_the_cause) {
   net[0].refuse<SubmitAttempt>(Malformed{"unknown variant"});
   net[1].refuse<SubmitAttempt>(NotSupportedYet{});
   EXPECT_TRUE(pay(5).error().message.contains("zef store upgrade"));
+}
+
+const Refusal lost_votes = Unavailable{std::string(permanent_refusal_prefix) + "it has lost votes"};
+
+TEST_F(RivalOrders, retries_during_an_outage_open_no_round) {
+  net[3].set_fault(Fault::silent);
+  for (const Refusal& why : {lost_votes, Refusal(Malformed{}), Refusal(Unavailable{})}) {
+    net[2].refuse<SubmitAttempt>(why);
+    for (int i = 0; i < 2; ++i) EXPECT_THAT(pay(5).error().message, ::testing::HasSubstr("no quorum"));
+    const Answer answer = net[0].answer(SubmitAttempt{attempt(100, 0).order, {}}).value();
+    ASSERT_EQ(std::get<Contended>(std::get<Refused>(answer).why).round, Round(0));
+  }
+  net[3].set_fault(Fault::none);
+  ASSERT_TRUE(pay(5));
+  EXPECT_EQ(received(), 5);
+}
+
+TEST(SpoiltRound, is_left_with_a_slow_validator_whatever_a_faulty_one_answers) {
+  const std::vector<std::variant<Fault, Refusal>> faults{
+      Fault::silent,     Fault::garbage, Fault::bad_signature,   lost_votes,
+      Malformed{},       Contended{},    Overloaded{UINT32_MAX}, InsufficientFunds{},
+      InactiveAccount{}, InvalidOwner{}, Unavailable{},          PreviousRequestPending{}};
+  for (std::size_t i = 0; i < faults.size(); ++i) {
+    LocalNetwork net;
+    const auto driver = net.driver();
+    const Request request = protocol::testing::Chain(net.network, 0).next(Skip{});
+    (void)net[0].answer(SubmitAttempt{TestAttempt(net.network, request, net.key(0), 0, 1).order, {}});
+    net[2].set_delays([] { return Duration(900ms); });
+    if (const auto* fault = std::get_if<Fault>(&faults[i]))
+      net[3].set_fault(*fault);
+    else
+      net[3].refuse<SubmitAttempt>(std::get<Refusal>(faults[i]));
+    const auto paid = net.run(net.account(*driver, 0)->transfer(to(Uid::genesis(1), 5)));
+    EXPECT_TRUE(paid) << i << ": " << paid.error().message;
+  }
 }
 
 TEST_F(RivalOrders, a_sole_signer_continues_with_attempts_if_its_fast_order_is_refused) {

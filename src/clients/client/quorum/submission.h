@@ -16,13 +16,14 @@ struct Submission : Gathering {
   Bytes vote_prefix;  // how a response with that vote begins
   Hash leaf;          // what such a vote signs
   Bytes query;
+  bool is_fast = false;        // the query is a SubmitOrder
   bool checks_number = false;  // end_if_number_is_used() has run
 
   Duration patience{};
   bool can_attempt = false;
   bool follows_proof = false;
   std::vector<Commitment> rivals;  // of the validators that have refused with Contended
-  Weight responded = 0;            // with a vote or a final refusal
+  Weight responded = 0;            // with a vote or a final refusal, except those that vote in no round
   bool awaits_stragglers = false;
 };
 

@@ -46,11 +46,16 @@ Task<void> finish_after_patience(std::shared_ptr<Submission> submission) {
   if (!co_await submission->done.wait_for(submission->patience)) submission->finish();
 }
 
-// A faulty validator can report a rival, and a silent one can look slow. So the others get a limited time.
+// Without a quorum of responses, no later round can succeed either, and opening one only lengthens the waits of P8.
+bool has_contention(const Submission& submission) {
+  return !submission.rivals.empty() && submission.responded >= submission.driver.network.committee.quorum();
+}
+
+// A faulty validator can report a rival, and a silent one can look slow. So the others get a limited time. It starts
+// only with contention, so a poll that is cut short never leads to the same attempt again.
 void note_response(const std::shared_ptr<Submission>& submission, const ValidatorConnection& validator) {
   submission->responded += validator.weight();
-  if (!submission->rivals.empty() && submission->responded >= submission->driver.network.committee.quorum() &&
-      !std::exchange(submission->awaits_stragglers, true))
+  if (has_contention(*submission) && !std::exchange(submission->awaits_stragglers, true))
     submission->driver.scope.spawn(finish_after_patience(submission));
 }
 
@@ -190,11 +195,14 @@ Task<void> QuorumDriver::Impl::ask_again_for_vote(std::shared_ptr<Submission> su
       } else {
         if (std::holds_alternative<Malformed>(refusal) && std::holds_alternative<RoundVote>(submission->wanted))
           refusal = NotSupportedYet{"attempts"};
-        if (submission->can_attempt &&
+        // A validator that votes in no round is as good as offline. Only a fast order is refused so for a rival (P5).
+        const bool is_absent =
+            !submission->is_fast && (is_permanent(refusal) || std::holds_alternative<NotSupportedYet>(refusal));
+        if (submission->can_attempt && !is_absent &&
             (is_permanent(refusal) || std::holds_alternative<PreviousRequestPending>(refusal)))
           submission->rivals.push_back({});  // an attempt will learn the rival
         submission->verdict.add(validator.weight(), refusal);
-        note_response(submission, validator);
+        if (!is_absent) note_response(submission, validator);
         last_word = true;
         if (may_be_ahead(refusal, submission->request) && !submission->verdict.decided())
           co_await end_if_number_is_used(*this, submission);
@@ -227,6 +235,7 @@ Task<Outcome<Signatures>> QuorumDriver::Impl::collect_votes(const RequestOrder& 
   codec::encode_into(submission->vote_prefix, wanted);
   submission->leaf = signing_leaf(network.id, wanted);
   submission->wanted = std::move(wanted);
+  submission->is_fast = query.front() == Query(std::in_place_type<SubmitOrder>).index();
   submission->query = std::move(query);
   submission->patience = poll.patience;
   submission->can_attempt = poll.can_attempt;
@@ -247,7 +256,7 @@ Outcome<Signatures> QuorumDriver::Impl::signatures_of(Submission& submission, Po
   counters.votes_dropped += submission.badly_signed;
   poll.reports.clear();
   if (submission.weight < network.committee.quorum()) {
-    if (submission.rivals.empty() || submission.verdict.decided())
+    if (!has_contention(submission) || submission.verdict.decided())
       return std::unexpected(submission.verdict.without_quorum("voted in time"));
     poll.reports = std::move(submission.rivals);
     // Any other vote shows that its validator is committed to this request.
