@@ -5,6 +5,7 @@ import { orderOf } from "../../sdk/protocol/attempts.js";
 import { pendingRequest } from "../../sdk/quorum/commitments.js";
 import { NotPossible, Swaps } from "../../sdk/index.js";
 import { Instance } from "../../sdk/quorum/instance.js";
+import { Ended } from "../../sdk/wallet/swaps.js";
 import { requestOf } from "./history.js";
 
 /**
@@ -159,6 +160,18 @@ export class Proposals {
 
   /** Takes the next step that is possible now. The caller holds the wallet's lock. @param {string} instance */
   async advance(instance) {
+    try {
+      await this.#step(instance).catch((error) =>
+        error instanceof Ended ? this.#decide(instance) : Promise.reject(error),
+      );
+    } catch (error) {
+      if (!(error instanceof Ended)) throw error;
+      await this.wallet.change(({ swaps }) => (swaps[instance].locks = [])); // their numbers are used
+    }
+  }
+
+  /** @param {string} instance */
+  async #step(instance) {
     const { report, own } = await this.inspect(instance);
     const isOwn = (/** @type {string} */ account) => !!own?.locks.some((it) => it.account === account);
     const lost = report.parties.find((it) => it.gone && isOwn(it.account)); // another copy used its sequence number

@@ -28,6 +28,9 @@ struct InstanceView {
   std::vector<std::optional<Certificate>> locks;  // the known Lock certificates, by participant index
   std::optional<Certificate> precommit;           // the PreCommit certificate of the highest round seen
   std::optional<Certificate> decided;             // the Commit certificate; empty if none is known
+  // By participant index, if the committee has retired with the Commit certificate, and every account has executed a
+  // request that a confirmation can have. Otherwise empty. Owners who change their keys leave the same trace as a swap.
+  std::vector<Request> executed{};
   // A validator's last report. It is unverified, so only progress depends on it, never safety.
   struct Position {
     Round round;

@@ -101,7 +101,8 @@ class Instances {
   // leg's `from` must be one of `accounts`.
   [[nodiscard]] Task<Outcome<Uid>> propose_settlement(Uid from, std::vector<Uid> accounts, std::vector<Leg> legs);
   // Reads an instance's terms and the state of its participants, and reports what this wallet can do next. Fails with
-  // `not_found` if no reachable validator knows the instance.
+  // `not_found` if no reachable validator knows the instance. Fails with `out_of_date` for a swap that has ended, if its
+  // committee has retired and this wallet cannot tell the decision from a lock of its own.
   [[nodiscard]] Task<Outcome<InstanceReport>> inspect(Uid instance);
   // Locks an account of this wallet into the instance, with its own key as delegate, and sends the Lock certificate to the
   // validators. The caller must first judge, with inspect(), whether the terms are acceptable. The call is idempotent.
@@ -141,6 +142,8 @@ class Instances {
   // Locks that another copy of this wallet has signed, with keys that are known here: this one can finish them, too.
   Task<Outcome<void>> take_locks(const InstanceView& view);
   Task<void> look_at_party(std::shared_ptr<Parties> parties, std::size_t index);
+  // Fails with `out_of_date` unless the requests that the view has as `executed` show a confirmation.
+  static Outcome<void> check_confirmed(const InstanceView& view, const std::vector<StoredLock>& locks);
   // Whether a certificate shows that the account was at that number with that head.
   Task<bool> stands_at(Uid account, SequenceNumber number, Hash head);
 
@@ -149,6 +152,8 @@ class Instances {
   Task<Outcome<InstanceView>> decide(StoredInstance stored, DesiredDecision desired, Duration time);
   Task<Outcome<InstanceView>> await_decision(StoredInstance stored, DesiredDecision desired, Duration time);
   Task<Outcome<void>> settle(InstanceView view, StoredLock lock);
+  // Applies a confirmation whose certificate is gone, by taking in the accounts as they are now.
+  Task<Outcome<DriveReport>> follow_accounts(InstanceView view, std::vector<StoredLock> locks);
   Task<Outcome<void>> take_received(InstanceView view, StoredLock lock);
   // Whether the account has executed something else in place of an uncertified lock, as a later epoch may do (E9). A change
   // of owner does not count, because it may be a confirmed swap that the wallet has yet to apply.

@@ -84,8 +84,15 @@ export class Instance {
   get epoch() {
     return this.request.epoch;
   }
+  /**
+   * By place, if its committee has retired with the Commit certificate, and every account has executed a request that a
+   * confirmation can have. Owners who change their keys leave the same trace as a swap. @type {any[] | null}
+   */
+  executed = null;
+
   /** @returns {Decision | null} */
   get decision() {
+    if (this.executed) return "Confirmed";
     return this.commit && /** @type {Decision} */ (Object.keys(this.commit.value.kind.Commit.proposal.decision)[0]);
   }
   get allLocked() {
@@ -98,7 +105,7 @@ export class Instance {
   /** The proof of what was decided for an account; null: there is none here. @param {number} place */
   proofOf(place) {
     const lock = this.decision === "Aborted" ? this.locks[place] : null;
-    if (this.decision === null || (this.decision === "Aborted" && lock === null)) return null;
+    if (!this.commit || (this.decision === "Aborted" && lock === null)) return null;
     return { account: this.terms.accounts[place].account, earlier: [], certificate: this.commit, lock };
   }
 
@@ -219,7 +226,7 @@ export class Instance {
   /**
    * Whether today's validators show that it can never be confirmed (E9). A locked account migrates only after the decision,
    * and a confirmation is executed in the instance's epoch. So it is enough that all accounts have migrated, and that one
-   * has not used its number for a confirmation in that epoch.
+   * has not used its number for a confirmation in that epoch. If all have, it sets `executed`.
    */
   async hasLapsed() {
     const { client } = this;
@@ -229,11 +236,14 @@ export class Instance {
     const migrated = await Promise.all(accounts.map((it) => migratedStates(client, it.account, this.epoch)));
     const { quorum } = client.network;
     if (migrated.some((states) => client.weigh(states, Boolean) < quorum)) return false;
+    const requests = [];
     for (const [place, { account, sequence_number }] of accounts.entries()) {
       if (client.weigh(migrated[place], (it) => it !== null && it.next <= sequence_number) >= quorum) return true;
       const found = await client.executed(account, sequence_number).catch(() => null);
       if (found && !this.#mayConfirm(found.request)) return true;
+      if (found) requests.push(found.request);
     }
+    if (requests.length === accounts.length) this.executed = requests;
     return false;
   }
 

@@ -20,6 +20,17 @@ import { lead } from "./rounds.js";
  * @typedef {import("../../index.js").Report} Report
  */
 
+/** A swap that has ended, and whose decision only retired validators had. */
+export class Ended extends NotPossible {
+  /** @param {string} uid */
+  constructor(uid) {
+    super(
+      `swap ${uid} has ended, and the validators that recorded its decision have retired; the histories of its accounts ` +
+        "show their new owners",
+    );
+  }
+}
+
 /** Why an account should not be locked now, or "". @param {Report} report @param {string} account @param {bigint} atLeast */
 export function objection(report, account, atLeast = 0n) {
   checkLimit(atLeast, "atLeast");
@@ -102,14 +113,19 @@ export class Swaps {
     return this.#report(await this.#fetchInstance(uid));
   }
 
-  /** @param {string} uid */
-  async #fetchInstance(uid) {
+  /** @param {string} uid @param {Key[]} [delegates] of the caller's locks */
+  async #fetchInstance(uid, delegates = []) {
     uid = await readAddress(this.client.network, uid);
     const instance = await Instance.find(this.client, uid);
     const { answered } = await instance.tell("QueryInstance", {});
     await instance.recallDecision();
     if (instance.commit || answered >= instance.members.committee.quorum) return instance;
-    if (!(await instance.hasLapsed())) throw new Unavailable(`too few validators responded about ${uid}`);
+    const hasLapsed = await instance.hasLapsed();
+    const { executed, terms } = instance;
+    if (!hasLapsed && !executed) throw new Unavailable(`too few validators responded about ${uid}`);
+    // A settlement has made all its payments. For a swap, only a lock of the caller rules out mere changes of key.
+    const isDelegate = (/** @type {any} */ it) => delegates.some((key) => key.publicKey === newOwnerOf(it));
+    if (executed && "AtomicSwap" in terms.functionality && !executed.some(isDelegate)) throw new Ended(uid);
     // What a minority still holds binds no account.
     instance.locks.fill(null);
     instance.precommit = null;
@@ -121,7 +137,7 @@ export class Swaps {
     const { terms } = instance;
     // A recipient that cannot be read must not fail the report, which precedes an abort.
     const none = { closedRecipients: [], unopenedRecipients: [] };
-    const recipients = instance.precommit || instance.commit ? none : unpayable(this.client, outsidersOf(instance)).catch(() => none);
+    const recipients = instance.precommit || instance.decision ? none : unpayable(this.client, outsidersOf(instance)).catch(() => none);
     const parties = await Promise.all(instance.locks.map((_, place) => this.#party(instance, place)));
     return {
       instance: instance.uid,
@@ -131,17 +147,17 @@ export class Swaps {
       parties,
       currency: this.client.network.currency,
       decided: instance.decision,
-      waitsFor: instance.commit ? [] : parties.filter((it) => !it.locked).map((it) => it.account),
-      expired: !instance.commit && !instance.allLocked && instance.epoch < this.client.network.epoch, // E9
+      waitsFor: instance.decision ? [] : parties.filter((it) => !it.locked).map((it) => it.account),
+      expired: !instance.decision && !instance.allLocked && instance.epoch < this.client.network.epoch, // E9
       ...(await recipients),
     };
   }
 
   /** @param {Instance} instance @param {number} place @returns {Promise<Party>} */
-  async #party({ terms, locks, commit, epoch }, place) {
+  async #party({ terms, locks, decision, epoch }, place) {
     const { account, sequence_number: number } = terms.accounts[place];
     const lock = locks[place]?.value.kind.Lock.request;
-    const early = lock || commit ? null : this.#headAt(account, number);
+    const early = lock || decision ? null : this.#headAt(account, number);
     const state = await this.client.account(account);
     const there = state !== null && state.next === number && !state.closed;
     /** @type {any[] | undefined} */
@@ -156,7 +172,7 @@ export class Swaps {
       locked: !!lock,
       delegate: lock?.operation.LockInto.delegate ?? null,
       ready: !!lock || (there && state.head === ((await early) ?? (await this.#headAt(account, number)))),
-      gone: !lock && !commit && !!state && (state.next > number || state.closed),
+      gone: !lock && !decision && !!state && (state.next > number || state.closed),
       owner: there ? state.owner : null,
       balance: there ? state.balance : 0n,
       receives: legs ? null : terms.accounts[receivedPlace(terms, place)].account,
@@ -212,7 +228,7 @@ export class Swaps {
     const { instance: uid, locks, wish = "confirm", time = 60_000 } = what;
     if (wish && wish !== "confirm" && wish !== "abort")
       throw new RangeError(`wish must be "confirm" or "abort", not "${wish}"`);
-    const instance = await this.#fetchInstance(uid);
+    const instance = await this.#fetchInstance(uid, locks.map((it) => it.delegate));
     const delegates = [];
     const named = locks.map((it) => it.account ?? orderOf(it.order ?? "").request.account);
     const given = await Promise.all(named.map((it) => readAddress(this.client.network, it)));
@@ -233,13 +249,13 @@ export class Swaps {
       const lock = instance.locks[place]?.value.kind.Lock.request.operation.LockInto;
       if (lock?.delegate === delegate.publicKey) delegates.push({ account, key: delegate });
     }
-    if (!instance.commit) {
+    if (!instance.decision) {
       if (delegates.length === 0) throw new NotPossible(`none of these accounts is locked into ${uid}`);
       await lead(instance, delegates, wish === "abort" ? "Aborted" : "Confirmed", performance.now() + time);
     }
     const swapped = instance.decision === "Confirmed" && "AtomicSwap" in instance.terms.functionality;
     /** @type {any[]} the changes of owner, by place */
-    const changes = swapped ? instance.commit.value.kind.Commit.requests : [];
+    const changes = swapped ? (instance.executed ?? instance.commit.value.kind.Commit.requests) : [];
     // The delegate of the certified lock receives, which may be another copy's.
     const isOwn = (/** @type {any} */ it) => locks.some((lock) => lock.delegate.publicKey === newOwnerOf(it));
     /** @type {string[]} */

@@ -44,7 +44,9 @@ std::map<Uid, std::string> refresh_entries(WalletSession& session, std::vector<I
   for (std::size_t i = 0; i < open.size(); ++i) {
     InstanceEntry& entry = *open[i];
     if (!reports[i] || !*reports[i]) {
-      notes[entry.instance] = "as last recorded in this wallet";
+      const bool has_ended = reports[i] && reports[i]->error().kind == client::FailureKind::out_of_date;
+      notes[entry.instance] =
+          has_ended ? "but has ended: see its accounts' histories" : "as last recorded in this wallet";
       continue;
     }
     const wallet::InstanceReport& about = **reports[i];

@@ -85,6 +85,7 @@ Task<bool> InstanceDriver::Impl::is_confirmed(InstanceView view) {
 
 // E9: a locked account migrates only after the decision, and a confirmation is executed in the instance's epoch. So it is
 // enough that all accounts have migrated, and that one has not used its number for a confirmation in that epoch.
+// If all have, their requests are all that is left: validators drop the Commit certificate when they merge proofs.
 Task<std::optional<InstanceView>> InstanceDriver::Impl::find_lapsed(Uid instance) {
   const auto start = co_await start_proof(instance);
   if (!start) co_return std::nullopt;
@@ -95,6 +96,7 @@ Task<std::optional<InstanceView>> InstanceDriver::Impl::find_lapsed(Uid instance
     const Weight migrated = co_await migrated_weight(quorum, one.account, epoch);
     if (migrated < quorum.network().committee.quorum()) co_return std::nullopt;
   }
+  std::vector<Request> requests;
   for (std::size_t index = 0; index < view.terms.accounts.size(); ++index) {
     const Participant& one = view.terms.accounts[index];
     const auto deniers = co_await quorum.find_deniers(one.account, one.sequence_number);
@@ -102,8 +104,11 @@ Task<std::optional<InstanceView>> InstanceDriver::Impl::find_lapsed(Uid instance
     const auto proof = co_await quorum.fetch_proof(one.account, one.sequence_number);
     const Request* executed = proof ? vouched_request(*proof, one.sequence_number) : nullptr;
     if (executed != nullptr && (executed->epoch != epoch || !may_confirm(view.terms, index, *executed))) co_return view;
+    if (executed != nullptr) requests.push_back(*executed);
   }
-  co_return std::nullopt;
+  if (requests.size() < view.terms.accounts.size()) co_return std::nullopt;
+  view.executed = std::move(requests);
+  co_return view;
 }
 
 Task<Outcome<InstanceView>> InstanceDriver::Impl::as_of_today(Uid instance, Outcome<InstanceView> reported) {

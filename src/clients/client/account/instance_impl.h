@@ -77,7 +77,8 @@ struct InstanceDriver::Impl {
   // Checks the view that the instance's own committee has `reported` against the current committee (E11).
   Task<Outcome<InstanceView>> as_of_today(Uid instance, Outcome<InstanceView> reported);
   Task<bool> is_confirmed(InstanceView view);
-  // An undecided view without locks, if the current committee shows that the instance never took effect and never will.
+  // An undecided view without locks, if the current committee shows that the instance never took effect and never will,
+  // or that all accounts have `executed` what a confirmation would.
   Task<std::optional<InstanceView>> find_lapsed(Uid instance);
 
   // ---- instance_rounds.cpp

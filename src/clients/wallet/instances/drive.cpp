@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "protocol/instance_rules.h"
 #include "wallet/accounts/drivers.h"
+#include "wallet/accounts/recovery.h"
 #include "wallet/instances.h"
 
 namespace zef::wallet {
@@ -65,13 +66,14 @@ Task<Outcome<InstanceView>> Instances::await_decision(StoredInstance stored, Des
   co_return failed(FailureKind::unavailable, "no participant has decided it, and " + who);
 }
 
-// The view that is decided; what is decided is in the file when this returns.
+// The view that is decided, or has `executed` requests in place of that. A decision is in the file when this returns.
 Task<Outcome<InstanceView>> Instances::decide(StoredInstance stored, DesiredDecision desired, Duration time) {
   std::vector<Certificate> certificates;
   for (const StoredLock& lock : stored.locks)
     if (lock.certificate) certificates.push_back(*lock.certificate);
   ZEF_CO_TRY_ASSIGN(auto& view, co_await driver().query(stored.instance));
   if (stored.decided) view.decided = stored.decided;
+  if (!view.decided && !view.executed.empty()) co_return std::move(view);
   if (!view.decided) {
     std::vector<StoredLock> holding;  // a skipped lock must not keep the others from being released
     for (const StoredLock& lock : stored.locks) {
@@ -134,6 +136,32 @@ Task<Outcome<void>> Instances::take_received(InstanceView view, StoredLock lock)
   co_return Outcome<void>{};
 }
 
+Task<Outcome<DriveReport>> Instances::follow_accounts(InstanceView view, std::vector<StoredLock> locks) {
+  ZEF_CO_TRY(check_confirmed(view, locks));
+  DriveReport report{.instance = view.instance, .decided = Confirmed{}, .finished = true};
+  for (const StoredLock& lock : locks) {
+    SyncReport ignored;
+    ZEF_CO_TRY(co_await accounts_.sync_state(lock.account, ignored));
+    if (!std::holds_alternative<AtomicSwap>(view.terms.functionality)) continue;
+    report.given.push_back(lock.account);
+    const Request& change = view.executed[received_index(view.terms, *view.index_of(lock.account))];
+    ZEF_CO_TRY_ASSIGN(const bool is_own,
+                      or_storage(keys_.recognise(std::get<ChangeOwner>(change.operation).new_owner)));
+    if (!is_own) continue;
+    report.received.push_back(change.account);
+    ZEF_CO_TRY_ASSIGN(const auto& found, co_await drivers_.quorum().query_account(change.account));
+    ZEF_CO_TRY_ASSIGN(const auto& known, or_storage(file_.account(change.account)));
+    if (found.owner && (!known || known->chain.next <= change.sequence_number)) {
+      ZEF_CO_TRY(or_storage(keys_.recognise(*found.owner)));
+      ZEF_CO_TRY(or_storage(file_.put_account(unsynced_chain(change.account, found), "")));
+    }
+    drivers_.forget_idle(change.account);
+  }
+  for (const StoredLock& lock : locks) ZEF_CO_TRY(or_storage(co_await file_.save_settled(view.instance, lock.account)));
+  std::erase_if(report.given, [&](const Uid& uid) { return std::ranges::count(report.received, uid) > 0; });
+  co_return report;
+}
+
 Task<Outcome<DriveReport>> Instances::drive(Uid instance, DesiredDecision desired, Duration time) {
   if (!drivers_.is_connected()) co_return failed(FailureKind::unavailable, not_connected);
   if (!keys_.is_unlocked()) co_return failed(FailureKind::invalid, still_locked);
@@ -151,6 +179,10 @@ Task<Outcome<DriveReport>> Instances::drive(Uid instance, DesiredDecision desire
   if (!stored) co_return open(stored.error());
   const auto view = co_await decide(*stored, desired, left());
   if (!view) co_return open(view.error());
+  if (!view->decided) {
+    const auto followed = co_await follow_accounts(*view, stored->locks);
+    co_return followed ? followed : open(followed.error());
+  }
   report.decided = view->decision();
   // Its own accounts first: one of this wallet may be what another one receives.
   for (const StoredLock& lock : stored->locks) {
@@ -191,7 +223,7 @@ Task<Outcome<std::vector<DriveReport>>> Instances::finish_decided() {
   for (const InstanceEntry& entry : entries) {
     if (entry.finished || entry.locked.empty()) continue;
     const auto about = co_await inspect(entry.instance);
-    if (about && !about->decided) continue;
+    if (about ? !about->decided : about.error().kind == FailureKind::out_of_date) continue;
     auto driven =
         about ? co_await drive(entry.instance, DesiredDecision::confirm, drivers_.quorum().options().query_time_max)
               : std::unexpected(about.error());

@@ -105,7 +105,8 @@ Task<void> Instances::look_at_party(std::shared_ptr<Parties> parties, std::size_
   if (!summary) co_return;
   party.next = summary->next;
   party.ready = party.locked;  // a quorum voted for the lock, at that number
-  party.gone = !party.locked && !parties->view.decided && (summary->next > named.sequence_number || summary->closed);
+  const bool is_open = !parties->view.decided && parties->view.executed.empty();
+  party.gone = !party.locked && is_open && (summary->next > named.sequence_number || summary->closed);
   if (summary->next != named.sequence_number) co_return;
   party.owner = summary->owner;
   party.balance = summary->proven_balance;
@@ -174,7 +175,7 @@ void advise(InstanceReport& report, bool unsettled) {
 }  // namespace
 
 Task<Outcome<void>> Instances::show_forgotten_locks(InstanceView& view) {
-  if (!keys_.is_unlocked() || view.decided) co_return Outcome<void>{};
+  if (!keys_.is_unlocked() || view.decided || !view.executed.empty()) co_return Outcome<void>{};
   std::vector<Certificate> found;
   for (std::size_t index = 0; index < view.terms.accounts.size(); ++index) {
     const Uid account = view.terms.accounts[index].account;
@@ -207,6 +208,19 @@ Task<Outcome<void>> Instances::take_locks(const InstanceView& view) {
   co_return Outcome<void>{};
 }
 
+// A settlement has made all its payments. For a swap, only a lock of this wallet rules out mere changes of key.
+Outcome<void> Instances::check_confirmed(const InstanceView& view, const std::vector<StoredLock>& locks) {
+  if (!std::holds_alternative<AtomicSwap>(view.terms.functionality)) return {};
+  for (const StoredLock& lock : locks) {
+    const Request& received = view.executed[received_index(view.terms, *view.index_of(lock.account))];
+    if (lock.certificate || std::get<ChangeOwner>(received.operation).new_owner == lock.delegate) return {};
+  }
+  return failed(FailureKind::out_of_date,
+                fmt::format("swap {} has ended, and the validators that recorded its decision have retired; the "
+                            "histories of its accounts show their new owners",
+                            view.instance.text()));
+}
+
 Task<Outcome<InstanceReport>> Instances::inspect(Uid instance) {
   if (!drivers_.is_connected()) co_return failed(FailureKind::unavailable, not_connected);
   co_await drivers_.quorum().learn_epochs();
@@ -222,6 +236,8 @@ Task<Outcome<InstanceReport>> Instances::inspect(Uid instance) {
     view.decided = stored->decided;
   else if (stored && view.decided)  // fails beside another process, which loses nothing
     static_cast<void>(co_await file_.save_decided(instance, *view.decided));
+  const bool is_inferred = !view.decided && !view.executed.empty();
+  if (is_inferred) ZEF_CO_TRY(check_confirmed(view, locks));
 
   const std::size_t count = view.terms.accounts.size();
   const auto parties = std::make_shared<Parties>(Parties{view, std::vector<InstanceParty>(count)});
@@ -234,7 +250,7 @@ Task<Outcome<InstanceReport>> Instances::inspect(Uid instance) {
                         .swap = std::holds_alternative<AtomicSwap>(view.terms.functionality),
                         .parties = parties->parties,
                         .round = view.round(drivers_.network()),
-                        .decided = view.decision()};
+                        .decided = is_inferred ? Decision(Confirmed{}) : view.decision()};
   if (const auto* settlement = std::get_if<AtomicPayments>(&view.terms.functionality))
     report.legs.assign(settlement->legs.begin(), settlement->legs.end());
   for (std::size_t index = 0; index < report.parties.size(); ++index) {
@@ -251,7 +267,9 @@ Task<Outcome<InstanceReport>> Instances::inspect(Uid instance) {
       report.shares.back().locked = party.locked;
     }
     if (swapped && signed_in) {  // another copy may have locked it for a key that this wallet lacks
-      const Request& received = std::get<Commit>(view.decided->value.kind).requests[received_index(view.terms, index)];
+      const std::size_t other = received_index(view.terms, index);
+      const Request& received =
+          is_inferred ? view.executed[other] : std::get<Commit>(view.decided->value.kind).requests[other];
       ZEF_CO_TRY_ASSIGN(const bool is_own,
                         or_storage(keys_.recognise(std::get<ChangeOwner>(received.operation).new_owner)));
       if (!is_own) report.shares.back().receives.reset();
@@ -277,13 +295,15 @@ Result<std::vector<InstanceEntry>> Instances::all() {
   std::vector<InstanceEntry> entries;
   for (const StoredInstance& one : stored) {
     InstanceEntry& entry = entries.emplace_back(InstanceEntry{.instance = one.instance, .proposed_here = one.proposed});
-    entry.finished = one.decided.has_value();
+    // follow_accounts() settles locks without a certificate of the decision.
+    if (!one.decided && std::ranges::any_of(one.locks, &StoredLock::settled)) entry.decided = Confirmed{};
+    entry.finished = one.decided || entry.decided;
     entry.at_ms = one.at_ms;
     if (one.start)
       if (const Request* start = find_start(*one.start, one.instance)) entry.terms = started_by(*start);
     for (const StoredLock& lock : one.locks) {
       ZEF_TRY_ASSIGN(const bool skipped, is_skipped(lock));
-      if (skipped && !one.decided) continue;
+      if (skipped && !one.decided && !entry.decided) continue;
       entry.locked.push_back(lock.account);
       entry.finished &= lock.settled;
     }

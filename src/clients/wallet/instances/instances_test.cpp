@@ -2,8 +2,11 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "migration/sweeper.h"
 #include "protocol/instance_rules.h"
 #include "sqlite/database.h"
+#include "wallet/file/phrase_keys.h"
+#include "wallet/rekey.h"
 #include "wallet/testing/wallets.h"
 
 namespace zef::wallet {
@@ -337,6 +340,87 @@ TEST_F(Swaps, are_proposed_by_somebody_who_takes_no_part) {
   ASSERT_FALSE(none);
   EXPECT_THAT(none.error().message, HasSubstr("no account of this wallet"));
   expect_all_equal();
+}
+
+// Alice locks and misses the decision. Its committee then retires, and the proofs that remain lack its certificate.
+struct ForgottenDecision : Swaps {
+  void decide_and_retire(DesiredDecision desired) {
+    must_accept(alice, instance, a);
+    must_accept(bob, instance, b);
+    ASSERT_TRUE(drive(bob, instance, desired).value().finished);
+    const auto quorum = net.driver();
+    Person copy(alice, directory / "copy");
+    ASSERT_TRUE(net.run(copy->instances().finish_decided()));
+    std::map<Uid, Proof> merged;
+    for (const Uid& account : {a, b}) {
+      expect_pays(owned(bob, account) ? bob : copy, account);
+      const Proof decided = net.run(quorum->fetch_proof(account, SequenceNumber(0))).value();
+      Proof& proof = merged[account] = net.run(quorum->fetch_proof(account, SequenceNumber(1))).value();
+      proof.earlier.push_back(*requests_of(quorum->network(), decided).value().back().request);
+    }
+    const ShowEpochs shown{{net.change({3})}};
+    for (const auto& validator : net.validators) (void)validator->answer(shown);
+    migration::Sweeper sweeper(*quorum, migration::Sweeper::Options());
+    ASSERT_TRUE(net.run(sweeper.run()).left.empty());
+    for (const auto& validator : net.validators)
+      validator->intercept([merged](const Query& query) -> std::optional<Answer> {
+        if (std::holds_alternative<QueryInstance>(query)) return Refused{Overloaded{}};
+        const auto* asked = std::get_if<QueryExecuted>(&query);
+        if (!asked || asked->from != SequenceNumber(0) || !merged.contains(asked->account)) return std::nullopt;
+        ExecutedPage page;
+        page.proofs.push_back(merged.at(asked->account));
+        return page;
+      });
+    for (Person* one : {&alice, &bob, &carol}) net.run(one->quorum().learn_epochs());
+  }
+  void propose_swap() { instance = net.run(carol->instances().propose_swap(c, {a, b})).value(); }
+  void expect_applied() {
+    for (Person* one : {&alice, &bob})
+      EXPECT_EQ(net.run((*one)->instances().inspect(instance)).value().decided, confirmed);
+    ASSERT_EQ(net.run(alice->instances().finish_decided()).value().size(), 1U);
+    const InstanceEntry entry = alice->instances().all().value().at(0);
+    EXPECT_TRUE(entry.finished && entry.decided == confirmed);
+    EXPECT_FALSE(alice->accounts().view(a)->locked_into);
+  }
+  void expect_rekeyed() {
+    ASSERT_TRUE(alice->keys().begin_rekey(crypto::RecoveryPhrase::generate()));
+    const RekeyReport report = net.run(finish_rekey(*alice, seconds(60))).value();
+    EXPECT_TRUE(report.unmoved.empty()) << report.unmoved[0].why.message;
+    EXPECT_EQ(report.moved.size(), 1U);
+  }
+
+  Person& alice = person(0);
+  Person& bob = person(1);
+  Person& carol = person(2);
+  Uid instance;
+};
+
+TEST_F(ForgottenDecision, of_a_settlement_is_inferred_by_all) {
+  instance = net.run(carol->instances().propose_settlement(c, {a, b}, {{a, b, Amount(5)}, {b, a, Amount(7)}})).value();
+  decide_and_retire(DesiredDecision::confirm);
+  EXPECT_EQ(net.run(carol->instances().inspect(instance)).value().decided, confirmed);
+  expect_applied();
+  expect_pays(alice, a);
+}
+
+TEST_F(ForgottenDecision, of_a_swap_is_inferred_only_by_those_who_locked) {
+  propose_swap();
+  decide_and_retire(DesiredDecision::confirm);
+  EXPECT_EQ(net.run(carol->instances().inspect(instance)).error().kind, FailureKind::out_of_date);
+  expect_applied();
+  expect_pays(alice, b);
+}
+
+TEST_F(ForgottenDecision, to_confirm_does_not_stop_a_rekey) {
+  propose_swap();
+  decide_and_retire(DesiredDecision::confirm);
+  expect_rekeyed();
+}
+
+TEST_F(ForgottenDecision, to_abort_does_not_stop_a_rekey) {
+  propose_swap();
+  decide_and_retire(DesiredDecision::abort);
+  expect_rekeyed();
 }
 
 TEST_F(Swaps, a_locked_account_does_nothing_else) {

@@ -257,7 +257,10 @@ class Rekey {
       released_.insert(instance);
       const auto driven = co_await abort(instance);
       for (const Uid& account : accounts) {
-        if (!driven) {
+        // The instance may have ended long ago, under a committee that no longer responds.
+        if (!driven && co_await is_unlocked(account)) {
+          retry(account);
+        } else if (!driven) {
           Failure& failure = failures_.at(account);
           failure.message += ", which could not be aborted: " + driven.error().message;
           if (driven.error().kind == FailureKind::unavailable) failure.kind = FailureKind::unavailable;
@@ -268,6 +271,14 @@ class Rekey {
         }
       }
     }
+  }
+
+  // Reads the account if the file has it as locked. A lock of another copy is not known to have ended.
+  Task<bool> is_unlocked(Uid account) {
+    const auto before = accounts_.view(account);
+    if (!before || !before->locked_into || !co_await catch_up(account)) co_return false;
+    const auto after = accounts_.view(account);
+    co_return after && !after->locked_into;
   }
 
   Task<Outcome<DriveReport>> abort(Uid instance) {
