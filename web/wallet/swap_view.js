@@ -94,7 +94,7 @@ function summary({ decided, waitsFor, parties, expired }) {
 
 /** @param {Report} report @param {Party} party */
 function stateOf({ decided, expired }, party) {
-  if (decided) return party.locked ? "Was locked" : "Was not locked";
+  if (decided) return decided; // its Lock certificate may be gone by now
   if (party.locked) return "Locked";
   if (party.gone) return `Cannot lock: already at operation ${party.next}`;
   if (expired) return "Cannot lock";

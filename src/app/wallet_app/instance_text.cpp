@@ -35,7 +35,7 @@ Balance paid_by(const InstanceReport& report, const Uid& account) {
 }
 
 std::string state_text(const InstanceReport& report, const InstanceParty& party) {
-  if (report.decided) return party.locked ? "was locked" : "was not locked";
+  if (report.decided) return std::string(in_words(report.decided));  // its Lock certificate may be gone by now
   if (party.locked) {
     std::vector<Uid> others = report.waits_for;
     std::erase(others, party.account);

@@ -149,6 +149,7 @@ TEST(InstanceText, shows_a_report_as_json) {
   EXPECT_EQ(json["shares"][0]["pays"], "1500");
   EXPECT_EQ(json["parties"][1]["balance"], "7000");
   EXPECT_THAT(report_text(report, {}), Not(HasSubstr("waiting for")));
+  EXPECT_THAT(report_text(report, {}), Not(HasSubstr("locked"))) << "its Lock certificates may be gone";
 }
 
 TEST(InstanceText, lists_accounts_as_people_do) {
