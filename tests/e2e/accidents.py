@@ -91,6 +91,7 @@ class Accidents(unittest.TestCase):
         self.vote("1", {10: [0], 20: [1], 30: [2]})
         self.vote("2", {10: [0, 1], 20: [2], 30: [3]})
         self.vote("3", {10: [0, 1], 20: [2, 3]})
+        self.assertIn("may be frozen", done("wallet", "show", "1", "--dir", self.net.dir).out)
         self.expect_stuck("1", "the account can pay again in the network's next epoch")
         self.expect_stuck("2", "the network's next epoch finishes one of them, and then the account can pay again")
         self.expect_stuck("3", "only a wallet that has the certificate of one of them can free the account")

@@ -4,6 +4,7 @@
 #include "base/unix_time.h"
 #include "cli/wallet/commands.h"
 #include "client/account/groups.h"
+#include "client/account/votes.h"
 #include "client/quorum/old_bound.h"
 #include "files/files.h"
 #include "files/private_file.h"
@@ -87,6 +88,12 @@ Task<client::Outcome<client::AccountSummary>> read_for_show(client::QuorumDriver
   co_return found;
 }
 
+// Whether no request can get a quorum as the votes stand. A state does not tell fast votes, which stay, from vote locks.
+bool is_scattered(const client::Votes& votes) {
+  const auto may_win = [&](const auto& one) { return one.second + votes.free >= votes.committee.quorum(); };
+  return votes.are_split() && std::ranges::none_of(votes.by_request, may_win);
+}
+
 Result<void> show_one(WalletSession& session, const AccountView& stored, const SummaryAnswer& answer,
                       client::PairBound pair_bound, Shown& shown) {
   wallet::Wallet& wallet = *session.wallet;
@@ -127,6 +134,9 @@ Result<void> show_one(WalletSession& session, const AccountView& stored, const S
     } else if (pair_bound == client::PairBound::possible) {
       json["may_be_frozen"] = true;
       status += "; may be frozen by requests of an earlier epoch: run sync";
+    } else if (is_scattered(client::Votes(session.quorum->network().committee, *known))) {
+      json["may_be_frozen"] = true;
+      status += "; may be frozen by rival requests: run sync";
     } else if (known->pending && !view.pending) {
       status += "; blocked by another wallet's unfinished order or lock: run sync";
     }
