@@ -347,6 +347,18 @@ class HandoverWorld {
     if (must_end && (!report.left.empty() || !report.lagging.empty() || !report.unfinished.empty()))
       journal_.violation("I6", "sweep", "a sweep fails although every member responds");
     is_swept_ = true;
+    if (options_.seed % 3 == 2 && report.is_swept() && report.awaited.empty()) stop_outgoing();
+  }
+
+  // H13. The shop has no directory, so it needs an honest member of the genesis that tells it of the epoch.
+  void stop_outgoing() {
+    const auto stays = [this](std::size_t member) { return member < seats_ && member != faulty_; };
+    if (std::ranges::none_of(members_, stays)) return;
+    for (std::size_t seat = 0; seat < seats_; ++seat) {
+      if (members_[seat] == seat || validators_[seat]->is_stopped()) continue;
+      journal_.count("outgoing validators stopped");
+      validators_[seat]->stop_for_good();
+    }
   }
 
   // At the last moment at which E11 trusts them, each to one validator. The others can never follow.

@@ -1,5 +1,6 @@
 // The scenario "handover": wallets pay and close accounts between the adoption of an epoch and its sweep, while the new
 // committee lacks what the old one has just executed. A stranger may leave credits that only one validator can execute.
+// In some seeds, the replaced validators stop after the sweep.
 //
 // Its oracles: honest clients burn nothing but tags and stamps, and after the sweep an honest recipient is told of every
 // payment that a quorum has executed. The first needs a quorum of the previous committee to respond in time

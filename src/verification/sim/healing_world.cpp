@@ -5,10 +5,13 @@
 #include "client/account_driver.h"
 #include "migration/healer.h"
 #include "migration/seat_link.h"
+#include "migration/sweep_duty.h"
+#include "protocol/vacant_seats.h"
 #include "sim/chronicle.h"
 #include "sim/client_process.h"
 #include "sim/false_lister.h"
 #include "sim/frames.h"
+#include "sim/generator.h"
 #include "sim/genesis.h"
 
 namespace zef::sim {
@@ -27,6 +30,7 @@ struct HealerProcess {
         own(client.executor, *client.transport, rules, validator.seat(), *rules.committee.find(validator.seat()),
             validator.inner_address()),
         healer({client.quorum, own.connection(), std::bind_front(&HealerProcess::call_worker, this), *store}) {
+    migration::add_sweep_duty(healer);
     scope.spawn(run());
   }
   HealerProcess(const HealerProcess&) = delete;
@@ -67,6 +71,8 @@ class HealingWorld {
     for (std::size_t seat = 0; seat < seats_; ++seat) restart_healer(seat);
     scope_.spawn(check_levels());
     for (int phase = 0; phase < phases && !is_broken(); ++phase) {
+      if (outgoing_ > 0 && phase == 1) remove_seats();
+      if (outgoing_ > 0 && phase == 2) stop_outgoing();
       pay_without(rng_.pick(seats_));
       inject_fault();
       pass(rng_.between(std::chrono::milliseconds(1), std::chrono::seconds(8)));
@@ -130,6 +136,30 @@ class HealingWorld {
     healers_[seat].reset();
     healers_[seat] = std::make_unique<HealerProcess>(schedule_, network_, rng_.fork(), genesis_.genesis, addresses_,
                                                      *validators_[seat]);
+  }
+
+  // The next wallet announces the epoch.
+  void remove_seats() {
+    std::vector<std::string> addresses;
+    for (const net::Address& address : addresses_) addresses.push_back(net::to_string(address));
+    Adoption decision{{Round(0), same_again(rules_, addresses)}, {}};
+    for (std::size_t i = 0; i < outgoing_; ++i) decision.what.next.seats[--seats_].validator.weight = 0;
+    reassign_vacant_shares(decision.what.next);
+    for (const auto& validator : validators_)
+      decision.votes.emplace_back(validator->seat(), sign_value(rules_.id, validator->key(), decision.what));
+    ZEF_CHECK(learn(rules_, decision) == true);
+  }
+
+  void stop_outgoing() {
+    for (int second = 0; healers_.size() > seats_ && !is_broken(); ++second) {
+      if (second == 300) journal_.violation("H13", "healers", "an outgoing validator may never stop");
+      pass(std::chrono::seconds(1));
+      while (healers_.size() > seats_ && healers_.back()->healer.status().sweep.may_stop == true) {
+        journal_.count("outgoing validators stopped");
+        healers_.back()->validator.stop_for_good();
+        healers_.pop_back();
+      }
+    }
   }
 
   // ---- wallets and faults
@@ -236,7 +266,8 @@ class HealingWorld {
   SimExecutor& machine_ = schedule_.make_process();
   Journal journal_{machine_, options_.traced};
   Network network_{schedule_, rng_.fork()};
-  std::size_t seats_ = options_.validators > 0 ? options_.validators : 4;
+  std::size_t outgoing_ = options_.seed % 6 == 5 ? 3 : 0;  // without them, the first committee has no quorum
+  std::size_t seats_ = (options_.validators > 0 ? options_.validators : 4) + outgoing_;  // with weight
   SimGenesis genesis_ = equal_genesis(rng_, seats_);
   protocol::Network rules_{genesis_.genesis};
   std::deque<Chronicle> chronicles_;

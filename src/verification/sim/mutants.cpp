@@ -101,7 +101,7 @@ constexpr Mutant mutant_table[] = {
     {"answer_before_durable", "answers leave before their records are durable", {"", 1, "I5", "before it is durable"}},
     {"signature_before_durable",
      "an answer leaves before a later vote under the same signature is durable",
-     {"", 1, "I5", "the signature of a vote"}},
+     {"", 4, "I5", "the signature of a vote"}},
     {"repeat_before_durable",
      "a repeat or refusal leaves before what it depends on is durable",
      {"", 2, "I5", "before it is durable"}},
@@ -286,6 +286,7 @@ constexpr Mutant mutant_table[] = {
     {"owner_not_anchored",
      "a new owner serves without a record in the anchor",
      {"storage", 13, "check", "entry.range_id() == 0 || owners.value.shards[shard.value()].epoch >= entry.epoch"}},
+    {"ballot_not_anchored", "A9: only the store has the ballot", {"storage", 3, "E2", "approves two epochs"}},
     // the single process
     {"write_before_probe",
      "a wake writes before the store has passed the probe",

@@ -7,6 +7,7 @@
 
 #include "base/parallel.h"
 #include "ledger/voting.h"
+#include "migration/retirement.h"
 #include "migration/sweeper.h"
 #include "protocol/vacant_seats.h"
 #include "sim/generator.h"
@@ -27,11 +28,16 @@ Task<void> keep_vote(Task<Result<ledger::EpochVote>> voting, std::optional<Batch
   if (auto vote = co_await std::move(voting)) signature = std::move(vote->second);
 }
 
-Task<void> sweep_own_listing(client::QuorumDriver& quorum, const Validator& member, migration::SweepReport& all) {
+Task<void> sweep_own_listing(client::QuorumDriver& quorum, const Validator& member, HealerProgress& progress,
+                             migration::SweepReport& all) {
   migration::BatchLinks links(quorum);
   migration::Sweeper sweeper(links, quorum.validator(member.seat().value()),
                              {.member = member.key(), .instance_time_max = seconds(10)});
   migration::SweepReport own = co_await sweeper.run();
+  if (own.is_swept()) {
+    progress.swept = own.epoch;
+    progress.awaited.assign(own.awaited.begin(), own.awaited.end());
+  }
   all.moved += own.moved;
   all.ended += own.ended;
   all.finished += own.finished;
@@ -269,10 +275,33 @@ Task<migration::SweepReport> Operators::sweep_as_healers(std::vector<std::size_t
   co_await in_parallel(process_, members.size(), members.size(), [&](std::size_t i) {
     return sweep_own_listing(drivers.emplace_back(process_, rng_, *transport_, world_.committees.rules(),
                                                   world_.addresses, ClientProcess::options()),
-                             *world_.validators[members[i]], all);
+                             *world_.validators[members[i]], progress_[members[i]], all);
   });
   world_.journal.count("sweeps by healers");
   co_return all;
+}
+
+// H13, if the Byzantine members claim to have swept. Simulated clients have no directory, so each past committee must
+// keep an honest member that tells them of the later epochs.
+void Operators::stop_outgoing() {
+  const Committees& committees = world_.committees;
+  const protocol::Network& newest = committees.rules().newest();
+  const auto stays = [&](std::size_t one) { return committees.is_member(one) && !world_.genesis.byzantine[one]; };
+  for (std::uint64_t epoch = 0; epoch < newest.epoch.value(); ++epoch)
+    if (std::ranges::none_of(committees.members(Epoch(epoch)), stays)) return;
+  std::vector<std::optional<ValidatorReport>> reports(newest.committee.size(), ValidatorReport{});
+  for (const std::size_t member : committees.members(newest.epoch)) {
+    if (world_.genesis.byzantine[member]) progress_[member].swept = newest.epoch;
+    reports[world_.validators[member]->seat().value()]->progress = progress_[member];
+  }
+  for (const auto& validator : world_.validators) {
+    const auto last = migration::last_epoch_of(newest, validator->key().public_key());
+    if (!last || validator->is_stopped() || world_.genesis.byzantine[validator->index()]) continue;
+    if (!migration::obstacles_to_stopping(newest, *last, reports).empty()) continue;
+    world_.journal.event("validator {} stops for good", validator->index());
+    world_.journal.count("outgoing validators stopped");
+    validator->stop_for_good();
+  }
 }
 
 // Must precede the next change, after which instances of an earlier epoch cannot be decided.
@@ -281,12 +310,13 @@ Task<void> Operators::sweep() {
   std::vector<std::size_t> honest = world_.committees.members(newest.epoch);
   std::erase_if(honest, [this](std::size_t validator) { return world_.genesis.byzantine[validator]; });
   const crypto::SigningKey& key = world_.validators[rng_.one_of(honest)]->key();
-  const bool by_healers = rng_.chance(500'000);
+  const bool by_healers = rng_.chance(500'000) || world_.stops_outgoing;
   state_ = "the sweep runs";
   for (;;) {
     const bool undisturbed = world_.liveness.is_calm();
     migration::Sweeper command(quorum_, {.member = key, .instance_time_max = seconds(10)});
     migration::SweepReport report = co_await (by_healers ? sweep_as_healers(honest) : command.run());
+    if (world_.stops_outgoing) stop_outgoing();
     world_.journal.count("accounts moved", report.moved);
     world_.journal.count("instances that operators ended", report.ended);
     unsigned __int128 silent = 0;

@@ -1,6 +1,6 @@
 // The validators' operators, who change the committee and the fees under load (docs/reference/epoch-rules.md): they set
-// up newcomers, vote, notify the validators and migrate the accounts. Byzantine ones vote for everything. Sometimes two
-// proposals compete, and the operators try to get both decided.
+// up newcomers, vote, notify the validators, migrate the accounts and stop outgoing validators. Byzantine ones vote for
+// everything, and never stop. Sometimes two proposals compete, and the operators try to get both decided.
 //
 // Thread rule: the simulation's thread.
 #pragma once
@@ -14,6 +14,7 @@
 #include "client/quorum_driver.h"
 #include "migration/sweeper.h"
 #include "protocol/ballot.h"
+#include "protocol/reports.h"
 #include "sim/committees.h"
 #include "sim/rival_judge.h"
 #include "sim/validator.h"
@@ -37,6 +38,7 @@ class Operators {
     RivalJudge& rivals;
     Liveness& liveness;
     Journal& journal;
+    bool stops_outgoing;
   };
   Operators(World world, SimRng rng);
   Operators(const Operators&) = delete;
@@ -79,6 +81,7 @@ class Operators {
   Task<void> announce();
   Task<void> sweep();
   Task<migration::SweepReport> sweep_as_healers(std::vector<std::size_t> members);
+  void stop_outgoing();
 
   World world_;
   SimRng rng_;
@@ -91,6 +94,7 @@ class Operators {
   bool all_vote_ = false;  // in this round, if they may
   std::string state_;
   std::string stuck_;
+  std::map<std::size_t, protocol::HealerProgress> progress_;  // of each validator's own sweeps
   // What each honest validator has approved, by number and round.
   std::map<std::tuple<std::size_t, protocol::Epoch, protocol::Round>, protocol::Hash> approved_;
   TaskScope scope_;

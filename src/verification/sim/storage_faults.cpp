@@ -49,18 +49,23 @@ void StorageFaults::hit_one_object() {
     for (const auto& [key, bytes] : writes_)
       if (key.contains(kind) && present.at(key)) keys.push_back(key);
   }
-  const std::string key = keys[draw_recent(keys.size())];
+  hit(keys[draw_recent(keys.size())], kind, true);
+}
+
+void StorageFaults::hit(const std::string& key, std::string_view kind, bool may_be_stale) {
+  const store::Content present = objects_after(writes_.size())[key];
+  if (!present) return;
   std::vector<store::Content> earlier;
   for (const auto& [written, bytes] : writes_)
-    if (written == key && bytes && *bytes != *present.at(key)) earlier.push_back(bytes);
+    if (written == key && bytes && *bytes != *present) earlier.push_back(bytes);
   const char* fault = "lost";
   store::Content next;
-  if (!earlier.empty() && rng_.chance(600'000)) {
+  if (may_be_stale && !earlier.empty() && rng_.chance(600'000)) {
     fault = "stale";
     next = earlier[draw_recent(earlier.size())];
   } else if (rng_.chance(500'000)) {
     fault = "rotten";
-    Bytes bytes = *present.at(key);
+    Bytes bytes = *present;
     const std::size_t at = rng_.pick(bytes.size());
     bytes[at] ^= static_cast<std::uint8_t>(1U << rng_.pick(8));
     next = store::content(std::move(bytes));

@@ -17,6 +17,10 @@ class StorageFaults {
 
   // Flips a bit in one object, deletes it, or brings back an earlier version.
   void hit_one_object();
+  // The same for this object, unless it is missing.
+  void hit(const std::string& key, std::string_view kind, bool may_be_stale);
+  // Null deletes the object.
+  void overwrite(const std::string& key, store::Content bytes);
   // Restores the whole store as it was after some earlier write.
   void roll_back();
   // Brings back the store as it was before the last rollback, and drops what was written since.
@@ -26,7 +30,6 @@ class StorageFaults {
   using Objects = std::map<std::string, store::Content>;  // null: deleted
   void restore(std::size_t writes);
   void record(const std::string& key);
-  void overwrite(const std::string& key, store::Content bytes);
   [[nodiscard]] Objects objects_after(std::size_t writes) const;
   [[nodiscard]] std::size_t draw_recent(std::size_t count);
 

@@ -1,7 +1,9 @@
 #include "sim/storage_world.h"
 
+#include "ledger/anchor/anchor.h"
 #include "ledger/map/map_objects.h"
 #include "ledger/objects/objects.h"
+#include "ledger/voting.h"
 #include "sim/rival_voter.h"
 #include "sim/storage_faults.h"
 #include "worker/worker.h"
@@ -46,6 +48,7 @@ class StorageWorld {
     }
     validator_.bucket().set_fault_rates({});
     finish();
+    if (!is_honest()) vote_on_rival_epochs();
     voter_.judge();
     WorldResult result = result_of(options_, schedule_, journal_);
     result.faults = steps;
@@ -241,6 +244,47 @@ class StorageWorld {
     journal_.count(validator_.complete() ? "storage: ends complete" : "storage: ends with blocked shards");
     voter_.ask_everywhere();
     pass(seconds(1));
+  }
+
+  // A9. Either one ballot suffers every fault, or both are lost and rot. Nothing could expose a stale ballot whose
+  // counterpart is gone or stale too.
+  void vote_on_rival_epochs() {
+    std::vector<std::string> ballots{ledger::ballot_key(), ledger::anchored_ballot_key};
+    if (rng_.chance(600'000)) ballots = {rng_.one_of(ballots)};
+    const store::Content identity = store::content(stored(ledger::network_key()).value());
+    storage_.emplace(validator_.bucket(), journal_, rng_.fork(), false);
+    validator_.bucket().set_fault_rates({.lost_before = 20'000, .lost_after = 20'000});
+    std::set<std::uint32_t> voted;
+    std::uint32_t newest = 1;
+    const std::uint64_t steps = 24, restart = rng_.pick(2 * steps);
+    for (std::uint64_t step = 0; step < steps; ++step) {
+      for (const std::string& key : ballots)
+        if (rng_.chance(300'000)) storage_->hit(key, key, ballots.size() == 1);
+      if (rng_.chance(100'000)) storage_->hit(ledger::network_key(), "network", false);
+      if (step == restart) crash_all();  // a starting worker repairs the ballots
+      const std::uint32_t round = rng_.chance(300'000) ? ++newest : newest - (rng_.chance(200'000) ? 1 : 0);
+      if (approves(round, step) && !voted.insert(round).second)
+        journal_.violation("E2", "epochs", fmt::format("the key approves two epochs in round {}", round));
+      if (rng_.chance(500'000)) storage_->overwrite(ledger::network_key(), identity);  // as its operator would
+    }
+    journal_.count("storage: votes on epochs", voted.size());
+    validator_.bucket().set_fault_rates({});
+    storage_->overwrite(ledger::network_key(), identity);
+    if (heals() && ballots.size() == 1 && !approves(newest + 1, steps))
+      journal_.violation("healing", "epochs", "the key cannot vote on an epoch, although one ballot is intact");
+  }
+  bool approves(std::uint32_t round, std::uint64_t proposal) {
+    protocol::Approve what{protocol::Round(round), protocol::same_again(rules_, std::vector<std::string>(4, "v:1"))};
+    what.next.fees.base = 1 + proposal;
+    const auto store = validator_.bucket().open(machine_);
+    std::optional<Result<ledger::EpochVote>> vote;
+    TaskScope scope;
+    scope.spawn([](auto voting, auto& to) -> Task<> {
+      to = co_await std::move(voting);
+    }(ledger::approve_epoch({*store, validator_.key(), rules_}, std::move(what), std::nullopt), vote));
+    ZEF_CHECK(schedule_.run_until([&] { return vote.has_value(); }, seconds(60)));
+    journal_.event("proposal {} in round {}: {}", proposal, round, *vote ? "approved" : vote->error().message);
+    return vote->has_value();
   }
 
   WorldOptions options_;

@@ -9,6 +9,8 @@
 // - one fault at any moment, which may also hit the internal anchor;
 // - many faults, or faults and rollbacks, with an external anchor.
 //
+// Where the store has faults, the run ends with votes on rival epochs, while the ballots and `network` are damaged.
+//
 // Thread rule: one thread per world.
 #pragma once
 

@@ -332,8 +332,13 @@ void Validator::crash_balancer(Duration down, bool power) {
   if (!balancer_) return;
   balancer_.reset();
   supervisor_.after(down, [this] {
-    if (!balancer_) start_balancer();
+    if (!balancer_ && !is_stopped_) start_balancer();
   });
+}
+
+void Validator::stop_for_good() {
+  is_stopped_ = true;
+  balancer_.reset();
 }
 
 namespace {

@@ -64,6 +64,7 @@ class Validator {
   // Makes the store, which knows the epochs that `rules` does, and starts all processes.
   void start(const protocol::Network& rules);
   [[nodiscard]] bool started() const { return starts_ > 0; }
+  [[nodiscard]] bool is_stopped() const { return is_stopped_; }
   [[nodiscard]] std::size_t index() const { return index_; }             // among all validators of this world
   [[nodiscard]] protocol::ValidatorIndex seat() const { return seat_; }  // in the committee
   // Where clients find it: the balancer's address.
@@ -117,6 +118,8 @@ class Validator {
   // Permanently cuts the process off from the store.
   ledger::WorkerId cut_off_store(std::size_t slot);
   void crash_balancer(Duration down, bool power);
+  // Ends the balancer, which never restarts. The workers' state remains for the checkers, but nobody reaches it.
+  void stop_for_good();
   // Moves some of a worker's shards to another one, as a controller would.
   void move_shards(std::size_t from, std::size_t to);
   // Reassigns a worker's shards, as a controller that suspects it would. A live victim continues until it notices.
@@ -193,6 +196,7 @@ class Validator {
   std::uint64_t retired_ = 0;
   bool failed_over_ = false;
   bool tidied_up_ = false;
+  bool is_stopped_ = false;
   std::uint64_t tables_damaged_ = 0;
   TaskScope rescuers_;  // last: its tasks use the store
 };

@@ -183,7 +183,7 @@ World::World(const WorldOptions& options)
                            return (seed % 16 == 0 && !groups()) || judge_->has_accounts(shard);
                          },
                          [this](const Uid& account) { return has_honest_owner(account); }, rival_judge_, liveness_,
-                         journal_},
+                         journal_, stops_outgoing()},
         rng_.fork());
   if (!calm())
     nemesis_ =

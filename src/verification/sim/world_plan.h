@@ -44,6 +44,7 @@ class WorldPlan {
   [[nodiscard]] bool is_small() const { return rounds() || (groups() && options_.seed % (contention() ? 10 : 5) != 0); }
   // Also without the generated client and the shop.
   [[nodiscard]] bool is_bare() const { return rounds() || (contention() && is_small()); }
+  [[nodiscard]] bool stops_outgoing() const { return options_.seed % 11 > 6; }
   [[nodiscard]] bool beyond_f() const { return options_.scenario == "beyond_f"; }
   [[nodiscard]] std::size_t attackers() const { return calm() || is_small() ? 0 : 2; }
   [[nodiscard]] Byzantine byzantine() const {
