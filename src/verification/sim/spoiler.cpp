@@ -109,7 +109,7 @@ Task<bool> Spoiler::poll(Target& target) {
     target.round = std::max(target.round, state->round);
     if (state->locks.size() > target.locks.size()) target.locks = std::move(state->locks);
   }
-  co_return true;
+  co_return target.audience.empty() || target.epoch >= world_.clients.workload.swept;  // its audience may have stopped
 }
 
 void Spoiler::choose_audience(Target& target) {
