@@ -286,7 +286,7 @@ constexpr Mutant mutant_table[] = {
     {"owner_not_anchored",
      "a new owner serves without a record in the anchor",
      {"storage", 13, "check", "entry.range_id() == 0 || owners.value.shards[shard.value()].epoch >= entry.epoch"}},
-    {"ballot_not_anchored", "A9: only the store has the ballot", {"storage", 3, "E2", "approves two epochs"}},
+    {"ballot_not_anchored", "A9: only the store has the ballot", {"storage", 12, "E2", "approves two epochs"}},
     // the single process
     {"write_before_probe",
      "a wake writes before the store has passed the probe",

@@ -254,27 +254,30 @@ class StorageWorld {
     const store::Content identity = store::content(stored(ledger::network_key()).value());
     storage_.emplace(validator_.bucket(), journal_, rng_.fork(), false);
     validator_.bucket().set_fault_rates({.lost_before = 20'000, .lost_after = 20'000});
-    std::set<std::uint32_t> voted;
-    std::uint32_t newest = 1;
+    std::vector<std::uint64_t> voted;  // rounds
     const std::uint64_t steps = 24, restart = rng_.pick(2 * steps);
     for (std::uint64_t step = 0; step < steps; ++step) {
       for (const std::string& key : ballots)
         if (rng_.chance(300'000)) storage_->hit(key, key, ballots.size() == 1);
       if (rng_.chance(100'000)) storage_->hit(ledger::network_key(), "network", false);
       if (step == restart) crash_all();  // a starting worker repairs the ballots
-      const std::uint32_t round = rng_.chance(300'000) ? ++newest : newest - (rng_.chance(200'000) ? 1 : 0);
-      if (approves(round, step) && !voted.insert(round).second)
+      if (voted.empty() || rng_.chance(300'000)) {
+        if (approves(step, step)) voted.push_back(step);
+      } else if (const std::uint64_t round = rng_.chance(700'000) ? voted.back() : rng_.one_of(voted);
+                 approves(round, step)) {
         journal_.violation("E2", "epochs", fmt::format("the key approves two epochs in round {}", round));
+      }
       if (rng_.chance(500'000)) storage_->overwrite(ledger::network_key(), identity);  // as its operator would
     }
     journal_.count("storage: votes on epochs", voted.size());
     validator_.bucket().set_fault_rates({});
     storage_->overwrite(ledger::network_key(), identity);
-    if (heals() && ballots.size() == 1 && !approves(newest + 1, steps))
+    if (heals() && ballots.size() == 1 && !approves(steps, steps))
       journal_.violation("healing", "epochs", "the key cannot vote on an epoch, although one ballot is intact");
   }
-  bool approves(std::uint32_t round, std::uint64_t proposal) {
-    protocol::Approve what{protocol::Round(round), protocol::same_again(rules_, std::vector<std::string>(4, "v:1"))};
+  bool approves(std::uint64_t round, std::uint64_t proposal) {
+    protocol::Approve what{protocol::Round(static_cast<std::uint32_t>(round)),
+                           protocol::same_again(rules_, std::vector<std::string>(4, "v:1"))};
     what.next.fees.base = 1 + proposal;
     const auto store = validator_.bucket().open(machine_);
     std::optional<Result<ledger::EpochVote>> vote;
