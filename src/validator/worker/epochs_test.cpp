@@ -48,6 +48,14 @@ TEST_F(WorkerEpochs, what_one_worker_is_shown_all_know_and_no_restart_forgets) {
   EXPECT_EQ(known("w0") + known("w1"), 2U);
 }
 
+TEST_F(WorkerEpochs, a_worker_takes_the_successor_of_an_epoch_that_another_has_stored) {
+  const Adoption first = net.next_epoch({1});
+  ASSERT_TRUE(learn(net.network(), first));
+  (void)validator.ask_worker("w0", show(first));
+  EXPECT_TRUE(std::holds_alternative<KnownEpochs>(validator.ask_worker("w1", show(net.next_epoch({2})))));
+  EXPECT_EQ(known("w1"), 2U);
+}
+
 // The worker of an instance has no account that a sweep moves, and another worker received the announcement.
 struct InstanceWorker : WorkerEpochs {
   Chain alice{net, 0}, bob{net, 1};
