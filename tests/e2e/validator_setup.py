@@ -267,7 +267,7 @@ class Setup(Case):
         os.mkdir("other")
         done("genesis", "create", "beta/descriptor.json", "--out", "other/genesis.json")
         done("validator", "join", "beta", "--genesis", "other/genesis.json")
-        serve = ("validator", "--config", "alpha/zef.toml")
+        serve = ("validator", "--config", "alpha/zef.toml", "--no-healing")  # or the healer would wake it
         status = ("status", "--once", "--json", "--config", "alpha/zef.toml")
         server = self.serve(*serve)
         seen = done(*status).json
