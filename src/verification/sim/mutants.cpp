@@ -287,6 +287,9 @@ constexpr Mutant mutant_table[] = {
      "a new owner serves without a record in the anchor",
      {"storage", 13, "check", "entry.range_id() == 0 || owners.value.shards[shard.value()].epoch >= entry.epoch"}},
     {"ballot_not_anchored", "A9: only the store has the ballot", {"storage", 12, "E2", "approves two epochs"}},
+    {"missing_ballots_are_empty",
+     "A9: two lost ballots count as no vote",
+     {"storage", 14, "E2", "approves two epochs"}},
     // the single process
     {"write_before_probe",
      "a wake writes before the store has passed the probe",

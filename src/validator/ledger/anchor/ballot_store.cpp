@@ -21,7 +21,7 @@ Task<Result<Anchored<Ballot>>> read_ballot_at(store::ObjectStore& store, std::st
 }
 
 Result<void> check_one_intact(const Anchored<Ballot>& own, const Anchored<Ballot>& copy) {
-  if (own.intact || copy.intact) return {};
+  if (own.intact || copy.intact || (!own.tag && !copy.tag && mutant("missing_ballots_are_empty"))) return {};
   return corrupt_object(ballot_key(), "damaged or missing, and the anchor has no intact copy");
 }
 
