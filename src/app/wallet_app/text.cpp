@@ -200,7 +200,9 @@ std::string in_words(const client::Failure& failure) {
     case FailureKind::not_found: return advise("check the account ID");
     case FailureKind::invalid: break;
     case FailureKind::storage:
-      return advise("check the disk and the wallet file; nothing was sent without being saved");
+      return advise(
+          "check the disk and the wallet file, then repeat the same command, because a saved operation may have been "
+          "made");
   }
   return failure.message;
 }
