@@ -191,7 +191,7 @@ class Fleets(unittest.TestCase):
     def test_controllers_decide_what_a_local_network_proposes_and_show_it_meanwhile(self):
         folder = temporary_folder()
         self.addCleanup(remove, folder)
-        net = Network(folder, "--accounts", 2)
+        net = Network(folder, "--accounts", 2, "--signer")
         self.addCleanup(net.stop)
         local = ("--dir", net.dir)
         controller = f"http://{net.line['validators'][0]['controller_metrics']}"

@@ -87,7 +87,10 @@ struct Planner {
 
   [[nodiscard]] ProcessPlan signer() const {
     const Words listen = {"--listen", loopback(ports.signers[index])};
-    return plan(ProcessKind::signer, "signer", {{"signer"}, with_network(), listen, with_store(), with_key()});
+    // The commands with --dir hold the validator's key, and permit its votes on epochs with it.
+    const Words approver = {"--approver", directory.genesis.validators[index].public_key.hex()};
+    return plan(ProcessKind::signer, "signer",
+                {{"signer"}, with_network(), listen, with_store(), with_key(), approver});
   }
 
   [[nodiscard]] ProcessPlan gateway() const {

@@ -92,6 +92,18 @@ Result<void> vote(const protocol::Network& network, const Voter& voter, const Ca
   return cast(access, ledger::EpochVoter{access.store(), *key, newest});
 }
 
+// A local network may run with signers, and each of those has its own key as its approver.
+std::function<ledger::VotePermission(const crypto::Hash&)> local_permit(const Voter& voter, ledger::EpochVoter by) {
+  const auto* key = dynamic_cast<const crypto::SigningKey*>(&by.key);
+  if (!voter.may_have_left || key == nullptr) return {};
+  return [key, network = by.newest.id](const crypto::Hash& leaf) {
+    const auto sign = [&](const std::optional<crypto::Hash>& vote) {
+      return key->sign(signer::permission_message(network, key->public_key(), vote));
+    };
+    return ledger::VotePermission{key->public_key(), sign(leaf), sign(std::nullopt)};
+  };
+}
+
 Result<void> add_made_vote(Result<ledger::EpochVote> made, reconfig::EpochProposal::Votes& votes) {
   ZEF_TRY(made);
   reconfig::add_vote(votes, made->first, std::move(made->second));
@@ -192,12 +204,14 @@ Result<void> Ballots::adopt(reconfig::EpochProposal& proposal) const {
 Result<Ballots::Consents> Ballots::consent(const protocol::Consent& terms,
                                            const std::optional<protocol::Approval>& carried) const {
   Consents given;
-  const auto cast = [&](daemon::StoreAccess& access, ledger::EpochVoter by) -> Result<void> {
-    ZEF_TRY_ASSIGN(auto& stored, access.run(ledger::give_consent(by, terms, carried)));
-    given.emplace(by.newest.committee.index_of(by.key.public_key()).value(), std::move(stored));
-    return {};
-  };
-  for (const Voter& voter : voters) ZEF_TRY(vote(network, voter, cast));
+  for (const Voter& voter : voters) {
+    const auto cast = [&](daemon::StoreAccess& access, ledger::EpochVoter by) -> Result<void> {
+      ZEF_TRY_ASSIGN(auto& stored, access.run(ledger::give_consent(by, terms, carried, local_permit(voter, by))));
+      given.emplace(by.newest.committee.index_of(by.key.public_key()).value(), std::move(stored));
+      return {};
+    };
+    ZEF_TRY(vote(network, voter, cast));
+  }
   return given;
 }
 

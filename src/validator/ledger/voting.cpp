@@ -69,7 +69,8 @@ Task<Result<EpochVote>> adopt_epoch(EpochVoter voter, protocol::Approval approva
 }
 
 Task<Result<protocol::Consent>> give_consent(EpochVoter voter, protocol::Consent consent,
-                                             std::optional<protocol::Approval> carried) {
+                                             std::optional<protocol::Approval> carried,
+                                             std::function<VotePermission(const crypto::Hash&)> permit) {
   ZEF_CHECK(!consent.approved && !consent.adopted);
   bool all_approve = true;  // the store's ballot and the anchor's copy must both record the vote (A9)
   const auto cast = [&](protocol::Ballot ballot) {
@@ -81,8 +82,9 @@ Task<Result<protocol::Consent>> give_consent(EpochVoter voter, protocol::Consent
   if (all_approve)
     ZEF_CO_TRY_SET(consent.approved, co_await sign_vote(voter, protocol::signing_leaf(voter.newest.id, consent.what)));
   StoredConsent stored{consent, std::nullopt};
-  if (const ExternalKey* external = as_external(voter.key))
-    stored.permission = external->permit(adoption_leaf(voter.newest, consent.what));
+  const protocol::Hash leaf = adoption_leaf(voter.newest, consent.what);
+  if (const ExternalKey* external = as_external(voter.key)) stored.permission = external->permit(leaf);
+  if (permit) stored.permission = permit(leaf);
   ZEF_CO_TRY(co_await write_consent(voter.store, std::move(stored)));
   co_return consent;
 }

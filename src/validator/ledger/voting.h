@@ -11,6 +11,7 @@
 #include "base/result.h"
 #include "base/task.h"
 #include "crypto/signer.h"
+#include "ledger/external_key.h"
 #include "protocol/reports.h"
 #include "store/object_store.h"
 
@@ -29,8 +30,10 @@ Task<Result<EpochVote>> approve_epoch(EpochVoter voter, protocol::Approve what,
 Task<Result<EpochVote>> adopt_epoch(EpochVoter voter, protocol::Approval approval);
 
 // E13. Approves `consent.what` if the lock allows that, and stores the consent. Returns it with that vote.
+// `permit` makes the permission for a key that is at hand now, and that a signer may hold later.
 Task<Result<protocol::Consent>> give_consent(EpochVoter voter, protocol::Consent consent,
-                                             std::optional<protocol::Approval> carried);
+                                             std::optional<protocol::Approval> carried,
+                                             std::function<VotePermission(const crypto::Hash&)> permit = {});
 // Adopts, and adds the vote to the stored consent. refused: also if no open consent covers this proposal and round.
 Task<Result<void>> adopt_consented(EpochVoter voter, protocol::Approval approval, WallTime now);
 // Idempotent. Returns the proposal, or nothing if the store has no consent for the epoch after `newest`. Errors: refused
