@@ -163,6 +163,15 @@ TEST_F(ShopFileExcess, of_a_cancelled_invoice_can_be_accepted_only_if_it_stays) 
   EXPECT_EQ(file_->next_excess("r").value(), (OwedExcess{"3:2:0:0", Amount(60)}));
 }
 
+TEST_F(ShopFileExcess, is_all_of_a_payment_to_a_cancelled_invoice_even_after_its_acceptance) {
+  add_invoice("r");
+  receive(1, 30);
+  ASSERT_TRUE(file_->cancel("r"));
+  ASSERT_TRUE(file_->accept("r", now_));
+  receive(2, 70);
+  EXPECT_EQ(file_->next_excess("r").value(), (OwedExcess{"3:2:0:0", Amount(70)})) << "as if a restore had lost that";
+}
+
 TEST_F(ShopFileExcess, is_not_paid_back_by_a_refund_that_the_shop_signed_without_knowing_it) {
   add_invoice("r");
   receive(1, 100);

@@ -15,6 +15,10 @@ using sqlite::Statement;
 namespace {
 
 constexpr std::uint64_t expiries_at_once = 1000;
+
+// The setting that marks an invoice which was cancelled, and then accepted. Its later payments still go back, as they would
+// after the restore of a backup from in between.
+std::string once_cancelled(const std::string& reference) { return "cancelled " + reference; }
 constexpr std::string_view select_invoices =
     "SELECT reference, account, amount, description, created_at, expires_at, status, paid, paid_late, number,"
     " return_url, refunds_from FROM invoices";
@@ -83,7 +87,7 @@ Result<void> ShopFile::add_transfer(const client::Arrival& arrival, const Excess
   ZEF_TRY(add_credits(arrival, now));  // first, because receive() reads the payer's time there
   Json entries = Json::array();
   std::map<std::string, Invoice> named;  // each is tallied once, because that reads all its payments
-  std::set<std::string> refunded;        // those that have a refund from before this transfer
+  std::set<std::string> ended;           // those that were cancelled once, or have a refund from before this transfer
   std::vector<Invoice> settled;
   for (const protocol::Payment& payment : arrival.payments) {
     IncomingPayment incoming = shared;
@@ -102,15 +106,17 @@ Result<void> ShopFile::add_transfer(const client::Arrival& arrival, const Excess
       if (!found && found.error().kind != ErrorKind::not_found) return std::unexpected(found.error());
       if (found && found->account == arrival.account) {
         ZEF_TRY_ASSIGN(const auto& refunds, refunds_of(*found));
-        if (!refunds.empty() && refunds.back().sequence_number < std::max(shared.refunds_from, found->refunds_from))
-          refunded.insert(incoming.memo);
+        ZEF_TRY_ASSIGN(const std::uint64_t was_cancelled, number_setting(once_cancelled(found->reference)));
+        if (was_cancelled != 0 ||
+            (!refunds.empty() && refunds.back().sequence_number < std::max(shared.refunds_from, found->refunds_from)))
+          ended.insert(incoming.memo);
         named.emplace(incoming.memo, std::move(*found));
       }
     }
     Invoice* paid = named.contains(incoming.memo) ? &named.at(incoming.memo) : nullptr;
     // A payment that can settle its invoice must count towards the price.
     incoming.unwanted = paid != nullptr && paid->status != InvoiceStatus::open &&
-                        (paid->status == InvoiceStatus::cancelled || refunded.contains(incoming.memo));
+                        (paid->status == InvoiceStatus::cancelled || ended.contains(incoming.memo));
     ZEF_TRY(add_payment(incoming, paid, excess_min));
     if (paid == nullptr || incoming.invoice.empty()) continue;
     ZEF_TRY_ASSIGN(const bool settled_now, receive(*paid, incoming, now));
@@ -354,6 +360,7 @@ Result<Invoice> ShopFile::accept(const std::string& reference, WallTime now) {
     if (newest.empty() || it.net() <= 0)
       return fail(ErrorKind::refused,
                   fmt::format("invoice '{}' is unpaid or fully refunded, so it has no payment to accept", reference));
+    if (it.status == InvoiceStatus::cancelled) ZEF_TRY(set(once_cancelled(reference), "1"));
     it.status = InvoiceStatus::settled;
     // The merchant now wants the payments to a cancelled invoice, except those that are on their way back.
     ZEF_TRY_ASSIGN(const auto& ids,
