@@ -97,6 +97,14 @@ std::string account_in(std::string cell) {
   return cell;
 }
 
+// A spreadsheet adds the present year to the ID 3/1, and the result is another account's ID.
+bool may_be_dated_id(const std::string& recipient) {
+  constexpr std::uint64_t first_year = 26;
+  const auto id = protocol::Uid::parse(recipient);
+  return id && id->depth() == 3 && looks_like_date(recipient) && std::ranges::min(id->parts()) > 0 &&
+         std::max(id->parts().front(), id->parts().back()) >= first_year;
+}
+
 // DOS programs end a file with Ctrl-Z. Unless it has its own line, it may belong to a reference that has been paid.
 std::string_view without_end_mark(std::string_view text) {
   if (!text.ends_with("\n\x1a") && !text.ends_with("\r\x1a")) return text;
@@ -147,6 +155,11 @@ Result<PayoutRow> row_of(const PayoutRecord& record, const PayoutLayout& layout,
     if (is_scientific(value))
       return bad_table("the spreadsheet has rounded the {} to '{}'; format the column as text", name, value);
   }
+  if (may_be_dated_id(cell(recipient_column)))
+    return bad_table(
+        "a spreadsheet may have turned the recipient into the date '{}'; write the account's address, which has check "
+        "characters",
+        cell(recipient_column));
   ZEF_TRY(check_reference_is_intact(cell(reference_column)));
   ZEF_TRY(check_no_ignored_deposit(*record.cells, layout));
   ZEF_TRY_ASSIGN(const protocol::Amount amount, amounts.read(*record.cells));

@@ -36,6 +36,8 @@ TEST(PayoutFile, names_the_line_and_the_cause_of_a_bad_row) {
                                                         {"1;18446744073709551616;;x", "whole number"},
                                                         {"1;5;;1,23E+15", "has rounded"},
                                                         {"1;5;;1.23457e+15", "has rounded"},
+                                                        {"3/1/27;5;;x", "into the date"},
+                                                        {"2027/3/1;5;;x", "into the date"},
                                                         {"1;5;;#N/A", "error value"},
                                                         {"1;5;;#BEZUG!", "error value"},
                                                         {"1;5;;####", "error value"},

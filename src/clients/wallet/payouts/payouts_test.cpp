@@ -153,6 +153,9 @@ TEST_F(Batches, suspect_a_rewritten_reference_beside_a_rounded_amount) {
     EXPECT_EQ(net.run(dry.plan(row(amount, "457")))->problems.size(), 0U) << amount;
   }
   EXPECT_EQ(net.run(dry.plan(row(2900, "456")))->problems.size(), 0U);
+  ASSERT_TRUE(net.run(pay_all(alice, row(7100, "789"))));
+  EXPECT_EQ(net.run(dry.plan(row(7061, "000789")))->problems.size(), 1U) << "the original, after its export";
+  EXPECT_EQ(net.run(dry.plan(row(7049, "000789")))->problems.size(), 0U);
 }
 
 TEST_F(Batches, skip_the_rows_that_the_shop_has_paid_under_the_same_key) {

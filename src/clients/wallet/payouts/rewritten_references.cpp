@@ -32,6 +32,13 @@ std::set<Amount> roundings_of(Amount amount) {
   return roundings;
 }
 
+// How far the original of an amount may be, if an export has rounded it to two digits or more.
+std::uint64_t rounding_error_of(std::uint64_t amount) {
+  std::uint64_t step = 1;
+  for (; amount >= 100 && amount % 10 == 0; amount /= 10) step *= 10;
+  return step / 2;
+}
+
 }  // namespace
 
 RewrittenReferences::RewrittenReferences(const NetworkId& network, const Uid& from, std::span<const Payout> file,
@@ -78,6 +85,12 @@ void RewrittenReferences::compare(const Request& request, const Payment& payment
   for (const Amount amount : roundings_of(payment.amount))
     if (const auto found = candidates_.find({to->uid, customer, amount}); found != candidates_.end())
       report(found->second, request, earlier);
+  // The export may have been paid first.
+  const std::uint64_t paid = payment.amount.value(), error = rounding_error_of(paid);
+  const Amount highest(paid + std::min(error, Amount::max - paid));
+  const auto last = candidates_.upper_bound({to->uid, customer, highest});
+  for (auto found = candidates_.lower_bound({to->uid, customer, Amount(paid - error)}); found != last; ++found)
+    report(found->second, request, earlier);
 }
 
 // Reports every row, except those whose reference is known to differ from the earlier one.
@@ -101,7 +114,7 @@ void RewrittenReferences::report(Rows& rows, const Request& request, const std::
         continue;
       }
       problems_[row->second] = fmt::format(
-          "operation {} paid this recipient the same amount, or one that rounds to it, {}. An export may have changed "
+          "operation {} paid this recipient the same amount, apart from rounding, {}. An export may have changed "
           "that reference to '{}'. If the row is "
           "paid, delete it; if it is a new payment, give it a reference in ASCII that starts with 'ref-' and has "
           "another number",
