@@ -233,8 +233,11 @@ Task<Result<void>> WalletFile::save_certified(Proof proof, SequenceNumber at, Ch
     const auto certified =
         std::ranges::find_if(*requests, [&](const auto& item) { return item.request->sequence_number == at; });
     ZEF_CHECK(certified != requests->end());
-    ZEF_TRY(database_->run("UPDATE requests SET request = ?, proof = ?, state = 1 WHERE uid = ? AND number = ?",
-                           codec::encode(*certified->request), codec::encode(proof), after.account.text(), at.value()));
+    // The latter gets the present time, because the lock's period may have been exported.
+    ZEF_TRY(database_->run(
+        "UPDATE requests SET at_ms = iif(request = ?1, at_ms, ?5), request = ?1, proof = ?2, state = 1 WHERE uid = ?3 "
+        "AND number = ?4",
+        codec::encode(*certified->request), codec::encode(proof), after.account.text(), at.value(), now_ms()));
     if (std::holds_alternative<StartInstance>(certified->request->operation))
       ZEF_TRY(keep_start_proof(after.account.child(at), proof));
     if (after.account.depth() < Uid::depth_max)

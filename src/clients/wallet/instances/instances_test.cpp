@@ -117,12 +117,17 @@ TEST_F(Swaps, five_people_settle_at_once) {
   EXPECT_EQ(report->shares[0].pays, 200);
   EXPECT_EQ(report->shares[0].gets, 100);
   EXPECT_THAT(report->steps, Contains(InstanceStep::confirm));
+  const auto history = [&] { return (*people[3])->accounts().history(all[3]).value(); };
+  const auto locked_at = history().front().at_ms;
+  net.executor.advance(seconds(1));
   TaskScope scope;
   std::vector<Running<Outcome<DriveReport>>> running;
   for (Person* one : people)
     running.emplace_back(scope, (*one)->instances().drive(*uid, DesiredDecision::confirm, seconds(60)));
   let_run([&] { return std::ranges::all_of(running, [](const auto& one) { return one.done(); }); });
   for (const auto& one : running) expect_decided(one.result(), confirmed);
+  for (const HistoryEntry& entry : history())
+    EXPECT_GT(entry.at_ms, locked_at) << "the period of the lock may have been exported";
   expect_all_equal();
   for (std::size_t v = 0; v < 4; ++v) {
     EXPECT_EQ(net[v].account(a)->balance, 999'900);
