@@ -31,10 +31,14 @@ namespace {
 struct PageQuery : Broadcast {
   using Broadcast::Broadcast;
   std::vector<Proof> proofs;
+  Duration time_max{};
+  Weight awaited = 0;  // of the validators that were asked, and have not responded
 
   Task<bool> ask(QuorumDriver::Impl& driver, ValidatorConnection& validator, Uid account, SequenceNumber from,
                  SequenceNumber to, std::uint32_t limit) {
-    auto page = co_await validator.executed(account, from, limit, driver.options.query_time_max);
+    awaited += validator.weight();
+    auto page = co_await validator.executed(account, from, limit, time_max);
+    awaited -= validator.weight();
     if (!page || !proofs.empty()) co_return false;
     if (page->proofs.size() > limit) page->proofs.erase(page->proofs.begin() + limit, page->proofs.end());
     proofs = driver.verify_page(std::move(page->proofs), account, from, to);
@@ -50,7 +54,7 @@ struct PageQuery : Broadcast {
 
 Task<std::vector<Proof>> QuorumDriver::Impl::fetch_page(Uid account, SequenceNumber from, SequenceNumber to,
                                                         std::uint32_t limit, const ValidatorConnection* not_this,
-                                                        bool asks_for_next) {
+                                                        bool asks_for_next, Duration extra_time) {
   std::vector<Proof> local;
   if (from >= to || limit == 0) co_return local;
   if (source) {
@@ -67,6 +71,7 @@ Task<std::vector<Proof>> QuorumDriver::Impl::fetch_page(Uid account, SequenceNum
   }
   // One validator after the other, the last good one first. If one is slow, the next is asked as well.
   const auto query = std::make_shared<PageQuery>(executor);
+  query->time_max = options.query_time_max + extra_time;
   std::vector<ValidatorConnection*> order;
   for (const bool late : {false, true})
     for (std::size_t i = 0; i < validators.size(); ++i)
@@ -78,6 +83,10 @@ Task<std::vector<Proof>> QuorumDriver::Impl::fetch_page(Uid account, SequenceNum
     co_await query->wait_for_next(options.straggler_time);
   }
   co_await query->wait(executor.now() + options.query_time_max, [&] { return query->count() > 0; });
+  // All copies of a large proof share the client's link, and a retry would start from nothing. Faulty validators alone
+  // cannot cause this wait.
+  const auto is_over = [&] { return query->count() > 0 || query->awaited <= network.committee.faulty_max(); };
+  if (extra_time > Duration::zero() && !is_over()) co_await query->wait(executor.now() + extra_time, is_over);
   // What was certified last may be with members that have left since.
   if (query->count() == 0 && previous != nullptr && !asks_for_next)
     co_return co_await previous->fetch_page(account, from, to, limit, not_this, true);

@@ -122,9 +122,10 @@ struct QuorumDriver::Impl {
 
   // ---- queries.cpp
   // Verified proofs from request `from` up to `to`; empty if neither this committee nor the previous one has them.
-  // `asks_for_next` marks the call to the previous committee, which recurses no further.
+  // `asks_for_next` marks the call to the previous committee, which recurses no further. `extra_time` is for a slow link.
   Task<std::vector<Proof>> fetch_page(Uid account, SequenceNumber from, SequenceNumber to, std::uint32_t limit,
-                                      const ValidatorConnection* not_this, bool asks_for_next = false);
+                                      const ValidatorConnection* not_this, bool asks_for_next = false,
+                                      Duration extra_time = {});
   Task<Outcome<std::vector<Proof>>> fetch_executed(Uid account, SequenceNumber from, SequenceNumber to);
   Task<Outcome<Proof>> fetch_proof(Uid account, SequenceNumber at);
   Task<std::optional<Proof>> demand_proof(ValidatorConnection& validator, Uid account, SequenceNumber at);

@@ -79,7 +79,7 @@ Task<std::vector<Proof>> QuorumDriver::Impl::fetch_reliable(Uid account, Sequenc
                                                             std::uint32_t limit) {
   std::vector<Proof> page;
   for (std::size_t liars = 0; page.empty() && liars <= validators.size() / 3; ++liars) {
-    page = co_await fetch_page(account, from, to, limit, nullptr);
+    page = co_await fetch_page(account, from, to, limit, nullptr, false, options.operation_time_max);
     if (page.empty()) break;
     auto end = page.begin();
     while (end != page.end() &&

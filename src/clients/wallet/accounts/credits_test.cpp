@@ -79,6 +79,12 @@ TEST_F(Receiving, by_sync_fails_while_it_cannot_confirm_a_credit_that_may_be_fin
   EXPECT_EQ(net.run(bob->accounts().sync(b)).value().received, 1U);
 }
 
+TEST_F(Receiving, a_proof_may_take_long_to_arrive_from_all_validators) {
+  ASSERT_TRUE(net.run(alice->transfer(to(b, 70))));
+  for (const auto& validator : net.validators) validator->set_delays([] { return std::chrono::seconds(12); });
+  EXPECT_TRUE(net.run(payers->fetch_proof(alice->uid(), SequenceNumber(0))));
+}
+
 TEST_F(Receiving, by_sync_fails_while_no_validator_supplies_the_certificate_of_a_credit) {
   ASSERT_TRUE(net.run(alice->transfer(to(b, 70))));
   for (const auto& validator : net.validators) validator->refuse<QueryExecuted>(Unavailable{});
