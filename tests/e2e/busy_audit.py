@@ -48,6 +48,7 @@ class Validator:
         )
         done("store", "publish", *self.store, f"file://{self.public}")
         self.store += pin(self.store[1])
+        (directory / "store-id").write_text(self.store[-1])  # where commands with --dir find it
         self.workers = [self.start_worker(f"w{i}") for i in range(3)]
         self.address = self.start("balancer", "--listen", address).line["client"]
         self.controller = self.start("controller", *tls, "--workers-min", 3, "--workers-max", 3)

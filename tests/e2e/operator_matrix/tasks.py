@@ -34,10 +34,15 @@ def catch_up(stage, _oracle):
     probe.must_pay()
     source.stop()  # which publishes the payment
     source.start()
+    (healer,) = subject.having("controller", "validator")
+    healer.command.append("--no-healing")  # or it could catch up before the command
     subject.start()
     assert probe.executed() == executed, "the validator does not lag"
     subject.done("validator", "catch-up", "--to", "alpha", "--from", source.public.path)
     wait_for(lambda: probe.executed() == executed + 1, "the validator has caught up", 10)
+    healer.stop()
+    healer.command.pop()
+    healer.start()
 
 
 @event(members=4)
