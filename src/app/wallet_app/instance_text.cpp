@@ -214,8 +214,9 @@ std::vector<std::string> next_commands(const InstanceReport& report, const std::
     return fmt::format("zef wallet {} {} {}{}{}", group_of_kind(report.swap), verb, report.instance.text(), more,
                        flags.empty() ? "" : " " + flags);
   };
+  if (contains(report.steps, InstanceStep::finish)) return {"zef wallet sync" + (flags.empty() ? "" : " " + flags)};
   std::vector<std::string> commands;
-  const bool goes_on = contains(report.steps, InstanceStep::confirm) || contains(report.steps, InstanceStep::finish);
+  const bool goes_on = contains(report.steps, InstanceStep::confirm);
   bool named = false;
   for (const InstanceShare& share : report.shares) {
     if (share.locked ? goes_on && !named : contains(report.steps, InstanceStep::accept))

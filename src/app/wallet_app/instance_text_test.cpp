@@ -135,6 +135,8 @@ TEST(InstanceText, names_the_exact_next_commands) {
   report.swap = false;
   EXPECT_THAT(next_commands(report, ""),
               ElementsAre("zef wallet settle accept 1/3 --account 1", "zef wallet settle abort 1/3"));
+  report.steps = {InstanceStep::finish};
+  EXPECT_THAT(next_commands(report, "--dir town"), ElementsAre("zef wallet sync --dir town"));
 }
 
 TEST(InstanceText, shows_a_report_as_json) {

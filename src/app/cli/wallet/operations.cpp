@@ -26,9 +26,10 @@ Result<void> print_group(const GroupFlags& flags) {
 }
 
 void add_signing_options(CLI::App& command, OperationFlags& flags) {
-  add_nonempty(command, "--max-fee", flags.max_fee,
-               "Refuse to sign if the fee exceeds this amount, such as the fee that --dry-run showed. 0: only free "
-               "operations. Default: no limit");
+  add_nonempty(
+      command, "--max-fee", flags.max_fee,
+      "Refuse to sign an operation whose fee exceeds this amount, such as the fee that --dry-run showed. 0: only free "
+      "operations. Default: no limit");
   flags.order.add_to(command);
 }
 

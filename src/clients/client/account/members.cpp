@@ -126,8 +126,9 @@ Outcome<void> AccountDriver::check_signer(bool alone) const {
   if (is_member() || owned()) return {};
   if (!key_ && !membership_)
     return failed(FailureKind::invalid, fmt::format("this wallet has no key for account {}", uid().text()));
-  return failed(FailureKind::not_owner,
-                fmt::format("account {} now belongs to another key; this wallet cannot sign for it", uid().text()));
+  return failed(FailureKind::not_owner, fmt::format("account {} now belongs to another key; if another copy of this "
+                                                    "wallet has rotated it, synchronise and try again",
+                                                    uid().text()));
 }
 
 }  // namespace zef::client
