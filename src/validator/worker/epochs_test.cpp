@@ -52,7 +52,10 @@ TEST_F(WorkerEpochs, a_worker_takes_the_successor_of_an_epoch_that_another_has_s
   const Adoption first = net.next_epoch({1});
   ASSERT_TRUE(learn(net.network(), first));
   (void)validator.ask_worker("w0", show(first));
-  EXPECT_TRUE(std::holds_alternative<KnownEpochs>(validator.ask_worker("w1", show(net.next_epoch({2})))));
+  const ShowEpochs second = show(net.next_epoch({2}));
+  (void)validator.ask_worker("w1", second);
+  validator.executor().advance(std::chrono::seconds(1));
+  EXPECT_TRUE(std::holds_alternative<KnownEpochs>(validator.ask_worker("w1", second)));
   EXPECT_EQ(known("w1"), 2U);
 }
 

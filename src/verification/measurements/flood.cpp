@@ -265,8 +265,12 @@ Task<> flood(DrillStage& stage) {
   co_await sleep_for(stage.loop, recovered_after);
   p99_of("nothing any more");
   co_await stage.load->pace().stop();
-  if (const auto shown = co_await submit_each(stage, prepared->epochs); !shown)
-    co_return stage.report.add_failure("cannot store the epochs: " + shown.error().message);
+  auto shown = co_await submit_each(stage, prepared->epochs);
+  for (int retries = 0; !shown && retries < 5; ++retries) {  // a worker may not have read what another has stored
+    co_await sleep_for(stage.loop, std::chrono::seconds(2));
+    shown = co_await submit_each(stage, prepared->epochs);
+  }
+  if (!shown) co_return stage.report.add_failure("cannot store the epochs: " + shown.error().message);
   large.update(co_await flood_large_responses(stage, prepared->after_epochs, Load::stopped));
   constexpr std::uint64_t bounded = 512U << 20;
   stage.report.must(memory < bounded, "the balancer used more than 512 MiB");

@@ -71,8 +71,6 @@ Task<Result<std::uint64_t>> load_epochs(store::ObjectStore& store, const Network
 Task<Result<void>> keep_epochs(store::ObjectStore& store, const Network& network, std::vector<Adoption> decisions) {
   for (const Adoption& decision : decisions) {
     const NewEpoch& next = decision.what.next;
-    // Another worker may have stored the epochs in between.
-    if (next.number.value() > network.newest().epoch.value() + 1) ZEF_CO_TRY(co_await load_epochs(store, network));
     if (next.number <= network.newest().epoch) continue;
     const auto checked = check_next(network.newest(), next);
     if (!checked) co_return fail(ErrorKind::invalid_input, checked.error());

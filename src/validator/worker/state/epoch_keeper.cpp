@@ -56,8 +56,10 @@ Task<Answer> EpochKeeper::take(ShowEpochs shown) {
   taken_.set();
   notify();
   if (store_failed) co_return Refused{Unavailable{kept.error().message}};
+  const Epoch last = shown.decisions.back().what.next.number;
+  if (!kept && last.value() > network_.newest().epoch.value() + 1) refresh_soon();  // another worker may know the gap
   if (!kept) co_return Refused{InvalidCertificate{kept.error().message}};
-  co_return known(Epoch(shown.decisions.back().what.next.number.value() + 1));
+  co_return known(Epoch(last.value() + 1));
 }
 
 KnownEpochs EpochKeeper::known(Epoch from) const {
