@@ -119,11 +119,11 @@ Task<Outcome<void>> Accounts::sync_credits(Uid uid, SyncReport& report) {
     if (read.answered < members.network().committee.quorum())
       co_return failed(FailureKind::unavailable,
                        fmt::format("too few validators have listed the credits of account {}; try again", uid.text()));
-    ZEF_CO_TRY_ASSIGN(const bool is_delivered,
-                      co_await deliver_new(drivers_.quorum(), members, read, report.delivered));
-    has_all &= is_delivered;
+    const auto delivered = co_await deliver_new(drivers_.quorum(), members, read, report.delivered);
     report.received += read.found.size();
     if (stored) stored = co_await save_credits(drivers_.executor(), file_, uid, std::move(read.found));
+    if (!delivered) co_return std::unexpected(delivered.error());
+    has_all &= *delivered;
     Weight stuck = 0;
     for (std::size_t i = 0; i < members.size(); ++i)
       if (read.lists[i].unverified) stuck += members.validator(i).weight();

@@ -156,6 +156,8 @@ TEST_F(Batches, suspect_a_rewritten_reference_beside_a_rounded_amount) {
   ASSERT_TRUE(net.run(pay_all(alice, row(7100, "789"))));
   EXPECT_EQ(net.run(dry.plan(row(7061, "000789")))->problems.size(), 1U) << "the original, after its export";
   EXPECT_EQ(net.run(dry.plan(row(7049, "000789")))->problems.size(), 0U);
+  ASSERT_TRUE(net.run(pay_all(alice, row(500, "790"))));
+  EXPECT_EQ(net.run(dry.plan(row(460, "000790")))->problems.size(), 1U);
 }
 
 TEST_F(Batches, skip_the_rows_that_the_shop_has_paid_under_the_same_key) {

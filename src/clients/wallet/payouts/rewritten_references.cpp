@@ -32,10 +32,10 @@ std::set<Amount> roundings_of(Amount amount) {
   return roundings;
 }
 
-// How far the original of an amount may be, if an export has rounded it to two digits or more.
+// How far the original of an amount may be, if an export has rounded it.
 std::uint64_t rounding_error_of(std::uint64_t amount) {
   std::uint64_t step = 1;
-  for (; amount >= 100 && amount % 10 == 0; amount /= 10) step *= 10;
+  for (; amount >= 10 && amount % 10 == 0; amount /= 10) step *= 10;
   return step / 2;
 }
 
