@@ -157,8 +157,7 @@ Result<PayoutRow> row_of(const PayoutRecord& record, const PayoutLayout& layout,
   }
   if (may_be_dated_id(cell(recipient_column)))
     return bad_table(
-        "a spreadsheet may have turned the recipient into the date '{}'; write the account's address, which has check "
-        "characters",
+        "a spreadsheet may have turned another ID into this date, '{}'; write the address with its check characters",
         cell(recipient_column));
   ZEF_TRY(check_reference_is_intact(cell(reference_column)));
   ZEF_TRY(check_no_ignored_deposit(*record.cells, layout));

@@ -97,11 +97,7 @@ Task<Outcome<PayoutPlan>> PayoutRun::check(std::span<const Payout> payouts) {
   ZEF_CO_TRY_ASSIGN(const auto& refused, co_await refused_recipients(plan.unpaid));
   for (std::size_t i = 0; i < plan.unpaid.size(); ++i) {
     const auto found = refused.find(paid_account(plan.unpaid[i]));
-    if (found == refused.end()) continue;
-    std::string& problem = plan.problems[plan.positions[i]] = found->second.message;
-    if (plan.unpaid[i].may_be_date && found->second.kind == FailureKind::not_found)
-      problem +=
-          ". A spreadsheet may have turned another ID into this date; write the address with its check characters";
+    if (found != refused.end()) plan.problems[plan.positions[i]] = found->second.message;
   }
   ZEF_CO_TRY_ASSIGN(const auto& view, or_storage(wallet_.accounts().view(from_)));
   for (std::span<const Payout> rest = plan.unpaid; !rest.empty(); ++plan.transfers) {

@@ -14,7 +14,6 @@ namespace zef::wallet {
 struct Payout {
   Payment payment;  // to an account
   std::string reference;
-  bool may_be_date = false;  // a spreadsheet may have written the recipient's ID
 };
 
 // The request that pays these payouts in one transfer.
