@@ -16,6 +16,12 @@ namespace {
 using protocol::Payee;
 using protocol::Uid;
 
+// A spreadsheet saves the ID 3/1 as 3/1/27, which is an ID too.
+bool is_id_or_date(const std::string& cell) {
+  const auto id = Uid::parse(cell);
+  return id && id->depth() == 3 && id->parts()[0] > 0 && id->parts()[1] > 0 && wallet::looks_like_date(cell);
+}
+
 // Check characters may all be digits, as in 3-2027.
 bool is_saved_date(const std::string& cell) {
   const auto written = protocol::split_payee(cell);
