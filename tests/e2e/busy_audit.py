@@ -163,8 +163,11 @@ class BusyAudit(unittest.TestCase):
 
         self.assertEqual(self.before_adoption.status, 8, self.before_adoption)
         for phase, outcome in self.outcomes:
-            self.assertEqual(outcome.status, 0, f"{phase}: {outcome}")
-            self.assertTrue(outcome.json["quorum"], f"{phase}: {outcome}")
+            # A request from before the change of keys counts only once a second member has published it.
+            gaps = [gap for it in outcome.json["validators"] for gap in it["gaps"]]
+            waits = phase == "key replacement" and gaps and all("retired keys may have forged" in it for it in gaps)
+            self.assertEqual(outcome.status, 8 if waits else 0, f"{phase}: {outcome}")
+            self.assertTrue(waits or outcome.json["quorum"], f"{phase}: {outcome}")
             self.assertLessEqual(max(it["age"] for it in outcome.json["validators"]), 4, outcome)
 
         def settled():
