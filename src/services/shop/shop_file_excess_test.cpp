@@ -110,9 +110,9 @@ TEST_F(ShopFileExcess, reduces_a_payment_whose_invoice_a_restore_has_lost) {
   EXPECT_EQ(file_->counts().value().unmatched_payments, 1U);
   EXPECT_FALSE(file_->check_returnable(file_->payment("3:2:0:0").value()));
   add_invoice("other");
-  EXPECT_FALSE(file_->assign("other", "3:2:0:0", now_).value().settled());
+  EXPECT_EQ(file_->assign("other", "3:2:0:0", now_).error().kind, ErrorKind::refused);
   ASSERT_TRUE(file_->add_invoice({.reference = "r", .account = till_, .amount = Amount(100)}, true, now_));
-  EXPECT_EQ(totals(), "settled 130 30 0");
+  EXPECT_EQ(totals(), "settled 230 130 0");
 }
 
 TEST_F(ShopFileExcess, is_found_under_the_hash_of_a_long_payment_id) {

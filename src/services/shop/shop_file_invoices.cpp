@@ -318,8 +318,7 @@ Result<Invoice> ShopFile::cancel(const std::string& reference) {
 }
 
 Result<void> ShopFile::assign_to(Invoice& invoice, const IncomingPayment& payment, WallTime now) {
-  if (payment.excess_sent > protocol::Amount(0) && payment.remaining() > protocol::Amount(0) &&
-      payment.memo != invoice.reference)
+  if (payment.excess_sent > protocol::Amount(0) && payment.memo != invoice.reference)
     return fail(ErrorKind::refused,
                 fmt::format("payment {} has paid the invoice of its memo, and its excess has gone back: "
                             "create that invoice again with count_earlier",
