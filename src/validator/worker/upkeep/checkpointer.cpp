@@ -104,7 +104,7 @@ bool Checkpointer::may_skip(std::size_t group) const {
       options_.log_slots > 0 ? std::min(options_.log_slots, options_.skipped_slots_max) : options_.skipped_slots_max;
   return parts_.log.slots_confirmed() - saved_slots_[group] < slots_max &&
          parts_.log.metrics().bytes - saved_bytes_[group] < options_.log_bytes && !saving_.test(group) &&
-         !in_doubt_[group] && !is_changed(group);
+         !in_doubt_[group] && unverified_[group].shards.empty() && !is_changed(group);
 }
 
 // The next group in the rotation in which this worker owns a shard.
@@ -198,6 +198,7 @@ Checkpointer::Taken Checkpointer::take(protocol::ShardId id, ServedShard& owned,
   ZEF_CHECK(saving_.test(ledger::group_of(id)));  // two saves would each miss the other's changes
   Taken taken{.shard = id, .epoch = owned.epoch, .end = parts_.log.appended()};
   taken.tables = shard::names_of(owned.shard.tables());
+  unverified_[ledger::group_of(id)].objects.add_tables(id, owned.shard.tables(), owned.saved_tables);
   owned.worth_saving = false;
   Chain& chain = chains_[id];
   if (chain.epoch != owned.epoch) chain = {.epoch = owned.epoch, .broken = true};
@@ -298,36 +299,64 @@ Task<Result<std::shared_ptr<void>>> Checkpointer::hold_saves(std::size_t group) 
   co_return std::shared_ptr<void>(std::move(saving));
 }
 
+// Completes the group's last save, if that ended during or after its compare-and-set.
 Task<Result<void>> Checkpointer::settle_doubt(std::size_t group) {
   ZEF_CHECK(saving_.test(group));  // a later save must not start from the old book lists
-  if (!in_doubt_[group]) co_return Result<void>{};
-  ZEF_CO_TRY_ASSIGN(const auto& map, co_await ledger::read_group(parts_.store, group));
-  const InDoubt doubt = std::move(*std::exchange(in_doubt_[group], std::nullopt));
-  for (const auto& [epoch, saved] : doubt.shards) {
-    const auto& checkpoint = map.value.entries[saved.shard.value() % ledger::group_size].checkpoint;
-    ServedShard* owned = parts_.shards.find(saved.shard, epoch);
-    if (owned != nullptr && checkpoint && checkpoint->objects.back() == doubt.object)
+  if (in_doubt_[group]) {
+    ZEF_CO_TRY_ASSIGN(const auto& map, co_await ledger::read_group(parts_.store, group));
+    const InDoubt doubt = std::move(*std::exchange(in_doubt_[group], std::nullopt));
+    for (const auto& [epoch, saved] : doubt.shards) {
+      const auto& checkpoint = map.value.entries[saved.shard.value() % ledger::group_size].checkpoint;
+      ServedShard* owned = parts_.shards.find(saved.shard, epoch);
+      if (owned == nullptr || !checkpoint || checkpoint->objects.back() != doubt.object) continue;
       Bookkeeper::published(*owned, saved, doubt.books);
+      unverified_[group].shards.emplace_back(saved.shard, epoch);
+    }
   }
+  ZEF_CO_TRY(co_await verify(group));
   co_return Result<void>{};
+}
+
+// Returns as try_save(). Any later loss of these objects includes the compare-and-set, which the next save notices.
+Task<Result<bool>> Checkpointer::verify(std::size_t group) {
+  Unverified& last = unverified_[group];
+  const auto has_left = [this](const auto& one) { return parts_.shards.find(one.first, one.second) == nullptr; };
+  std::optional<std::string> missing;
+  if (!std::ranges::all_of(last.shards, has_left))
+    ZEF_CO_TRY_SET(missing, co_await last.objects.find_missing(parts_.executor, parts_.store));
+  std::set<protocol::ShardId> lost;
+  for (const auto& one : std::exchange(last, {}).shards)
+    if (missing && !has_left(one)) lost.insert(one.first);
+  if (lost.empty()) co_return true;
+  log::warning("worker", "the store has lost {}. Saving {} shards from memory to repair that", *missing, lost.size());
+  co_await prepare_repair(group, std::move(lost));
+  co_return false;
+}
+
+// The next save lists the lost checkpoint's books, and releases the slots from which a successor would rebuild them. A
+// failure to write them must not hold it up, as it may be the only record of votes. The scrubber's repair tries again.
+Task<> Checkpointer::prepare_repair(std::size_t group, std::set<protocol::ShardId> lost) {
+  for (const protocol::ShardId shard : lost) {
+    chains_.erase(shard);
+    save_whole(shard);
+  }
+  if (parts_.on_lost_writes) parts_.on_lost_writes();
+  (void)co_await parts_.books.write_again(group);
 }
 
 Task<Result<void>> Checkpointer::save(std::size_t group) {
   while (saving_.test(group) || saving_.count() >= saves_at_a_time) co_await save_ended_.wait();
   const Saving saving(*this, group);
-  ZEF_CO_TRY(co_await settle_doubt(group));
   constexpr int tries_max = 2;
   for (int i = 0; i < tries_max; ++i) {
+    ZEF_CO_TRY(co_await settle_doubt(group));
     ZEF_CO_TRY_ASSIGN(const bool saved, co_await try_save(group));
     if (saved) co_return Result<void>{};
-    // The next try lists the lost checkpoint's books, and releases the slots from which a successor would rebuild them.
-    // A failure must not hold it up, as it may be the only record of votes. The scrubber's repair tries again.
-    (void)co_await parts_.books.write_again(group);
   }
   co_return fail(ErrorKind::unavailable, "the store keeps losing checkpoints that it has confirmed");
 }
 
-// False: the store has lost the last checkpoint of some shards, so the next try saves them in full.
+// False: the store has lost objects of the last save of some shards, so the next try saves them in full.
 Task<Result<bool>> Checkpointer::try_save(std::size_t group) {
   drop_sparse_objects(group);  // that an earlier owner has left
   const ledger::RecordNumber up_to = parts_.log.appended();
@@ -337,6 +366,7 @@ Task<Result<bool>> Checkpointer::try_save(std::size_t group) {
   ZEF_CO_TRY_ASSIGN(auto& taken, co_await take_group(group));
   const ledger::RecordNumber records = parts_.log.confirmed();
 
+  const std::uint32_t first_book = next_number_;
   ZEF_CO_TRY_ASSIGN(const auto& books, co_await write_books(group, taken));
   std::erase_if(taken, [&](const Taken& it) { return !books.contains(it.shard); });
   std::vector<ledger::CheckpointPart> parts;
@@ -360,11 +390,13 @@ Task<Result<bool>> Checkpointer::try_save(std::size_t group) {
     ++metrics_.objects;
     metrics_.bytes += bytes->size();
     ZEF_CO_TRY(co_await ledger::put_checkpoint(parts_.executor, parts_.store, group, *object, bytes));
+    unverified_[group].objects.add_checkpoint(group, *object, books, first_book);
   }
   ZEF_CO_TRY(co_await await_anchor(records));
   const auto has_new_tables = [this](const Taken& it) { return find(it) && find(it)->saved_tables != it.tables; };
   if (std::ranges::any_of(taken, has_new_tables)) ZEF_CO_TRY(co_await check_slots());
   auto published = co_await publish(group, std::move(taken), object, books);
+  if (published == true) published = co_await verify(group);
   if (published != true) co_return published;
   saved_up_to_[group] = up_to;
   saved_slots_[group] = slots;
@@ -471,15 +503,12 @@ Task<Result<bool>> Checkpointer::publish(std::size_t group, std::vector<Taken> t
     if (owned == nullptr || std::ranges::find(*done, it->shard) == done->end()) continue;
     owned->saved_tables = it->tables;
     Bookkeeper::published(*owned, {it->shard, it->end}, books);
+    unverified_[group].shards.emplace_back(it->shard, it->epoch);
   }
   if (lost.empty()) co_return true;
   log::warning("worker", "the store has lost a checkpoint of {}. Saving {} shards from memory to repair that",
                ledger::group_key(group), lost.size());
-  for (const protocol::ShardId shard : lost) {
-    chains_.erase(shard);
-    save_whole(shard);
-  }
-  if (parts_.on_lost_writes) parts_.on_lost_writes();
+  co_await prepare_repair(group, std::move(lost));
   co_return false;
 }
 

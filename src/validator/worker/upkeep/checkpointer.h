@@ -21,6 +21,7 @@
 #include "ledger/checkpoints/checkpoint.h"
 #include "worker/state/shard_table.h"
 #include "worker/upkeep/bookkeeper.h"
+#include "worker/upkeep/new_objects.h"
 
 namespace zef::worker {
 
@@ -46,7 +47,7 @@ class Checkpointer {
     std::function<bool()> note_confirmed;
     Bookkeeper& books;
     std::function<void(std::size_t group)> on_unexpected_map{};  // the group is damaged, or names another owner
-    std::function<void()> on_lost_writes{};  // the store has lost a checkpoint or a slot that it had confirmed
+    std::function<void()> on_lost_writes{};                      // the store has lost an object that it had confirmed
     ledger::WatermarkWriter* watermark = nullptr;
   };
   struct Metrics {
@@ -121,7 +122,14 @@ class Checkpointer {
     ledger::BookLists books;
     std::vector<Saved> shards;
   };
+  // What the group's last save has written, until it has been found in the store.
+  struct Unverified {
+    NewObjects objects;
+    std::vector<std::pair<protocol::ShardId, std::uint64_t>> shards;  // whose entries name them, with their epochs
+  };
   Task<Result<void>> settle_doubt(std::size_t group);
+  Task<Result<bool>> verify(std::size_t group);
+  Task<> prepare_repair(std::size_t group, std::set<protocol::ShardId> lost);
   Task<Result<bool>> try_save(std::size_t group);
   Task<Result<void>> check_slots();
   // A guard that blocks other saves of the group.
@@ -157,6 +165,7 @@ class Checkpointer {
   std::bitset<ledger::group_count> saving_;                       // groups
   std::bitset<ledger::group_count> hurried_;                      // groups in save_early()
   std::array<std::optional<InDoubt>, ledger::group_count> in_doubt_;
+  std::array<Unverified, ledger::group_count> unverified_;
   std::array<std::map<ledger::CheckpointName, std::size_t>, ledger::group_count> sizes_;  // unpacked
   Event save_ended_;
   std::uint32_t next_number_ = 0;

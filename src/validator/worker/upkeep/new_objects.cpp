@@ -1,0 +1,43 @@
+#include "worker/upkeep/new_objects.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "ledger/objects/objects.h"
+#include "tables/block.h"
+#include "tables/scan.h"
+
+namespace zef::worker {
+
+void NewObjects::add_checkpoint(std::size_t group, const ledger::CheckpointName& name, const ledger::BookLists& lists,
+                                std::uint32_t first_book) {
+  keys_.insert(ledger::checkpoint_key(group, name.worker, name.number));
+  for (const auto& [shard, list] : lists)
+    for (const ledger::BookName& book : list)
+      if (book.worker == name.worker && book.number >= first_book)
+        keys_.insert(ledger::book_key(group, book.worker, book.number));
+}
+
+void NewObjects::add_tables(protocol::ShardId shard, const shard::Tables& tables,
+                            std::span<const shard::TableName> saved) {
+  for (const shard::Table& table : tables::all_of(tables)) {
+    if (std::ranges::count(saved, table.name()) > 0) continue;
+    for (const shard::Table::Block& block : table.blocks())
+      if (block.offset == 0) keys_.insert(tables::object_key({shard, table.name()}, block.part, 0));
+  }
+}
+
+Task<Result<std::optional<std::string>>> NewObjects::find_missing(Executor& executor, store::ObjectStore& store) const {
+  const std::vector<std::string> keys(keys_.begin(), keys_.end());
+  std::optional<std::string> missing;
+  const auto look_for = [&](std::size_t i) -> Task<Result<void>> {
+    const auto get = [&] { return ledger::get_object(store, keys[i], store::Range{0, 1}); };
+    ZEF_CO_TRY_ASSIGN(const auto& got, co_await ledger::patiently(&executor, get));
+    if (!got) missing = keys[i];
+    co_return Result<void>{};
+  };
+  ZEF_CO_TRY(co_await ledger::run_until_error(executor, keys.size(), ledger::requests_in_flight, look_for));
+  co_return missing;
+}
+
+}  // namespace zef::worker

@@ -1,0 +1,102 @@
+// The store loses an object that it has just confirmed, and keeps all later writes.
+#include "worker/testing/anchored_workers.h"
+#include "worker/upkeep/scrub.h"
+
+namespace zef::worker {
+namespace {
+
+struct Loss {
+  std::string prefix;  // of the next object to lose
+  std::string key;     // once it is lost
+  int outage_s = 0;    // for which reads of that object then fail
+};
+
+struct LosingStore final : store::ForwardingStore {
+  LosingStore(Executor& its_executor, std::unique_ptr<store::ObjectStore> inner, Loss& its_loss)
+      : ForwardingStore(std::move(inner)), executor(its_executor), loss(its_loss) {}
+  Task<store::StoreResult<store::PutIfAbsent>> put_if_absent(std::string key, store::Content bytes) override {
+    auto put = co_await ForwardingStore::put_if_absent(key, std::move(bytes));
+    if (loss.prefix.empty() || !loss.key.empty() || !key.starts_with(loss.prefix)) co_return put;
+    loss.key = key;
+    readable_from = executor.now() + std::chrono::seconds(loss.outage_s);
+    EXPECT_TRUE(co_await del(key));
+    co_return put;
+  }
+  Task<store::StoreResult<std::optional<store::Object>>> get(std::string key,
+                                                             std::optional<store::Range> range) override {
+    if (key == loss.key && executor.now() < readable_from)
+      co_return std::unexpected(store::StoreError{store::StoreErrorKind::unavailable, "try again"});
+    co_return co_await ForwardingStore::get(std::move(key), range);
+  }
+  Executor& executor;
+  Loss& loss;
+  MonotonicTime readable_from{};
+};
+
+struct LostNewObject : testing::AnchoredWorkers {
+  void SetUp() override {
+    AnchoredWorkers::SetUp();
+    validator.wrap_stores([this](std::unique_ptr<store::ObjectStore> inner) {
+      return std::make_unique<LosingStore>(executor, std::make_unique<ledger::ExternalAnchor>(std::move(inner), anchor),
+                                           loss);
+    });
+    validator.options().scrub_period = std::chrono::hours(24);
+    validator.options().checkpoints.every = std::chrono::seconds(30);
+  }
+  void vote_and_lose(std::string_view directory) {
+    validator.start_all();
+    pass(35);
+    pay_times(1);
+    ASSERT_TRUE(votes(5));
+    loss.prefix = fmt::format("{}/{:02}/", directory, ledger::group_of(shard));
+  }
+  void expect_whole() {
+    ASSERT_NE(loss.key, "");
+    crash_all();
+    std::set<std::string> found;
+    EXPECT_TRUE(run(scrub_store(executor, joined, rng, found)));
+    EXPECT_THAT(found, ::testing::IsEmpty());
+    validator.start_all();
+    expect_vote_remembered();
+  }
+
+  Loss loss;
+};
+
+TEST_F(LostNewObject, a_save_replaces_its_checkpoint) {
+  vote_and_lose("checkpoints");
+  pass(35);
+  expect_whole();
+}
+
+TEST_F(LostNewObject, the_last_save_of_a_stop_replaces_its_checkpoint) {
+  vote_and_lose("checkpoints");
+  stop(home);
+  expect_whole();
+}
+
+TEST_F(LostNewObject, the_last_save_of_a_stop_rewrites_its_book) {
+  vote_and_lose("books");
+  stop(home);
+  EXPECT_TRUE(back_up().contains(loss.key));
+  expect_whole();
+}
+
+TEST_F(LostNewObject, the_next_save_looks_again_after_an_outage) {
+  loss.outage_s = 60;
+  vote_and_lose("checkpoints");
+  pass(150);
+  expect_whole();
+}
+
+TEST_F(LostNewObject, a_save_has_the_table_that_it_names_repaired) {
+  validator.options().tables.cool_after = std::chrono::seconds(20);
+  validator.options().tables.rows_min = 1;
+  loss.prefix = fmt::format("tables/{:04}/", shard.value());
+  validator.start_all();
+  pass(100);
+  EXPECT_TRUE(back_up().contains(loss.key)) << loss.key;
+}
+
+}  // namespace
+}  // namespace zef::worker
