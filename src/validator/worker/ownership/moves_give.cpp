@@ -53,6 +53,17 @@ std::vector<ShardId> Moves::freeze(const std::vector<ShardId>& shards) {
   return frozen;
 }
 
+// A save in progress may yet find that the store has lost what only this worker can rewrite.
+Task<Result<std::vector<ShardId>>> Moves::freeze_between_saves(const std::vector<ShardId>& shards) {
+  std::set<std::size_t> groups;  // ascending, so that two moves cannot wait for each other
+  for (const ShardId shard : shards) groups.insert(ledger::group_of(shard));
+  std::vector<std::shared_ptr<void>> holds;
+  for (const std::size_t group : groups)
+    ZEF_CO_TRY_SET(holds.emplace_back(), co_await parts_.checkpoints.hold_saves(group));
+  if (handlers_.is_repairing()) co_return fail(ErrorKind::refused, "this worker is repairing its store");
+  co_return freeze(shards);
+}
+
 Task<Result<void>> Moves::give(std::vector<ShardId> shards, WorkerId to) {
   if (to == parts_.self.id) co_return fail(ErrorKind::refused, "a worker cannot move shards to itself");
   std::ranges::sort(shards);
@@ -84,9 +95,8 @@ Task<Result<void>> Moves::hand_over(const std::vector<ShardId>& shards, WorkerId
   ZEF_CO_TRY_ASSIGN(const auto& ready,
                     decode_answer<TakeAnswer>(co_await receiver.call(offer, options_.prepare_time_max)));
   if (!ready.refused.empty()) co_return fail(ErrorKind::refused, ready.refused);
-  if (handlers_.is_repairing()) co_return fail(ErrorKind::refused, "this worker is repairing its store");
 
-  const std::vector<ShardId> frozen = freeze(shards);
+  ZEF_CO_TRY_ASSIGN(const auto& frozen, co_await freeze_between_saves(shards));
   if (frozen.empty()) co_return fail(ErrorKind::refused, "the shards have already left this worker");
   ZEF_CO_TRY(co_await parts_.log.drain());
   const ledger::RecordNumber records = parts_.log.confirmed();

@@ -310,7 +310,7 @@ Task<Result<void>> Checkpointer::settle_doubt(std::size_t group) {
       ServedShard* owned = parts_.shards.find(saved.shard, epoch);
       if (owned == nullptr || !checkpoint || checkpoint->objects.back() != doubt.object) continue;
       Bookkeeper::published(*owned, saved, doubt.books);
-      unverified_[group].shards.emplace_back(saved.shard, epoch);
+      unverified_[group].shards.insert(saved.shard);
     }
   }
   ZEF_CO_TRY(co_await verify(group));
@@ -320,17 +320,14 @@ Task<Result<void>> Checkpointer::settle_doubt(std::size_t group) {
 // Returns as try_save(). Any later loss of these objects includes the compare-and-set, which the next save notices.
 Task<Result<bool>> Checkpointer::verify(std::size_t group) {
   Unverified& last = unverified_[group];
-  const auto has_left = [this](const auto& one) { return parts_.shards.find(one.first, one.second) == nullptr; };
-  std::optional<std::string> missing;
-  if (!std::ranges::all_of(last.shards, has_left))
-    ZEF_CO_TRY_SET(missing, co_await last.objects.find_missing(parts_.executor, parts_.store));
-  std::set<protocol::ShardId> lost;
-  for (const auto& one : std::exchange(last, {}).shards)
-    if (missing && !has_left(one)) lost.insert(one.first);
-  if (lost.empty()) co_return true;
-  log::warning("worker", "the store has lost {}. Saving {} shards from memory to repair that", *missing, lost.size());
-  co_await prepare_repair(group, std::move(lost));
-  co_return false;
+  std::optional<NewObjects::Loss> loss;
+  if (!last.shards.empty()) ZEF_CO_TRY_SET(loss, co_await last.objects.find_loss(parts_.executor, parts_.store));
+  std::set<protocol::ShardId> shards = std::exchange(last, {}).shards;
+  if (!loss) co_return true;
+  log::warning("worker", "the store has lost {}, which a save has just written. Repairing that from memory", loss->key);
+  if (!loss->includes_checkpoint) shards.clear();  // another checkpoint would restore no book or table
+  co_await prepare_repair(group, std::move(shards));
+  co_return !loss->includes_checkpoint;
 }
 
 // The next save lists the lost checkpoint's books, and releases the slots from which a successor would rebuild them. A
@@ -356,7 +353,7 @@ Task<Result<void>> Checkpointer::save(std::size_t group) {
   co_return fail(ErrorKind::unavailable, "the store keeps losing checkpoints that it has confirmed");
 }
 
-// False: the store has lost objects of the last save of some shards, so the next try saves them in full.
+// False: the store has lost the last checkpoint of some shards, so the next try saves them in full.
 Task<Result<bool>> Checkpointer::try_save(std::size_t group) {
   drop_sparse_objects(group);  // that an earlier owner has left
   const ledger::RecordNumber up_to = parts_.log.appended();
@@ -503,7 +500,7 @@ Task<Result<bool>> Checkpointer::publish(std::size_t group, std::vector<Taken> t
     if (owned == nullptr || std::ranges::find(*done, it->shard) == done->end()) continue;
     owned->saved_tables = it->tables;
     Bookkeeper::published(*owned, {it->shard, it->end}, books);
-    unverified_[group].shards.emplace_back(it->shard, it->epoch);
+    unverified_[group].shards.insert(it->shard);
   }
   if (lost.empty()) co_return true;
   log::warning("worker", "the store has lost a checkpoint of {}. Saving {} shards from memory to repair that",

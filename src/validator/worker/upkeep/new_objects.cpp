@@ -11,7 +11,8 @@ namespace zef::worker {
 
 void NewObjects::add_checkpoint(std::size_t group, const ledger::CheckpointName& name, const ledger::BookLists& lists,
                                 std::uint32_t first_book) {
-  keys_.insert(ledger::checkpoint_key(group, name.worker, name.number));
+  checkpoint_ = ledger::checkpoint_key(group, name.worker, name.number);
+  keys_.insert(checkpoint_);
   for (const auto& [shard, list] : lists)
     for (const ledger::BookName& book : list)
       if (book.worker == name.worker && book.number >= first_book)
@@ -27,17 +28,20 @@ void NewObjects::add_tables(protocol::ShardId shard, const shard::Tables& tables
   }
 }
 
-Task<Result<std::optional<std::string>>> NewObjects::find_missing(Executor& executor, store::ObjectStore& store) const {
+Task<Result<std::optional<NewObjects::Loss>>> NewObjects::find_loss(Executor& executor,
+                                                                    store::ObjectStore& store) const {
   const std::vector<std::string> keys(keys_.begin(), keys_.end());
-  std::optional<std::string> missing;
+  std::optional<Loss> loss;
   const auto look_for = [&](std::size_t i) -> Task<Result<void>> {
     const auto get = [&] { return ledger::get_object(store, keys[i], store::Range{0, 1}); };
-    ZEF_CO_TRY_ASSIGN(const auto& got, co_await ledger::patiently(&executor, get));
-    if (!got) missing = keys[i];
+    const auto got = co_await ledger::patiently(&executor, get);
+    if (!got && got.error().kind == ErrorKind::unavailable) co_return std::unexpected(got.error());
+    const bool is_lost = !got || !*got;
+    if (is_lost && (!loss || keys[i] == checkpoint_)) loss = Loss{keys[i], keys[i] == checkpoint_};
     co_return Result<void>{};
   };
   ZEF_CO_TRY(co_await ledger::run_until_error(executor, keys.size(), ledger::requests_in_flight, look_for));
-  co_return missing;
+  co_return loss;
 }
 
 }  // namespace zef::worker

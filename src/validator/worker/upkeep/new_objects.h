@@ -22,11 +22,16 @@ class NewObjects {
   // Adds the first copy of each table that is not in `saved`. A scrub can restore the other copies from that one.
   void add_tables(protocol::ShardId shard, const shard::Tables& tables, std::span<const shard::TableName> saved);
 
-  // Reads one byte of each object. Returns the key of one that is missing.
-  Task<Result<std::optional<std::string>>> find_missing(Executor& executor, store::ObjectStore& store) const;
+  struct Loss {
+    std::string key;  // of one of the lost objects
+    bool includes_checkpoint = false;
+  };
+  // Reads one byte of each object. One that gives a permanent error counts as lost.
+  Task<Result<std::optional<Loss>>> find_loss(Executor& executor, store::ObjectStore& store) const;
 
  private:
   std::set<std::string> keys_;
+  std::string checkpoint_;  // one of them
 };
 
 }  // namespace zef::worker

@@ -9,6 +9,7 @@ struct Loss {
   std::string prefix;  // of the next object to lose
   std::string key;     // once it is lost
   int outage_s = 0;    // for which reads of that object then fail
+  store::StoreErrorKind error = store::StoreErrorKind::unavailable;
 };
 
 struct LosingStore final : store::ForwardingStore {
@@ -25,7 +26,7 @@ struct LosingStore final : store::ForwardingStore {
   Task<store::StoreResult<std::optional<store::Object>>> get(std::string key,
                                                              std::optional<store::Range> range) override {
     if (key == loss.key && executor.now() < readable_from)
-      co_return std::unexpected(store::StoreError{store::StoreErrorKind::unavailable, "try again"});
+      co_return std::unexpected(store::StoreError{loss.error, "cannot read"});
     co_return co_await ForwardingStore::get(std::move(key), range);
   }
   Executor& executor;
@@ -86,6 +87,24 @@ TEST_F(LostNewObject, the_next_save_looks_again_after_an_outage) {
   loss.outage_s = 60;
   vote_and_lose("checkpoints");
   pass(150);
+  expect_whole();
+}
+
+TEST_F(LostNewObject, an_unreadable_checkpoint_is_replaced) {
+  loss.outage_s = 3600;
+  loss.error = store::StoreErrorKind::denied;
+  vote_and_lose("checkpoints");
+  pass(35);
+  expect_whole();
+}
+
+TEST_F(LostNewObject, a_move_waits_for_the_save_that_finds_a_lost_book) {
+  loss.outage_s = 5;
+  vote_and_lose("books");
+  for (int i = 0; i < 40 && loss.key.empty(); ++i) pass(1);
+  (void)run(validator.find(home)->give({shard}, validator.find(other)->id()));
+  pass(10);
+  EXPECT_TRUE(back_up().contains(loss.key));
   expect_whole();
 }
 
