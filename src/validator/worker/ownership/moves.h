@@ -130,7 +130,7 @@ class Moves {
   Task<> save_groups(std::vector<std::size_t> groups, std::shared_ptr<Event> done);
   // Logs a hand-over for each shard that is still served, and returns those shards.
   std::vector<protocol::ShardId> freeze(const std::vector<protocol::ShardId>& shards);
-  Task<Result<std::vector<protocol::ShardId>>> freeze_between_saves(const std::vector<protocol::ShardId>& shards);
+  Task<Result<std::vector<protocol::ShardId>>> freeze_verified(std::vector<protocol::ShardId> shards);
   Task<> settle(std::vector<protocol::ShardId> shards, ledger::Slot end, MonotonicTime cancel_at);
   // Resolves the hand-overs whose outcome the entries show. Returns true if none remains open.
   Task<bool> sort_out(const std::vector<ledger::OwnedShard>& entries);

@@ -53,14 +53,17 @@ std::vector<ShardId> Moves::freeze(const std::vector<ShardId>& shards) {
   return frozen;
 }
 
-// A save in progress may yet find that the store has lost what only this worker can rewrite.
-Task<Result<std::vector<ShardId>>> Moves::freeze_between_saves(const std::vector<ShardId>& shards) {
-  std::set<std::size_t> groups;  // ascending, so that two moves cannot wait for each other
-  for (const ShardId shard : shards) groups.insert(ledger::group_of(shard));
-  std::vector<std::shared_ptr<void>> holds;
-  for (const std::size_t group : groups)
-    ZEF_CO_TRY_SET(holds.emplace_back(), co_await parts_.checkpoints.hold_saves(group));
+// Waits briefly for saves that may yet find a loss, which only this worker could repair. Omits the shards of those
+// that take longer.
+Task<Result<std::vector<ShardId>>> Moves::freeze_verified(std::vector<ShardId> shards) {
+  constexpr Duration wait_max = std::chrono::seconds(2), poll_period = std::chrono::milliseconds(10);
+  const auto must_stay = [this](ShardId shard) { return !parts_.checkpoints.is_verified(ledger::group_of(shard)); };
+  const MonotonicTime until = parts_.executor.now() + wait_max;
+  while (std::ranges::any_of(shards, must_stay) && parts_.executor.now() < until)
+    co_await sleep_for(parts_.executor, poll_period);
   if (handlers_.is_repairing()) co_return fail(ErrorKind::refused, "this worker is repairing its store");
+  if (std::erase_if(shards, must_stay) > 0 && shards.empty())
+    co_return fail(ErrorKind::refused, "the store has not confirmed the last checkpoint of these shards");
   co_return freeze(shards);
 }
 
@@ -96,7 +99,7 @@ Task<Result<void>> Moves::hand_over(const std::vector<ShardId>& shards, WorkerId
                     decode_answer<TakeAnswer>(co_await receiver.call(offer, options_.prepare_time_max)));
   if (!ready.refused.empty()) co_return fail(ErrorKind::refused, ready.refused);
 
-  ZEF_CO_TRY_ASSIGN(const auto& frozen, co_await freeze_between_saves(shards));
+  ZEF_CO_TRY_ASSIGN(const auto& frozen, co_await freeze_verified(shards));
   if (frozen.empty()) co_return fail(ErrorKind::refused, "the shards have already left this worker");
   ZEF_CO_TRY(co_await parts_.log.drain());
   const ledger::RecordNumber records = parts_.log.confirmed();

@@ -104,7 +104,7 @@ bool Checkpointer::may_skip(std::size_t group) const {
       options_.log_slots > 0 ? std::min(options_.log_slots, options_.skipped_slots_max) : options_.skipped_slots_max;
   return parts_.log.slots_confirmed() - saved_slots_[group] < slots_max &&
          parts_.log.metrics().bytes - saved_bytes_[group] < options_.log_bytes && !saving_.test(group) &&
-         !in_doubt_[group] && unverified_[group].shards.empty() && !is_changed(group);
+         !in_doubt_[group] && is_verified(group) && !is_changed(group);
 }
 
 // The next group in the rotation in which this worker owns a shard.
@@ -308,9 +308,8 @@ Task<Result<void>> Checkpointer::settle_doubt(std::size_t group) {
     for (const auto& [epoch, saved] : doubt.shards) {
       const auto& checkpoint = map.value.entries[saved.shard.value() % ledger::group_size].checkpoint;
       ServedShard* owned = parts_.shards.find(saved.shard, epoch);
-      if (owned == nullptr || !checkpoint || checkpoint->objects.back() != doubt.object) continue;
-      Bookkeeper::published(*owned, saved, doubt.books);
-      unverified_[group].shards.insert(saved.shard);
+      if (owned != nullptr && checkpoint && checkpoint->objects.back() == doubt.object)
+        Bookkeeper::published(*owned, saved, doubt.books);
     }
   }
   ZEF_CO_TRY(co_await verify(group));
@@ -321,7 +320,7 @@ Task<Result<void>> Checkpointer::settle_doubt(std::size_t group) {
 Task<Result<bool>> Checkpointer::verify(std::size_t group) {
   Unverified& last = unverified_[group];
   std::optional<NewObjects::Loss> loss;
-  if (!last.shards.empty()) ZEF_CO_TRY_SET(loss, co_await last.objects.find_loss(parts_.executor, parts_.store));
+  if (!is_verified(group)) ZEF_CO_TRY_SET(loss, co_await last.objects.find_loss(parts_.executor, parts_.store, group));
   std::set<protocol::ShardId> shards = std::exchange(last, {}).shards;
   if (!loss) co_return true;
   log::warning("worker", "the store has lost {}, which a save has just written. Repairing that from memory", loss->key);
@@ -392,6 +391,8 @@ Task<Result<bool>> Checkpointer::try_save(std::size_t group) {
   ZEF_CO_TRY(co_await await_anchor(records));
   const auto has_new_tables = [this](const Taken& it) { return find(it) && find(it)->saved_tables != it.tables; };
   if (std::ranges::any_of(taken, has_new_tables)) ZEF_CO_TRY(co_await check_slots());
+  // This worker could not repair the checkpoint of a shard that has left.
+  std::erase_if(taken, [this](const Taken& it) { return find(it) == nullptr; });
   auto published = co_await publish(group, std::move(taken), object, books);
   if (published == true) published = co_await verify(group);
   if (published != true) co_return published;
@@ -455,8 +456,7 @@ Task<Result<bool>> Checkpointer::publish(std::size_t group, std::vector<Taken> t
     Chain chain = chains_[it.shard];
     ZEF_CHECK(it.end <= parts_.log.confirmed());  // R7: the map refers only to durable state
     ZEF_CHECK(it.nothing_new || object);
-    // An increment needs a base. The chain of a shard that has left no longer matters.
-    ZEF_CHECK(it.nothing_new || it.whole || !chain.objects.empty() || find(it) == nullptr);
+    ZEF_CHECK(it.nothing_new || it.whole || !chain.objects.empty());  // an increment needs a base
     const auto last = chain.listing || chain.objects.empty() ? chain.listing : std::optional(chain.objects.back());
     chain.closed_lineage = false;
     if (!it.nothing_new) {
@@ -473,7 +473,7 @@ Task<Result<bool>> Checkpointer::publish(std::size_t group, std::vector<Taken> t
       if (chain.listing) objects.push_back(*chain.listing);
     }
     if (object && !objects.empty() && objects.back() == *object) listed.push_back(&it);
-    ZEF_CHECK(objects.size() <= ledger::checkpoint_objects_max || find(it) == nullptr);  // or the map cannot be decoded
+    ZEF_CHECK(objects.size() <= ledger::checkpoint_objects_max);  // or the map cannot be decoded
     publications.push_back({it.shard, it.epoch, *it.at, std::move(objects), last});
     next[it.shard] = std::move(chain);
   }
@@ -481,6 +481,7 @@ Task<Result<bool>> Checkpointer::publish(std::size_t group, std::vector<Taken> t
     for (const auto& [shard, chain] : chains_)
       if (ledger::group_of(shard) == group && parts_.shards.find(shard) == nullptr)
         publications.push_back({shard, chain.epoch, {}, chain.objects});
+  for (const Taken* it : listed) unverified_[group].shards.insert(it->shard);
   std::set<protocol::ShardId> lost;
   const auto done = co_await ledger::publish_checkpoint(parts_.executor, parts_.store, parts_.rng, parts_.self, group,
                                                         std::move(publications), &lost);
@@ -500,7 +501,6 @@ Task<Result<bool>> Checkpointer::publish(std::size_t group, std::vector<Taken> t
     if (owned == nullptr || std::ranges::find(*done, it->shard) == done->end()) continue;
     owned->saved_tables = it->tables;
     Bookkeeper::published(*owned, {it->shard, it->end}, books);
-    unverified_[group].shards.insert(it->shard);
   }
   if (lost.empty()) co_return true;
   log::warning("worker", "the store has lost a checkpoint of {}. Saving {} shards from memory to repair that",

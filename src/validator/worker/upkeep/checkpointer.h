@@ -82,8 +82,9 @@ class Checkpointer {
   // Saves this worker's shards in the group, after any save of that group that is in progress.
   Task<Result<void>> save(std::size_t group);
   Task<Result<void>> save_all();  // concurrently
-  // Completes the group's last save, including its search for lost writes, and blocks others while the result exists.
-  // The next save includes any changes to the group's book lists.
+  // False from a save's compare-and-set until it has found its objects in the store. The shards must not leave meanwhile.
+  [[nodiscard]] bool is_verified(std::size_t group) const { return unverified_[group].shards.empty(); }
+  // Blocks saves of the group while the result exists. The next save includes any changes to its book lists.
   Task<Result<std::shared_ptr<void>>> hold_saves(std::size_t group);
   // Forces a full snapshot in the shard's next save.
   void save_whole(protocol::ShardId shard);
@@ -126,7 +127,7 @@ class Checkpointer {
   // What the group's last save has written, until it has been found in the store.
   struct Unverified {
     NewObjects objects;
-    std::set<protocol::ShardId> shards;  // whose entries name them
+    std::set<protocol::ShardId> shards;  // whose entries may name them
   };
   Task<Result<void>> settle_doubt(std::size_t group);
   Task<Result<bool>> verify(std::size_t group);

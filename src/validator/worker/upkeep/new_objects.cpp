@@ -28,14 +28,14 @@ void NewObjects::add_tables(protocol::ShardId shard, const shard::Tables& tables
   }
 }
 
-Task<Result<std::optional<NewObjects::Loss>>> NewObjects::find_loss(Executor& executor,
-                                                                    store::ObjectStore& store) const {
+Task<Result<std::optional<NewObjects::Loss>>> NewObjects::find_loss(Executor& executor, store::ObjectStore& store,
+                                                                    std::size_t group) const {
   const std::vector<std::string> keys(keys_.begin(), keys_.end());
   std::optional<Loss> loss;
   const auto look_for = [&](std::size_t i) -> Task<Result<void>> {
     const auto get = [&] { return ledger::get_object(store, keys[i], store::Range{0, 1}); };
     const auto got = co_await ledger::patiently(&executor, get);
-    if (!got && got.error().kind == ErrorKind::unavailable) co_return std::unexpected(got.error());
+    if (!got) ZEF_CO_TRY(co_await ledger::get_object(store, ledger::group_key(group)));
     const bool is_lost = !got || !*got;
     if (is_lost && (!loss || keys[i] == checkpoint_)) loss = Loss{keys[i], keys[i] == checkpoint_};
     co_return Result<void>{};

@@ -26,8 +26,8 @@ class NewObjects {
     std::string key;  // of one of the lost objects
     bool includes_checkpoint = false;
   };
-  // Reads one byte of each object. One that gives a permanent error counts as lost.
-  Task<Result<std::optional<Loss>>> find_loss(Executor& executor, store::ObjectStore& store) const;
+  // Reads one byte of each object. One that stays unreadable counts as lost, if the store can read the shard group.
+  Task<Result<std::optional<Loss>>> find_loss(Executor& executor, store::ObjectStore& store, std::size_t group) const;
 
  private:
   std::set<std::string> keys_;

@@ -6,10 +6,10 @@ namespace zef::worker {
 namespace {
 
 struct Loss {
-  std::string prefix;  // of the next object to lose
-  std::string key;     // once it is lost
-  int outage_s = 0;    // for which reads of that object then fail
-  store::StoreErrorKind error = store::StoreErrorKind::unavailable;
+  std::string prefix;            // of the next object to lose
+  std::string key;               // once it is lost
+  int outage_s = 0;              // for which reads of that object then fail
+  bool outage_is_total = false;  // all reads fail
 };
 
 struct LosingStore final : store::ForwardingStore {
@@ -25,8 +25,8 @@ struct LosingStore final : store::ForwardingStore {
   }
   Task<store::StoreResult<std::optional<store::Object>>> get(std::string key,
                                                              std::optional<store::Range> range) override {
-    if (key == loss.key && executor.now() < readable_from)
-      co_return std::unexpected(store::StoreError{loss.error, "cannot read"});
+    if ((key == loss.key || loss.outage_is_total) && executor.now() < readable_from)
+      co_return std::unexpected(store::StoreError{store::StoreErrorKind::unavailable, "try again"});
     co_return co_await ForwardingStore::get(std::move(key), range);
   }
   Executor& executor;
@@ -85,6 +85,7 @@ TEST_F(LostNewObject, the_last_save_of_a_stop_rewrites_its_book) {
 
 TEST_F(LostNewObject, the_next_save_looks_again_after_an_outage) {
   loss.outage_s = 60;
+  loss.outage_is_total = true;
   vote_and_lose("checkpoints");
   pass(150);
   expect_whole();
@@ -92,17 +93,16 @@ TEST_F(LostNewObject, the_next_save_looks_again_after_an_outage) {
 
 TEST_F(LostNewObject, an_unreadable_checkpoint_is_replaced) {
   loss.outage_s = 3600;
-  loss.error = store::StoreErrorKind::denied;
   vote_and_lose("checkpoints");
-  pass(35);
+  pass(70);
   expect_whole();
 }
 
-TEST_F(LostNewObject, a_move_waits_for_the_save_that_finds_a_lost_book) {
+TEST_F(LostNewObject, a_shard_stays_until_its_save_has_looked_for_its_book) {
   loss.outage_s = 5;
   vote_and_lose("books");
   for (int i = 0; i < 40 && loss.key.empty(); ++i) pass(1);
-  (void)run(validator.find(home)->give({shard}, validator.find(other)->id()));
+  EXPECT_FALSE(run(validator.find(home)->give({shard}, validator.find(other)->id())));
   pass(10);
   EXPECT_TRUE(back_up().contains(loss.key));
   expect_whole();
