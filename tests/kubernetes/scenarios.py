@@ -20,7 +20,7 @@ class Guide(Scenario):
     def prepare(self):
         stores = ("--store", self.store, "--anchor", self.anchor)
         done("validator", "init", self.folder, "--name", "alpha", "--address", "zef:7000", "--workers", 4, *stores)
-        os.symlink(f"{self.folder}.passphrase", self.path("passphrase"))
+        os.link(f"{self.folder}.passphrase", self.path("passphrase"))
         self.addCleanup(os.remove, f"{self.folder}.passphrase")
         public = os.path.join(self.folder, "public")
         os.mkdir(public)

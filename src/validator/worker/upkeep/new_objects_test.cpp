@@ -20,18 +20,22 @@ struct LosingStore final : store::ForwardingStore {
     if (loss.prefix.empty() || !loss.key.empty() || !key.starts_with(loss.prefix)) co_return put;
     loss.key = key;
     readable_from = executor.now() + std::chrono::seconds(loss.outage_s);
-    EXPECT_TRUE(co_await del(key));
+    is_still_there = key.starts_with(tables::object_prefix);  // its writer reads a table back once
+    if (!is_still_there) EXPECT_TRUE(co_await del(key));
     co_return put;
   }
   Task<store::StoreResult<std::optional<store::Object>>> get(std::string key,
                                                              std::optional<store::Range> range) override {
     if ((key == loss.key || loss.outage_is_total) && executor.now() < readable_from)
       co_return std::unexpected(store::StoreError{store::StoreErrorKind::unavailable, "try again"});
-    co_return co_await ForwardingStore::get(std::move(key), range);
+    auto got = co_await ForwardingStore::get(key, range);
+    if (key == loss.key && std::exchange(is_still_there, false)) EXPECT_TRUE(co_await del(key));
+    co_return got;
   }
   Executor& executor;
   Loss& loss;
   MonotonicTime readable_from{};
+  bool is_still_there = false;
 };
 
 struct LostNewObject : testing::AnchoredWorkers {
@@ -47,6 +51,7 @@ struct LostNewObject : testing::AnchoredWorkers {
   void vote_and_lose(std::string_view directory) {
     validator.start_all();
     pass(35);
+    validator.crash(other);  // so that a stop saves the shards instead of moving them
     pay_times(1);
     ASSERT_TRUE(votes(5));
     loss.prefix = fmt::format("{}/{:02}/", directory, ledger::group_of(shard));
@@ -101,8 +106,11 @@ TEST_F(LostNewObject, an_unreadable_checkpoint_is_replaced) {
 TEST_F(LostNewObject, a_shard_stays_until_its_save_has_looked_for_its_book) {
   loss.outage_s = 5;
   vote_and_lose("books");
+  validator.start(other);
   for (int i = 0; i < 40 && loss.key.empty(); ++i) pass(1);
-  EXPECT_FALSE(run(validator.find(home)->give({shard}, validator.find(other)->id())));
+  const auto given = run(validator.find(home)->give({shard}, validator.find(other)->id()));
+  ASSERT_FALSE(given);
+  EXPECT_THAT(given.error().message, ::testing::HasSubstr("has not confirmed"));
   pass(10);
   EXPECT_TRUE(back_up().contains(loss.key));
   expect_whole();

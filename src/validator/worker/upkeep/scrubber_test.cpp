@@ -227,7 +227,8 @@ struct SlowTables final : store::ForwardingStore {
       : ForwardingStore(std::move(inner)), executor(its_executor) {}
   Task<store::StoreResult<std::optional<store::Object>>> get(std::string key,
                                                              std::optional<store::Range> range) override {
-    if (key.starts_with(tables::object_prefix)) co_await sleep_for(executor, delay);
+    const bool is_of_a_save = range && range->length == 1;
+    if (key.starts_with(tables::object_prefix) && !is_of_a_save) co_await sleep_for(executor, delay);
     co_return co_await ForwardingStore::get(std::move(key), range);
   }
   Task<store::StoreResult<std::vector<std::string>>> list(std::string prefix, std::string after,
