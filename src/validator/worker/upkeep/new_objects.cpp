@@ -8,6 +8,18 @@
 #include "tables/scan.h"
 
 namespace zef::worker {
+namespace {
+
+Task<Result<void>> look_for(Executor& executor, store::ObjectStore& store, std::size_t group, std::string key,
+                            std::set<std::string>& lost) {
+  const auto get = [&] { return ledger::get_object(store, key, store::Range{0, 1}); };
+  const auto got = co_await ledger::patiently(&executor, get);
+  if (!got) ZEF_CO_TRY(co_await ledger::get_object(store, ledger::group_key(group)));
+  if (!got || !*got) lost.insert(std::move(key));
+  co_return Result<void>{};
+}
+
+}  // namespace
 
 void NewObjects::add_checkpoint(std::size_t group, const ledger::CheckpointName& name, const ledger::BookLists& lists,
                                 std::uint32_t first_book) {
@@ -31,17 +43,11 @@ void NewObjects::add_tables(protocol::ShardId shard, const shard::Tables& tables
 Task<Result<std::optional<NewObjects::Loss>>> NewObjects::find_loss(Executor& executor, store::ObjectStore& store,
                                                                     std::size_t group) const {
   const std::vector<std::string> keys(keys_.begin(), keys_.end());
-  std::optional<Loss> loss;
-  const auto look_for = [&](std::size_t i) -> Task<Result<void>> {
-    const auto get = [&] { return ledger::get_object(store, keys[i], store::Range{0, 1}); };
-    const auto got = co_await ledger::patiently(&executor, get);
-    if (!got) ZEF_CO_TRY(co_await ledger::get_object(store, ledger::group_key(group)));
-    const bool is_lost = !got || !*got;
-    if (is_lost && (!loss || keys[i] == checkpoint_)) loss = Loss{keys[i], keys[i] == checkpoint_};
-    co_return Result<void>{};
-  };
-  ZEF_CO_TRY(co_await ledger::run_until_error(executor, keys.size(), ledger::requests_in_flight, look_for));
-  co_return loss;
+  std::set<std::string> lost;
+  const auto look_for_one = [&](std::size_t i) { return look_for(executor, store, group, keys[i], lost); };
+  ZEF_CO_TRY(co_await ledger::run_until_error(executor, keys.size(), ledger::requests_in_flight, look_for_one));
+  if (lost.empty()) co_return std::nullopt;
+  co_return lost.contains(checkpoint_) ? Loss{checkpoint_, true} : Loss{*lost.begin(), false};
 }
 
 }  // namespace zef::worker
