@@ -96,16 +96,15 @@ Task<Result<void>> SingleValidator::stop() {
   net::Loop& loop = parts_.process.loop;
   const MonotonicTime close_by = loop.now() + stop_time_max - std::chrono::seconds(1);
   const auto drain_time = [&] { return std::clamp(close_by - loop.now(), Duration::zero(), single_drain_time_max); };
-  // The next wake completes what is left undone, except a repair.
+  // The next wake completes what is left undone, but it cannot repair from this process's memory.
   const Result<void> rested = co_await on_demand_.stop();
   const bool is_damaged = !rested && rested.error().kind == ErrorKind::corrupt;
-  if (!rested && !is_damaged) log::warning("cli", "{}", rested.error().message);
   while (recording_) co_await changed_.wait();
   co_await gateway_->drain(drain_time());
   const auto drained = std::make_shared<Event>(loop);
   balancer_.drain([drained] { drained->set(); });
   co_await drained->wait_for(drain_time());
-  co_return is_damaged ? rested : Result<void>{};
+  co_return is_damaged ? rested : on_demand_.last_save();
 }
 
 // ---- queries

@@ -23,7 +23,8 @@ constexpr Duration visit_wait_max = std::chrono::seconds(30);  // for a wake, a 
 // Platforms allow 10 s to stop.
 constexpr Duration last_visits_time_max = std::chrono::seconds(2);
 constexpr Duration stop_publication_time_max = std::chrono::seconds(3);
-constexpr Duration stop_work_time_max = std::chrono::seconds(5);  // the seal must follow
+constexpr Duration stop_work_time_max = std::chrono::seconds(4);
+constexpr Duration stop_verification_time_max = std::chrono::seconds(1);  // after the work; the seal must follow
 constexpr Duration rest_publication_time_max = std::chrono::seconds(8);
 
 // For the faults that are kept between activations.
@@ -191,8 +192,9 @@ Task<Result<void>> OnDemand::unless_fenced(Task<Result<void>> step, bool is_opti
     if (!is_optional || !stopping_ || is_overtime) {
       co_await interrupt_.wait();
     } else if (!co_await interrupt_.wait_for(std::max(work_ends_ - world_.executor.now(), Duration::zero()))) {
+      co_await worker_->finish_verifying(stop_verification_time_max);
       is_overtime = worker_->is_repairing();
-      if (is_overtime) continue;
+      if (is_overtime || outcome || fenced_) continue;
       log::warning("worker", "there was no time to save and publish everything, which is left to the next worker");
       co_return Result<void>{};
     }
@@ -223,6 +225,7 @@ Task<Result<void>> OnDemand::wake_serve_and_rest() {
   pauses_checked_ = pauses_;  // the takeover reads the head; one that takes over a second counts as a pause
   ZEF_CO_TRY(co_await unless_fenced(worker_->start()));
   ++metrics_.wakes;
+  last_save_ = {};
   std::erase_if(last_faults_, is_failed_wake);
   visits_->last = world_.executor.now();
   set_state(State::awake);
@@ -231,8 +234,10 @@ Task<Result<void>> OnDemand::wake_serve_and_rest() {
   if (fenced_) co_return std::unexpected(*fenced_);
   set_state(State::falling_asleep);
   ZEF_CO_TRY(co_await unless_fenced(worker_->rest()));
-  co_return co_await unless_fenced(
-      worker_->save_and_publish(stopping_ ? stop_publication_time_max : rest_publication_time_max), true);
+  ZEF_CO_TRY(co_await unless_fenced(
+      worker_->save_and_publish(stopping_ ? stop_publication_time_max : rest_publication_time_max), true));
+  last_save_ = worker_->check_writes_kept();
+  co_return !last_save_ && last_save_.error().kind == ErrorKind::corrupt ? last_save_ : Result<void>{};
 }
 
 Task<> OnDemand::live() {

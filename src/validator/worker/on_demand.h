@@ -62,8 +62,10 @@ class OnDemand {
   [[nodiscard]] State state() const { return state_; }
   // How long visits will still be refused.
   [[nodiscard]] Duration retry_after() const;
-  // nullptr unless it is awake.
+  // An error if the last rest left a loss unrepaired, or could not rule one out. The next wake clears it.
+  [[nodiscard]] const Result<void>& last_save() const { return last_save_; }
   [[nodiscard]] bool is_repairing() const { return worker_ && worker_->is_repairing(); }
+  // nullptr unless it is awake.
   [[nodiscard]] Worker* worker() const { return state_ == State::awake ? worker_.get() : nullptr; }
   // Includes a worker that is waking or falling asleep, which also signs. Zero without a worker.
   [[nodiscard]] ledger::WorkerId worker_id() const { return worker_ ? worker_->id() : ledger::WorkerId{}; }
@@ -111,6 +113,7 @@ class OnDemand {
   MonotonicTime back_off_until_;
   std::vector<WorkerFault> last_faults_;
   Result<void> last_end_;
+  Result<void> last_save_;
   bool stopping_ = false;
   MonotonicTime work_ends_ = MonotonicTime::max();  // while it stops
   // When the process was last seen running, and how many pauses it has noticed.

@@ -430,12 +430,13 @@ Task<Result<void>> Worker::drain() {
   if (publication_ && !stopped_ && shards_.size() > 0) co_await publication_->flush(last_publication_time_max);
   if (publication_) publication_->stop();
   if (log_) co_await save_for_successor();
-  Result<void> repaired;
-  if (scrubber_) repaired = co_await scrubber_->finish();
+  if (scrubber_) co_await scrubber_->finish();
+  const Result<void> kept = check_writes_kept();
   if (std::exchange(stopped_, true)) co_return fail(ErrorKind::fenced, "fenced while draining");
-  ZEF_CO_TRY(repaired);
+  if (!kept && kept.error().kind == ErrorKind::corrupt) co_return kept;
   // A long log has many slots: the search for the first free one begins where ours are known to end.
-  co_return co_await ledger::seal_self(world_.store, world_.rng, self_, slots_confirmed(), &world_.executor);
+  ZEF_CO_TRY(co_await ledger::seal_self(world_.store, world_.rng, self_, slots_confirmed(), &world_.executor));
+  co_return kept;
 }
 
 Task<Result<void>> Worker::rest() {
@@ -463,9 +464,15 @@ Task<Result<void>> Worker::release_last_output() {
 
 Task<Result<void>> Worker::save_and_publish(Duration publication_time_max) {
   co_await save_for_successor();  // first: a platform may end the process before the public bucket responds
-  const Result<void> repaired = co_await scrubber_->finish();
+  co_await scrubber_->finish();
   if (!stopped_) co_await publication_->flush(publication_time_max);
-  co_return repaired;
+  if (!stopped_) co_await scrubber_->finish();  // the publication saves too, so it can find a loss
+  co_return Result<void>{};
+}
+
+Result<void> Worker::check_writes_kept() const {
+  if (scrubber_) ZEF_TRY(scrubber_->outcome());
+  return checkpointer_ ? checkpointer_->check_verified() : Result<void>{};
 }
 
 // Saves all groups, so that the successor has nothing to replay.

@@ -142,6 +142,10 @@ class Worker {
   // After rest(), and optional: saves all groups, and publishes what the catalogs lack, for at most
   // `publication_time_max`. It may be cancelled.
   Task<Result<void>> save_and_publish(Duration publication_time_max);
+  // Call before cancelling save_and_publish(). Lets the saves that the shard map may name look for their objects.
+  Task<> finish_verifying(Duration time_max) { return checkpointer_->finish_verifying(time_max); }
+  // Errors: corrupt (a loss is not repaired), unavailable (a save could not look for its objects).
+  [[nodiscard]] Result<void> check_writes_kept() const;
   [[nodiscard]] ledger::Slot slots_confirmed() const { return log_ ? log_->slots_confirmed() : 0; }
   [[nodiscard]] ledger::Footprint footprint() const { return {self_.id, slots_confirmed(), taken_at_}; }
   // Whether a single worker is collecting garbage, scrubbing or publishing after its start.

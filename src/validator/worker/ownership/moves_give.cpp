@@ -56,11 +56,11 @@ std::vector<ShardId> Moves::freeze(const std::vector<ShardId>& shards) {
 // Waits briefly for saves that may yet find a loss, which only this worker could repair. Omits the shards of those
 // that take longer.
 Task<Result<std::vector<ShardId>>> Moves::freeze_verified(std::vector<ShardId> shards) {
-  constexpr Duration wait_max = std::chrono::seconds(2), poll_period = std::chrono::milliseconds(10);
+  constexpr Duration wait_max = std::chrono::seconds(2);
   const auto must_stay = [this](ShardId shard) { return !parts_.checkpoints.is_verified(ledger::group_of(shard)); };
-  const MonotonicTime until = parts_.executor.now() + wait_max;
-  while (std::ranges::any_of(shards, must_stay) && parts_.executor.now() < until)
-    co_await sleep_for(parts_.executor, poll_period);
+  Checkpointer::Groups groups;
+  for (const ShardId shard : shards) groups.set(ledger::group_of(shard));
+  co_await parts_.checkpoints.await_verified(groups, wait_max);
   if (handlers_.is_repairing()) co_return fail(ErrorKind::refused, "this worker is repairing its store");
   if (std::erase_if(shards, must_stay) > 0 && shards.empty())
     co_return fail(ErrorKind::refused, "the store has not confirmed the last checkpoint of these shards");

@@ -2,24 +2,17 @@
 
 #include <algorithm>
 #include <limits>
-#include <numeric>
 
 #include "base/log.h"
 #include "base/mutant.h"
-#include "base/parallel.h"
 #include "ledger/map/map_objects.h"
 #include "ledger/objects/objects.h"
 #include "ledger/objects/parallel.h"
-#include "store/errors.h"
 #include "worker/state/slices.h"
 
 namespace zef::worker {
 namespace {
 
-constexpr Duration poll_period_max = std::chrono::milliseconds(100);
-constexpr Duration early_retry_delay = std::chrono::seconds(1);
-// Each concurrent save stalls the event loop and keeps a group in memory.
-constexpr std::size_t saves_at_a_time = 4;
 // Compressing a section takes milliseconds. Sections grow beyond `sections_max`, as a header lists those of 64 shards.
 constexpr std::size_t section_bytes = 1U << 20;
 constexpr std::size_t sections_max = 256;
@@ -34,11 +27,12 @@ std::size_t unpacked_bytes(const ledger::CheckpointPart& part) {
 }  // namespace
 
 Checkpointer::Checkpointer(Parts parts, Options options)
-    : parts_(std::move(parts)), options_(options), save_ended_(parts_.executor), last_(parts_.executor.now()) {}
-
-void Checkpointer::start() {
-  saved_at_.fill(parts_.executor.now());
-  if (options_.every > Duration::zero()) scope_.spawn(run());
+    : parts_(std::move(parts)),
+      options_(options),
+      save_ended_(parts_.executor),
+      may_publish_(parts_.executor),
+      last_(parts_.executor.now()) {
+  may_publish_.set();
 }
 
 void Checkpointer::stop() {
@@ -49,30 +43,6 @@ void Checkpointer::stop() {
 bool Checkpointer::owns_any_of(std::size_t group) const {
   for (std::size_t i = 0; i < ledger::group_size; ++i)
     if (parts_.shards.find(ledger::shard_in(group, i)) != nullptr) return true;
-  return false;
-}
-
-// Groups are saved in rotation, so each limit is divided by the number of groups in which this worker owns shards.
-bool Checkpointer::due() const {
-  std::size_t groups = 0;
-  for (std::size_t group = 0; group < ledger::group_count; ++group) groups += owns_any_of(group) ? 1 : 0;
-  if (groups == 0) return false;
-  const auto reaches = [groups](std::uint64_t since, std::uint64_t limit) { return since * groups >= limit; };
-  return (parts_.executor.now() - last_) * groups >= options_.every ||
-         reaches(parts_.log.metrics().bytes - last_bytes_, options_.log_bytes) ||
-         (options_.log_slots > 0 && reaches(parts_.log.slots_confirmed() - last_slots_, options_.log_slots));
-}
-
-// Whether a save of the group would free an earlier owner's log, or save more than fee totals and acknowledgements.
-bool Checkpointer::is_changed(std::size_t group) const {
-  for (std::size_t i = 0; i < ledger::group_size; ++i) {
-    const protocol::ShardId id = ledger::shard_in(group, i);
-    const ServedShard* owned = parts_.shards.find(id);
-    if (owned == nullptr) continue;
-    const auto chain = chains_.find(id);
-    if (chain == chains_.end() || chain->second.epoch != owned->epoch || chain->second.broken) return true;
-    if (chain->second.closed_lineage || owned->worth_saving) return true;
-  }
   return false;
 }
 
@@ -97,91 +67,6 @@ void Checkpointer::drop_sparse_objects(std::size_t group) {
   sizes_[group] = std::move(named);
   if (cools && read > 2 * live + slack_bytes)
     for (const protocol::ShardId id : shards) save_whole(id);
-}
-
-bool Checkpointer::may_skip(std::size_t group) const {
-  const ledger::Slot slots_max =
-      options_.log_slots > 0 ? std::min(options_.log_slots, options_.skipped_slots_max) : options_.skipped_slots_max;
-  return parts_.log.slots_confirmed() - saved_slots_[group] < slots_max &&
-         parts_.log.metrics().bytes - saved_bytes_[group] < options_.log_bytes && !saving_.test(group) &&
-         !in_doubt_[group] && is_verified(group) && !is_changed(group);
-}
-
-// The next group in the rotation in which this worker owns a shard.
-std::size_t Checkpointer::next_group() {
-  for (std::size_t i = 0; i < ledger::group_count && !owns_any_of(next_group_); ++i)
-    next_group_ = (next_group_ + 1) % ledger::group_count;
-  return std::exchange(next_group_, (next_group_ + 1) % ledger::group_count);
-}
-
-Task<> Checkpointer::run() {
-  for (;;) {
-    const Duration step = options_.every / ledger::group_count;
-    co_await sleep_for(parts_.executor, std::min(step, poll_period_max));
-    // The age of a group that arrives later counts from its arrival.
-    for (std::size_t group = 0; group < ledger::group_count; ++group)
-      if (!owns_any_of(group)) saved_at_[group] = parts_.executor.now();
-    if (!due()) continue;
-    last_ = parts_.executor.now();
-    last_bytes_ = parts_.log.metrics().bytes;
-    last_slots_ = parts_.log.slots_confirmed();
-    const std::size_t group = next_group();
-    if (mutant("skipped_save_forgets_changes"))
-      for (std::size_t i = 0; i < ledger::group_size && group % 2 == 0; ++i)
-        if (ServedShard* owned = parts_.shards.find(ledger::shard_in(group, i))) (void)owned->shard.take_changes();
-    if (may_skip(group))
-      saved_at_[group] = last_;
-    else
-      co_await save_and_count(group);
-  }
-}
-
-// A save mostly waits for the store, so a catch-up is only as fast as the number of saves that overlap.
-bool Checkpointer::admits_batch() {
-  if (scope_.running() == 0) return true;  // no save would free memory
-  std::array<std::size_t, ledger::group_count> unsaved{};
-  std::size_t bytes = 0;
-  parts_.shards.for_each([&](protocol::ShardId id, const ServedShard& owned) {
-    const std::size_t group = ledger::group_of(id);
-    bytes += owned.journal.bytes();
-    if (!saving_.test(group) && !hurried_.test(group)) unsaved[group] += owned.journal.bytes();
-  });
-  if (std::reduce(unsaved.begin(), unsaved.end()) > options_.journal_bytes_max / 2 &&
-      hurried_.count() < saves_at_a_time)
-    scope_.spawn(save_early(static_cast<std::size_t>(std::ranges::max_element(unsaved) - unsaved.begin())));
-  return bytes <= options_.journal_bytes_max;
-}
-
-Task<> Checkpointer::save_early(std::size_t group) {
-  hurried_.set(group);
-  co_await next_iteration(parts_.executor);
-  const std::uint64_t failures = metrics_.failures;
-  co_await save_and_count(group);
-  if (metrics_.failures > failures) co_await sleep_for(parts_.executor, early_retry_delay);
-  hurried_.reset(group);
-}
-
-Task<> Checkpointer::save_and_count(std::size_t group) {
-  const auto saved = co_await save(group);
-  if (saved) saved_at_[group] = parts_.executor.now();
-  if (saved) co_return;
-  ++metrics_.failures;
-  if (store::is_store_outage(saved.error())) co_return;
-  log::warning("worker", "the checkpoint of group {} failed and will be retried: {}", group, saved.error().message);
-}
-
-Duration Checkpointer::oldest_save() const {
-  Duration oldest{};
-  for (std::size_t group = 0; group < ledger::group_count; ++group)
-    if (saved_at_[group] != MonotonicTime{} && owns_any_of(group))
-      oldest = std::max(oldest, parts_.executor.now() - saved_at_[group]);
-  return oldest;
-}
-
-Task<> Checkpointer::save_some(std::vector<std::size_t> groups) {
-  if (options_.every == Duration::zero()) co_return;
-  co_await in_parallel(parts_.executor, groups.size(), saves_at_a_time,
-                       [this, &groups](std::size_t i) { return save_and_count(groups[i]); });
 }
 
 Task<Result<void>> Checkpointer::save_all() {
@@ -329,6 +214,28 @@ Task<Result<bool>> Checkpointer::verify(std::size_t group) {
   co_return !loss->includes_checkpoint;
 }
 
+Result<void> Checkpointer::check_verified(Groups groups) const {
+  for (std::size_t group = 0; group < groups.size(); ++group)
+    if (groups.test(group) && !is_verified(group))
+      return fail(ErrorKind::unavailable,
+                  fmt::format("the store has not confirmed that it still has the last checkpoint "
+                              "of group {}. Run 'zef doctor' to check the store",
+                              group));
+  return {};
+}
+
+Task<> Checkpointer::await_verified(Groups groups, Duration time_max) {
+  const MonotonicTime until = parts_.executor.now() + time_max;
+  while (!check_verified(groups) && parts_.executor.now() < until)
+    co_await save_ended_.wait_for(until - parts_.executor.now());
+}
+
+Task<> Checkpointer::finish_verifying(Duration time_max) {
+  may_publish_.reset();
+  co_await await_verified(Groups().set(), time_max);
+  may_publish_.set();
+}
+
 // The next save lists the lost checkpoint's books, and releases the slots from which a successor would rebuild them. A
 // failure to write them must not hold it up, as it may be the only record of votes. The scrubber's repair tries again.
 Task<> Checkpointer::prepare_repair(std::size_t group, std::set<protocol::ShardId> lost) {
@@ -391,6 +298,7 @@ Task<Result<bool>> Checkpointer::try_save(std::size_t group) {
   ZEF_CO_TRY(co_await await_anchor(records));
   const auto has_new_tables = [this](const Taken& it) { return find(it) && find(it)->saved_tables != it.tables; };
   if (std::ranges::any_of(taken, has_new_tables)) ZEF_CO_TRY(co_await check_slots());
+  co_await may_publish_.wait();
   // This worker could not repair the checkpoint of a shard that has left.
   std::erase_if(taken, [this](const Taken& it) { return find(it) == nullptr; });
   auto published = co_await publish(group, std::move(taken), object, books);

@@ -55,6 +55,8 @@ class Checkpointer {
     Duration stall_max{};  // longest stall of the event loop
   };
 
+  using Groups = std::bitset<ledger::group_count>;
+
   // A shard's checkpoint objects, as listed in the shard map.
   struct Chain {
     std::uint64_t epoch = 0;
@@ -84,6 +86,12 @@ class Checkpointer {
   Task<Result<void>> save_all();  // concurrently
   // False from a save's compare-and-set until it has found its objects in the store. The shards must not leave meanwhile.
   [[nodiscard]] bool is_verified(std::size_t group) const { return unverified_[group].shards.empty(); }
+  // Errors: unavailable, if one of these groups is not verified.
+  [[nodiscard]] Result<void> check_verified(Groups groups = Groups().set()) const;
+  // Waits until that check passes, for at most `time_max`.
+  Task<> await_verified(Groups groups, Duration time_max);
+  // The same for all groups, but no save begins its compare-and-set meanwhile.
+  Task<> finish_verifying(Duration time_max);
   // Blocks saves of the group while the result exists. The next save includes any changes to its book lists.
   Task<Result<std::shared_ptr<void>>> hold_saves(std::size_t group);
   // Forces a full snapshot in the shard's next save.
@@ -102,6 +110,9 @@ class Checkpointer {
   [[nodiscard]] Duration oldest_save() const;
 
  private:
+  // Each concurrent save stalls the event loop and keeps a group in memory.
+  static constexpr std::size_t saves_at_a_time = 4;
+
   // A snapshot of one shard.
   struct Taken {
     protocol::ShardId shard;
@@ -164,12 +175,13 @@ class Checkpointer {
   std::array<MonotonicTime, ledger::group_count> saved_at_{};     // or found to be saved already
   std::array<ledger::Slot, ledger::group_count> saved_slots_{};   // confirmed when its last save began
   std::array<std::uint64_t, ledger::group_count> saved_bytes_{};  // logged by then
-  std::bitset<ledger::group_count> saving_;                       // groups
-  std::bitset<ledger::group_count> hurried_;                      // groups in save_early()
+  Groups saving_;
+  Groups hurried_;  // in save_early()
   std::array<std::optional<InDoubt>, ledger::group_count> in_doubt_;
   std::array<Unverified, ledger::group_count> unverified_;
   std::array<std::map<ledger::CheckpointName, std::size_t>, ledger::group_count> sizes_;  // unpacked
   Event save_ended_;
+  Event may_publish_;  // reset during finish_verifying()
   std::uint32_t next_number_ = 0;
   std::size_t next_group_ = 0;
   ledger::Slot checked_slots_ = 0;  // see check_slots()

@@ -1,4 +1,5 @@
 // The store loses an object that it has just confirmed, and keeps all later writes.
+#include "worker/on_demand.h"
 #include "worker/testing/anchored_workers.h"
 #include "worker/upkeep/scrub.h"
 
@@ -6,10 +7,11 @@ namespace zef::worker {
 namespace {
 
 struct Loss {
-  std::string prefix;            // of the next object to lose
-  std::string key;               // once it is lost
-  int outage_s = 0;              // for which reads of that object then fail
-  bool outage_is_total = false;  // all reads fail
+  std::string prefix;                        // of the next object to lose
+  std::string key;                           // once it is lost
+  int outage_s = 0;                          // for which reads of that object then fail
+  std::optional<std::string> outage_prefix;  // of other objects that it affects
+  Duration read_time{};                      // of that object
 };
 
 struct LosingStore final : store::ForwardingStore {
@@ -26,8 +28,10 @@ struct LosingStore final : store::ForwardingStore {
   }
   Task<store::StoreResult<std::optional<store::Object>>> get(std::string key,
                                                              std::optional<store::Range> range) override {
-    if ((key == loss.key || loss.outage_is_total) && executor.now() < readable_from)
+    const bool is_affected = key == loss.key || (loss.outage_prefix && key.starts_with(*loss.outage_prefix));
+    if (is_affected && executor.now() < readable_from)
       co_return std::unexpected(store::StoreError{store::StoreErrorKind::unavailable, "try again"});
+    if (key == loss.key && loss.read_time > Duration::zero()) co_await sleep_for(executor, loss.read_time);
     auto got = co_await ForwardingStore::get(key, range);
     if (key == loss.key && std::exchange(is_still_there, false)) EXPECT_TRUE(co_await del(key));
     co_return got;
@@ -66,6 +70,25 @@ struct LostNewObject : testing::AnchoredWorkers {
     expect_vote_remembered();
   }
 
+  // A single process votes and stops. The store loses the checkpoint of that stop.
+  Result<void> vote_and_stop_alone() {
+    LosingStore store(
+        executor,
+        std::make_unique<ledger::ExternalAnchor>(store::make_memory_store(executor, validator.bucket()), anchor), loss);
+    const auto transport = validator.transport().transport();
+    OnDemand::Options options{.worker = {}, .admit = {}};
+    options.worker.name = "w0";
+    options.worker.client_address = options.worker.internal_address = {"127.0.0.1", 0};
+    OnDemand single({executor, rng, store, *transport, *transport}, net.genesis(), net.validator_key(3), options, {});
+    ZEF_TRY(run(single.start()));
+    ZEF_TRY(run(single.enter()));
+    net::RpcClient client(executor, *transport, single.worker()->client_address());
+    ZEF_TRY(run(client.call(codec::encode(order(5)), std::chrono::seconds(60))));
+    loss.prefix = fmt::format("checkpoints/{:02}/", ledger::group_of(shard));
+    ZEF_TRY(run(single.stop()));
+    return single.last_save();
+  }
+
   Loss loss;
 };
 
@@ -88,9 +111,45 @@ TEST_F(LostNewObject, the_last_save_of_a_stop_rewrites_its_book) {
   expect_whole();
 }
 
+TEST_F(LostNewObject, a_drain_fails_if_it_could_not_look_for_its_checkpoint) {
+  loss.outage_s = 3600;
+  loss.outage_prefix = "shards/";
+  vote_and_lose("checkpoints");
+  const auto drained = run(validator.find(home)->drain());
+  ASSERT_FALSE(drained);
+  EXPECT_THAT(drained.error().message, ::testing::HasSubstr("has not confirmed"));
+}
+
+TEST_F(LostNewObject, a_loss_that_shows_only_after_the_last_scrub_is_repaired) {
+  loss.outage_s = 600;
+  loss.outage_prefix = "shards/";
+  vote_and_lose("books");
+  Worker& worker = *validator.find(home);
+  ASSERT_TRUE(run(worker.rest()));
+  ASSERT_TRUE(run(worker.save_and_publish(std::chrono::seconds(1))));
+  EXPECT_FALSE(worker.check_writes_kept());
+  pass(loss.outage_s);
+  ASSERT_TRUE(run(worker.save_and_publish(std::chrono::seconds(1))));
+  EXPECT_TRUE(worker.check_writes_kept());
+  expect_whole();
+}
+
+TEST_F(LostNewObject, a_stop_that_is_out_of_time_still_looks_for_its_checkpoint) {
+  loss.read_time = std::chrono::milliseconds(4500);
+  ASSERT_TRUE(vote_and_stop_alone());
+  expect_whole();
+}
+
+TEST_F(LostNewObject, a_stop_fails_if_it_has_to_end_before_it_has_found_its_checkpoint) {
+  loss.read_time = std::chrono::seconds(60);
+  const auto stopped = vote_and_stop_alone();
+  ASSERT_FALSE(stopped);
+  EXPECT_THAT(stopped.error().message, ::testing::HasSubstr("has not confirmed"));
+}
+
 TEST_F(LostNewObject, the_next_save_looks_again_after_an_outage) {
   loss.outage_s = 60;
-  loss.outage_is_total = true;
+  loss.outage_prefix = "";
   vote_and_lose("checkpoints");
   pass(150);
   expect_whole();

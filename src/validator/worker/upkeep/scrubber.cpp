@@ -96,15 +96,22 @@ void Scrubber::compare_with_directory() {
   if (parts_.directory.snapshot().damaged.contains(ledger::head_key(parts_.self))) scrub_soon();
 }
 
-Task<Result<void>> Scrubber::finish() {
+Task<> Scrubber::finish() {
   finishing_ = true;
   wanted_.set();
+  if (finished_.is_set() && repair_wanted_) {
+    finished_.reset();
+    scope_.spawn(make_passes());
+  }
   co_await finished_.wait();
+}
+
+Result<void> Scrubber::outcome() const {
   // Not damage(): the directory may predate the repair, and also shows the damage of other workers.
   const bool has_left_damage = has_repaired_ && !own_damage().empty();
-  if (!is_repairing() && !has_left_damage) co_return Result<void>{};
-  co_return fail(ErrorKind::corrupt,
-                 "the store has lost objects, and this worker could not repair all of them. Run 'zef doctor'");
+  if (!is_repairing() && !has_left_damage) return {};
+  return fail(ErrorKind::corrupt,
+              "the store has lost objects, and this worker could not repair all of them. Run 'zef doctor'");
 }
 
 std::string Scrubber::damage() const {
@@ -121,10 +128,14 @@ std::string Scrubber::own_damage() const {
 }
 
 Task<> Scrubber::run() {
-  Backoff delays(std::chrono::seconds(1), std::chrono::minutes(1));
   if ((co_await schedule_.resume()).value_or(false)) scrub_soon();
   // Until its repair, a vote has only one record. The next full scrub repeats an attempt that fails.
   (void)co_await repair_ballot(parts_.store);
+  co_await make_passes();
+}
+
+Task<> Scrubber::make_passes() {
+  Backoff delays(std::chrono::seconds(1), std::chrono::minutes(1));
   for (int last_passes = 0; last_passes == 0 || (is_repairing() && last_passes < last_passes_max);) {
     const bool last = finishing_;
     if (last && ++last_passes == 1) co_await check_newest_epoch();

@@ -55,9 +55,11 @@ class Scrubber {
   void suspect(const tables::TableId& table);  // a read has found a damaged copy
   // Scrubs soon if an earlier owner has noted damage in a shard that has just arrived.
   void check_note_soon();
-  // Waits for the work that is pending, including a repair, and starts no more.
-  // Errors: corrupt (a repair keeps failing, or has left damage).
-  Task<Result<void>> finish();
+  // Waits for the work that is pending, including a repair, and starts no more. Another call makes any repair that
+  // has become necessary since.
+  Task<> finish();
+  // Errors: corrupt (a repair has not ended, or has left damage).
+  [[nodiscard]] Result<void> outcome() const;
 
   // Whether it may still be covering the time of the last rest.
   [[nodiscard]] bool resuming() const { return resuming_; }
@@ -67,6 +69,7 @@ class Scrubber {
  private:
   using Groups = std::bitset<ledger::group_count>;
   Task<> run();
+  Task<> make_passes();
   Task<> check_newest_epoch();
   Task<> read_note();
   Task<> write_note(bool rechecked);
