@@ -88,11 +88,19 @@ class Probe {
   }
 
   Task<Result<void>> check_creation(std::string key) {
-    ZEF_CO_TRY(co_await then_delete(key, one_creation_wins(key)));
+    ZEF_CO_TRY_ASSIGN(bool is_left, co_await outlives_deletion(key, creators));
+    // A race can be so slow that a request times out, and creates the object again after its deletion.
+    if (is_left) ZEF_CO_TRY_SET(is_left, co_await outlives_deletion(new_key(), 1));
+    if (is_left) co_return broken("an object that was deleted can still be read");
+    co_return Result<void>{};
+  }
+
+  Task<Result<bool>> outlives_deletion(std::string key, std::size_t racers) {
+    ZEF_CO_TRY(co_await then_delete(key, one_creation_wins(key, racers)));
     const auto left = co_await store_.get(key);
     if (!left) co_return not_asked(left.error());
-    if (*left) co_return broken("an object that was deleted can still be read");
-    co_return Result<void>{};
+    if (*left) (void)co_await store_.del(key);
+    co_return left->has_value();
   }
 
   Task<Result<void>> check_replacement(std::string key) { return then_delete(key, one_replacement_wins(key)); }
@@ -125,8 +133,8 @@ class Probe {
                                 [this, key](Content bytes) { return store_.put_if_absent(key, std::move(bytes)); });
   }
 
-  Task<Result<void>> one_creation_wins(std::string key) {
-    ZEF_CO_TRY_ASSIGN(const auto& created, co_await create(key, creators));
+  Task<Result<void>> one_creation_wins(std::string key, std::size_t racers) {
+    ZEF_CO_TRY_ASSIGN(const auto& created, co_await create(key, racers));
     co_return co_await reads_back(key, created);
   }
 

@@ -2,12 +2,14 @@
 
 #include <gtest/gtest.h>
 
+#include <map>
 #include <memory>
 
 #include "base/testing/manual_executor.h"
 #include "base/testing/seeded_rng.h"
 #include "store/errors.h"
 #include "store/faulty_store.h"
+#include "store/forwarding_store.h"
 #include "store/memory_store.h"
 
 namespace zef::store {
@@ -85,6 +87,37 @@ TEST(ConformanceProbe, refuses_a_store_that_ignores_conditions) {
         << outcome.error().message;
     EXPECT_EQ(store.object_count(), 0U);
   }
+}
+
+// A creation that had timed out arrives just after the deletion of a key that has had at least `racers` of them.
+struct LateStore final : ForwardingStore {
+  LateStore(ObjectStore& inner, int its_racers) : ForwardingStore(inner), racers(its_racers) {}
+  Task<StoreResult<PutIfAbsent>> put_if_absent(std::string key, Content bytes) override {
+    ++creations[key];
+    return ForwardingStore::put_if_absent(std::move(key), std::move(bytes));
+  }
+  Task<StoreResult<std::monostate>> del(std::string key) override {
+    auto deleted = co_await ForwardingStore::del(key);
+    if (std::exchange(creations[key], 0) >= racers)
+      EXPECT_TRUE(co_await ForwardingStore::put_if_absent(key, content(to_bytes("late"))));
+    co_return deleted;
+  }
+  int racers;
+  std::map<std::string, int> creations;
+};
+
+TEST(ConformanceProbe, tells_a_late_creation_from_a_deletion_without_effect) {
+  ManualExecutor executor;
+  SeededRng rng(1);
+  LyingStore honest(executor, {});
+  LateStore after_a_race(honest, 10);
+  EXPECT_TRUE(executor.run_until(probe(after_a_race, executor, rng, "p/")).has_value());
+  EXPECT_EQ(honest.object_count(), 0U);
+
+  LateStore always(honest, 1);
+  const auto outcome = executor.run_until(probe(always, executor, rng, "p/"));
+  ASSERT_FALSE(outcome.has_value());
+  EXPECT_TRUE(outcome.error().message.contains("was deleted can still be read")) << outcome.error().message;
 }
 
 TEST(ConformanceProbe, takes_five_round_trips) {
