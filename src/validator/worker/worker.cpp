@@ -466,7 +466,10 @@ Task<Result<void>> Worker::save_and_publish(Duration publication_time_max) {
   co_await save_for_successor();  // first: a platform may end the process before the public bucket responds
   co_await scrubber_->finish();
   if (!stopped_) co_await publication_->flush(publication_time_max);
-  if (!stopped_) co_await scrubber_->finish();  // the publication saves too, so it can find a loss
+  // The publication saves too, so it can find a loss.
+  publication_->stop();
+  if (!stopped_) co_await checkpointer_->verify_interrupted();
+  if (!stopped_) co_await scrubber_->finish();
   co_return Result<void>{};
 }
 
@@ -477,8 +480,11 @@ Result<void> Worker::check_writes_kept() const {
 
 // Saves all groups, so that the successor has nothing to replay.
 Task<> Worker::save_for_successor() {
-  if (stopped_ || options_.checkpoints.every == Duration::zero()) co_return;
-  checkpointer_->stop();
+  if (stopped_) co_return;
+  const bool saves = options_.checkpoints.every > Duration::zero();
+  if (saves) checkpointer_->stop();
+  co_await checkpointer_->verify_interrupted();
+  if (!saves) co_return;
   if (const auto saved = co_await checkpointer_->save_all(); !saved)
     log::warning("worker", "the final checkpoint failed, so the next worker will replay the WAL: {}",
                  saved.error().message);

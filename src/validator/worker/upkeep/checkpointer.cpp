@@ -36,6 +36,7 @@ Checkpointer::Checkpointer(Parts parts, Options options)
 }
 
 void Checkpointer::stop() {
+  is_stopped_ = true;
   scope_.clear();
   saved_up_to_.fill(save_is_due);
 }
@@ -230,6 +231,11 @@ Task<> Checkpointer::await_verified(Groups groups, Duration time_max) {
     co_await save_ended_.wait_for(until - parts_.executor.now());
 }
 
+Task<> Checkpointer::verify_interrupted() {
+  for (std::size_t group = 0; group < ledger::group_count; ++group)
+    if (!is_verified(group) && !co_await hold_saves(group)) co_return;
+}
+
 Task<> Checkpointer::finish_verifying(Duration time_max) {
   may_publish_.reset();
   co_await await_verified(Groups().set(), time_max);
@@ -395,6 +401,11 @@ Task<Result<bool>> Checkpointer::publish(std::size_t group, std::vector<Taken> t
                                                         std::move(publications), &lost);
   if (parts_.on_unexpected_map && (done ? done->size() < taken.size() : ledger::is_damage(done.error())))
     parts_.on_unexpected_map(group);
+  // That check may turn out harmless. But a stop waits only for a repair, so the final saves start one at once.
+  const auto lacks_entry = [&](const Taken& it) {
+    return find(it) != nullptr && (done ? std::ranges::count(*done, it.shard) == 0 : ledger::is_damage(done.error()));
+  };
+  if (is_stopped_ && parts_.on_lost_writes && std::ranges::any_of(taken, lacks_entry)) parts_.on_lost_writes();
   if (!done && object) {
     ZEF_CHECK(!in_doubt_[group]);  // save() has settled the previous one
     InDoubt doubt{.object = *object, .books = books};

@@ -92,6 +92,8 @@ class Checkpointer {
   Task<> await_verified(Groups groups, Duration time_max);
   // The same for all groups, but no save begins its compare-and-set meanwhile.
   Task<> finish_verifying(Duration time_max);
+  // Looks for the objects of saves that were cancelled or have failed. Gives up at the first error.
+  Task<> verify_interrupted();
   // Blocks saves of the group while the result exists. The next save includes any changes to its book lists.
   Task<Result<std::shared_ptr<void>>> hold_saves(std::size_t group);
   // Forces a full snapshot in the shard's next save.
@@ -182,6 +184,7 @@ class Checkpointer {
   std::array<std::map<ledger::CheckpointName, std::size_t>, ledger::group_count> sizes_;  // unpacked
   Event save_ended_;
   Event may_publish_;  // reset during finish_verifying()
+  bool is_stopped_ = false;
   std::uint32_t next_number_ = 0;
   std::size_t next_group_ = 0;
   ledger::Slot checked_slots_ = 0;  // see check_slots()

@@ -363,6 +363,24 @@ TEST_F(LostTail, a_stop_outlasts_throttled_listings) {
   expect_whole_after_a_stop();
 }
 
+TEST_F(LostTail, an_entry_that_is_missing_only_after_the_last_scrub_is_repaired) {
+  validator.options().checkpoints.every = std::chrono::seconds(30);
+  validator.start(home);
+  const Bytes old = get(group);
+  validator.crash(home);
+  validator.start(home);
+  ASSERT_TRUE(votes(5));
+  Worker& worker = *validator.find(home);
+  const std::uint64_t epoch = entry().epoch;
+  ASSERT_TRUE(run(worker.rest()));
+  ASSERT_TRUE(run(worker.save_and_publish(std::chrono::seconds(1))));
+  put(group, old);
+  ASSERT_LT(entry().epoch, epoch);
+  ASSERT_TRUE(run(worker.save_and_publish(std::chrono::seconds(1))));
+  EXPECT_TRUE(worker.check_writes_kept());
+  EXPECT_GE(entry().epoch, epoch);
+}
+
 TEST_F(LostTail, a_stop_fails_if_the_repair_does) {
   delay_repairs();
   lose_tables(std::chrono::seconds(2));
