@@ -261,7 +261,9 @@ std::string exit_statuses_page() {
   page +=
       "\n## Signals\n\n" +
       paragraph(
-          "SIGTERM or SIGINT drains a server, which then exits with status 0. A server that has not started serving "
+          "SIGTERM or SIGINT drains a server, which then exits with status 0. A validator exits with status 3 if it "
+          "ran out of time or could not check its last writes, and with status 5 if it could not repair a "
+          "[lost write](../internals/storage.md#lost-writes). A server that has not started serving "
           "exits with status 0 immediately. A second signal ends the process at once, with status 128 plus the "
           "signal's number. A wallet command that is interrupted while it can sign exits with the same status and "
           "lists its unfinished requests.");

@@ -35,8 +35,8 @@ ServerSignals::ServerSignals(net::Loop& loop)
 void ServerSignals::exit_within(std::chrono::seconds limit) {
   (void)std::signal(SIGALRM, [](int /*signal*/) {
     write_last_words(
-        "zef: the shutdown did not finish in time. The next worker replays the WAL. Run 'zef doctor' to check the "
-        "store\n");
+        "zef: the shutdown did not finish in time. Run 'zef doctor' to check that the store has kept this "
+        "process's last writes\n");
     ::_exit(static_cast<int>(ExitCode::unavailable));
   });
   if (!mutant("shutdown_without_deadline")) ::alarm(static_cast<unsigned>(limit.count()));

@@ -256,8 +256,11 @@ Task<> OnDemand::live() {
   const State ended_in = std::exchange(state_, State::falling_asleep);
 
   last_faults_ = worker_->faults();
-  std::erase_if(last_faults_,
-                [](const WorkerFault& fault) { return is_one_of(fault.cause, {cause::store, cause::signer}); });
+  // The entries of a worker that was replaced look lost to it. Its successor reports any real damage.
+  const bool was_replaced = !last_end_ && last_end_.error().kind == ErrorKind::fenced;
+  std::erase_if(last_faults_, [&](const WorkerFault& fault) {
+    return is_one_of(fault.cause, {cause::store, cause::signer}) || (was_replaced && fault.cause == cause::damage);
+  });
   options_.worker.publication.inherited_failure = worker_->publication_failure();
   if (handlers_.on_gone) handlers_.on_gone(*worker_);
   of_worker_.clear();

@@ -108,6 +108,19 @@ TEST_F(OnDemandTest, a_stop_also_cuts_short_a_rest_that_has_begun) {
   EXPECT_LE(executor.now() - began, seconds(5) + 7 * delay) << "the seal takes seven round trips";
 }
 
+TEST_F(OnDemandTest, an_instance_that_is_replaced_at_any_moment_of_its_rest_reports_no_damage) {
+  for (Duration into_rest{}; into_rest < seconds(4); into_rest += milliseconds(300)) {
+    delay = milliseconds(450);
+    const auto slow = launch();
+    execute(*slow);
+    while (slow->life.state() != OnDemand::State::falling_asleep) executor.advance(milliseconds(10));
+    executor.advance(into_rest);
+    delay = milliseconds(1);
+    short_life();
+    EXPECT_THAT(slow->life.faults(), ::testing::IsEmpty()) << into_rest / milliseconds(1) << " ms";
+  }
+}
+
 TEST_F(OnDemandTest, takes_nothing_before_the_first_query_and_then_all_shards_of_any_name) {
   validator.start_all();
   const auto instance = launch();

@@ -25,7 +25,7 @@ constexpr ExitStatus exit_status_table[] = {
      "A wrong network, store or passphrase; a secret file that others can read; an existing output file; a wallet that "
      "stays in use.",
      "Use the right file, directory or file mode."},
-    {ExitCode::corrupt, "corrupt data", "A stored object or a wallet file is damaged. The command changed nothing.",
+    {ExitCode::corrupt, "corrupt data", "A stored object or a wallet file is damaged, or the store has lost an object.",
      "Repair what the message names. For a wallet, restore a backup and run `zef wallet sync`."},
     {ExitCode::fenced, "fenced", "Another process has taken over what this process owned.",
      "None: the other process is serving."},

@@ -14,8 +14,8 @@ std::unexpected<Error> corrupt_object(std::string_view key, std::string_view wha
                   tracks_votes && !mutant("advises_restoring_the_map")
                       ? ". Do not restore it from a copy: an older version can make the key sign twice "
                         "(docs/incidents/alerts.md#store-damaged)"
-                      : "; restore this object, and no other, from a copy of the store (never a whole .pack file), "
-                        "then restart"));
+                      : "; restore this object, and no other, from a copy of the store (never a whole .pack file). "
+                        "See docs/incidents/alerts.md#store-damaged"));
 }
 
 std::unexpected<Error> stale_object(std::string_view key, std::string_view what) {

@@ -231,9 +231,10 @@ Task<> Checkpointer::await_verified(Groups groups, Duration time_max) {
     co_await save_ended_.wait_for(until - parts_.executor.now());
 }
 
+// A group whose compare-and-set has failed stays unverified: only a save compares the map with its last checkpoint.
 Task<> Checkpointer::verify_interrupted() {
   for (std::size_t group = 0; group < ledger::group_count; ++group)
-    if (!is_verified(group) && !co_await hold_saves(group)) co_return;
+    if (!is_verified(group) && !in_doubt_[group] && !co_await hold_saves(group)) co_return;
 }
 
 Task<> Checkpointer::finish_verifying(Duration time_max) {

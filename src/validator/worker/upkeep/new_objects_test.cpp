@@ -12,6 +12,8 @@ struct Loss {
   int outage_s = 0;                          // for which reads of that object then fail
   std::optional<std::string> outage_prefix;  // of other objects that it affects
   Duration read_time{};                      // of that object
+  Duration repeats_for{};                    // in which that object is lost again whenever it is written
+  std::string denied_once;                   // an object whose first read after the loss fails
 };
 
 struct LosingStore final : store::ForwardingStore {
@@ -19,9 +21,10 @@ struct LosingStore final : store::ForwardingStore {
       : ForwardingStore(std::move(inner)), executor(its_executor), loss(its_loss) {}
   Task<store::StoreResult<store::PutIfAbsent>> put_if_absent(std::string key, store::Content bytes) override {
     auto put = co_await ForwardingStore::put_if_absent(key, std::move(bytes));
+    if (key == loss.key && executor.now() < lost_at + loss.repeats_for) EXPECT_TRUE(co_await del(key));
     if (loss.prefix.empty() || !loss.key.empty() || !key.starts_with(loss.prefix)) co_return put;
     loss.key = key;
-    readable_from = executor.now() + std::chrono::seconds(loss.outage_s);
+    lost_at = executor.now();
     is_still_there = key.starts_with(tables::object_prefix);  // its writer reads a table back once
     if (!is_still_there) EXPECT_TRUE(co_await del(key));
     co_return put;
@@ -29,7 +32,11 @@ struct LosingStore final : store::ForwardingStore {
   Task<store::StoreResult<std::optional<store::Object>>> get(std::string key,
                                                              std::optional<store::Range> range) override {
     const bool is_affected = key == loss.key || (loss.outage_prefix && key.starts_with(*loss.outage_prefix));
-    if (is_affected && executor.now() < readable_from)
+    if (!loss.key.empty() && key == loss.denied_once) {
+      loss.denied_once.clear();
+      co_return std::unexpected(store::StoreError{store::StoreErrorKind::denied, "access denied"});
+    }
+    if (is_affected && !loss.key.empty() && executor.now() < lost_at + std::chrono::seconds(loss.outage_s))
       co_return std::unexpected(store::StoreError{store::StoreErrorKind::unavailable, "try again"});
     if (key == loss.key && loss.read_time > Duration::zero()) co_await sleep_for(executor, loss.read_time);
     auto got = co_await ForwardingStore::get(key, range);
@@ -38,7 +45,7 @@ struct LosingStore final : store::ForwardingStore {
   }
   Executor& executor;
   Loss& loss;
-  MonotonicTime readable_from{};
+  MonotonicTime lost_at{};
   bool is_still_there = false;
 };
 
@@ -131,6 +138,24 @@ TEST_F(LostNewObject, a_loss_that_shows_only_after_the_last_scrub_is_repaired) {
   pass(loss.outage_s);
   ASSERT_TRUE(run(worker.save_and_publish(std::chrono::seconds(1))));
   EXPECT_TRUE(worker.check_writes_kept());
+  expect_whole();
+}
+
+TEST_F(LostNewObject, a_final_save_that_could_not_read_the_map_is_reported) {
+  vote_and_lose("books");
+  loss.denied_once = ledger::group_key(ledger::group_of(shard));
+  Worker& worker = *validator.find(home);
+  ASSERT_TRUE(run(worker.rest()));
+  ASSERT_TRUE(run(worker.save_and_publish(std::chrono::seconds(1))));
+  ASSERT_EQ(loss.denied_once, "");
+  EXPECT_FALSE(worker.check_writes_kept());
+}
+
+TEST_F(LostNewObject, the_repair_of_a_stop_outlasts_a_few_seconds_of_losses) {
+  loss.repeats_for = std::chrono::seconds(3);
+  vote_and_lose("books");
+  stop(home);
+  EXPECT_TRUE(back_up().contains(loss.key));
   expect_whole();
 }
 

@@ -146,6 +146,7 @@ Task<> Scrubber::make_passes() {
     const bool full = (repairing_ || (!last && now >= next_scrub_)) && !mutant("never_scrubs");
     if (now >= next_scrub_) next_scrub_ = now + period_;
     const Groups groups = std::exchange(wanted_groups_, {});
+    const bool is_repair = repairing_;
     Result<void> done;
     if (full) co_await schedule_.begin();
     if (full || groups.any()) done = co_await pass(full ? ~Groups() : groups, full);
@@ -159,6 +160,8 @@ Task<> Scrubber::make_passes() {
       break;
     }
     if (done) delays.reset();
+    // The store may have lost the repair's own writes too, and this worker's copies end with it.
+    if (done && is_repair && finishing_ && last_passes < last_passes_max && !outcome()) repair_wanted_ = true;
     const Duration pause = done ? next_scrub_ - parts_.executor.now() : delays.take();
     if (!done) {
       if (!store::is_store_outage(done.error()))
@@ -170,7 +173,8 @@ Task<> Scrubber::make_passes() {
       wanted_.reset();  // the failure itself may have asked for another pass
     }
     if (!finishing_ && pause > Duration::zero()) co_await wanted_.wait_for(pause);
-    if (last && !done && is_repairing() && last_passes < last_passes_max)
+    // A repair's own saves may ask for one more pass. If they do so again, the store is still losing writes.
+    if (last && (!done || last_passes > 1) && is_repairing() && last_passes < last_passes_max)
       co_await sleep_for(parts_.executor, last_passes * last_pass_delay);
   }
   finished_.set();
