@@ -256,8 +256,10 @@ Task<> OnDemand::live() {
   const State ended_in = std::exchange(state_, State::falling_asleep);
 
   last_faults_ = worker_->faults();
-  // The entries of a worker that was replaced look lost to it. Its successor reports any real damage.
-  const bool was_replaced = !last_end_ && last_end_.error().kind == ErrorKind::fenced;
+  // The entries of a worker that was replaced look lost to it. Its successor reports any real damage. A worker that
+  // was fenced by a missing or damaged object may have no successor.
+  const bool was_replaced =
+      !last_end_ && last_end_.error().kind == ErrorKind::fenced && last_end_.error().object.empty();
   std::erase_if(last_faults_, [&](const WorkerFault& fault) {
     return is_one_of(fault.cause, {cause::store, cause::signer}) || (was_replaced && fault.cause == cause::damage);
   });

@@ -218,6 +218,19 @@ struct Rollback : OnDemandTest {
   }
 };
 
+TEST_F(Rollback, of_the_head_and_the_map_as_a_rest_begins_is_reported) {
+  short_life();
+  const Backup map = backup("shards/");
+  const auto instance = launch();
+  execute(*instance);
+  const std::string head = ledger::head_key(instance->life.worker()->id());
+  while (instance->life.state() != OnDemand::State::falling_asleep) executor.advance(milliseconds(10));
+  ASSERT_TRUE(validator.bucket()->del(head));
+  restore(map, "shards/");
+  executor.advance(seconds(30));
+  EXPECT_THAT(instance->life.faults(), ::testing::Contains(::testing::Field(&WorkerFault::cause, "damage")));
+}
+
 TEST_F(Rollback, during_a_rest_blocks_wakes_until_the_right_store_is_back) {
   const auto instance = launch();
   const Backup unused = backup(), old_group = backup("shards/07"), old_anchor = backup("anchor/");

@@ -197,11 +197,13 @@ Task<Result<Slot>> measure_log(Sealer reader, WorkerHead head) {
 }
 
 Task<Result<void>> check_active(store::ObjectStore& store, WorkerId self, Executor* executor, StoredWatermark known) {
+  const auto fenced_by_head = [&](std::string why) {
+    return std::unexpected(Error{.kind = ErrorKind::fenced, .message = std::move(why), .object = head_key(self)});
+  };
   ZEF_CO_TRY_ASSIGN(auto& got, co_await get_object(store, head_key(self)));
   if (!got)
-    co_return fail(ErrorKind::fenced,
-                   fmt::format("this worker's head is missing: the store was emptied or replaced, or has lost {}",
-                               head_key(self)));
+    co_return fenced_by_head(fmt::format(
+        "this worker's head is missing: the store was emptied or replaced, or has lost {}", head_key(self)));
   const auto head = decode_head(self, got->bytes);
   if (head && !std::holds_alternative<Active>(head->state))
     co_return fail(ErrorKind::fenced, "another process has sealed this worker's WAL");
@@ -209,8 +211,7 @@ Task<Result<void>> check_active(store::ObjectStore& store, WorkerId self, Execut
   if (watermark.value.closed && !mutant("closed_watermark_ignored"))
     co_return fail(ErrorKind::fenced, "another process has closed this worker's watermark");
   if (!head && watermark.intact)
-    co_return fail(ErrorKind::fenced,
-                   fmt::format("{} is damaged, and this worker's successor will replace it", head_key(self)));
+    co_return fenced_by_head(fmt::format("{} is damaged, and this worker's successor will replace it", head_key(self)));
   ZEF_CO_TRY(head);
   co_return Result<void>{};
 }

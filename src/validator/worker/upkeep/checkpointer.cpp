@@ -233,8 +233,12 @@ Task<> Checkpointer::await_verified(Groups groups, Duration time_max) {
 
 // A group whose compare-and-set has failed stays unverified: only a save compares the map with its last checkpoint.
 Task<> Checkpointer::verify_interrupted() {
-  for (std::size_t group = 0; group < ledger::group_count; ++group)
-    if (!is_verified(group) && !in_doubt_[group] && !co_await hold_saves(group)) co_return;
+  for (std::size_t group = 0; group < ledger::group_count; ++group) {
+    if (is_verified(group)) continue;
+    auto in_doubt = in_doubt_[group] ? unverified_[group].shards : std::set<protocol::ShardId>();
+    if (!co_await hold_saves(group)) co_return;
+    unverified_[group].shards.merge(in_doubt);
+  }
 }
 
 Task<> Checkpointer::finish_verifying(Duration time_max) {

@@ -151,6 +151,14 @@ TEST_F(LostNewObject, a_final_save_that_could_not_read_the_map_is_reported) {
   EXPECT_FALSE(worker.check_writes_kept());
 }
 
+TEST_F(LostNewObject, a_repair_outlasts_a_few_seconds_of_losses) {
+  loss.repeats_for = std::chrono::seconds(3);
+  vote_and_lose("books");
+  pass(50);
+  EXPECT_TRUE(back_up().contains(loss.key));
+  EXPECT_THAT(validator.find(home)->faults(), ::testing::IsEmpty());
+}
+
 TEST_F(LostNewObject, the_repair_of_a_stop_outlasts_a_few_seconds_of_losses) {
   loss.repeats_for = std::chrono::seconds(3);
   vote_and_lose("books");

@@ -136,6 +136,8 @@ Task<> Scrubber::run() {
 
 Task<> Scrubber::make_passes() {
   Backoff delays(std::chrono::seconds(1), std::chrono::minutes(1));
+  DamagedObjects older_damage = damaged_objects();  // than the current repair
+  int repeats = 0;                                  // of that repair
   for (int last_passes = 0; last_passes == 0 || (is_repairing() && last_passes < last_passes_max);) {
     const bool last = finishing_;
     if (last && ++last_passes == 1) co_await check_newest_epoch();
@@ -160,8 +162,14 @@ Task<> Scrubber::make_passes() {
       break;
     }
     if (done) delays.reset();
-    // The store may have lost the repair's own writes too, and this worker's copies end with it.
-    if (done && is_repair && finishing_ && last_passes < last_passes_max && !outcome()) repair_wanted_ = true;
+    // The store may be losing the repair's own writes too.
+    if (done && is_repair && !std::ranges::includes(older_damage, damaged_objects()) && ++repeats < last_passes_max) {
+      repair_soon();
+      co_await sleep_for(parts_.executor, repeats * last_pass_delay);
+    } else if (done) {
+      repeats = 0;
+      older_damage = damaged_objects();
+    }
     const Duration pause = done ? next_scrub_ - parts_.executor.now() : delays.take();
     if (!done) {
       if (!store::is_store_outage(done.error()))
@@ -173,8 +181,7 @@ Task<> Scrubber::make_passes() {
       wanted_.reset();  // the failure itself may have asked for another pass
     }
     if (!finishing_ && pause > Duration::zero()) co_await wanted_.wait_for(pause);
-    // A repair's own saves may ask for one more pass. If they do so again, the store is still losing writes.
-    if (last && (!done || last_passes > 1) && is_repairing() && last_passes < last_passes_max)
+    if (last && !done && is_repairing() && last_passes < last_passes_max)
       co_await sleep_for(parts_.executor, last_passes * last_pass_delay);
   }
   finished_.set();
