@@ -235,9 +235,14 @@ Task<> Checkpointer::await_verified(Groups groups, Duration time_max) {
 Task<> Checkpointer::verify_interrupted() {
   for (std::size_t group = 0; group < ledger::group_count; ++group) {
     if (is_verified(group)) continue;
-    auto in_doubt = in_doubt_[group] ? unverified_[group].shards : std::set<protocol::ShardId>();
-    if (!co_await hold_saves(group)) co_return;
-    unverified_[group].shards.merge(in_doubt);
+    std::optional<InDoubt> doubt = in_doubt_[group];
+    std::set<protocol::ShardId> shards = unverified_[group].shards;
+    const auto held = co_await hold_saves(group);
+    if (!held) co_return;
+    if (!doubt) continue;
+    doubt->shards.clear();  // their book lists are settled
+    in_doubt_[group] = std::move(doubt);
+    unverified_[group].shards = std::move(shards);
   }
 }
 

@@ -163,7 +163,9 @@ Task<> Scrubber::make_passes() {
     }
     if (done) delays.reset();
     // The store may be losing the repair's own writes too.
-    if (done && is_repair && !std::ranges::includes(older_damage, damaged_objects()) && ++repeats < last_passes_max) {
+    const bool has_failed = !unrepaired_.empty() || !std::ranges::includes(older_damage, damaged_objects());
+    if (done && is_repair && (has_failed || (repair_wanted_ && last_passes > 1)) && last_passes < last_passes_max &&
+        ++repeats < last_passes_max) {
       repair_soon();
       co_await sleep_for(parts_.executor, repeats * last_pass_delay);
     } else if (done) {
