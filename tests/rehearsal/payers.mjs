@@ -30,7 +30,10 @@ async function connect(sdk) {
   return { ...sdk, network, client: new sdk.Client(network, gateways) };
 }
 
-/** Follows the SDK's manual: after any error but NotPossible, a saved order is finished. */
+/**
+ * Follows the SDK's manual: after any error but NotPossible, a saved order is finished. A call that could not read its
+ * account for a minute has signed nothing, and is repeated.
+ */
 async function pay(from, to, amount) {
   const id = `js-${payments++}`;
   const { client, Key, NotPossible, Refused, Unavailable } = release;
@@ -40,6 +43,7 @@ async function pay(from, to, amount) {
   const save = (order) => void (saved = order);
   record("begin", { id, client: "JavaScript", ...payment });
   for (;;) {
+    const calledAt = Date.now();
     try {
       if (saved) await client.finish(saved, key);
       else {
@@ -49,8 +53,10 @@ async function pay(from, to, amount) {
       }
       return record("told", { id, outcome: "done" });
     } catch (error) {
-      if (error instanceof NotPossible) return record("told", { id, outcome: "failed", detail: String(error) });
-      if (!(error instanceof Unavailable || error instanceof Refused)) throw error;
+      const wasUnread = !saved && Date.now() - calledAt > 60_000 && /could not be read within/.test(error.message);
+      if (error instanceof NotPossible && !wasUnread)
+        return record("told", { id, outcome: "failed", detail: String(error) });
+      if (!(wasUnread || error instanceof Unavailable || error instanceof Refused)) throw error;
       record("told", { id, outcome: "unknown", detail: String(error) });
       interrupted.add(from);
       await sleep(1000);
