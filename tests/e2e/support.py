@@ -7,6 +7,7 @@ import glob
 import hashlib
 import json
 import os
+import pathlib
 import select
 import shutil
 import signal
@@ -106,8 +107,9 @@ class Server:
 
     def __init__(self, *arguments, err=None, **options):
         command = [zef, *(str(argument) for argument in arguments)]
-        self.err_path = err
-        with open(err or os.devnull, "ab") as errors:
+        self.own_err = None if err else tempfile.NamedTemporaryFile(prefix="zef-e2e-", suffix=".err")
+        self.err_path = err or self.own_err.name
+        with open(self.err_path, "ab") as errors:
             self.process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=errors,
                                             **options)
         self.line = None
@@ -122,16 +124,21 @@ class Server:
             byte = os.read(self.process.stdout.fileno(), 1) if readable else b""
             if not byte:
                 self.kill()
-                raise AssertionError(f"{self.process.args} did not get ready: {data!r}; {self.errors()}")
+                how = f"exited with status {self.process.returncode}" if readable else f"was silent for {patience} s"
+                raise AssertionError(f"{self.process.args} {how} at its start: {data!r}; {self.errors()}{self.logs()}")
             data += byte
         self.line = json.loads(data)
         return self.line
 
     def errors(self):
-        if not self.err_path:
-            return ""
         with open(self.err_path, errors="replace") as file:
             return file.read()
+
+    def logs(self):
+        """The end of each log of a local network's processes."""
+        words = self.process.args
+        paths = glob.glob(words[words.index("--dir") + 1] + "/validator-*/logs/*") if "--dir" in words else []
+        return "".join(f"\n{path}:\n{pathlib.Path(path).read_text(errors='replace')[-1000:]}" for path in sorted(paths))
 
     def ask_to_stop(self, how=signal.SIGTERM):
         self.process.send_signal(how)
