@@ -137,7 +137,7 @@ class Server:
     def logs(self):
         """The end of each log of a local network's processes."""
         words = self.process.args
-        paths = glob.glob(words[words.index("--dir") + 1] + "/validator-*/logs/*") if "--dir" in words else []
+        paths = glob.glob(words[words.index("--dir") + 1] + "/validator-*/logs/*.log") if "--dir" in words else []
         return "".join(f"\n{path}:\n{pathlib.Path(path).read_text(errors='replace')[-1000:]}" for path in sorted(paths))
 
     def ask_to_stop(self, how=signal.SIGTERM):
