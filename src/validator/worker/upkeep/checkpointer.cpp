@@ -189,10 +189,12 @@ Task<Result<std::shared_ptr<void>>> Checkpointer::hold_saves(std::size_t group) 
 Task<Result<void>> Checkpointer::settle_doubt(std::size_t group) {
   ZEF_CHECK(saving_.test(group));  // a later save must not start from the old book lists
   if (in_doubt_[group]) {
-    ZEF_CO_TRY_ASSIGN(const auto& map, co_await ledger::read_group(parts_.store, group));
+    const auto map = co_await ledger::read_group(parts_.store, group);
+    if (!map && ledger::is_damage(map.error()) && parts_.on_lost_writes) parts_.on_lost_writes();
+    ZEF_CO_TRY(map);
     const InDoubt doubt = std::move(*std::exchange(in_doubt_[group], std::nullopt));
     for (const auto& [epoch, saved] : doubt.shards) {
-      const auto& checkpoint = map.value.entries[saved.shard.value() % ledger::group_size].checkpoint;
+      const auto& checkpoint = map->value.entries[saved.shard.value() % ledger::group_size].checkpoint;
       ServedShard* owned = parts_.shards.find(saved.shard, epoch);
       if (owned != nullptr && checkpoint && checkpoint->objects.back() == doubt.object)
         Bookkeeper::published(*owned, saved, doubt.books);

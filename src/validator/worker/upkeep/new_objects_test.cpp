@@ -14,12 +14,20 @@ struct Loss {
   Duration read_time{};                      // of that object
   Duration repeats_for{};                    // in which that object is lost again whenever it is written
   std::string denied_once;                   // an object whose first read after the loss fails
+  MonotonicTime rots_until{};                // new checkpoints are stored with a wrong byte
+  std::string with_listing;                  // an object that is lost at each listing of the books
+  MonotonicTime with_listing_until{};
 };
 
 struct LosingStore final : store::ForwardingStore {
   LosingStore(Executor& its_executor, std::unique_ptr<store::ObjectStore> inner, Loss& its_loss)
       : ForwardingStore(std::move(inner)), executor(its_executor), loss(its_loss) {}
   Task<store::StoreResult<store::PutIfAbsent>> put_if_absent(std::string key, store::Content bytes) override {
+    if (key.starts_with("checkpoints/") && executor.now() < loss.rots_until) {
+      Bytes rotten = *bytes;
+      rotten.back() ^= 1U;
+      bytes = store::content(std::move(rotten));
+    }
     auto put = co_await ForwardingStore::put_if_absent(key, std::move(bytes));
     if (key == loss.key && executor.now() < lost_at + loss.repeats_for) EXPECT_TRUE(co_await del(key));
     if (loss.prefix.empty() || !loss.key.empty() || !key.starts_with(loss.prefix)) co_return put;
@@ -42,6 +50,11 @@ struct LosingStore final : store::ForwardingStore {
     auto got = co_await ForwardingStore::get(key, range);
     if (key == loss.key && std::exchange(is_still_there, false)) EXPECT_TRUE(co_await del(key));
     co_return got;
+  }
+  Task<store::StoreResult<std::vector<std::string>>> list(std::string prefix, std::string start_after,
+                                                          std::size_t limit) override {
+    if (prefix == "books/" && executor.now() < loss.with_listing_until) EXPECT_TRUE(co_await del(loss.with_listing));
+    co_return co_await ForwardingStore::list(std::move(prefix), std::move(start_after), limit);
   }
   Executor& executor;
   Loss& loss;
@@ -149,6 +162,39 @@ TEST_F(LostNewObject, a_final_save_that_could_not_read_the_map_is_reported) {
   ASSERT_TRUE(run(worker.save_and_publish(std::chrono::seconds(1))));
   ASSERT_EQ(loss.denied_once, "");
   EXPECT_FALSE(worker.check_writes_kept());
+}
+
+TEST_F(LostNewObject, a_save_in_doubt_has_its_lost_group_repaired) {
+  vote_and_lose("books");
+  loss.denied_once = group;
+  Worker& worker = *validator.find(home);
+  ASSERT_TRUE(run(worker.rest()));
+  ASSERT_TRUE(run(worker.save_and_publish(std::chrono::seconds(1))));
+  lose(group);
+  ASSERT_TRUE(run(worker.save_and_publish(std::chrono::seconds(1))));
+  EXPECT_TRUE(worker.check_writes_kept());
+  expect_whole();
+}
+
+TEST_F(LostNewObject, a_scrub_outlasts_a_few_seconds_of_damaged_checkpoints) {
+  vote_and_lose("none");
+  pass(35);
+  const ledger::CheckpointName name = entry().checkpoint.value().objects.front();
+  loss.key = ledger::checkpoint_key(ledger::group_of(shard), name.worker, name.number);
+  rot(loss.key);
+  loss.rots_until = executor.now() + std::chrono::seconds(3);
+  validator.find(home)->scrub_soon();
+  pass(15);
+  expect_whole();
+}
+
+TEST_F(LostNewObject, the_repair_of_a_stop_outlasts_a_few_seconds_of_lost_groups) {
+  vote_and_lose("books");
+  loss.with_listing = group;
+  loss.with_listing_until = executor.now() + std::chrono::seconds(3);
+  lose(group);
+  stop(home);
+  expect_whole();
 }
 
 TEST_F(LostNewObject, a_repair_outlasts_a_few_seconds_of_losses) {

@@ -137,7 +137,8 @@ Task<> Scrubber::run() {
 Task<> Scrubber::make_passes() {
   Backoff delays(std::chrono::seconds(1), std::chrono::minutes(1));
   DamagedObjects older_damage = damaged_objects();  // than the current repair
-  int repeats = 0;                                  // of that repair
+  std::string older_unrepaired = unrepaired_;
+  int repeats = 0;  // of that repair
   for (int last_passes = 0; last_passes == 0 || (is_repairing() && last_passes < last_passes_max);) {
     const bool last = finishing_;
     if (last && ++last_passes == 1) co_await check_newest_epoch();
@@ -163,13 +164,15 @@ Task<> Scrubber::make_passes() {
     }
     if (done) delays.reset();
     // The store may be losing the repair's own writes too.
-    const bool has_failed = !unrepaired_.empty() || !std::ranges::includes(older_damage, damaged_objects());
-    if (done && is_repair && (has_failed || (repair_wanted_ && last_passes > 1)) && last_passes < last_passes_max &&
-        ++repeats < last_passes_max) {
+    const bool has_lost_more =
+        !std::ranges::includes(older_damage, damaged_objects()) || (repair_wanted_ && last_passes > 1);
+    const bool has_failed = (is_repair && has_lost_more) || (!unrepaired_.empty() && unrepaired_ != older_unrepaired);
+    if (done && has_failed && last_passes < last_passes_max && ++repeats < last_passes_max) {
       repair_soon();
-      co_await sleep_for(parts_.executor, repeats * last_pass_delay);
+      co_await sleep_for(parts_.executor, std::max(repeats, last_passes) * last_pass_delay);
     } else if (done) {
       repeats = 0;
+      older_unrepaired = unrepaired_;
       older_damage = damaged_objects();
     }
     const Duration pause = done ? next_scrub_ - parts_.executor.now() : delays.take();
