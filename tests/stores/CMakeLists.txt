@@ -9,7 +9,8 @@ zef_compile_as(zef_real_store_tests store TEST)
 
 add_test(NAME stores COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/run" "$<TARGET_FILE:zef_store_tests>"
   "$<TARGET_FILE:zef_real_store_tests>" "$<TARGET_FILE:zef_crash_rounds>" "$<TARGET_FILE:zef>")
-set_tests_properties(stores PROPERTIES TIMEOUT 1200 LABELS "stores;long" COST 1000
+# Ceph counts as a test of its own: a network's start on it takes as much longer as Ceph gets less CPU time.
+set_tests_properties(stores PROPERTIES TIMEOUT 1200 LABELS "stores;long" COST 1000 PROCESSORS 2
   ENVIRONMENT "ZEF_SOURCE=${PROJECT_SOURCE_DIR}")
 if(ZEF_SANITIZE)  # these builds have no zef_crash_rounds
   set_property(TEST stores APPEND PROPERTY ENVIRONMENT ROUNDS=0)
