@@ -4,6 +4,7 @@
 
 #include "cli/commands.h"
 #include "cli/epoch/flags.h"
+#include "client/quorum/verdict.h"
 #include "daemon/validator_key.h"
 #include "localnet/network_directory.h"
 #include "migration/sweeper.h"
