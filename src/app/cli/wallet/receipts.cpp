@@ -10,6 +10,7 @@
 #include "files/files.h"
 #include "net/http_address.h"
 #include "protocol/address.h"
+#include "protocol/directory.h"
 #include "protocol/testimony.h"
 #include "protocol/votes.h"
 #include "wallet_app/text.h"

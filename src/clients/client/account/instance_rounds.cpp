@@ -13,6 +13,7 @@
 
 #include "base/mutant.h"
 #include "client/account/instance_impl.h"
+#include "crypto/batch_signer.h"
 #include "protocol/rounds.h"
 
 namespace zef::client {
