@@ -11,6 +11,7 @@
 #include "store/file_errors.h"
 #include "store/file_layout.h"
 #include "store/file_owner.h"
+#include "store/file_waiting.h"
 #include "store/open_store.h"
 
 namespace zef::store {

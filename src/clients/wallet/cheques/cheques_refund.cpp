@@ -3,6 +3,7 @@
 
 #include "client/account/groups.h"
 #include "client/tags.h"
+#include "protocol/effects.h"
 #include "wallet/accounts/drivers.h"
 #include "wallet/cheques/cheques.h"
 

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/backoff.h"
 #include "base/log.h"
 #include "protocol/instance_rules.h"
 #include "wallet/accounts/drivers.h"

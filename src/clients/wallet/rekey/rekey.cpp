@@ -7,6 +7,7 @@
 
 #include <algorithm>
 
+#include "base/backoff.h"
 #include "base/parallel.h"
 #include "client/tags.h"
 #include "wallet/accounts/discovery.h"
