@@ -3,6 +3,7 @@
 // Thread rule: the executor's thread. The links outlive the listings.
 #pragma once
 
+#include "client/quorum/verdict.h"
 #include "migration/batch_link.h"
 
 namespace zef::migration {
